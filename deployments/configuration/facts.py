@@ -4,7 +4,7 @@ nothing else."""
 from attrs import frozen
 
 from splitbrain.configuration.cluster import Node
-from splitbrain.configuration.diagnostics import Diagnostic, Place
+from splitbrain.configuration.diagnostics import Diagnostic, InputError, Place
 from splitbrain.configuration.settings import Setting
 
 
@@ -29,6 +29,7 @@ class Directory:
     image_volume: its image declares this path as a VOLUME, which hides any mount above it.
     exclusive: no two servers can use it.
     usual: where common images and tutorials keep this data, and so where a volume may be by mistake.
+    unknown: why its path is not known. The rules about storage are then reported as not checked.
     """
 
     path: str
@@ -36,6 +37,7 @@ class Directory:
     image_volume: bool = False
     exclusive: bool = True
     usual: tuple[str, ...] = ()
+    unknown: InputError | None = None
 
 
 @frozen(eq=False)

@@ -97,3 +97,17 @@ def test_no_decision_reads_display_text():
             if getattr(part.iter, "attr", "") == "notes" and ast.unparse(part.target) != "note":
                 found.append(place)
     assert found == []
+
+
+INPUT_ERRORS = {"InputError", "UnknownValueError", "ConfigurationError", "SplitbrainError"}
+
+
+def test_no_input_error_is_suppressed_around_a_yield():
+    """It would end the block silently, with all that it has yet to yield. Rules use the runner."""
+    found = []
+    for place, block in nodes(ast.With, ""):
+        names = {getattr(part, "id", "") for item in block.items for part in ast.walk(item)}
+        yields = any(isinstance(part, ast.Yield | ast.YieldFrom) for part in ast.walk(block))
+        if yields and "suppress" in names and names & INPUT_ERRORS:
+            found.append(place)
+    assert found == []

@@ -4,7 +4,6 @@ import os
 import re
 from collections import Counter, defaultdict
 from collections.abc import Iterator, Sequence
-from contextlib import suppress
 from itertools import product
 
 from attrs import evolve
@@ -153,10 +152,13 @@ def _once(nodes: Sequence[tuple[SystemSpec, Node]]) -> list[tuple[SystemSpec, No
 def rendered(state: State, systems: Sequence[SystemSpec]) -> Iterator[str]:
     """Yield the origins of a host's settings files. They are accounted for even if it is a client."""
     for text in written(state):
-        with suppress(InputError):
-            if any(s.mentioned(text.name) and s.recognise(text) for s in systems):
-                state.files.read(text.name)
-                yield from (place.file for place in text.places)
+        try:
+            if not any(s.mentioned(text.name) and s.recognise(text) for s in systems):
+                continue
+            state.files.read(text.name)
+        except InputError:
+            continue  # Its origins are then read, and reported, on their own.
+        yield from (place.file for place in text.places)
 
 
 def without_partial(variants: Sequence[Sequence[Node]]) -> Iterator[Node]:

@@ -106,14 +106,16 @@ def _unused_roles(
         for role in project.children(folder):
             if role in used or role.name in names:
                 continue
-            with suppress(InputError, LimitError):
+            try:
                 files = [project.read(path) for path in project.walk(role)]
-                text = " ".join(f"{source.file} {source.text}" for source in files)
-                systems = {system for system in discovery.systems if system.mentioned(text)}
-                if systems and systems <= deployed:
-                    reason = "no playbook uses this role; name its folder to check it"
-                    discovery.skipped.append(unknown(files[0].place(), reason))
-                    yield from (source.file for source in files)
+            except (InputError, LimitError):
+                continue  # A role that cannot be read is not skipped.
+            text = " ".join(f"{source.file} {source.text}" for source in files)
+            systems = {system for system in discovery.systems if system.mentioned(text)}
+            if systems and systems <= deployed:
+                reason = "no playbook uses this role; name its folder to check it"
+                discovery.skipped.append(unknown(files[0].place(), reason))
+                yield from (source.file for source in files)
 
 
 def _disabled(runs: Sequence[Run], discovery: Discovery) -> Iterator[str]:

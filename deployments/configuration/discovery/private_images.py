@@ -118,9 +118,13 @@ def _mounted_settings(
                 sources |= {n: Source(str(path), workspace.text(path)) for n, path in files.items()}
         for name, source in sources.items():
             source = evolve(source, name=f"{mount.target}/{name}".rstrip("/"))
-            with suppress(ConfigurationError):
-                own = (s for s in systems if is_settings(s, source) and s.recognise(source))
-                yield from ((system, source) for system in own)
+            for system in systems:
+                try:
+                    is_own = is_settings(system, source) and system.recognise(source)
+                except ConfigurationError:
+                    continue
+                if is_own:
+                    yield system, source
 
 
 def with_only_build(

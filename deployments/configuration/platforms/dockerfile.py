@@ -80,14 +80,18 @@ def _required_variables(
 ) -> Iterator[tuple[str, Setting]]:
     """Yield the variables without which a copied script exits. The user of the image must set them."""
     for name in re.findall(r"(?mi)^(?:COPY|ADD) +(?:--\S+ +)*([\w./-]+\.sh) ", source.text):
-        with suppress(InputError):
-            if path := workspace.find(context / name, source.place()):
-                script = evolve(workspace, used=set()).read(path)
-                for match in _REQUIRED.finditer(script.text):
-                    if not re.search(rf"(?m)^(?:ENV |[ \t]).*\b{match[1]}[ =]", source.text):
-                        place = script.place_at(match.start())
-                        variable = match[1]
-                        yield variable, Setting(variable, f"${{{variable}}}", place, (variable,))
+        try:
+            path = workspace.find(context / name, source.place())
+            if not path:
+                continue
+            script = evolve(workspace, used=set()).read(path)
+        except InputError:
+            continue  # It is reported if the container runs it.
+        for match in _REQUIRED.finditer(script.text):
+            if not re.search(rf"(?m)^(?:ENV |[ \t]).*\b{match[1]}[ =]", source.text):
+                place = script.place_at(match.start())
+                variable = match[1]
+                yield variable, Setting(variable, f"${{{variable}}}", place, (variable,))
 
 
 def context_of(source: Source, workspace: Workspace) -> Path:

@@ -4,7 +4,6 @@ import os
 import re
 import shlex
 from collections.abc import Iterator, Sequence
-from contextlib import suppress
 from functools import reduce
 from itertools import pairwise
 
@@ -146,12 +145,18 @@ def of_helmfile(source: Source) -> Iterator[Release]:
     """Yield the releases of a helmfile. Those of a templated one have unknown values."""
     if "\nreleases:" not in f"\n{source.text}":
         return
-    with suppress(InputError):
-        for root in load(source):
-            for release in root.get("releases").elements:
-                if release.get("installed").text != "false":
-                    yield _declared(release.get("chart") or release.get("name"), release)
-        return
+    try:
+        entries = [entry for root in load(source) for entry in root.get("releases").elements]
+        installed = [entry for entry in entries if entry.get("installed").text != "false"]
+        releases = [
+            _declared(entry.get("chart") or entry.get("name"), entry) for entry in installed
+        ]
+    except InputError:
+        releases = [*_of_templated_helmfile(source)]
+    yield from releases
+
+
+def _of_templated_helmfile(source: Source) -> Iterator[Release]:
     for match in re.finditer(r"(?m)^[ \t-]*chart: *[\"']?([^\s\"']+)", source.text):
         chart = Tree(source.place_at(match.start()), match[1])
         yield Release(chart, (), (chart,))

@@ -275,11 +275,15 @@ def _run(container: Container, state: State, programs: Programs) -> list[Process
 def _of_units(init: Process, files: FileSystem, programs: Programs) -> Iterator[Process]:
     """Yield a server with unknown settings for each of its units in a container that runs systemd."""
     problem = unknown(init.argv[0].place, "the units that systemd starts here are not applied")
-    with suppress(InputError):
-        for name, kind in map(posixpath.splitext, files.list("/etc/systemd/system")):
-            if kind == ".service" and programs.is_service(name):
+    try:
+        units = files.list("/etc/systemd/system")
+    except InputError:
+        return
+    for name, kind in map(posixpath.splitext, units):
+        if kind == ".service" and programs.is_service(name):
+            with suppress(InputError):  # Reading only marks the unit as used.
                 files.read(f"/etc/systemd/system/{name}{kind}")
-                yield evolve(init, argv=(evolve(init.argv[0], value=name),), unknown=(problem,))
+            yield evolve(init, argv=(evolve(init.argv[0], value=name),), unknown=(problem,))
 
 
 def _with_hook_edits(process: Process, edited: dict[str, Place]) -> Process:

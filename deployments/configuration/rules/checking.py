@@ -10,6 +10,7 @@ from splitbrain.configuration.diagnostics import Diagnostic
 from splitbrain.configuration.facts import Facts
 from splitbrain.configuration.rules import storage
 from splitbrain.configuration.rules.assumptions import (
+    APART,
     NOT_A_SCENARIO,
     UNDECLARED,
     denied_questions,
@@ -102,6 +103,7 @@ def _data_is_on_no_volume(system: SystemSpec, node: Node) -> Iterator[Diagnostic
     return storage.no_volume(node, system.storage(node))
 
 
+@rule(APART)
 def _container_listens_on_a_foreign_address(server: Facts) -> Iterator[Diagnostic]:
     """A server exits because it cannot bind an address that its container does not have."""
     fixed = sorted(filter(is_remote_ip, server.node.workload.aliases))
@@ -115,6 +117,7 @@ def _container_listens_on_a_foreign_address(server: Facts) -> Iterator[Diagnosti
             yield finding("startup/foreign-address", own.place, message, fix)
 
 
+@rule(APART)
 def _containers_share_a_name(network: Network) -> Iterator[Diagnostic]:
     """Compose starts only one of them.
 

@@ -10,7 +10,7 @@ from attrs import evolve
 from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.diagnostics import Diagnostic
 from splitbrain.configuration.facts import Address, Facts
-from splitbrain.configuration.rules.assumptions import APART, ONLY_DELAYS
+from splitbrain.configuration.rules.assumptions import APART, NO_FAILOVER, ONLY_DELAYS
 from splitbrain.configuration.rules.causes import finding
 from splitbrain.configuration.rules.inputs import require_address
 from splitbrain.configuration.rules.pitfalls import plain
@@ -74,6 +74,7 @@ class Network:
         hosts = {peer.host for server in self.servers for peer in server.peers}
         return any(is_machine(host, self.nodes) for host in hosts)
 
+    @rule(APART)
     def _address_leads_to_no_listener(self) -> Iterator[Diagnostic]:
         """A listed or advertised address has the wrong host or port.
 
@@ -150,7 +151,7 @@ class Network:
         if prefixed or not (workloads[1:] and all(map(is_bridged, self.nodes))):
             return None
         hosts = {peer.host for peer in (*server.peers, *server.advertised)}
-        rule = "network/unknown-peer"
+        rule_id = "network/unknown-peer"
         by_name = address in server.peers and not hosts.isdisjoint(self._named)
         message = f"{host} is listed, but no container has that name"
         fix = "List the service names."
@@ -158,14 +159,16 @@ class Network:
             return None  # A further project on the same network may have it.
         if not by_name and any(address.port in dict(w.published or ()) for w in workloads):
             # It may be the name of the Docker host.
-            return finding(rule, address.place, message, fix, "warning") if server.seeds else None
+            return (
+                finding(rule_id, address.place, message, fix, "warning") if server.seeds else None
+            )
         if host in server.node.workload.neighbours:
             message = f"{host} is listed, but that container is none of these servers"
             if server.seeds:  # It may be a client agent, through which servers can join.
-                return finding(rule, address.place, message, fix, "warning")
+                return finding(rule_id, address.place, message, fix, "warning")
         if by_name and not server.seeds and len(hosts) > len(workloads):
             return finding("network/missing-member", address.place, message, fix, "warning")
-        return finding(rule, address.place, message, fix)
+        return finding(rule_id, address.place, message, fix)
 
     def _unknown_pod(self, address: Address) -> Diagnostic | None:
         """Report an address that is named like a pod of these StatefulSets, if no pod has it."""
@@ -199,6 +202,7 @@ class Network:
             return None
         return finding("network/pod-name", address.place, message, fix)
 
+    @rule(APART)
     def _containers_share_no_network(self) -> Iterator[Diagnostic]:
         """Containers on separate Docker networks cannot connect by name."""
         by_name = any(peer.host in self._named for s in self.servers for peer in s.peers)
@@ -212,6 +216,7 @@ class Network:
                 yield finding("network/separate-networks", other.place, message, fix)
                 return
 
+    @rule(APART)
     def _servers_advertise_one_address(self) -> Iterator[Diagnostic]:
         """Only one of them is reached."""
         owners: dict[object, Facts] = {}
@@ -226,9 +231,10 @@ class Network:
                 ) or other.identity != server.identity
                 message = f"several servers advertise {own.host}:{own.port}, so only one is reached"
                 fix = "Advertise each server's own address."
-                rule = "network/duplicate-address"
-                yield finding(rule, own.place, message, fix, "error" if certain else "warning")
+                rule_id = "network/duplicate-address"
+                yield finding(rule_id, own.place, message, fix, "error" if certain else "warning")
 
+    @rule(APART)
     def _server_is_only_on_loopback(self, server: Facts) -> Iterator[Diagnostic]:
         """No other node reaches a server that listens on loopback, or advertises it."""
         if not (self.apart or server.remote):
@@ -237,19 +243,20 @@ class Network:
         closed = [own for own in server.listeners if own.purpose not in reached]
         local = [own for own in server.advertised if is_loopback(own.host)]
         if closed:
-            rule = "network/loopback-listener"
+            rule_id = "network/loopback-listener"
             own = closed[0]
             message = f"{own.setting} is a loopback address: the server listens only on loopback"
         elif local:
-            rule = "network/loopback-advertised"
+            rule_id = "network/loopback-advertised"
             own = local[0]
             message = f"{own.setting} advertises the loopback address {own.host}"
         else:
             return
         message = f"{message}, so no other node reaches it"
         fix = "Use an address that they reach."
-        yield finding(rule, own.place, message, fix, "error" if server.essential else "warning")
+        yield finding(rule_id, own.place, message, fix, "error" if server.essential else "warning")
 
+    @rule(APART)
     def _peer_port_is_not_published(self, server: Facts) -> Iterator[Diagnostic]:
         """Nodes on other machines cannot connect to the container."""
         if not (is_bridged(server.node) and (published := server.node.workload.published)):
@@ -267,6 +274,7 @@ class Network:
             fix = "Publish it, or use host networking."
             yield finding("network/unpublished-port", place, message, fix, "warning")
 
+    @rule(APART)
     def _swarm_drops_idle_connections(self, server: Facts) -> Iterator[Diagnostic]:
         """Nodes lose each other behind the virtual IP of a Swarm service."""
         for peer in server.peers:
@@ -282,6 +290,7 @@ class Network:
                 fix = "Set endpoint_mode: dnsrr."
                 yield finding("network/idle-connections", peer.place, message, fix, "warning")
 
+    @rule(APART)
     def _service_balances_over_peers(self, server: Facts) -> Iterator[Diagnostic]:
         """A node reaches the wrong pod, or itself, through a Service's cluster IP."""
         for peer in server.peers:
@@ -307,6 +316,7 @@ def _address_is_unreachable(server: Facts) -> Iterable[Diagnostic]:
     return ()
 
 
+@rule(NO_FAILOVER)
 def _liveness_probe_needs_a_quorum(node: Node, needs_quorum: str) -> Iterator[Diagnostic]:
     """Once the quorum is lost, healthy pods are killed too."""
     probe = node.workload.liveness
@@ -318,6 +328,7 @@ def _liveness_probe_needs_a_quorum(node: Node, needs_quorum: str) -> Iterator[Di
         yield finding("probe/liveness-quorum", probe.place, message, fix, "warning")
 
 
+@rule(APART)
 def _readiness_probe_needs_a_quorum(node: Node, needs_quorum: str) -> Iterator[Diagnostic]:
     """The first pod waits for peers that start or resolve only once it is ready."""
     for gate in (node.workload.gate, *node.workload.sidecar_gates):
@@ -327,8 +338,8 @@ def _readiness_probe_needs_a_quorum(node: Node, needs_quorum: str) -> Iterator[D
         fix = "Set podManagementPolicy: Parallel, and publishNotReadyAddresses on the Service."
         # A script with branches may pass without a quorum.
         branches = re.search(r"\|\|(?! *exit 1)|\b(?:if|case)\b", gate.text)
-        rule = "probe/readiness-deadlock"
-        yield finding(rule, gate.place, message, fix, "warning" if branches else "error")
+        rule_id = "probe/readiness-deadlock"
+        yield finding(rule_id, gate.place, message, fix, "warning" if branches else "error")
 
 
 def _is_elsewhere(prefix: str, namespace: str, pods: Sequence[Workload]) -> bool:

@@ -39,18 +39,22 @@ def run(name: str, denies: Denial, check: Callable[[], Iterable[Diagnostic]]) ->
         for finding in check():
             findings.append(finding)
     except InputError as error:
-        warning = Unchecked(
-            UNCHECKED,
-            "warning",
-            error.diagnostic.location,
-            _message(error.summary, (name,)),
-            error.diagnostic.fix,
-            denies=denies,
-            names=(name,),
-            problem=error.summary,
-        )
-        findings.append(warning)
+        findings.append(unchecked(name, denies, error))
     return findings
+
+
+def unchecked(name: str, denies: Denial, error: InputError) -> Unchecked:
+    """Return the warning that a rule met input that it cannot use."""
+    return Unchecked(
+        UNCHECKED,
+        "warning",
+        error.diagnostic.location,
+        _message(error.summary, (name,)),
+        error.diagnostic.fix,
+        denies=denies,
+        names=(name,),
+        problem=error.summary,
+    )
 
 
 def rule(

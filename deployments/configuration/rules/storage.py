@@ -2,28 +2,91 @@
 
 import re
 from collections.abc import Iterator, Sequence
-from contextlib import suppress
 from posixpath import dirname, normpath
 
 from splitbrain.configuration.cluster import Node
-from splitbrain.configuration.diagnostics import Diagnostic, InputError
+from splitbrain.configuration.diagnostics import Diagnostic, Severity
 from splitbrain.configuration.facts import Directory, Facts
 from splitbrain.configuration.process import Storage
+from splitbrain.configuration.rules.assumptions import FORGETS, SHARES_FILES, UNAVAILABLE
 from splitbrain.configuration.rules.causes import finding
+from splitbrain.configuration.rules.inputs import require_address
 from splitbrain.configuration.rules.reachability import is_loopback, is_machine
-from splitbrain.configuration.settings import Platform
+from splitbrain.configuration.rules.runner import rule
+from splitbrain.configuration.settings import Platform, Setting
+from splitbrain.configuration.shell.filesystem import FileSystem
 
 
 def findings(servers: Sequence[Facts]) -> Iterator[tuple[Facts, Diagnostic]]:
-    """Yield the findings of each server. A directory whose storage is unknown has none."""
+    """Yield the findings, each with a server that it concerns."""
     owners: dict[object, Facts] = {}
-    for server, directory in ((s, directory) for s in servers for directory in s.directories):
-        with suppress(InputError):
-            yield from ((server, found) for found in _durability(server.node, directory))
-            key = directory.exclusive and _location(server, directory)
-            if key and (other := owners.setdefault(key, server)).node is not server.node:
-                for found in _shared(server, other, directory, servers):
-                    yield from ((server, found), (other, found))
+    for server in servers:
+        for directory in server.directories:
+            for found in _data_is_not_kept(server.node, directory):
+                yield server, found
+            for found in _data_directory_is_read_only(server.node, directory):
+                yield server, found
+            concerned = [server]
+            for found in _servers_share_data_directory(
+                server, directory, servers, owners, concerned
+            ):
+                yield from ((each, found) for each in concerned)
+
+
+@rule(SHARES_FILES)
+def _servers_share_data_directory(
+    server: Facts,
+    directory: Directory,
+    servers: Sequence[Facts],
+    owners: dict[object, Facts],
+    concerned: list[Facts],
+) -> Iterator[Diagnostic]:
+    """Two servers lock or overwrite each other's files.
+
+    `owners` receives the first server at each location, and `concerned` the other of the two.
+    """
+    if not directory.exclusive or len(servers) < 2:
+        return
+    if server.node.contained:
+        _require_root(server.node, directory)
+    key = _location(server, directory)
+    if key and (other := owners.setdefault(key, server)).node is not server.node:
+        concerned.append(other)
+        yield from _shared(server, other, directory, servers)
+    elif server.node.contained:
+        _require_own_volume(server, directory, servers)
+
+
+def _require_own_volume(server: Facts, directory: Directory, servers: Sequence[Facts]) -> None:
+    """Raise if an unset variable can make a directory that of another container."""
+    storage = _storage(server.node, directory)
+    name = storage.source.name
+    variables = tuple(re.findall(r"\$\{([^{}]*)\}", name))
+    if not variables:
+        return
+    # Different literal endings keep two directories apart, as in ${DATA}/1 and ${DATA}/2.
+    ending = name.rpartition("}")[2]
+    for other in servers:
+        if other.node is server.node or not other.node.contained:
+            continue
+        names = (other.node.storage(own.path).source.name for own in other.directories)
+        if any(own and own.endswith(ending) for own in names):
+            require_address(server.node, Setting("the data volume", name, storage.place, variables))
+
+
+def _require_root(node: Node, directory: Directory) -> None:
+    """Raise if a variable decides on which file system a directory is."""
+    if node.volume:
+        return
+    if directory.unknown:
+        raise directory.unknown
+    if re.match(r"\s*/?\$", directory.path):
+        require_address(node, directory.setting)
+
+
+def _storage(node: Node, directory: Directory) -> Storage:
+    _require_root(node, directory)
+    return node.storage(directory.path)
 
 
 def _is_hidden(node: Node, directory: Directory) -> bool:
@@ -32,16 +95,36 @@ def _is_hidden(node: Node, directory: Directory) -> bool:
     )
 
 
-def _durability(node: Node, directory: Directory) -> Iterator[Diagnostic]:
+def _may_have_read_only_mount(node: Node) -> bool:
+    if node.volume or not isinstance(node.files, FileSystem):
+        return True
+    return any(mount.storage and mount.storage.read_only for mount in node.files.provided.mounts)
+
+
+@rule(UNAVAILABLE)
+def _data_directory_is_read_only(node: Node, directory: Directory) -> Iterator[Diagnostic]:
+    """A container cannot store its data."""
+    if not (node.contained and _may_have_read_only_mount(node)):
+        return
+    volume = _storage(node, directory)
+    if volume.read_only and volume != node.storage("/") and not _is_hidden(node, directory):
+        message = f"{directory.path} is mounted read-only, so the server cannot store its data"
+        yield finding("storage/read-only", volume.place, message, "Mount it writable.")
+
+
+@rule(FORGETS)
+def _data_is_not_kept(node: Node, directory: Directory) -> Iterator[Diagnostic]:
+    """A reboot empties the data directory, or a new container starts without it."""
     path = directory.path
     setting = directory.setting
     if not node.contained:
+        _require_root(node, directory)
         if setting and not (node.image or node.volume) and re.match(r"\s*/tmp(?:/|$)", path):
             message = f"{setting.name} is in /tmp, which a reboot or a periodic clean-up may empty"
             fix = "Use a permanent directory."
             yield finding("storage/temporary-directory", setting.place, message, fix, "warning")
         return
-    volume = node.storage(path)
+    volume = _storage(node, directory)
     fix = f"Mount a volume at {path}."
     if volume == node.storage("/"):
         for usual in directory.usual:
@@ -53,11 +136,7 @@ def _durability(node: Node, directory: Directory) -> Iterator[Diagnostic]:
                 yield finding("storage/no-volume", other.place, message, fix, "warning")
                 return
         yield from no_volume(node, volume)
-    elif not _is_hidden(node, directory):
-        if volume.read_only:
-            message = f"{path} is mounted read-only, so the server cannot store its data"
-            yield finding("storage/read-only", volume.place, message, "Mount it writable.")
-    elif volume.kind == "persistent":
+    elif _is_hidden(node, directory) and volume.kind == "persistent":
         message = (
             f"the image mounts an anonymous volume at {path}, inside this one, so a new container"
             " may start empty"
@@ -124,5 +203,5 @@ def _shared(
         f" so {'' if on_one_host else 'on one host '}they lock or overwrite each other's files"
     )
     fix = "Give each server its own."
-    rule = "storage/shared-directory"
-    yield finding(rule, place, message, fix, "error" if on_one_host else "warning")
+    severity: Severity = "error" if on_one_host else "warning"
+    yield finding("storage/shared-directory", place, message, fix, severity)

@@ -13,6 +13,7 @@ from splitbrain.configuration.diagnostics import Diagnostic, InputError, Unknown
 from splitbrain.configuration.health import Health, facts_of, of_majority
 from splitbrain.configuration.images import split_reference
 from splitbrain.configuration.observations import Down
+from splitbrain.configuration.rules.assumptions import NO_KNOWN_EFFECT, SEARCHED
 from splitbrain.configuration.rules.quorum import (
     Member,
     is_local,
@@ -20,6 +21,7 @@ from splitbrain.configuration.rules.quorum import (
     shared_hosts,
     voter_warnings,
 )
+from splitbrain.configuration.rules.runner import rule
 from splitbrain.configuration.schema import Value, assumed, derived
 from splitbrain.configuration.settings import Guess, Platform, Setting
 from splitbrain.configuration.system import CheckSpec, Values
@@ -427,6 +429,7 @@ def _assumptions(
         yield "data_dir survives a restart"
 
 
+@rule(NO_KNOWN_EFFECT)
 def _server_restarts_empty(spec: CheckSpec, given: Values) -> Iterator[Diagnostic]:
     """A restarted server has forgotten its log and its votes."""
     if "ephemeral" in spec.parameters and "ephemeral" not in given:
@@ -441,6 +444,7 @@ def _latent_risks(spec: CheckSpec, voters: Sequence[Node], given: Values) -> Ite
     yield from _stopped_servers_leave(spec, voters, given)
 
 
+@rule(SEARCHED)
 def _bootstrap_mode_is_left_on(spec: CheckSpec, given: Values) -> Iterator[Diagnostic]:
     """A server that has lost its data starts a second cluster."""
     expects = spec.parameters[EXPECT].value.split(",")
@@ -452,6 +456,7 @@ def _bootstrap_mode_is_left_on(spec: CheckSpec, given: Values) -> Iterator[Diagn
         yield Diagnostic(LEFT_ON, "warning", spec.location(EXPECT), message, fix)
 
 
+@rule(SEARCHED)
 def _stopped_servers_leave(
     spec: CheckSpec, voters: Sequence[Node], given: Values
 ) -> Iterator[Diagnostic]:

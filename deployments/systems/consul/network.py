@@ -10,9 +10,12 @@ from attrs import evolve
 from splitbrain.configuration.cluster import Cluster, Node
 from splitbrain.configuration.diagnostics import Diagnostic, Severity
 from splitbrain.configuration.facts import Address, Directory, Facts
+from splitbrain.configuration.rules.assumptions import APART
 from splitbrain.configuration.rules.causes import finding
+from splitbrain.configuration.rules.inputs import require_address, require_comparable, require_known
 from splitbrain.configuration.rules.quorum import parse_address
 from splitbrain.configuration.rules.reachability import is_bridged, is_loopback, is_remote_ip
+from splitbrain.configuration.rules.runner import rule
 from splitbrain.configuration.settings import items, unfilled
 from splitbrain.configuration.system import Values
 from splitbrain.models.systems.consul import pitfalls
@@ -41,6 +44,9 @@ def facts(cluster: Cluster, given: Values) -> Iterator[Facts]:
     # A join's own port is not known here, so only a port that all servers share is compared.
     gossip, *others = {pitfalls.ports(node)[1] for node in servers} or {""}
     gossip = "" if others else gossip
+    used = [*ADDRESSES, "ports.server", "ports.serf_lan"]
+    if not joined:
+        used += JOINS
     for node in servers:
         settings = node.document.settings
         ports = pitfalls.ports(node)
@@ -62,6 +68,7 @@ def facts(cluster: Cluster, given: Values) -> Iterator[Facts]:
             directories=(Directory(path, directory, path == "/consul/data"),) if path else (),
             quorum_probes=_QUORUM_PROBES if expectation(node).value > 1 else "",
             refusals=(*_address_is_invalid(node), *_gossip_key_is_invalid(node)),
+            address_settings=tuple(map(settings.get, used)),
         )
 
 
@@ -83,6 +90,7 @@ def findings(cluster: Cluster) -> Iterator[Diagnostic]:
     yield from pitfalls.findings(servers)
 
 
+@rule(APART)
 def _gossip_key_is_invalid(node: Node) -> Iterator[Diagnostic]:
     """A server exits on a key of the wrong form. A secret is taken to have the right one.
 
@@ -98,6 +106,7 @@ def _gossip_key_is_invalid(node: Node) -> Iterator[Diagnostic]:
         yield finding("startup/invalid-key", key.place, message, "Run consul keygen.", severity)
 
 
+@rule(APART)
 def _address_is_invalid(node: Node) -> Iterator[Diagnostic]:
     """A server exits on a host name or a wildcard where it needs an IP address.
 
@@ -113,6 +122,7 @@ def _address_is_invalid(node: Node) -> Iterator[Diagnostic]:
             message = f"{name} is {host}, with which Consul does not start"
             fix = 'Use an IP address of the server, or {{ GetInterfaceIP "eth0" }}.'
             yield finding("startup/invalid-address", setting.place, message, fix)
+    require_address(node, *map(node.document.settings.get, (*ADDRESSES, "client_addr")))
 
 
 def _endpoint(node: Node) -> tuple[str, ...]:
@@ -128,6 +138,7 @@ def _may_share_host(servers: Sequence[Node]) -> bool:
     return local or len(endpoints) > 1 or any(len(endpoint) > 1 for endpoint in endpoints)
 
 
+@rule(APART)
 def _servers_join_on_the_wrong_port(servers: Sequence[Node]) -> Iterator[Diagnostic]:
     """No join succeeds, because the RPC and HTTP ports do not speak gossip."""
     given = [s for node in servers for name in JOINS if (s := SCHEMA.find(node, name))]
@@ -138,6 +149,7 @@ def _servers_join_on_the_wrong_port(servers: Sequence[Node]) -> Iterator[Diagnos
         yield finding("network/wrong-port", given[0].place, message, "Omit the port, or use 8301.")
 
 
+@rule(APART)
 def _servers_share_an_identity(servers: Sequence[Node], name: str) -> Iterator[Diagnostic]:
     """Servers with the same node name or id refuse to join each other."""
     values = [literal(node, name) for node in servers]
@@ -146,8 +158,12 @@ def _servers_share_an_identity(servers: Sequence[Node], name: str) -> Iterator[D
             message = f"several servers have the same {name}, so they refuse to join each other"
             place = node.document.settings[name].place
             yield finding("identity/duplicate-name", place, message, "Give each its own.")
+    if len(servers) > 1:
+        for node in servers:
+            require_address(node, SCHEMA.find(node, name))
 
 
+@rule(APART)
 def _servers_share_a_host_name(servers: Sequence[Node]) -> Iterator[Diagnostic]:
     """Servers without node names take their host names, and equal ones do not join."""
     unnamed = [n for n in servers if is_bridged(n) and not SCHEMA.find(n, "node_name")]
@@ -165,6 +181,7 @@ def _servers_share_a_host_name(servers: Sequence[Node]) -> Iterator[Diagnostic]:
             )
 
 
+@rule(APART)
 def _gossip_keys_differ(servers: Sequence[Node]) -> Iterator[Diagnostic]:
     """The servers cannot decrypt each other's gossip, and do not join."""
     keys = [node.document.settings.get("encrypt") for node in servers]
@@ -186,3 +203,7 @@ def _gossip_keys_differ(servers: Sequence[Node]) -> Iterator[Diagnostic]:
             message,
             "Set encrypt to the same value on each.",
         )
+    elif lacking and not migrating:
+        require_known(*keys)
+    else:
+        require_comparable([key for key in keys if key])

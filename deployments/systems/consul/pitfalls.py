@@ -5,7 +5,7 @@ from collections.abc import Iterator, Sequence
 
 from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.diagnostics import Diagnostic
-from splitbrain.configuration.rules.assumptions import NO_REJOIN
+from splitbrain.configuration.rules.assumptions import APART, NO_REJOIN
 from splitbrain.configuration.rules.causes import finding
 from splitbrain.configuration.rules.pitfalls import (
     Agreement,
@@ -17,6 +17,7 @@ from splitbrain.configuration.rules.pitfalls import (
     plain,
 )
 from splitbrain.configuration.rules.reachability import extra_interface, is_bridged, is_machine
+from splitbrain.configuration.rules.runner import rule
 from splitbrain.models.systems.consul.servers import joins
 from splitbrain.models.systems.consul.settings import ADDRESSES
 
@@ -53,6 +54,7 @@ def ports(node: Node) -> list[str]:
     return [plain(s) if (s := by_name(node, name)) else port for name, port in defaults.items()]
 
 
+@rule(APART)
 def _server_advertises_its_bridge_address(
     node: Node, servers: Sequence[Node]
 ) -> Iterator[Diagnostic]:
@@ -66,6 +68,7 @@ def _server_advertises_its_bridge_address(
         yield finding("network/container-address", node.place, message, fix, "warning")
 
 
+@rule(APART)
 def _server_has_several_private_addresses(node: Node) -> Iterator[Diagnostic]:
     """A server exits unless it is told which address to advertise."""
     variables = node.process.environment if node.process else {}
@@ -80,6 +83,7 @@ def _server_has_several_private_addresses(node: Node) -> Iterator[Diagnostic]:
         yield finding("network/ambiguous-address", node.place, message, fix, "warning")
 
 
+@rule(APART)
 def _port_is_published_under_another_number(
     node: Node, servers: Sequence[Node]
 ) -> Iterator[Diagnostic]:

@@ -1,20 +1,30 @@
 """Warnings about roles, storage and settings that the searches do not cover."""
 
 from collections.abc import Iterator, Sequence
-from contextlib import suppress
 
 from splitbrain.configuration.cluster import Cluster, Node
-from splitbrain.configuration.diagnostics import Diagnostic, InputError
+from splitbrain.configuration.diagnostics import Diagnostic
+from splitbrain.configuration.rules.assumptions import (
+    LOSES_DATA,
+    NO_KNOWN_EFFECT,
+    SEARCHED,
+    UNAVAILABLE,
+)
+from splitbrain.configuration.rules.inputs import require_known
 from splitbrain.configuration.rules.pitfalls import Pitfall, harmful, one_of
+from splitbrain.configuration.rules.runner import rule
 from splitbrain.models.systems.elasticsearch import hosts, network, pitfalls
 from splitbrain.models.systems.elasticsearch.nodes import (
     eligible,
     ephemeral,
+    may_be_eligible,
     standalone,
 )
 
 _UNSAFE = [
-    Pitfall(name, one_of(value), consequence, "Remove it.", "elasticsearch/unsafe-setting")
+    Pitfall(
+        name, one_of(value), consequence, "Remove it.", "elasticsearch/unsafe-setting", LOSES_DATA
+    )
     for name, value, consequence in (
         ("index.number_of_replicas", "0", "each shard has one copy, which is lost with its node"),
         ("index.translog.durability", "async", "a crash loses the last acknowledged writes"),
@@ -26,21 +36,21 @@ _RECOVERY = ("gateway.recover_after_nodes", "gateway.recover_after_data_nodes")
 
 def findings(cluster: Cluster) -> Iterator[Diagnostic]:
     """Yield the findings of a cluster that is searched."""
-    with suppress(InputError):
-        yield from network.findings(cluster.servers)
-    with suppress(InputError):
-        yield from pitfalls.findings(cluster.servers)
+    yield from network.findings(cluster.servers)
+    yield from pitfalls.findings(cluster.servers)
     for node in cluster.servers:
         yield from harmful([node], _UNSAFE)
         for name in _RECOVERY:
             yield from _recovery_waits_for_absent_nodes(node, name, cluster.size or 0)
 
 
+@rule(UNAVAILABLE)
 def _recovery_waits_for_absent_nodes(node: Node, name: str, size: int) -> Iterator[Diagnostic]:
     """No index is ever recovered, because the gateway waits for more nodes than there are."""
     setting = node.document.settings.get(name)
     if not setting or size <= 1:
         return
+    require_known(setting)
     if setting.text.isdecimal() and int(setting.text[:9]) > size:
         message = f"{setting.name} exceeds the {size} nodes, so no index is ever recovered"
         yield Diagnostic(
@@ -50,23 +60,22 @@ def _recovery_waits_for_absent_nodes(node: Node, name: str, size: int) -> Iterat
 
 def one_voter(nodes: Sequence[Node]) -> Iterator[Diagnostic]:
     """Yield the warnings for a cluster with one master-eligible node."""
-    with suppress(InputError):
-        for voter in filter(eligible, nodes):
-            yield from pitfalls.discovery_relies_on_multicast(voter, in_cluster=len(nodes) > 1)
-            yield from _node_ignores_its_seed_hosts(voter)
-            if len(nodes) > 1:
-                yield from _all_nodes_stop_with_the_master(voter, len(nodes))
-                yield from network.findings(nodes)
-    with suppress(InputError):
-        yield from _only_master_restarts_empty(nodes)
+    for voter in filter(may_be_eligible, nodes):
+        yield from pitfalls.discovery_relies_on_multicast(voter, in_cluster=len(nodes) > 1)
+        yield from _node_ignores_its_seed_hosts(voter)
+        if len(nodes) > 1:
+            yield from _all_nodes_stop_with_the_master(voter, len(nodes))
+            yield from network.findings(nodes)
+    yield from _only_master_restarts_empty(nodes)
 
 
+@rule(SEARCHED)
 def _node_ignores_its_seed_hosts(voter: Node) -> Iterator[Diagnostic]:
     """A node in single-node mode forms a cluster of its own beside the one that it lists."""
     alone = standalone(voter)
     if not alone:
         return
-    others = {host for host, _ in hosts.seeds(voter) if not hosts.reaches(host, voter)}
+    others = {host for host, _ in hosts.comparable_seeds(voter) if not hosts.reaches(host, voter)}
     if others - {hosts.LOOPBACK}:
         message = (
             f"{alone.name} is {alone.text}, so the node ignores its seed hosts and forms a"
@@ -76,6 +85,7 @@ def _node_ignores_its_seed_hosts(voter: Node) -> Iterator[Diagnostic]:
         yield Diagnostic("elasticsearch/separate-bootstrap", "warning", alone.place, message, fix)
 
 
+@rule(SEARCHED)
 def _all_nodes_stop_with_the_master(voter: Node, size: int) -> Iterator[Diagnostic]:
     """No other node can take over from the only master-eligible one."""
     if eligible(voter):
@@ -84,6 +94,7 @@ def _all_nodes_stop_with_the_master(voter: Node, size: int) -> Iterator[Diagnost
         yield Diagnostic("elasticsearch/no-quorum", "warning", voter.place, message, fix)
 
 
+@rule(NO_KNOWN_EFFECT)
 def _only_master_restarts_empty(nodes: Sequence[Node]) -> Iterator[Diagnostic]:
     """A restart loses the cluster state, and all indices with it."""
     if disk := next(filter(None, map(ephemeral, filter(eligible, nodes))), None):

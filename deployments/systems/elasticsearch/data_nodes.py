@@ -1,12 +1,12 @@
 """Counts and places the data nodes, which decide how many copies a shard can have."""
 
 from collections.abc import Iterator, Sequence
-from contextlib import suppress
 
 from attrs import evolve
 
 from splitbrain.configuration.cluster import Node
-from splitbrain.configuration.diagnostics import InputError
+from splitbrain.configuration.diagnostics import Denial, InputError
+from splitbrain.configuration.rules.runner import unchecked
 from splitbrain.configuration.scenarios import TWO_DOWN
 from splitbrain.configuration.schema import Value, derived
 from splitbrain.configuration.system import CheckSpec
@@ -16,13 +16,15 @@ from splitbrain.models.systems.elasticsearch.nodes import eligible, ephemeral, h
 #: all_copies_fail: the rows in which every data node can be down, as in "host-down,two-down".
 FACTS = {"shard_copies": 2, "ephemeral_copies": 0, "all_copies_fail": ""}
 _ONE_COPY = "a fault leaves one of the two copies of each shard with the master"
+_COPY_SURVIVES = Denial(_ONE_COPY, ("data-loss", "availability"))
 
 
 def with_data_nodes(spec: CheckSpec, layers: Layers, voters: int) -> CheckSpec:
     """Add the facts about data nodes to the check of a cluster. voters: 0 if that is unspecified."""
     found: dict[str, Value] = {}
     small = False
-    with suppress(InputError):
+    diagnostics = spec.diagnostics
+    try:
         data = [*filter(holds_data, layers.nodes)]
         small = bool(data) and 0 < voters <= 3 and all(map(eligible, data))
         if lost := [*filter(None, map(ephemeral, data))]:
@@ -32,12 +34,17 @@ def with_data_nodes(spec: CheckSpec, layers: Layers, voters: int) -> CheckSpec:
         counted = all(node.count or not node.workload.replicas for node in data)
         if counted and sum(map(eligible, layers.nodes)) == voters and not layers.running:
             found |= _from_files(data, layers.nodes, "bootstrap_once" in spec.parameters)
+    except InputError as error:
+        diagnostics += (unchecked("a fault takes every copy of a shard", _COPY_SURVIVES, error),)
     if layers.running and len(layers.data) < 2:
         place = [*layers.data, *layers.running][0].place
         found["shard_copies"] = derived(len(layers.data), "the data nodes in _cat/nodes", place)
     assumed = () if small or "shard_copies" in found else (_ONE_COPY,)
     return evolve(
-        spec, parameters={**spec.parameters, **found}, assumptions=(*spec.assumptions, *assumed)
+        spec,
+        parameters={**spec.parameters, **found},
+        assumptions=(*spec.assumptions, *assumed),
+        diagnostics=diagnostics,
     )
 
 

@@ -7,6 +7,7 @@ from ipaddress import ip_address
 from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.diagnostics import Diagnostic, InputError
 from splitbrain.configuration.rules.assumptions import APART, NO_KNOWN_EFFECT
+from splitbrain.configuration.rules.inputs import require_address
 from splitbrain.configuration.rules.quorum import is_local, parse_address
 from splitbrain.configuration.settings import Setting, items, unfilled
 from splitbrain.models.systems.elasticsearch.names import ADDRESSES, HOSTS, NAME, PORTS
@@ -47,6 +48,13 @@ def seeds(node: Node) -> dict[Peer, str]:
     port = own_port(node)
     named = [entry for entry in entries(node) if entry.lower() not in _BLANK]
     return {_peer(setting, entry, port): entry for entry in named} if setting else {}
+
+
+def comparable_seeds(node: Node) -> dict[Peer, str]:
+    """Like `seeds`, but empty if the platform fills them in, so that no rule can compare them."""
+    setting = SCHEMA.find(node, HOSTS)
+    require_address(node, setting)
+    return {} if setting and setting.missing else seeds(node)
 
 
 def doubtful_entries(node: Node) -> int:

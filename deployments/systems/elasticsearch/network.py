@@ -6,9 +6,17 @@ from contextlib import suppress
 from splitbrain.configuration.cluster import Cluster, Node
 from splitbrain.configuration.diagnostics import Diagnostic, InputError, Severity
 from splitbrain.configuration.facts import Address, Directory, Facts
+from splitbrain.configuration.rules.assumptions import APART
 from splitbrain.configuration.rules.causes import finding
+from splitbrain.configuration.rules.inputs import (
+    known_text,
+    require_address,
+    require_comparable,
+    require_known,
+)
 from splitbrain.configuration.rules.pitfalls import amount, by_name, plain
 from splitbrain.configuration.rules.reachability import are_apart, is_loopback, is_remote_ip
+from splitbrain.configuration.rules.runner import rule
 from splitbrain.configuration.settings import Setting, items
 from splitbrain.configuration.system import Values
 from splitbrain.models.systems.elasticsearch import bootstrap, hosts, names
@@ -18,10 +26,11 @@ from splitbrain.models.systems.elasticsearch.nodes import (
     eligible,
     holds_data,
     in_container,
+    may_be_eligible,
     standalone,
 )
 from splitbrain.models.systems.elasticsearch.releases import release, runs_zen2
-from splitbrain.models.systems.elasticsearch.settings import SCHEMA
+from splitbrain.models.systems.elasticsearch.settings import SCHEMA, listed
 from splitbrain.traces.characters import printable
 
 _TLS = "xpack.security.transport.ssl.enabled"
@@ -29,41 +38,69 @@ _DEFAULT_NAMES = ("elasticsearch", "opensearch", "docker-cluster")
 
 
 def facts(cluster: Cluster, given: Values) -> Iterator[Facts]:
-    """Yield the facts about each node. One with an unresolved role or list has none."""
-    nodes = cluster.servers
-    provided = any(SCHEMA.find(node, names.PROVIDERS) for node in nodes)
-    for node in nodes:
-        with suppress(InputError):
-            joins = not standalone(node)
-            setting = SCHEMA.find(node, names.HOSTS)
-            # Before version 2, multicast also finds the nodes.
-            seeds = hosts.seeds(node) if joins and _since_2(node) and not provided else ()
-            ports = filter(None, map(node.document.settings.get, names.PORTS))
-            port = "" if any(s.missing for s in ports) else str(hosts.own_port(node))
-            # Several nodes take subdirectories of one path, by default before version 5.
-            alone = "node.max_local_storage_nodes" not in node.document.settings
-            alone &= runs_zen2(node) or not () < release(node) < (5,)
-            path = SCHEMA.find(node, names.DATA_PATH)
-            paths = data_paths(node) if in_container(node) or not path else items(path)
-            quorum = (
-                len(bootstrap.entries(node)) > 1 or amount(plain(by_name(node, names.MINIMUM))) > 1
-            )
-            yield Facts(
-                node,
-                _addresses(node, "bind", port) or (Address("", port, node.place, ""),),
-                advertised=_published(node),
-                peers=tuple(
-                    Address(h, str(p), setting.place, setting.name) for h, p in seeds if setting
-                ),
-                seeds=True,
-                remote=joins and _has_remote_seeds(node),
-                directories=tuple(
-                    Directory(own, path, exclusive=alone)
-                    for own in (paths if eligible(node) or holds_data(node) else ())
-                ),
-                quorum_probes=master_probes(node) if quorum and eligible(node) else "",
-                essential=eligible(node),
-            )
+    """Yield the facts about each node."""
+    provided = any(SCHEMA.find(node, names.PROVIDERS) for node in cluster.servers)
+    for node in cluster.servers:
+        settings = node.document.settings
+        ports = [*filter(None, map(settings.get, names.PORTS))]
+        port = "" if any(s.missing for s in ports) else str(hosts.own_port(node))
+        seeds = _known_seeds(node)
+        # Before version 2, multicast also finds the nodes.
+        needs_seeds = _since_2(node) and not provided
+        is_voter = may_be_eligible(node)
+        yield Facts(
+            node,
+            _addresses(node, "bind", port) or (Address("", port, node.place, ""),),
+            advertised=_published(node),
+            peers=seeds if needs_seeds else (),
+            seeds=True,
+            remote=bool(seeds) and _has_remote_seeds(node),
+            directories=_directories(node),
+            quorum_probes=master_probes(node) if is_voter and _may_need_quorum(node) else "",
+            essential=is_voter,
+            address_settings=(
+                _address_setting(node, "bind"),
+                _address_setting(node, "publish"),
+                SCHEMA.find(node, names.HOSTS),
+                SCHEMA.find(node, names.TYPE),
+                *ports,
+            ),
+        )
+
+
+def _known_seeds(node: Node) -> tuple[Address, ...]:
+    setting = SCHEMA.find(node, names.HOSTS)
+    try:
+        if not setting or standalone(node):
+            return ()
+        seeds = hosts.seeds(node)
+    except InputError:
+        return ()  # The rules that need the seed hosts report it.
+    return tuple(Address(host, str(port), setting.place, setting.name) for host, port in seeds)
+
+
+def _may_need_quorum(node: Node) -> bool:
+    try:
+        minimum = amount(known_text(by_name(node, names.MINIMUM)))
+        return minimum > 1 or len(bootstrap.entries(node)) > 1
+    except InputError:
+        return True
+
+
+def _directories(node: Node) -> tuple[Directory, ...]:
+    """A node whose roles are unknown may keep data."""
+    with suppress(InputError):
+        if not (eligible(node) or holds_data(node)):
+            return ()
+    # Several nodes take subdirectories of one path, by default before version 5.
+    alone = "node.max_local_storage_nodes" not in node.document.settings
+    alone &= runs_zen2(node) or not () < release(node) < (5,)
+    setting = SCHEMA.find(node, names.DATA_PATH)
+    if setting and (setting.missing or setting.value is None or not in_container(node)):
+        paths = [*listed(setting)]
+    else:
+        paths = data_paths(node)
+    return tuple(Directory(path, setting, exclusive=alone) for path in paths)
 
 
 def master_probes(node: Node) -> str:
@@ -81,14 +118,18 @@ def _published(node: Node) -> tuple[Address, ...]:
     return tuple(address for address in best if address.host and len(best) == 1)
 
 
+def _address_setting(node: Node, use: str) -> Setting | None:
+    order = (f"transport.{use}_host", "transport.host", f"network.{use}_host", "network.host")
+    return next(filter(None, map(node.document.settings.get, order)), None)
+
+
 def _addresses(node: Node, use: str, port: str) -> tuple[Address, ...]:
     """Return the addresses that a node binds or publishes. Special values such as _site_ are ""."""
-    order = (f"transport.{use}_host", "transport.host", f"network.{use}_host", "network.host")
-    setting = next(filter(None, map(node.document.settings.get, order)), None)
+    setting = _address_setting(node, use)
     if not (setting and setting.value) or setting.missing:
         return ()
-    listed = ("localhost" if host.startswith("_local") else host for host in items(setting))
-    known = (host if is_loopback(host) or is_remote_ip(host) else "" for host in listed)
+    named = ("localhost" if host.startswith("_local") else host for host in items(setting))
+    known = (host if is_loopback(host) or is_remote_ip(host) else "" for host in named)
     return tuple(Address(host, port, setting.place, setting.name) for host in known)
 
 
@@ -107,17 +148,18 @@ def findings(nodes: Sequence[Node]) -> Iterator[Diagnostic]:
     yield from _restarted_node_has_no_seed_hosts(nodes)
     yield from _master_service_does_not_exist(nodes)
     if not any(SCHEMA.find(node, names.PROVIDERS) for node in nodes):
-        yield from [
-            *_seed_hosts_have_the_http_port(nodes)
-        ] or _seed_hosts_lead_to_no_other_container(nodes)
+        yield from _seed_hosts_have_the_http_port(nodes) or _seed_hosts_lead_to_no_other_container(
+            nodes
+        )
 
 
 def _has_remote_seeds(node: Node) -> bool:
-    peers = [peer for peer in hosts.seeds(node) if not is_loopback(peer[0])]
+    peers = [peer for peer in hosts.comparable_seeds(node) if not is_loopback(peer[0])]
     # Nodes with the same port are on different hosts.
     return len({port for _, port in peers}) < len(peers) or any(is_remote_ip(h) for h, _ in peers)
 
 
+@rule(APART)
 def _node_listens_on_loopback_by_default(node: Node) -> Iterator[Diagnostic]:
     """No other machine reaches the node.
 
@@ -135,13 +177,14 @@ def _since_2(node: Node) -> bool:
     return runs_zen2(node) or release(node) >= (2,)
 
 
+@rule(APART)
 def _seed_hosts_have_the_http_port(nodes: Sequence[Node]) -> Iterator[Diagnostic]:
     """No node discovers another.
 
     One working seed host is enough. Before version 2, multicast also finds the nodes.
     """
     voters = [*filter(eligible, nodes)]
-    peers = {peer for node in voters for peer in hosts.seeds(node)}
+    peers = {peer for node in voters for peer in hosts.comparable_seeds(node)}
     setting = next((s for node in voters for s in SCHEMA.all(node, names.HOSTS)), None)
     unicast = all(map(_since_2, voters))
     if not (setting and peers and unicast):
@@ -150,6 +193,7 @@ def _seed_hosts_have_the_http_port(nodes: Sequence[Node]) -> Iterator[Diagnostic
     transport = {str(hosts.own_port(node)) for node in voters}
     if any(str(port) in transport for _, port in peers):
         return
+    require_known(*(node.document.settings.get("http.port") for node in voters))
     if all(str(port) in http for _, port in peers):
         message = f"{setting.name} lists the HTTP port, on which nodes do not discover each other"
         yield finding(
@@ -160,10 +204,11 @@ def _seed_hosts_have_the_http_port(nodes: Sequence[Node]) -> Iterator[Diagnostic
         )
 
 
+@rule(APART)
 def _seed_hosts_lead_to_no_other_container(nodes: Sequence[Node]) -> Iterator[Diagnostic]:
     """Each container lists only itself, or names that do not resolve."""
     setting = next((s for node in nodes for s in SCHEMA.all(node, names.HOSTS)), None)
-    seeds = [(node, *peer) for node in nodes for peer in hosts.seeds(node)]
+    seeds = [(node, *peer) for node in nodes for peer in hosts.comparable_seeds(node)]
     if not (setting and seeds and are_apart(nodes) and all(map(_since_2, nodes))):
         return
     if not all(node.workload.aliases and node.workload.private_network for node in nodes):
@@ -191,6 +236,7 @@ def _has(node: Node, host: str) -> bool:
     return host in workload.aliases and not (_is_pod(node) and host == workload.hostname)
 
 
+@rule(APART)
 def _master_service_does_not_exist(nodes: Sequence[Node]) -> Iterator[Diagnostic]:
     """The nodes find no master.
 
@@ -209,11 +255,12 @@ def _master_service_does_not_exist(nodes: Sequence[Node]) -> Iterator[Diagnostic
             yield finding("network/unknown-peer", seed.place, message, fix, "warning")
 
 
+@rule(APART)
 def _node_publishes_its_bridge_address(node: Node, nodes: Sequence[Node]) -> Iterator[Diagnostic]:
     """Nodes on other machines cannot reach a Docker container at its own address."""
     workload = node.workload
     settings = node.document.settings
-    peers = {host for host, _ in hosts.seeds(node)} - {hosts.LOOPBACK}
+    peers = {host for host, _ in hosts.comparable_seeds(node)} - {hosts.LOOPBACK}
     remote = peers and all(is_remote_ip(h) and not any(_has(n, h) for n in nodes) for h in peers)
     bridged = workload.private_network and workload.published is not None and len(nodes) == 1
     if remote and bridged and not any(name.endswith("publish_host") for name in settings):
@@ -230,11 +277,13 @@ def _node_publishes_its_bridge_address(node: Node, nodes: Sequence[Node]) -> Ite
         )
 
 
+@rule(APART)
 def _node_publishes_address_of_another(node: Node, nodes: Sequence[Node]) -> Iterator[Diagnostic]:
     """The others connect to the wrong container."""
     setting = next(filter(None, map(node.document.settings.get, names.ADDRESSES)), None)
     if not (setting and node.workload.private_network):
         return
+    require_address(node, setting)
     host = setting.text.lower()
     if not (setting.missing or _has(node, host)) and any(_has(other, host) for other in nodes):
         message = f"{setting.name} is the address of another node"
@@ -242,6 +291,7 @@ def _node_publishes_address_of_another(node: Node, nodes: Sequence[Node]) -> Ite
         yield finding("network/wrong-advertised", setting.place, message, fix, "warning")
 
 
+@rule(APART)
 def _nodes_have_no_discovery(nodes: Sequence[Node]) -> Iterator[Diagnostic]:
     """Before version 7, nodes without seed hosts may each become the master of their own cluster."""
     finders = (names.HOSTS, names.PROVIDERS, names.TYPE)
@@ -251,6 +301,7 @@ def _nodes_have_no_discovery(nodes: Sequence[Node]) -> Iterator[Diagnostic]:
     if any(n.process and n.process.image and "kubernetes" in n.process.image.text for n in nodes):
         return
     multicast = nodes[0].document.settings.get("discovery.zen.ping.multicast.enabled")
+    require_known(multicast)
     if multicast:
         is_isolated = multicast.text == "false"
     else:
@@ -261,6 +312,7 @@ def _nodes_have_no_discovery(nodes: Sequence[Node]) -> Iterator[Diagnostic]:
         yield finding("network/no-seeds", place, message, "List the master-eligible nodes.")
 
 
+@rule(APART)
 def _restarted_node_has_no_seed_hosts(nodes: Sequence[Node]) -> Iterator[Diagnostic]:
     """Nodes that have a master stop probing, so one that restarts must find them itself."""
     finders = (names.HOSTS, names.PROVIDERS, names.TYPE)
@@ -281,11 +333,10 @@ def _tls_settings(nodes: Sequence[Node]) -> dict[Node, Setting | None]:
     return {node: node.document.settings.get(_TLS) for node in own}
 
 
+@rule(APART)
 def _only_some_nodes_use_tls(nodes: Sequence[Node]) -> Iterator[Diagnostic]:
     """Nodes with and without TLS cannot connect to each other."""
     settings = _tls_settings(nodes)
-    if any(s and s.missing for s in settings.values()):
-        return
     if any(s and s.text == "true" for s in settings.values()):
         for node, setting in settings.items():
             if setting and (setting.missing or setting.text == "true"):
@@ -294,8 +345,10 @@ def _only_some_nodes_use_tls(nodes: Sequence[Node]) -> Iterator[Diagnostic]:
             severity: Severity = "error" if eligible(node) and node.process else "warning"
             fix = "Set it on every node."
             yield finding("security/tls-mismatch", node.place, message, fix, severity)
+    require_comparable([*settings.values()])
 
 
+@rule(APART)
 def _security_is_on_without_tls(node: Node, nodes: Sequence[Node]) -> Iterator[Diagnostic]:
     """The node fails a bootstrap check, and does not start."""
     security = node.document.settings.get("xpack.security.enabled")
@@ -304,14 +357,15 @@ def _security_is_on_without_tls(node: Node, nodes: Sequence[Node]) -> Iterator[D
     settings = _tls_settings(nodes)
     if node not in settings or any(s and s.text == "true" for s in settings.values()):
         return
-    if any(s and s.missing for s in settings.values()):
-        return
+    require_known(security)
     if security.text == "true":
+        require_known(settings[node])
         message = f"{security.name} is true without {_TLS}, which fails a bootstrap check"
         fix = "Enable TLS between the nodes."
         yield finding("security/no-certificate", security.place, message, fix, "warning")
 
 
+@rule(APART)
 def _cluster_names_differ(nodes: Sequence[Node]) -> Iterator[Diagnostic]:
     """The other nodes reject a voter that lacks their cluster name."""
     voters = filter(eligible, nodes)
@@ -321,3 +375,4 @@ def _cluster_names_differ(nodes: Sequence[Node]) -> Iterator[Diagnostic]:
         if custom and not setting:
             message = f"this node lacks the {names.CLUSTER} of the others, so they reject it"
             yield finding("identity/cluster-differs", node.place, message, "Set it on every node.")
+    require_comparable([SCHEMA.find(node, names.CLUSTER) for node in nodes])

@@ -22,6 +22,14 @@ def eligible(node: Node) -> bool:
     return boolean(master) if master else not enabled(node, names.CLIENT)
 
 
+def may_be_eligible(node: Node) -> bool:
+    """Whether a node is master-eligible, or its roles are unknown."""
+    try:
+        return eligible(node)
+    except InputError:
+        return True
+
+
 def voting_only(node: Node) -> Setting | None:
     """Return the setting that makes a node voting-only, if there is one."""
     if roles := known(node, names.ROLES):

@@ -4,8 +4,16 @@ from collections.abc import Iterator, Sequence
 
 from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.diagnostics import Diagnostic
-from splitbrain.configuration.rules.assumptions import LOSES_DATA, NO_COPY, NO_RECOVERY
+from splitbrain.configuration.rules.assumptions import (
+    APART,
+    LOSES_DATA,
+    NO_COPY,
+    NO_RECOVERY,
+    SEARCHED,
+    UNAVAILABLE,
+)
 from splitbrain.configuration.rules.causes import finding
+from splitbrain.configuration.rules.inputs import known_text, require_address
 from splitbrain.configuration.rules.pitfalls import (
     HARMFUL,
     Pitfall,
@@ -18,6 +26,7 @@ from splitbrain.configuration.rules.pitfalls import (
     short_timeout,
 )
 from splitbrain.configuration.rules.reachability import extra_interface, is_bridged, is_remote_ip
+from splitbrain.configuration.rules.runner import rule
 from splitbrain.configuration.settings import Setting, items
 from splitbrain.models.systems.elasticsearch import bootstrap, hosts, names
 from splitbrain.models.systems.elasticsearch.nodes import eligible, holds_data
@@ -95,14 +104,18 @@ def _in_effect(node: Node, name: str) -> Setting | None:
     return None if name.startswith("discovery.zen.") and runs_zen2(node) else by_name(node, name)
 
 
+@rule(APART)
 def discovery_relies_on_multicast(node: Node, in_cluster: bool) -> Iterator[Diagnostic]:
     """Nodes find no peers, or foreign ones, by multicast, which is the default before 2.0."""
     setting = by_name(node, f"{_MULTICAST}.enabled")
     if SCHEMA.find(node, names.TYPE) or runs_zen2(node):
         return
-    if hosts.seeds(node):
+    seeds = SCHEMA.find(node, names.HOSTS)
+    if seeds and seeds.missing:
+        return  # The shared rules report the list, unless the platform fills it in.
+    if hosts.comparable_seeds(node):
         return
-    enabled = plain(setting) == "true" if setting else () < release(node) < (2,)
+    enabled = known_text(setting) == "true" if setting else () < release(node) < (2,)
     forwarded = any(port == "54328" for _, port in node.workload.published or ())
     if enabled and (in_cluster or forwarded or setting):
         message = (
@@ -113,12 +126,13 @@ def discovery_relies_on_multicast(node: Node, in_cluster: bool) -> Iterator[Diag
         yield Diagnostic(_SEEDS, "warning", (setting or node).place, message, fix)
 
 
+@rule(UNAVAILABLE)
 def _data_node_lacks_awareness_attribute(node: Node, nodes: Sequence[Node]) -> Iterator[Diagnostic]:
     """A data node gets no shards without the attributes by which this node allocates them."""
     setting = by_name(node, f"{_ALLOCATION}.awareness.attributes")
     # Operators and charts add attributes of their own.
-    unmanaged = [other for other in nodes if holds_data(other) and not other.volume]
-    if not (setting and unmanaged and plain(setting)):
+    unmanaged = [other for other in nodes if not other.volume]
+    if not (setting and unmanaged and known_text(setting)):
         return
     for name in items(setting):
         keys = (f"node.attr.{name}", f"node.{name}")
@@ -129,6 +143,7 @@ def _data_node_lacks_awareness_attribute(node: Node, nodes: Sequence[Node]) -> I
             yield Diagnostic(HARMFUL, "warning", setting.place, message, fix)
 
 
+@rule(UNAVAILABLE)
 def _no_node_holds_data(nodes: Sequence[Node]) -> Iterator[Diagnostic]:
     """No shard can be allocated.
 
@@ -145,6 +160,7 @@ def _by_address(voters: Sequence[Node]) -> dict[str, Node]:
     return at if len({*at.values()}) >= max(2, len(voters)) else {}
 
 
+@rule(APART)
 def _seed_host_has_the_wrong_port(nodes: Sequence[Node]) -> Iterator[Diagnostic]:
     """A voter is not found, because it is listed only with a port on which it does not listen."""
     voters = [*filter(eligible, nodes)]
@@ -152,7 +168,7 @@ def _seed_host_has_the_wrong_port(nodes: Sequence[Node]) -> Iterator[Diagnostic]
     setting = next((s for node in voters for s in SCHEMA.all(node, names.HOSTS)), None)
     if not (setting and at):
         return
-    seeds = {(node, *peer) for node in voters for peer in hosts.seeds(node)}
+    seeds = {(node, *peer) for node in voters for peer in hosts.comparable_seeds(node)}
     for host, port in sorted({(host, port) for _, host, port in seeds if host in at}):
         own = hosts.own_port(at[host])
         if port != own and not any((h, p) == (host, own) for _, h, p in seeds):
@@ -162,6 +178,7 @@ def _seed_host_has_the_wrong_port(nodes: Sequence[Node]) -> Iterator[Diagnostic]
             )
 
 
+@rule(APART)
 def _seed_hosts_lead_to_no_other_machine(nodes: Sequence[Node]) -> Iterator[Diagnostic]:
     """Each voter lists only itself, or addresses that no voter has."""
     voters = [*filter(eligible, nodes)]
@@ -169,7 +186,7 @@ def _seed_hosts_lead_to_no_other_machine(nodes: Sequence[Node]) -> Iterator[Diag
     setting = next((s for node in voters for s in SCHEMA.all(node, names.HOSTS)), None)
     if not (setting and at) or any(SCHEMA.find(node, names.PROVIDERS) for node in voters):
         return
-    seeds = {(node, *peer) for node in voters for peer in hosts.seeds(node)}
+    seeds = {(node, *peer) for node in voters for peer in hosts.comparable_seeds(node)}
     if not seeds:
         return
     fix = "List the addresses of all master-eligible nodes."
@@ -181,6 +198,7 @@ def _seed_hosts_lead_to_no_other_machine(nodes: Sequence[Node]) -> Iterator[Diag
         yield finding("network/unknown-peer", setting.place, message, fix, "warning")
 
 
+@rule(NO_RECOVERY)
 def _recovery_needs_every_node(
     node: Node, name: str, nodes: Sequence[Node]
 ) -> Iterator[Diagnostic]:
@@ -190,7 +208,7 @@ def _recovery_needs_every_node(
         return
     has_role = _RECOVERY_ROLES[name]
     size = sum(map(has_role, nodes)) if has_role else len(nodes)
-    if size > 1 and amount(plain(setting)) == size:
+    if size > 1 and amount(known_text(setting)) == size:
         message = (
             f"{setting.name} needs all {size} nodes, so after a restart of the cluster"
             " one missing node blocks every index"
@@ -200,9 +218,10 @@ def _recovery_needs_every_node(
         )
 
 
+@rule(APART)
 def _node_may_publish_the_wrong_interface(node: Node) -> Iterator[Diagnostic]:
     """A node with several addresses may publish one that the others do not reach."""
-    peers = {host for host, _ in hosts.seeds(node)} - {hosts.LOOPBACK}
+    peers = {host for host, _ in hosts.comparable_seeds(node)} - {hosts.LOOPBACK}
     if not peers:
         return
     address = next(filter(None, (by_name(node, name) for name in names.ADDRESSES)), None)
@@ -221,10 +240,11 @@ def _node_may_publish_the_wrong_interface(node: Node) -> Iterator[Diagnostic]:
         )
 
 
+@rule(NO_RECOVERY)
 def _node_has_one_seed_host(node: Node, nodes: Sequence[Node]) -> Iterator[Diagnostic]:
     """A restarted node cannot rejoin while its only seed host is down."""
     voters = [*filter(eligible, nodes)]
-    peers = {host for host, _ in hosts.seeds(node)}
+    peers = {host for host, _ in hosts.comparable_seeds(node)}
     reached = [voter for voter in voters if any(hosts.reaches(host, voter) for host in peers)]
     setting = SCHEMA.find(node, names.HOSTS)
     single = len(peers) == len(reached) == 1 and reached != [node]
@@ -238,11 +258,16 @@ def _node_has_one_seed_host(node: Node, nodes: Sequence[Node]) -> Iterator[Diagn
         )
 
 
+@rule(SEARCHED)
 def _node_bootstraps_alone(node: Node, nodes: Sequence[Node]) -> Iterator[Diagnostic]:
     """A voter that has lost its data starts a second cluster.
 
     The searches cover only nodes that restart empty. An operator removes the list itself.
     """
+    listed = SCHEMA.find(node, names.INITIAL)
+    require_address(node, listed)
+    if not listed or listed.missing:
+        return
     voters = [*filter(eligible, nodes)]
     if node not in voters or len(voters) < 2:
         return

@@ -7,7 +7,9 @@ from attrs import evolve
 from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.conclusions import Choice
 from splitbrain.configuration.diagnostics import Diagnostic, InputError, Place, UnknownValueError
+from splitbrain.configuration.rules.assumptions import APART, FORGETS, NO_KNOWN_EFFECT
 from splitbrain.configuration.rules.quorum import Member, shared_hosts, voter_warnings
+from splitbrain.configuration.rules.runner import rule
 from splitbrain.configuration.schema import Value, assumed, derived
 from splitbrain.configuration.settings import Platform, boolean
 from splitbrain.configuration.system import CheckSpec, Values
@@ -191,8 +193,8 @@ def _bootstrap(
             fix = "Set it for the first start. A cluster that has formed does not need it."
             # A plain file without the list is what the vendor advises for a running cluster.
             new = any(n.workload.platform or SCHEMA.find(n, names.MINIMUM) for n in voters)
-            rule = "elasticsearch/never-forms"
-            warnings.append(Diagnostic(rule, "warning" if new else "note", place, message, fix))
+            rule_id = "elasticsearch/never-forms"
+            warnings.append(Diagnostic(rule_id, "warning" if new else "note", place, message, fix))
     return found
 
 
@@ -263,12 +265,30 @@ def _roles_and_storage(
 
 
 def _warnings(voters: Sequence[Node]) -> Iterator[Diagnostic]:
+    yield from _minimum_master_nodes_is_ignored(voters)
+    yield from _voters_have_no_seed_hosts(voters)
+    yield from _voter_restarts_empty(voters)
+
+
+@rule(NO_KNOWN_EFFECT)
+def _minimum_master_nodes_is_ignored(voters: Sequence[Node]) -> Iterator[Diagnostic]:
+    """The quorum is not the one that the file asks for."""
     if minimum := SCHEMA.find(voters[0], names.MINIMUM):
         message = f"{minimum.name} is ignored since version 7"
         yield Diagnostic("elasticsearch/version", "warning", minimum.place, message, "Remove it.")
+
+
+@rule(APART)
+def _voters_have_no_seed_hosts(voters: Sequence[Node]) -> Iterator[Diagnostic]:
+    """Nodes on different machines do not find each other."""
     if not any(_has_seeds(node) or in_container(node) or node.fragment for node in voters):
         message = f"{names.SEEDS} is not set, so the nodes find each other only on one machine"
         yield Diagnostic("elasticsearch/seed-hosts", "warning", voters[0].place, message)
+
+
+@rule(FORGETS)
+def _voter_restarts_empty(voters: Sequence[Node]) -> Iterator[Diagnostic]:
+    """The cluster is lost if half of the voters restart together."""
     if disk := next(filter(None, map(ephemeral, voters)), None):
         message = (
             f"the data path of a master-eligible node is on {disk.description}: the cluster is lost if"

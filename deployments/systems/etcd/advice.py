@@ -1,10 +1,17 @@
 """Explanations, fixes and warnings for etcd."""
 
 from collections.abc import Iterator, Sequence
-from contextlib import suppress
 
-from splitbrain.configuration.diagnostics import Diagnostic, Place, UnknownValueError
+from splitbrain.configuration.diagnostics import Diagnostic, Place
+from splitbrain.configuration.rules.assumptions import (
+    APART,
+    NO_KNOWN_EFFECT,
+    NO_RECOVERY,
+    NOT_A_SCENARIO,
+    SEARCHED,
+)
 from splitbrain.configuration.rules.quorum import Member, voter_warnings
+from splitbrain.configuration.rules.runner import rule
 from splitbrain.configuration.scenarios import PARTIAL_PARTITION, STABLE_LEADER, Violation
 from splitbrain.configuration.system import CheckSpec, Fix, Values
 from splitbrain.models.systems.etcd.members import Server
@@ -112,9 +119,9 @@ def explain(spec: CheckSpec, violation: Violation) -> Diagnostic | None:
         return Diagnostic("quorum/shared-host", "error", spec.place, message, "Use separate hosts.")
     if nodes % 2:
         return None
-    rule = "quorum/two-voters" if nodes == 2 else "quorum/even-voters"
+    rule_id = "quorum/two-voters" if nodes == 2 else "quorum/even-voters"
     message = f"writes stop unless {nodes // 2 + 1} of the {nodes} members reach each other"
-    return Diagnostic(rule, "error", spec.place, message, f"Run {nodes + 1}.")
+    return Diagnostic(rule_id, "error", spec.place, message, f"Run {nodes + 1}.")
 
 
 def fixes(spec: CheckSpec, values: Values) -> Iterator[Fix]:
@@ -140,9 +147,8 @@ def warnings(seats: Sequence[Seat], size: int, given: Values) -> Iterator[Diagno
         yield from voter_warnings(members, "members")
         yield from _founder_gets_another_cluster_id(seats)
     if size <= 1:
-        with suppress(UnknownValueError):
-            yield from _only_member_restarts_empty(seats[0].server)
-            yield from _restart_removes_added_members(seats[0].server)
+        yield from _only_member_restarts_empty(seats[0].server)
+        yield from _restart_removes_added_members(seats[0].server)
     found = {}
     for seat in reversed(seats):
         for warning in _of_member(seat.server, size, given):
@@ -164,30 +170,30 @@ def _warning(rule_id: str, place: Place, fix: str) -> Diagnostic:
     return Diagnostic(rule_id, "warning", place, _message(rule_id), fix)
 
 
+@rule(NO_KNOWN_EFFECT)
 def _member_does_not_fsync(server: Server) -> Iterator[Diagnostic]:
     """A power loss takes acknowledged writes."""
     name = "unsafe-no-fsync"
-    if not server.resolved(name):
-        return
     if SCHEMA.value(server.node, name, server.release).value:
         yield _warning("etcd/unsafe-no-fsync", server.place(name), f"Set {name}=false.")
 
 
+@rule(NOT_A_SCENARIO)
 def _reconfiguration_can_lose_quorum(server: Server) -> Iterator[Diagnostic]:
     """The cluster accepts a change of its members that leaves it without a quorum."""
     name = "strict-reconfig-check"
-    if not server.resolved(name):
-        return
     if not SCHEMA.value(server.node, name, server.release).value:
         yield _warning("etcd/strict-reconfig-check", server.place(name), f"Set {name}=true.")
 
 
+@rule(APART)
 def _flag_shadows_variable(server: Server) -> Iterator[Diagnostic]:
     """Since 3.4, a member exits if a setting is both a flag and a variable."""
     if (variable := server.shadowed()) and server.release >= (3, 4):
         yield _warning("etcd/shadowed-variable", variable.place, "Remove one of them.")
 
 
+@rule(NOT_A_SCENARIO)
 def _member_lists_only_itself(server: Server, size: int) -> Iterator[Diagnostic]:
     """A member that has lost its data founds a second cluster."""
     # kubeadm leaves the first static pod like this, however many members join.
@@ -197,12 +203,14 @@ def _member_lists_only_itself(server: Server, size: int) -> Iterator[Diagnostic]
         yield _warning("etcd/lists-only-itself", server.place(), fix)
 
 
+@rule(NO_RECOVERY)
 def _member_is_never_restarted(server: Server) -> Iterator[Diagnostic]:
     """An operator that only replaces pods cannot recover a lost quorum."""
     if server.node.document.format == REPLACED:
         yield _warning("etcd/never-restarted", server.node.place, "Use a StatefulSet with volumes.")
 
 
+@rule(SEARCHED)
 def _founder_gets_another_cluster_id(seats: Sequence[Seat]) -> Iterator[Diagnostic]:
     """A member that starts empty is rejected.
 
@@ -224,6 +232,7 @@ def _founder_gets_another_cluster_id(seats: Sequence[Seat]) -> Iterator[Diagnost
         yield Diagnostic("etcd/cluster-id-mismatch", "warning", odd.server.place(), message, fix)
 
 
+@rule(NO_KNOWN_EFFECT)
 def _only_member_restarts_empty(server: Server) -> Iterator[Diagnostic]:
     """A restart loses all keys. A single member is not searched, so its verdict stands."""
     if storage := server.ephemeral():
@@ -232,6 +241,7 @@ def _only_member_restarts_empty(server: Server) -> Iterator[Diagnostic]:
         yield Diagnostic("etcd/ephemeral-storage", "warning", storage.place, message, fix)
 
 
+@rule(SEARCHED)
 def _restart_removes_added_members(server: Server) -> Iterator[Diagnostic]:
     """With force-new-cluster, a member forgets all that have joined it."""
     forced = SCHEMA.value(server.node, "force-new-cluster")

@@ -6,14 +6,17 @@ from contextlib import suppress
 from splitbrain.configuration.cluster import Cluster
 from splitbrain.configuration.diagnostics import Diagnostic, InputError
 from splitbrain.configuration.facts import Address, Directory, Facts
+from splitbrain.configuration.rules.assumptions import APART
 from splitbrain.configuration.rules.causes import finding
 from splitbrain.configuration.rules.quorum import is_local, parse_address
+from splitbrain.configuration.rules.runner import rule
 from splitbrain.configuration.system import Values
 from splitbrain.models.systems.etcd import pitfalls, refusals
 from splitbrain.models.systems.etcd.members import Server, host_of, read_server
 from splitbrain.models.systems.etcd.rollouts import REJOIN_PROBES
 
 _LISTEN = "listen-peer-urls"
+_PEER_ADDRESSES = (_LISTEN, "initial-advertise-peer-urls", "initial-cluster")
 
 
 def facts(cluster: Cluster, given: Values) -> Iterator[Facts]:
@@ -37,6 +40,7 @@ def facts(cluster: Cluster, given: Values) -> Iterator[Facts]:
             directories=tuple(_directories(server)),
             quorum_probes=REJOIN_PROBES if listed else "",
             refusals=tuple(refusals.findings(server)),
+            address_settings=tuple(map(server.find, _PEER_ADDRESSES)),
         )
 
 
@@ -57,10 +61,11 @@ def _addresses(server: Server, name: str, urls: Iterable[str]) -> tuple[Address,
 
 def _directories(server: Server) -> Iterator[Directory]:
     """The default directory is named after the member."""
-    with suppress(InputError):
-        path = server.directory(server.text("data-dir") or f"{server.name}.etcd")
-        known = server.resolved("data-dir") and bool(server.find("data-dir") or server.name)
-        yield Directory(path, server.find("data-dir"), exclusive=known)
+    path = server.text("data-dir") or f"{server.name}.etcd"
+    with suppress(InputError):  # The rules about storage meet the same error, and report it.
+        path = server.directory(path)
+    known = server.resolved("data-dir") and bool(server.find("data-dir") or server.name)
+    yield Directory(path, server.find("data-dir"), exclusive=known)
 
 
 def findings(cluster: Cluster) -> Iterator[Diagnostic]:
@@ -72,6 +77,7 @@ def findings(cluster: Cluster) -> Iterator[Diagnostic]:
             yield from _listener_differs_from_peer_url(server)
 
 
+@rule(APART)
 def _listener_differs_from_peer_url(server: Server) -> Iterator[Diagnostic]:
     """The others connect with a scheme or a port that the member does not accept."""
     own = server.peers[server.name]

@@ -3,6 +3,7 @@
 from collections.abc import Iterator, Sequence
 
 from splitbrain.configuration.diagnostics import Diagnostic
+from splitbrain.configuration.rules.assumptions import APART
 from splitbrain.configuration.rules.causes import finding
 from splitbrain.configuration.rules.pitfalls import (
     Agreement,
@@ -14,6 +15,7 @@ from splitbrain.configuration.rules.pitfalls import (
 )
 from splitbrain.configuration.rules.quorum import parse_address
 from splitbrain.configuration.rules.reachability import is_loopback, is_remote_ip
+from splitbrain.configuration.rules.runner import rule
 from splitbrain.models.systems.etcd.members import Server, host_of
 from splitbrain.models.systems.etcd.refusals import urls
 
@@ -41,6 +43,7 @@ def findings(servers: Sequence[Server]) -> Iterator[Diagnostic]:
     yield from _members_share_a_client_port(servers)
 
 
+@rule(APART)
 def _members_share_a_client_port(servers: Sequence[Server]) -> Iterator[Diagnostic]:
     """Only one of the members on a machine starts."""
     first: dict[object, Server] = {}

@@ -4,9 +4,12 @@ import re
 from collections.abc import Iterator
 
 from splitbrain.configuration.diagnostics import Diagnostic, Severity
+from splitbrain.configuration.rules.assumptions import APART
 from splitbrain.configuration.rules.causes import finding
-from splitbrain.configuration.rules.pitfalls import by_name, plain
+from splitbrain.configuration.rules.inputs import known_text, require_known, require_whole_urls
+from splitbrain.configuration.rules.pitfalls import by_name
 from splitbrain.configuration.rules.quorum import parse_address
+from splitbrain.configuration.rules.runner import rule
 from splitbrain.configuration.settings import Setting
 from splitbrain.models.systems.etcd.grouping import lacks_environment_file
 from splitbrain.models.systems.etcd.launch import BITNAMI
@@ -43,6 +46,7 @@ def urls(server: Server, name: str) -> Iterator[tuple[Setting, str]]:
         yield from ((setting, url) for url in listed if _LITERAL.fullmatch(url))
 
 
+@rule(APART)
 def _variable_is_not_expanded(server: Server) -> Iterator[Diagnostic]:
     """A member exits on a URL that still has a variable.
 
@@ -59,6 +63,7 @@ def _variable_is_not_expanded(server: Server) -> Iterator[Diagnostic]:
             yield finding("startup/unexpanded-variable", setting.place, message, fix)
 
 
+@rule(APART)
 def _url_is_malformed(server: Server, name: str) -> Iterator[Diagnostic]:
     """A member exits on a URL that lacks its scheme or its port."""
     for setting, url in urls(server, name):
@@ -67,8 +72,10 @@ def _url_is_malformed(server: Server, name: str) -> Iterator[Diagnostic]:
             message = f"{url} in {name} is not SCHEME://HOST:PORT, so etcd does not start"
             fix = "Write it as in http://10.0.0.1:2380."
             yield finding("startup/invalid-address", setting.place, message, fix)
+    require_whole_urls(server.node, by_name(server.node, name))
 
 
+@rule(APART)
 def _listener_has_a_host_name(server: Server) -> Iterator[Diagnostic]:
     """Since 3.2, a member exits unless it listens on IP addresses."""
     if server.release < (3, 2):
@@ -82,6 +89,7 @@ def _listener_has_a_host_name(server: Server) -> Iterator[Diagnostic]:
             yield finding("startup/invalid-address", setting.place, message, fix)
 
 
+@rule(APART)
 def _clients_and_peers_share_a_port(server: Server) -> Iterator[Diagnostic]:
     """A member exits because it cannot bind its second listener."""
     peers = {parse_address(url) for _, url in urls(server, _PEERS)}
@@ -103,6 +111,7 @@ def _has_stock_start(server: Server) -> bool:
     return bool(node.image and node.image.complete) or not process.image
 
 
+@rule(APART)
 def _root_password_is_missing(server: Server) -> Iterator[Diagnostic]:
     """Bitnami's image exits without a password.
 
@@ -112,6 +121,8 @@ def _root_password_is_missing(server: Server) -> Iterator[Diagnostic]:
     if not process or not all(re.fullmatch(BITNAMI.scripts, word.text) for word in process.argv):
         return
     names = ("ALLOW_NONE_AUTHENTICATION", "ETCD_ROOT_PASSWORD", "ETCD_ROOT_PASSWORD_FILE")
+    if not process.variable(*names[1:]):
+        require_known(process.variable(names[0]))
     given = (s for s in map(process.environment.get, names) if s)
     if not any(s.missing or s.text.lower() not in ("", "no", "false") for s in given):
         message = "Bitnami's image does not start without ETCD_ROOT_PASSWORD"
@@ -120,6 +131,7 @@ def _root_password_is_missing(server: Server) -> Iterator[Diagnostic]:
         )
 
 
+@rule(APART)
 def _client_urls_are_not_advertised(server: Server) -> Iterator[Diagnostic]:
     """A member exits if it has client listeners and advertises none."""
     settings = server.node.document.settings
@@ -129,6 +141,7 @@ def _client_urls_are_not_advertised(server: Server) -> Iterator[Diagnostic]:
         yield finding("startup/listeners-disagree", listener.place, message, "Set both.")
 
 
+@rule(APART)
 def _peers_have_no_usable_certificate(server: Server) -> Iterator[Diagnostic]:
     """A member with https exits, or its peers reject it.
 
@@ -147,7 +160,7 @@ def _peers_have_no_usable_certificate(server: Server) -> Iterator[Diagnostic]:
         message = "the peer listener uses https without peer-cert-file, so etcd does not start"
         fix = "Set a certificate, or peer-auto-tls."
         yield finding("security/no-certificate", listener.place, message, fix, severity)
-    elif len(server.peers) > 1 and plain(by_name(node, "peer-client-cert-auth")) == "true":
+    elif len(server.peers) > 1 and known_text(by_name(node, "peer-client-cert-auth")) == "true":
         message = "peer-client-cert-auth rejects the self-signed certificates of peer-auto-tls"
         fix = "Give the members certificates of one CA."
         yield finding("security/untrusted-certificate", listener.place, message, fix, "warning")

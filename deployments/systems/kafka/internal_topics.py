@@ -1,10 +1,13 @@
 """Findings about the topics of offsets, transactions and Connect, which have their own settings."""
 
 from collections.abc import Iterator
+from functools import partial
 
 from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.diagnostics import Diagnostic, Place
 from splitbrain.configuration.rules.assumptions import NOT_A_QUESTION, UNAVAILABLE
+from splitbrain.configuration.rules.inputs import require_known
+from splitbrain.configuration.rules.runner import run
 from splitbrain.models.systems.kafka.fragments import CONNECT
 from splitbrain.models.systems.kafka.settings import INTERNAL_FACTORS, MIN_ISR, find, number
 from splitbrain.models.systems.kafka.topology import Topology
@@ -21,10 +24,14 @@ def internal_topics(cluster: Topology, single: bool = False) -> Iterator[Diagnos
     brokers = len(cluster.brokers) if cluster.complete or single else 0
     if not cluster.brokers:
         return
+    # A single broker still accepts records without these topics.
+    denies = NOT_A_QUESTION if single else UNAVAILABLE
     for name in INTERNAL_FACTORS:
-        yield from _internal_topic_lacks_replicas(cluster, name, brokers, single=single)
+        check = partial(_internal_topic_lacks_replicas, cluster, name, brokers, single=single)
+        yield from run("internal topic lacks replicas", denies, check)
     if cluster.fragments(CONNECT):
-        yield from _connect_topic_lacks_replicas(cluster, brokers)
+        check = partial(_connect_topic_lacks_replicas, cluster, brokers)
+        yield from run("Connect topic lacks replicas", denies, check)
 
 
 def _internal_topic_lacks_replicas(
@@ -52,6 +59,10 @@ def _internal_topic_lacks_replicas(
     elif 1 < factor <= minimum:
         message = f"{isr_text} and {text}, so one failed broker stops {users}"
         yield _finding(isr_place, message, "Use 3 replicas and a minimum of 2.")
+    require_known(find(node, name))
+    # The topics' own check needs the minimum ISR too, and takes it from `--set` if it is unknown.
+    if isr_name != MIN_ISR:
+        require_known(find(node, isr_name))
 
 
 def _connect_topic_lacks_replicas(cluster: Topology, brokers: int) -> Iterator[Diagnostic]:

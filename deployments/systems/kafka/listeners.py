@@ -4,13 +4,23 @@ import re
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
 
+from attrs import evolve
+
 from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.diagnostics import Diagnostic, InputError
 from splitbrain.configuration.facts import Address
+from splitbrain.configuration.rules.assumptions import APART
 from splitbrain.configuration.rules.causes import finding
+from splitbrain.configuration.rules.inputs import (
+    has_whole_urls,
+    require_address,
+    require_known,
+    require_whole_urls,
+)
 from splitbrain.configuration.rules.quorum import Member, parse_address
 from splitbrain.configuration.rules.reachability import is_bridged, is_loopback
-from splitbrain.configuration.settings import Platform, unfilled
+from splitbrain.configuration.rules.runner import rule
+from splitbrain.configuration.settings import Platform, Setting, unfilled
 from splitbrain.models.systems.kafka.settings import (
     ROLES,
     VOTERS,
@@ -35,8 +45,15 @@ def _text(node: Node, name: str) -> str:
 
 
 def listeners(node: Node, name: str) -> dict[str, tuple[str, str]]:
-    """Return the host and port of each listener in a setting; nothing if it is unresolved."""
-    entries = (entry.strip() for entry in _text(node, name).split(",") if "://" in entry)
+    """Return the host and port of each listener in a setting, which may have variables.
+
+    It is empty if a variable may stand for whole listeners.
+    """
+    setting = find(node, name)
+    text = _text(node, name)
+    if setting and setting.missing and has_whole_urls(setting):
+        text = setting.text.strip(" \"'")
+    entries = (entry.strip() for entry in text.split(",") if "://" in entry)
     return {entry.partition(":")[0].upper(): parse_address(entry) for entry in entries}
 
 
@@ -53,20 +70,24 @@ def refusals(node: Node) -> Iterator[Diagnostic]:
     yield from _advertised_listeners_are_invalid(node)
 
 
+@rule(APART)
 def _zookeeper_is_on_loopback(node: Node) -> Iterator[Diagnostic]:
     """A broker looks for ZooKeeper in its own container, and exits."""
     connect = find(node, ZOOKEEPER)
     docker = node.workload.private_network and node.workload.platform is not Platform.KUBERNETES
     if not (connect and docker and node.image and node.image.complete):
         return
+    require_address(node, connect)
     if all(is_loopback(parse_address(a)[0]) for a in _text(node, ZOOKEEPER).split(",")):
         message = f"{ZOOKEEPER} names loopback, which is the broker's own container"
         yield finding("network/loopback-peer", connect.place, message, "Name ZooKeeper's host.")
 
 
+@rule(APART)
 def _chroot_hides_zookeeper_servers(node: Node) -> Iterator[Diagnostic]:
     """A broker takes all that follows the first slash for a path."""
     connect = find(node, ZOOKEEPER)
+    require_whole_urls(node, connect)
     if connect and re.search("/.*,", _text(node, ZOOKEEPER)):
         message = (
             f"{ZOOKEEPER} has a path after a server that is not the last, which hides the rest"
@@ -80,9 +101,11 @@ def _chroot_hides_zookeeper_servers(node: Node) -> Iterator[Diagnostic]:
         )
 
 
+@rule(APART)
 def _advertised_listeners_are_invalid(node: Node) -> Iterator[Diagnostic]:
     """A broker exits if it advertises a wildcard, or other listeners than it needs and binds."""
     setting = find(node, ADVERTISED)
+    require_whole_urls(node, setting)
     advertised = listeners(node, ADVERTISED)
     if not (setting and advertised):
         return
@@ -98,6 +121,8 @@ def _advertised_listeners_are_invalid(node: Node) -> Iterator[Diagnostic]:
     for rule_id, problem in problems:
         message = f"{ADVERTISED} {problem}, so Kafka does not start"
         yield finding(rule_id, setting.place, message, "Correct the listeners.")
+    require_whole_urls(node, find(node, LISTENERS))
+    require_known(find(node, _INTER_BROKER))
 
 
 def bound(node: Node) -> Iterator[Address]:
@@ -109,6 +134,17 @@ def bound(node: Node) -> Iterator[Address]:
             yield Address(host, port, setting.place, LISTENERS, CONTROLLER if name in names else "")
 
 
+def between_servers(node: Node, name: str) -> Setting | None:
+    """Return a list of listeners without the variables that only those for clients have."""
+    setting = find(node, name)
+    if not (setting and listeners(node, name)):
+        return setting
+    used = (inter_broker(node), *_controller_listeners(node))
+    entries = setting.text.strip(" \"'").split(",")
+    text = ",".join(entry for entry in entries if entry.partition(":")[0].strip().upper() in used)
+    return evolve(setting, missing=tuple(name for name in setting.missing if name in text))
+
+
 def listed_voters(node: Node) -> dict[int, Member]:
     """Return the voters that a node lists; none if they are unresolved."""
     with suppress(InputError):
@@ -117,6 +153,7 @@ def listed_voters(node: Node) -> dict[int, Member]:
     return {}
 
 
+@rule(APART)
 def voter_entry_names_another_server(
     node: Node, servers: Sequence[Node], controllers: Sequence[Node]
 ) -> Iterator[Diagnostic]:
@@ -133,6 +170,7 @@ def voter_entry_names_another_server(
             yield finding("identity/wrong-id", voter.location, message, fix)
 
 
+@rule(APART)
 def controller_advertises_loopback(node: Node) -> Iterator[Diagnostic]:
     """The other controllers connect to themselves in place of this one."""
     setting = find(node, ADVERTISED)

@@ -6,17 +6,21 @@ from os.path import dirname
 from splitbrain.configuration.cluster import Cluster, Node
 from splitbrain.configuration.diagnostics import Diagnostic
 from splitbrain.configuration.facts import Address, Facts
+from splitbrain.configuration.rules.assumptions import APART
 from splitbrain.configuration.rules.causes import finding
+from splitbrain.configuration.rules.inputs import require_address, require_comparable
 from splitbrain.configuration.rules.pitfalls import plain
 from splitbrain.configuration.rules.quorum import is_local, parse_address
 from splitbrain.configuration.rules.reachability import is_loopback
-from splitbrain.configuration.settings import unfilled
+from splitbrain.configuration.rules.runner import rule
+from splitbrain.configuration.settings import Setting, unfilled
 from splitbrain.configuration.system import Values
 from splitbrain.configuration.versions import EVER
 from splitbrain.models.systems.kafka import listeners, pitfalls
 from splitbrain.models.systems.kafka.charts import CHART
 from splitbrain.models.systems.kafka.fragments import STANDALONE
 from splitbrain.models.systems.kafka.settings import (
+    ID,
     LOG_DIRS,
     ROLES,
     SCHEMA,
@@ -58,9 +62,24 @@ def facts(nodes: Cluster, given: Values) -> Iterator[Facts]:
             if broker
             else (),
             identity=identity,
+            address_settings=tuple(_address_settings(node)),
         )
 
 
+def _address_settings(node: Node) -> Iterator[Setting | None]:
+    """Yield the settings that decide under which id and address the other servers find one."""
+    yield SCHEMA.find(node, ID)
+    yield find(node, VOTERS)
+    yield find(node, "controller.listener.names")
+    yield listeners.between_servers(node, listeners.LISTENERS)
+    if find(node, listeners.ADVERTISED):
+        yield listeners.between_servers(node, listeners.ADVERTISED)
+    else:
+        yield find(node, "advertised.host.name")
+        yield find(node, "advertised.port")
+
+
+@rule(APART)
 def _broker_has_no_coordinator(node: Node) -> Iterator[Diagnostic]:
     """A broker exits without ZooKeeper or a controller quorum.
 
@@ -101,7 +120,8 @@ def findings(nodes: Cluster) -> Iterator[Diagnostic]:
 
 def _replication_address(node: Node) -> Iterator[Address]:
     """Yield the address at which other brokers fetch from this one, if the files give it."""
-    setting = find(node, listeners.ADVERTISED) or find(node, listeners.LISTENERS)
+    key = listeners.ADVERTISED if find(node, listeners.ADVERTISED) else listeners.LISTENERS
+    setting = listeners.between_servers(node, key)
     prefix = f"{listeners.inter_broker(node)}:"
     host = ""
     port = ""
@@ -122,6 +142,7 @@ def _replication_address(node: Node) -> Iterator[Address]:
         yield Address(host, port, setting.place, setting.name)
 
 
+@rule(APART)
 def _pods_advertise_one_address(brokers: Sequence[Node]) -> Iterator[Diagnostic]:
     """Only the first broker starts.
 
@@ -141,6 +162,7 @@ def _pods_advertise_one_address(brokers: Sequence[Node]) -> Iterator[Diagnostic]
         )
 
 
+@rule(APART)
 def _cluster_ids_differ(servers: Sequence[Node], name: str) -> Iterator[Diagnostic]:
     """Nodes that are formatted with different ids reject each other's requests."""
     variables = [v for node in servers if node.process and (v := node.process.variable(name))]
@@ -149,8 +171,11 @@ def _cluster_ids_differ(servers: Sequence[Node], name: str) -> Iterator[Diagnost
         message = f"{name} differs between nodes, so they reject each other's requests"
         fix = "Format all nodes with one id."
         yield finding("identity/cluster-differs", [*places.values()][1], message, fix)
+    else:
+        require_comparable(variables)
 
 
+@rule(APART)
 def _node_generates_its_cluster_id(node: Node) -> Iterator[Diagnostic]:
     """Bitnami's image makes up an id for each node, and the others reject it."""
     process = node.process
@@ -160,6 +185,7 @@ def _node_generates_its_cluster_id(node: Node) -> Iterator[Diagnostic]:
         yield finding("identity/cluster-differs", node.place, message, "Give all nodes one id.")
 
 
+@rule(APART)
 def _controllers_are_formatted_standalone(cluster: Topology) -> Iterator[Diagnostic]:
     """Each controller leads a quorum of its own."""
     commands = cluster.fragments(STANDALONE)
@@ -171,6 +197,7 @@ def _controllers_are_formatted_standalone(cluster: Topology) -> Iterator[Diagnos
         yield finding("identity/cluster-differs", commands[1].place, message, fix)
 
 
+@rule(APART)
 def _brokers_on_one_host_collide(cluster: Topology) -> Iterator[Diagnostic]:
     """Only the first broker with a port or a directory starts.
 
@@ -182,6 +209,8 @@ def _brokers_on_one_host_collide(cluster: Topology) -> Iterator[Diagnostic]:
             continue
         bound = listeners.listeners(node, listeners.LISTENERS).values()
         setting = find(node, "port") or find(node, listeners.LISTENERS)
+        if len(cluster.brokers) > 1:
+            require_address(node, setting, find(node, LOG_DIRS))
         ports = {port for _, port in bound} or {setting.text if setting else "9092"}
         uses = {f"the port {port}" for port in ports if port.isdecimal()}
         for use in sorted(uses | {f"the directory {literal(node, LOG_DIRS)}"} - {"the directory "}):

@@ -1,13 +1,21 @@
 """Settings and layouts outside the models that stop replication, or send clients astray."""
 
 from collections.abc import Iterator, Sequence
+from functools import partial
 
 from attrs import frozen
 
 from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.diagnostics import Denial, Diagnostic
-from splitbrain.configuration.rules.assumptions import NOT_A_QUESTION, ONLY_DELAYS, UNAVAILABLE
+from splitbrain.configuration.rules.assumptions import (
+    APART,
+    LOSES_DATA,
+    NOT_A_QUESTION,
+    ONLY_DELAYS,
+    UNAVAILABLE,
+)
 from splitbrain.configuration.rules.causes import finding
+from splitbrain.configuration.rules.inputs import known_text, require_known, require_whole_urls
 from splitbrain.configuration.rules.pitfalls import (
     DIFFER,
     HARMFUL,
@@ -28,6 +36,7 @@ from splitbrain.configuration.rules.reachability import (
     is_machine,
     is_remote_ip,
 )
+from splitbrain.configuration.rules.runner import rule, run
 from splitbrain.configuration.versions import release_of
 from splitbrain.models.systems.kafka.listeners import ADVERTISED, LISTENERS, inter_broker, listeners
 from splitbrain.models.systems.kafka.settings import (
@@ -70,6 +79,7 @@ _OLD_FORMAT = Pitfall(
     " (kafka/truncation-to-high-watermark)",
     "Use the message format of 0.11 or later.",
     "kafka/old-message-format",
+    LOSES_DATA,
 )
 _AGREEMENTS = (
     Agreement("inter.broker.listener.name", None, "the brokers cannot fetch from each other"),
@@ -129,7 +139,8 @@ def findings(cluster: Topology) -> Iterator[Diagnostic]:
     yield from _clients_reach_the_wrong_broker(brokers)
     for node in brokers:
         for order in _ORDERS:
-            yield from _setting_exceeds_its_limit(node, order)
+            check = partial(_setting_exceeds_its_limit, node, order)
+            yield from run(f"{order.low} is above {order.high}", order.denies, check)
         if not cluster.kraft:
             yield from _broker_id_is_reserved(node)
         yield from _authorizer_locks_out_brokers(node)
@@ -139,6 +150,7 @@ def findings(cluster: Topology) -> Iterator[Diagnostic]:
         yield from _broker_advertises_a_generated_name(node, cluster)
 
 
+@rule(LOSES_DATA)
 def _logs_have_no_leader_epochs(cluster: Topology) -> Iterator[Diagnostic]:
     """With an old message format, a follower can truncate acknowledged records.
 
@@ -151,6 +163,7 @@ def _logs_have_no_leader_epochs(cluster: Topology) -> Iterator[Diagnostic]:
         yield from harmful(cluster.cluster.nodes, [_OLD_FORMAT], find)
 
 
+@rule(UNAVAILABLE)
 def _only_some_brokers_have_a_rack(brokers: Sequence[Node]) -> Iterator[Diagnostic]:
     """Replicas are not spread, or topics are not created."""
     racks = [find(node, RACK) for node in brokers if find(node, ZOOKEEPER)]
@@ -159,8 +172,11 @@ def _only_some_brokers_have_a_rack(brokers: Sequence[Node]) -> Iterator[Diagnost
             f"only some brokers have {RACK}, so replicas are not spread, or topics not created"
         )
         yield Diagnostic(DIFFER, "warning", rack.place, message, "Set it on every broker.")
+    elif not all(racks):
+        require_known(*racks)
 
 
+@rule(UNAVAILABLE)
 def _broker_lists_one_zookeeper(brokers: Sequence[Node]) -> Iterator[Diagnostic]:
     """No partition fails over while that server is down. A host name may stand for several."""
     addresses = (listeners(node, name) for node in brokers for name in (LISTENERS, ADVERTISED))
@@ -181,9 +197,11 @@ def _own_listeners(node: Node) -> dict[str, tuple[str, str]]:
     """Return a broker's listeners, unless a chart or an older setting decides what it advertises."""
     if node.volume or find(node, "advertised.host.name"):
         return {}
+    require_whole_urls(node, find(node, LISTENERS))
     return listeners(node, LISTENERS)
 
 
+@rule(APART)
 def _wildcard_is_advertised_by_default(node: Node) -> Iterator[Diagnostic]:
     """Without advertised addresses, a broker advertises its listeners, and exits on 0.0.0.0."""
     setting = find(node, LISTENERS)
@@ -195,6 +213,7 @@ def _wildcard_is_advertised_by_default(node: Node) -> Iterator[Diagnostic]:
         yield finding("startup/invalid-address", setting.place, message, "Set it.", "warning")
 
 
+@rule(APART)
 def _default_replication_listener_is_missing(node: Node) -> Iterator[Diagnostic]:
     """A broker exits if it has no PLAINTEXT listener, and chooses no other for replication."""
     if find(node, "inter.broker.listener.name") or find(node, "security.inter.broker.protocol"):
@@ -210,25 +229,27 @@ def _default_replication_listener_is_missing(node: Node) -> Iterator[Diagnostic]
 def _setting_exceeds_its_limit(node: Node, order: _Order) -> Iterator[Diagnostic]:
     lower = find(node, order.low)
     upper = find(node, order.high)
-    least = amount(plain(lower)) if lower else order.low_default
-    most = amount(plain(upper)) if upper else order.high_default
+    least = amount(known_text(lower)) if lower else order.low_default
+    most = amount(known_text(upper)) if upper else order.high_default
     if (setting := lower or upper) and 0 < most < least:
         message = f"{order.low} exceeds {order.high}, so {order.effect}"
         fix = f"Raise {order.high}."
         yield Diagnostic(HARMFUL, "warning", setting.place, message, fix, denies=order.denies)
 
 
+@rule(APART)
 def _broker_id_is_reserved(node: Node) -> Iterator[Diagnostic]:
     """A broker exits if its id is in the range from which ids are generated."""
     if plain(find(node, "broker.id.generation.enable")) == "false":
         return
     limit = find(node, "reserved.broker.max.id")
-    highest = amount(plain(limit)) if limit else 1000
+    highest = amount(known_text(limit)) if limit else 1000
     if 0 < highest < (node_id(node) or 0):
         message = "broker.id exceeds reserved.broker.max.id, so the broker does not start"
         yield finding("startup/invalid-id", node.place, message, "Raise the limit.", "warning")
 
 
+@rule(UNAVAILABLE)
 def _authorizer_locks_out_brokers(node: Node) -> Iterator[Diagnostic]:
     """The brokers may not replicate or elect leaders until an ACL allows it."""
     setting = find(node, "authorizer.class.name")
@@ -237,9 +258,9 @@ def _authorizer_locks_out_brokers(node: Node) -> Iterator[Diagnostic]:
     users = find(node, "super.users") or any(name.endswith("SUPER_USERS") for name in variables)
     if not setting or node.volume or users:
         return
-    if allows and plain(allows) != "false":
+    if allows and known_text(allows) != "false":
         return
-    if plain(setting).endswith(("aclauthorizer", ".standardauthorizer")):
+    if known_text(setting).endswith(("aclauthorizer", ".standardauthorizer")):
         message = (
             "an authorizer is on without super.users, so the brokers may not replicate or elect"
             " leaders until an ACL grants them ClusterAction"
@@ -248,6 +269,7 @@ def _authorizer_locks_out_brokers(node: Node) -> Iterator[Diagnostic]:
         yield Diagnostic(HARMFUL, "warning", setting.place, message, fix)
 
 
+@rule(APART)
 def _clients_reach_the_wrong_broker(brokers: Sequence[Node]) -> Iterator[Diagnostic]:
     """Clients miss a broker's partitions, because it advertises a wrong address.
 
@@ -260,6 +282,8 @@ def _clients_reach_the_wrong_broker(brokers: Sequence[Node]) -> Iterator[Diagnos
         for name, (host, port) in listeners(node, ADVERTISED).items():
             if not (setting and host and port.isdecimal()) or name == inter_broker(node):
                 continue
+            if "{" in host:
+                continue  # Each broker may get its own.
             own = bound.get(name, (host, port))[1]
             outer = sorted(o for o, inner in node.workload.published or () if inner == own)
             fix = "Advertise each broker's own address and published port."
@@ -279,6 +303,7 @@ def _quorum_hosts(node: Node) -> set[str]:
     return {parse_address(entry.rpartition("@")[2])[0] for entry in entries}
 
 
+@rule(APART)
 def _broker_advertises_loopback(node: Node, cluster: Topology) -> Iterator[Diagnostic]:
     """Brokers on several hosts that share this file each fetch from themselves."""
     setting = find(node, ADVERTISED) or find(node, LISTENERS)
@@ -291,6 +316,7 @@ def _broker_advertises_loopback(node: Node, cluster: Topology) -> Iterator[Diagn
         yield finding("network/loopback-advertised", setting.place, message, _ADVERTISE, "warning")
 
 
+@rule(APART)
 def _broker_advertises_a_generated_name(node: Node, cluster: Topology) -> Iterator[Diagnostic]:
     """The other brokers cannot resolve the host name that a container gets by default."""
     if find(node, ADVERTISED) or find(node, "advertised.host.name"):

@@ -6,6 +6,9 @@ from math import inf
 
 from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.diagnostics import Diagnostic
+from splitbrain.configuration.rules.assumptions import NOT_A_QUESTION
+from splitbrain.configuration.rules.inputs import require_known
+from splitbrain.configuration.rules.runner import rule
 from splitbrain.configuration.settings import Setting
 from splitbrain.models.systems.kafka.fragments import TOPIC, TOPIC_CONFIG
 from splitbrain.models.systems.kafka.settings import find, number
@@ -42,14 +45,17 @@ def retention(cluster: Topology) -> Iterator[Diagnostic]:
     yield from _retention_deletes_service_state(cluster)
 
 
+@rule(NOT_A_QUESTION)
 def _topics_are_compacted_by_default(node: Node) -> Iterator[Diagnostic]:
     """Every topic keeps only the last record of each key."""
     policy = find(node, "log.cleanup.policy")
+    require_known(policy)
     if policy and "compact" in policy.text:
         message = "topics are compacted by default, so only the last record of each key is kept"
         yield _finding(policy, message, "Set cleanup.policy on the topics that need it.")
 
 
+@rule(NOT_A_QUESTION)
 def _retention_deletes_service_state(cluster: Topology) -> Iterator[Diagnostic]:
     """Schema Registry or Connect loses its state, because its topic is not only compacted."""
     topics = cluster.fragments(TOPIC, TOPIC_CONFIG)
@@ -64,6 +70,7 @@ def _retention_deletes_service_state(cluster: Topology) -> Iterator[Diagnostic]:
 
 def _times(node: Node) -> list[tuple[Setting, float]]:
     """Return the retention times in milliseconds, by precedence."""
+    require_known(*(find(node, name) for name in _TIMES))
     return [
         (setting, value * unit if value >= 0 else inf)
         for name, unit in _TIMES.items()
@@ -71,6 +78,7 @@ def _times(node: Node) -> list[tuple[Setting, float]]:
     ]
 
 
+@rule(NOT_A_QUESTION)
 def _records_expire_early(node: Node) -> Iterator[Diagnostic]:
     """A consumer that is down for a while misses records."""
     times = _times(node)
@@ -84,17 +92,21 @@ def _records_expire_early(node: Node) -> Iterator[Diagnostic]:
             yield _finding(setting, message, "Keep records for longer than any consumer's outage.")
 
 
+@rule(NOT_A_QUESTION)
 def _size_limit_deletes_records(node: Node) -> Iterator[Diagnostic]:
     """A partition drops unread records once it exceeds a small size."""
     limit = find(node, "retention.bytes") or find(node, "log.retention.bytes")
+    require_known(limit)
     if limit and (size := number(limit)) is not None and 0 <= size < _SEGMENT_BYTES:
         message = f"{limit.name} deletes a partition's records beyond {size} bytes, read or not"
         yield _finding(limit, message, "Raise it, or set it to -1.")
 
 
+@rule(NOT_A_QUESTION)
 def _offsets_expire_before_records(node: Node, default: int) -> Iterator[Diagnostic]:
     """An idle consumer group skips or repeats records."""
     setting = find(node, _OFFSETS)
+    require_known(setting)
     minutes = number(setting) if setting else default // _MINUTE
     source, records = next(iter(_times(node)), (None, 7 * _DAY))
     # A year counts as long enough, also for records that are kept forever.

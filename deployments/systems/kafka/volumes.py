@@ -2,13 +2,13 @@
 
 import re
 from collections.abc import Iterator
-from contextlib import suppress
 from posixpath import dirname
 
 from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.diagnostics import Diagnostic, InputError
 from splitbrain.configuration.facts import Directory
-from splitbrain.configuration.rules.assumptions import FORGETS
+from splitbrain.configuration.rules.assumptions import APART, FORGETS, NO_REJOIN
+from splitbrain.configuration.rules.runner import rule
 from splitbrain.models.systems.kafka.settings import (
     ID,
     LOG_DIR,
@@ -31,27 +31,40 @@ def data_directories(node: Node) -> Iterator[Directory]:
     """Yield the directories of a server's partitions, and that of its metadata log."""
     image = node.process and node.process.image
     confluent = bool(image and re.search("cp-(?:kafka|server)", image.text))
-    with suppress(InputError):
-        setting = SCHEMA.find(node, LOG_DIRS) or SCHEMA.find(node, LOG_DIR)
-        for path in directories(node):
-            declared = confluent and path == _CONFLUENT_DATA
-            yield Directory(path, setting, declared, not _is_generated(node), _USUAL)
-        if metadata := SCHEMA.find(node, METADATA_DIR):
-            yield Directory(directories(node, metadata=True)[0], metadata)
+    metadata = SCHEMA.find(node, METADATA_DIR)
+    try:
+        paths = directories(node)
+        metadata_path = directories(node, metadata=True)[0]
+    except InputError as error:
+        yield Directory("", unknown=error)
+        return
+    setting = SCHEMA.find(node, LOG_DIRS) or SCHEMA.find(node, LOG_DIR)
+    for path in paths:
+        declared = confluent and path == _CONFLUENT_DATA
+        yield Directory(path, setting, declared, not _is_generated(node), _USUAL)
+    if metadata:
+        yield Directory(metadata_path, metadata)
 
 
 def claim_roots(cluster: Topology) -> Iterator[Diagnostic]:
     """A start command may remove lost+found, so only the image's own is reported."""
-    for node in (node for node in cluster.servers if node.process and not node.process.argv):
-        with suppress(InputError):
-            volume = node.storage(directory := directories(node)[0])
-            if volume.source.kind == "template" and volume != node.storage(dirname(directory)):
-                message = (
-                    f"{directory} is the root of a claim: if its file system has lost+found, Kafka"
-                    " does not start"
-                )
-                fix = f"Set {LOG_DIRS} to a directory below it."
-                yield Diagnostic("kafka/may-not-start", "warning", volume.place, message, fix)
+    for node in cluster.servers:
+        if node.process and not node.process.argv and node.workload.kind:
+            yield from _log_directory_has_lost_and_found(node)
+
+
+@rule(APART)
+def _log_directory_has_lost_and_found(node: Node) -> Iterator[Diagnostic]:
+    """A server exits if its log directory is the root of a file system with lost+found."""
+    directory = directories(node)[0]
+    volume = node.storage(directory)
+    if volume.source.kind == "template" and volume != node.storage(dirname(directory)):
+        message = (
+            f"{directory} is the root of a claim: if its file system has lost+found, Kafka"
+            " does not start"
+        )
+        fix = f"Set {LOG_DIRS} to a directory below it."
+        yield Diagnostic("kafka/may-not-start", "warning", volume.place, message, fix)
 
 
 def _is_generated(node: Node) -> bool:
@@ -63,23 +76,38 @@ def _is_generated(node: Node) -> bool:
 
 def generated_names(cluster: Topology) -> Iterator[Diagnostic]:
     """Warn if a new container gets another log directory or another id."""
-    for node in cluster.brokers[:1]:
-        with suppress(InputError):
-            volume = node.storage(directories(node)[0])
-            kept = volume.kind == "persistent"
-            if kept and _is_generated(node) and not node.workload.hostname:
-                message = (
-                    "the log directory is named after the container, so a new one starts empty"
-                )
-                fix = "Set KAFKA_LOG_DIRS."
-                kept = False
-                yield Diagnostic(
-                    "kafka/ephemeral-storage", "warning", volume.place, message, fix, denies=FORGETS
-                )
-            if not kept and literal(node, ID) == "-1" and node.contained:
-                message = (
-                    "broker.id is generated, so a new container gets another id, and the partitions"
-                    " of the old one have no leader"
-                )
-                fix = "Give each broker a fixed id, within reserved.broker.max.id."
-                yield Diagnostic("kafka/generated-id", "warning", node.place, message, fix)
+    if cluster.brokers:
+        yield from _new_container_gets_another_directory(cluster.brokers[0])
+        yield from _new_container_gets_another_id(cluster.brokers[0])
+
+
+def _is_renamed(node: Node) -> bool:
+    return _is_generated(node) and not node.workload.hostname
+
+
+@rule(FORGETS)
+def _new_container_gets_another_directory(node: Node) -> Iterator[Diagnostic]:
+    """A broker starts empty although it has a volume."""
+    if not _is_renamed(node):
+        return
+    volume = node.storage(directories(node)[0])
+    if volume.kind == "persistent":
+        message = "the log directory is named after the container, so a new one starts empty"
+        fix = "Set KAFKA_LOG_DIRS."
+        yield Diagnostic(
+            "kafka/ephemeral-storage", "warning", volume.place, message, fix, denies=FORGETS
+        )
+
+
+@rule(NO_REJOIN)
+def _new_container_gets_another_id(node: Node) -> Iterator[Diagnostic]:
+    """The partitions of the old broker have no leader."""
+    if literal(node, ID) != "-1" or not node.contained:
+        return
+    if _is_renamed(node) or node.storage(directories(node)[0]).kind != "persistent":
+        message = (
+            "broker.id is generated, so a new container gets another id, and the partitions"
+            " of the old one have no leader"
+        )
+        fix = "Give each broker a fixed id, within reserved.broker.max.id."
+        yield Diagnostic("kafka/generated-id", "warning", node.place, message, fix)

@@ -1,12 +1,20 @@
 """Findings about brokers that need no search."""
 
 from collections.abc import Iterator
-from contextlib import suppress
 
 from splitbrain.configuration.cluster import Node
-from splitbrain.configuration.diagnostics import Diagnostic, InputError, Severity
-from splitbrain.configuration.rules.assumptions import LOSES_DATA, SEARCHED
+from splitbrain.configuration.diagnostics import Diagnostic, Severity
+from splitbrain.configuration.rules.assumptions import (
+    LOSES_DATA,
+    NO_KNOWN_EFFECT,
+    NOT_A_QUESTION,
+    SEARCHED,
+    UNAVAILABLE,
+    UNSTABLE,
+)
 from splitbrain.configuration.rules.causes import finding
+from splitbrain.configuration.rules.inputs import require_comparable, require_known
+from splitbrain.configuration.rules.runner import rule
 from splitbrain.configuration.schema import Value
 from splitbrain.models.systems.kafka.fragments import APPLICATION, TOPIC, image_topics
 from splitbrain.models.systems.kafka.internal_topics import internal_topics
@@ -53,6 +61,7 @@ def of_brokers(cluster: Topology, defaults_checked: bool, acks_given: bool) -> I
         yield from _new_topics_have_one_replica(node)
 
 
+@rule(LOSES_DATA)
 def _producer_does_not_wait_for_replicas(node: Node, *, acks_given: bool) -> Iterator[Diagnostic]:
     """Acknowledged records are lost when a leader fails."""
     acks = node.document.settings[APPLICATION].text
@@ -62,6 +71,7 @@ def _producer_does_not_wait_for_replicas(node: Node, *, acks_given: bool) -> Ite
     yield Diagnostic("kafka/acks", "warning", node.place, message, fix, denies=denies)
 
 
+@rule(NOT_A_QUESTION)
 def _new_topics_have_one_replica(node: Node) -> Iterator[Diagnostic]:
     """A topic that is created automatically is lost with its broker."""
     if not SCHEMA.find(node, FACTOR) and literal(node, AUTO_CREATE).lower() != "false":
@@ -74,21 +84,21 @@ def of_single_broker(cluster: Topology) -> Iterator[Diagnostic]:
     yield from _of_any_size(cluster)
     yield from internal_topics(cluster, single=True)
     yield from claim_roots(cluster)
-    with suppress(InputError):
-        yield from _only_broker_restarts_empty(cluster)
+    yield from _only_broker_restarts_empty(cluster)
     effects = {FACTOR: "such topics cannot be created"}
     if cluster.releases.newest < (3, 7):
         effects[MIN_ISR] = "writes with acks=all are rejected"
     for name, effect in effects.items():
-        with suppress(InputError):
-            yield from _topics_need_more_than_one_broker(cluster, name, effect)
+        yield from _topics_need_more_than_one_broker(cluster, name, effect)
 
 
+@rule(NO_KNOWN_EFFECT)
 def _only_broker_restarts_empty(cluster: Topology) -> Iterator[Diagnostic]:
     """A restart loses all records."""
     return of_storage(ephemeral(cluster.brokers))
 
 
+@rule(UNAVAILABLE)
 def _topics_need_more_than_one_broker(
     cluster: Topology, name: str, effect: str
 ) -> Iterator[Diagnostic]:
@@ -104,6 +114,7 @@ def _topics_need_more_than_one_broker(
         fix = "Add brokers, or set it to 1."
         severity: Severity = "warning" if setting is unused else "error"
         yield finding("writes/too-few-replicas", setting.place, message, fix, severity)
+    require_known(*(setting for setting in settings if setting is not unused))
 
 
 def of_storage(ephemeral: Value | None) -> Iterator[Diagnostic]:
@@ -122,21 +133,25 @@ def _of_any_size(cluster: Topology) -> Iterator[Diagnostic]:
     yield from retention(cluster)
 
 
+@rule(UNSTABLE)
 def _broker_timeout_is_short(node: Node, name: str) -> Iterator[Diagnostic]:
     """A short pause removes a broker from the ISR."""
     setting = find(node, name)
+    require_known(setting)
     if setting and 0 < (number(setting) or 0) < _SHORTEST[name]:
         message = f"{name} is {setting.text}, so a short pause removes a broker from the ISR"
         fix = "Use the default."
         yield Diagnostic("kafka/replication-limits", "warning", setting.place, message, fix)
 
 
+@rule(UNSTABLE)
 def _large_record_stops_replication(node: Node, cluster: Topology) -> Iterator[Diagnostic]:
     """In old releases, a follower cannot fetch a record that exceeds its fetch size."""
     largest = find(node, "message.max.bytes")
     fetch = find(node, "replica.fetch.max.bytes")
     if not largest or cluster.releases.oldest >= (0, 10):
         return
+    require_comparable([largest, fetch])
     limit = number(fetch) if fetch else 1 << 20
     if limit and limit < (number(largest) or 0):
         message = (
@@ -147,6 +162,7 @@ def _large_record_stops_replication(node: Node, cluster: Topology) -> Iterator[D
         yield Diagnostic("kafka/replication-limits", "warning", largest.place, message, fix)
 
 
+@rule(SEARCHED)
 def _image_ignores_a_variable(cluster: Topology) -> Iterator[Diagnostic]:
     """Topics do not get the replicas or the guarantees that the variable asks for."""
     ignored = {
@@ -166,6 +182,7 @@ def _image_ignores_a_variable(cluster: Topology) -> Iterator[Diagnostic]:
         )
 
 
+@rule(SEARCHED)
 def _topic_defaults_differ(cluster: Topology) -> Iterator[Diagnostic]:
     """The guarantees of a topic depend on which node creates or leads it."""
     for name, default in ((FACTOR, "1"), (MIN_ISR, "1"), (UNCLEAN, "false")):

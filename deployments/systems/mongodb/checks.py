@@ -12,6 +12,8 @@ from splitbrain.configuration.health import facts_of
 from splitbrain.configuration.observations import Fact
 from splitbrain.configuration.process import Storage
 from splitbrain.configuration.rules import quorum
+from splitbrain.configuration.rules.assumptions import APART, NO_KNOWN_EFFECT
+from splitbrain.configuration.rules.runner import rule
 from splitbrain.configuration.schema import Value, derived
 from splitbrain.configuration.system import CheckSpec, Values
 from splitbrain.models.mongodb.topology import MAJORITY, topology
@@ -216,6 +218,7 @@ def _warnings(
     yield from _set_has_several_arbiters(members)
 
 
+@rule(NO_KNOWN_EFFECT)
 def _member_restarts_empty(ephemeral: Value | None) -> Iterator[Diagnostic]:
     """After a restart, a second fault can lose acknowledged writes."""
     if ephemeral and ephemeral.place:
@@ -232,6 +235,7 @@ def _member_restarts_empty(ephemeral: Value | None) -> Iterator[Diagnostic]:
         )
 
 
+@rule(APART)
 def _set_has_several_arbiters(members: Sequence[Member]) -> Iterator[Diagnostic]:
     """Since 5.3, MongoDB rejects such a configuration by default."""
     arbiters = [member for member in members if member.arbiter]

@@ -3,7 +3,6 @@
 import re
 from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
-from contextlib import suppress
 from urllib.parse import parse_qsl
 
 from attrs import evolve, frozen
@@ -260,8 +259,12 @@ def _environ(process: Process, source: Source) -> dict[str, str]:
 
 def _read(process: Process, path: str) -> Iterator[Source]:
     """Yield a script if the command's container has it. Otherwise it is read where it is found."""
-    with suppress(UnknownValueError):
-        yield from filter(None, [process.files.read(path)])
+    try:
+        script = process.files.read(path)
+    except UnknownValueError:
+        return
+    if script:
+        yield script
 
 
 def joined(sources: Sequence[Source]) -> Source:

@@ -2,16 +2,17 @@
 
 import re
 from collections.abc import Iterator
-from contextlib import suppress
 
 from splitbrain.configuration.cluster import Cluster, Node
-from splitbrain.configuration.diagnostics import Diagnostic, InputError
+from splitbrain.configuration.diagnostics import Diagnostic
 from splitbrain.configuration.facts import Address, Directory, Facts
 from splitbrain.configuration.formats.javascript_values import GAP
-from splitbrain.configuration.rules.assumptions import NO_REJOIN
+from splitbrain.configuration.rules.assumptions import APART, NO_REJOIN
 from splitbrain.configuration.rules.causes import finding
+from splitbrain.configuration.rules.inputs import require_address, require_known
 from splitbrain.configuration.rules.pitfalls import plain
 from splitbrain.configuration.rules.reachability import is_bridged, is_loopback, is_remote_ip
+from splitbrain.configuration.rules.runner import rule
 from splitbrain.configuration.system import Values
 from splitbrain.configuration.versions import Release
 from splitbrain.models.systems.mongodb import concerns
@@ -55,6 +56,7 @@ def facts(cluster: Cluster, given: Values) -> Iterator[Facts]:
                     else ()
                 ),
                 group=name,
+                address_settings=(last(node, _BIND), last(node, "net.port port")),
             )
 
 
@@ -77,12 +79,11 @@ def _listeners(node: Node) -> Iterator[Address]:
 
 
 def _directories(node: Node) -> Iterator[Directory]:
-    with suppress(InputError):
-        path = SCHEMA.value(node, PATH).value
-        if SCHEMA.value(node, ENGINE).value not in ("inMemory", "ephemeralForTest"):
-            yield Directory(
-                path, SCHEMA.find(node, PATH), node.image is OFFICIAL and path == "/data/db"
-            )
+    if SCHEMA.value(node, ENGINE).value in ("inMemory", "ephemeralForTest"):
+        return
+    setting = SCHEMA.find(node, PATH)
+    path = setting.text if setting else SCHEMA.value(node, PATH).value
+    yield Directory(path, setting, node.image is OFFICIAL and path == "/data/db")
 
 
 def own_names(found: ReplicaSet) -> Iterator[Diagnostic]:
@@ -92,9 +93,11 @@ def own_names(found: ReplicaSet) -> Iterator[Diagnostic]:
     for node in found.servers:
         warnings += _member_advertises_a_generated_name(node)
         warnings += _member_cannot_resolve_its_own_name(node)
-    yield from warnings[:1]
+    by_rule = {warning.rule: warning for warning in reversed(warnings)}
+    yield from by_rule.values()
 
 
+@rule(NO_REJOIN)
 def _set_is_initiated_with_a_generated_name(found: ReplicaSet) -> Iterator[Diagnostic]:
     """A new container with the same data is not in the replica set."""
     origin = found.origin
@@ -115,6 +118,7 @@ def _set_is_initiated_with_a_generated_name(found: ReplicaSet) -> Iterator[Diagn
             )
 
 
+@rule(NO_REJOIN)
 def _member_advertises_a_generated_name(node: Node) -> Iterator[Diagnostic]:
     """A new container is not in the set: by default, Bitnami's image lists its name or address."""
     if not (node.process and (role := mode(node))) or node.process.variable(_ADVERTISED):
@@ -124,12 +128,14 @@ def _member_advertises_a_generated_name(node: Node) -> Iterator[Diagnostic]:
         yield finding("network/generated-name", role.place, _RENAMED, fix, "warning", NO_REJOIN)
 
 
+@rule(APART)
 def _member_cannot_resolve_its_own_name(node: Node) -> Iterator[Diagnostic]:
     """On Docker's default network, a member does not find itself under its container's name."""
     workload = node.workload
     if not (node.process and mode(node) and workload.default_bridge):
         return
     setting = node.process.variable(_ADVERTISED)
+    require_address(node, setting)
     if setting and plain(setting) == workload.name.lower() != workload.hostname:
         message = (
             f"{_ADVERTISED} is the container's name, which does not resolve on Docker's default"
@@ -143,18 +149,17 @@ def _is_renamed(node: Node) -> bool:
     """Whether a container's data outlasts its generated host name."""
     if node.workload.hostname or not is_bridged(node):
         return False
-    try:
-        return node.storage(SCHEMA.value(node, PATH).value).kind == "persistent"
-    except InputError:
-        return False
+    return node.storage(SCHEMA.value(node, PATH).value).kind == "persistent"
 
 
+@rule(APART)
 def _authorization_lacks_a_key_file(node: Node) -> Iterator[Diagnostic]:
     """The members cannot authenticate, and reject each other."""
     auth = last(node, "security.authorization auth noauth")
     internal = last(node, "security.keyFile keyFile security.clusterAuthMode clusterAuthMode")
     if not auth or auth.name == "noauth" or internal or node.image is BITNAMI:
         return
+    require_known(auth)
     if auth.text in ("enabled", "true"):
         message = "authorization is enabled without a key file, so the members reject each other"
         yield finding(

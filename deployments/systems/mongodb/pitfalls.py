@@ -5,12 +5,14 @@ from collections.abc import Iterator, Sequence
 from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.diagnostics import Denial, Diagnostic, Severity
 from splitbrain.configuration.rules.assumptions import (
+    APART,
     FALSE_FAILOVER,
     NO_COPY,
     NO_REJOIN,
     NOT_A_SCENARIO,
 )
 from splitbrain.configuration.rules.causes import finding
+from splitbrain.configuration.rules.inputs import require_comparable
 from splitbrain.configuration.rules.pitfalls import (
     SHORT_TIMEOUT,
     Pitfall,
@@ -19,7 +21,9 @@ from splitbrain.configuration.rules.pitfalls import (
     mixed_versions,
     plain,
 )
+from splitbrain.configuration.rules.runner import rule
 from splitbrain.configuration.versions import is_newer
+from splitbrain.models.systems.mongodb.config import known
 from splitbrain.models.systems.mongodb.images import OFFICIAL
 from splitbrain.models.systems.mongodb.replica_sets import ReplicaSet
 from splitbrain.models.systems.mongodb.settings import last
@@ -53,9 +57,11 @@ def findings(found: ReplicaSet) -> list[Diagnostic]:
     return [*{finding.message: finding for finding in reversed(all_found)}.values()][::-1]
 
 
+@rule(FALSE_FAILOVER)
 def _election_timeout_is_short(found: ReplicaSet) -> Iterator[Diagnostic]:
     """A short pause starts an election, which can roll back writes."""
     timeout = found.config.get("settings").get("electionTimeoutMillis")
+    known(timeout, "electionTimeoutMillis")
     if isinstance(timeout.data, int | float) and timeout.data <= 2000:
         message = (
             f"electionTimeoutMillis is {timeout.data:.0f}, so a short pause starts an election,"
@@ -76,6 +82,7 @@ def _severity(nodes: Sequence[Node]) -> Severity:
     return "error" if all(node.process and node.image is OFFICIAL for node in nodes) else "warning"
 
 
+@rule(APART)
 def _only_some_members_have_a_key_file(nodes: Sequence[Node]) -> Iterator[Diagnostic]:
     """Members with a key file reject those without."""
     severity = _severity(nodes)
@@ -92,6 +99,7 @@ def _only_some_members_have_a_key_file(nodes: Sequence[Node]) -> Iterator[Diagno
         )
 
 
+@rule(APART)
 def _only_some_members_use_tls(nodes: Sequence[Node]) -> Iterator[Diagnostic]:
     """Members that require TLS reject those that connect without it."""
     severity = _severity(nodes)
@@ -102,6 +110,8 @@ def _only_some_members_use_tls(nodes: Sequence[Node]) -> Iterator[Diagnostic]:
         yield finding(
             "security/tls-mismatch", strict.place, message, "Give all members one mode.", severity
         )
+    else:
+        require_comparable(modes)
 
 
 def _effect_of_mixing(nodes: Sequence[Node]) -> Denial:

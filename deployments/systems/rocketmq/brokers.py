@@ -1,12 +1,13 @@
 """The checks of a broker group in master-slave mode and in controller mode."""
 
-from collections.abc import Sequence
-from contextlib import suppress
+from collections.abc import Iterator, Sequence
 
 from attrs import evolve
 
 from splitbrain.configuration.conclusions import Choice
 from splitbrain.configuration.diagnostics import Diagnostic, InputError, UnknownValueError
+from splitbrain.configuration.rules.assumptions import NO_KNOWN_EFFECT
+from splitbrain.configuration.rules.runner import rule
 from splitbrain.configuration.schema import derived
 from splitbrain.configuration.system import CheckSpec
 from splitbrain.models.rocketmq.releases import CURRENT, QUORUM_ACK
@@ -71,16 +72,18 @@ def _roles(group: Group) -> tuple[list[Server], list[Server]]:
     return masters, slaves
 
 
+@rule(NO_KNOWN_EFFECT)
+def _only_broker_restarts_empty(group: Group) -> Iterator[Diagnostic]:
+    """A restart loses all messages."""
+    for storage in group.ephemeral(*_STORE).values():
+        message = "the only copy of the commit log is ephemeral, so a restart loses all messages"
+        place = storage.place or group.place
+        fix = "Mount a persistent volume."
+        yield Diagnostic("rocketmq/ephemeral-store", "warning", place, message, fix)
+
+
 def _single(group: Group) -> CheckSpec:
-    warnings = []
-    with suppress(InputError):
-        for storage in group.ephemeral(*_STORE).values():
-            message = (
-                "the only copy of the commit log is ephemeral, so a restart loses all messages"
-            )
-            place = storage.place or group.place
-            fix = "Mount a persistent volume."
-            warnings.append(Diagnostic("rocketmq/ephemeral-store", "warning", place, message, fix))
+    warnings = _only_broker_restarts_empty(group)
     sentence = "a single broker: the files give it no slave, so its messages have one copy"
     return CheckSpec("rocketmq", group.place, size=1, single=sentence, diagnostics=(*warnings,))
 

@@ -3,7 +3,6 @@
 import posixpath
 import re
 from collections.abc import Iterator, Mapping, Sequence
-from contextlib import suppress
 
 from attrs import evolve
 
@@ -84,10 +83,13 @@ def launch(system: SystemSpec, process: Process) -> Iterator[Node]:
         raise UnknownValueError(process.workload.place, message, "Check its broker.conf instead.")
     if name == "nameserver":
         # If its file is unknown, so is its controller, and brokers are checked with any controller.
-        with suppress(UnknownValueError):
+        try:
             node = _node(system, process, _option(arguments, "-c", "--configFile"))
-            if Server(node)[EMBEDDED]:
-                yield node
+            has_controller = Server(node)[EMBEDDED]
+        except UnknownValueError:
+            return
+        if has_controller:
+            yield node
     elif name == "proxy":
         if path := _option(arguments, "-bc", "--brokerConfigPath"):
             yield _node(system, process, path)
@@ -104,6 +106,11 @@ def launch(system: SystemSpec, process: Process) -> Iterator[Node]:
 
 def _option(arguments: Sequence[Setting], *names: str) -> Setting | None:
     """Return an option's value. Arguments such as `brokerRole=SLAVE` have no effect on a server."""
+    if arguments and arguments[-1].text in names:
+        # The shell drops a variable that is not set.
+        raise InputError(
+            arguments[-1].place, f"{arguments[-1].text} has no value", "Name the file."
+        )
     found = None
     for previous, word in zip(("", *(word.text for word in arguments)), arguments, strict=False):
         name, _, value = word.text.partition("=")

@@ -2,7 +2,6 @@
 
 import re
 from collections.abc import Iterator
-from contextlib import suppress
 
 from splitbrain.configuration.cluster import Cluster
 from splitbrain.configuration.diagnostics import InputError
@@ -21,6 +20,9 @@ from splitbrain.models.systems.rocketmq.settings import (
 )
 from splitbrain.traces.characters import printable
 
+_REPLICATION = ("haMasterAddress", "brokerIP2", "listenPort", "haListenPort")
+_QUORUM = (PEERS, CONTROLLER_PEERS, JRAFT_PEERS, "dLegerSelfId", "controllerDLegerSelfId")
+
 
 def facts(cluster: Cluster, given: Values) -> Iterator[Facts]:
     """Yield the facts about each server. Brokers without a name belong to no group."""
@@ -28,12 +30,21 @@ def facts(cluster: Cluster, given: Values) -> Iterator[Facts]:
         slaves = any(server.written(ROLE) == "SLAVE" for server in group.servers)
         for server in group.servers:
             listeners, advertised, peers = _replication(server) if slaves else ((), (), ())
+            used: tuple[str, ...] = _REPLICATION if slaves else ()
             if kind(server) == "controller" or DLEDGER_MODE in modes(server):
                 listeners, advertised, peers = _quorum(server)
+                used = _QUORUM
             directories = tuple(_directories(server))
             name = printable(group.name)
             yield Facts(
-                server.node, listeners, (), advertised, peers, directories=directories, group=name
+                server.node,
+                listeners,
+                (),
+                advertised,
+                peers,
+                directories=directories,
+                group=name,
+                address_settings=tuple(by_name(server.node, key) for key in used),
             )
 
 
@@ -74,6 +85,11 @@ def _quorum(server: Server) -> _Addresses:
 
 
 def _directories(server: Server) -> Iterator[Directory]:
-    with suppress(InputError):
-        if kind(server) == "broker":
-            yield from map(Directory, log_directories(server))
+    if kind(server) != "broker":
+        return
+    try:
+        paths = log_directories(server)
+    except InputError as error:
+        yield Directory("", unknown=error)
+        return
+    yield from map(Directory, paths)

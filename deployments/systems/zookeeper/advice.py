@@ -5,8 +5,10 @@ from collections.abc import Iterator
 from attrs import evolve
 
 from splitbrain.configuration.diagnostics import Diagnostic
-from splitbrain.configuration.rules.assumptions import SEARCHED
+from splitbrain.configuration.rules.assumptions import APART, NO_KNOWN_EFFECT, SEARCHED
+from splitbrain.configuration.rules.inputs import require_address
 from splitbrain.configuration.rules.quorum import Member, is_local, voter_warnings
+from splitbrain.configuration.rules.runner import rule
 from splitbrain.configuration.scenarios import (
     PARTIAL_PARTITION,
     ROLLING_RESTART,
@@ -59,9 +61,9 @@ def voters(ensemble: Ensemble) -> list[Member]:
 def causes(ensemble: Ensemble, ephemeral: bool) -> dict[str, Diagnostic]:
     """Return the misconfigurations that can explain a violation, by the parameter that they set."""
     found = {
-        "server_lists": next(_server_lists_differ(ensemble), None),
-        "myids": next(_listed_server_cannot_join(ensemble), None),
-        "ephemeral": next(_only_server_restarts_empty(ensemble), None) if ephemeral else None,
+        "server_lists": next(iter(_server_lists_differ(ensemble)), None),
+        "myids": next(iter(_listed_server_cannot_join(ensemble)), None),
+        "ephemeral": next(iter(_only_server_restarts_empty(ensemble)), None) if ephemeral else None,
     }
     return {parameter: cause for parameter, cause in found.items() if cause}
 
@@ -77,7 +79,7 @@ def warnings(ensemble: Ensemble) -> Iterator[Diagnostic]:
     yield from _server_lists_differ(ensemble)
     yield from _listed_server_cannot_join(ensemble)
     yield from voter_warnings(voters(ensemble))
-    yield from _weights(ensemble)
+    yield from _one_server_is_in_every_quorum(ensemble)
     yield from versions.warnings(ensemble.servers)
     if observers := [id for id, entry in ensemble.entries.items() if not entry.votes]:
         message = f"observers are in no quorum: {', '.join(f'server.{id}' for id in observers)}"
@@ -88,6 +90,7 @@ def warnings(ensemble: Ensemble) -> Iterator[Diagnostic]:
         yield from _server_may_have_the_wrong_id(server)
 
 
+@rule(APART)
 def _server_number_is_repeated(server: Server) -> Iterator[Diagnostic]:
     """A server is missing from the ensemble, because a later line replaces its own."""
     if line := next(iter(overridden_servers(server.node)), None):
@@ -95,17 +98,20 @@ def _server_number_is_repeated(server: Server) -> Iterator[Diagnostic]:
         yield Diagnostic("zookeeper/myid", "warning", line.place, message, "Number each server.")
 
 
+@rule(APART)
 def _server_may_have_the_wrong_id(server: Server) -> Iterator[Diagnostic]:
     """A server cannot join with the id of another, such as the image's default."""
     setting = server.settings.get(MYID)
     if server.myid or not setting:
         return
+    require_address(server.node, setting)
     if setting.form == "image":
         message = "no server id is set, so the image uses 1 unless the data volume has a myid file"
         fix = "Set ZOO_MY_ID (Bitnami: ZOO_SERVER_ID)."
         yield Diagnostic("zookeeper/myid", "warning", setting.place, message, fix)
 
 
+@rule(SEARCHED)
 def _intended_member_runs_standalone(server: Server) -> Iterator[Diagnostic]:
     """A server that lists no other accepts writes on its own."""
     if server.myid and (server.id or 0) > 1 and len(server.listed.entries) < 2:
@@ -117,17 +123,19 @@ def _intended_member_runs_standalone(server: Server) -> Iterator[Diagnostic]:
         yield Diagnostic("zookeeper/standalone", "warning", server.myid.place, message, fix)
 
 
+@rule(SEARCHED)
 def _server_lists_differ(ensemble: Ensemble) -> Iterator[Diagnostic]:
     """The servers disagree on what a quorum is."""
     servers = {ensemble.rule(id): ensemble.candidates(id)[0] for id in ensemble.positions}
     if len(servers) > 1:
         first, second, *_ = sorted(servers.values(), key=lambda server: len(server.listed.voters))
         fix = "Give every server the same server.N, group.N and weight.N lines."
-        rule = "zookeeper/different-lists"
+        rule_id = "zookeeper/different-lists"
         message = difference(first, second)
-        yield Diagnostic(rule, "warning", first.place, message, fix, (second.place,))
+        yield Diagnostic(rule_id, "warning", first.place, message, fix, (second.place,))
 
 
+@rule(SEARCHED)
 def _listed_server_cannot_join(ensemble: Ensemble) -> Iterator[Diagnostic]:
     """A listed server has another id, or is not deployed."""
     for id, position in ensemble.positions.items():
@@ -149,6 +157,7 @@ def _listed_server_cannot_join(ensemble: Ensemble) -> Iterator[Diagnostic]:
             yield Diagnostic("zookeeper/missing-server", "warning", entry.place, message, fix)
 
 
+@rule(NO_KNOWN_EFFECT)
 def _only_server_restarts_empty(ensemble: Ensemble) -> Iterator[Diagnostic]:
     """A restart loses all data."""
     for server in ensemble.servers:
@@ -161,14 +170,16 @@ def _only_server_restarts_empty(ensemble: Ensemble) -> Iterator[Diagnostic]:
             yield Diagnostic("zookeeper/ephemeral-storage", "warning", storage.place, message, fix)
 
 
-def _weights(ensemble: Ensemble) -> Iterator[Diagnostic]:
+@rule(SEARCHED)
+def _one_server_is_in_every_quorum(ensemble: Ensemble) -> Iterator[Diagnostic]:
+    """Because of the groups and weights, writes stop when that server fails."""
     for id, position in ensemble.positions.items():
         if not ensemble.candidates(id)[0].listed.groups:
             continue
-        rule = ensemble.rule(id)
+        quorum = ensemble.rule(id)
         entry = ensemble.entries[id]
-        if not rule.accepts(rule.voters - {position}):
-            role = "is a quorum alone" if rule.accepts({position}) else "is in every quorum"
+        if not quorum.accepts(quorum.voters - {position}):
+            role = "is a quorum alone" if quorum.accepts({position}) else "is in every quorum"
             message = f"server.{id} ({entry.host}) {role}, so writes stop when it fails"
             yield Diagnostic("zookeeper/weights", "warning", entry.place, message)
 

@@ -105,7 +105,9 @@ def _bitnami(process: Process, file: Document | None) -> Iterator[Setting]:
     yield from _built_in(process.workload.place, dataDir="/bitnami/zookeeper/data", **_LIMITS)
     yield from _renamed(process, "ZOO_", {**_COMMON, "DATA_LOG_DIR": "dataLogDir"})
     for flag in _renamed(process, "ZOO_", _BITNAMI_FLAGS):
-        if flag.text.lower() in ("1", "yes", "true"):
+        if flag.missing:
+            yield flag
+        elif flag.text.lower() in ("1", "yes", "true"):
             yield evolve(flag, value="true")
     servers = _entries(process, "ZOO_SERVERS", ",;")
     if len(servers) > 1:

@@ -6,7 +6,9 @@ from collections.abc import Iterator, Sequence
 from splitbrain.configuration.cluster import Cluster
 from splitbrain.configuration.diagnostics import Diagnostic, Severity
 from splitbrain.configuration.facts import Address, Directory, Facts
+from splitbrain.configuration.rules.assumptions import APART
 from splitbrain.configuration.rules.causes import finding
+from splitbrain.configuration.rules.inputs import require_address, require_known
 from splitbrain.configuration.rules.quorum import is_local
 from splitbrain.configuration.rules.reachability import (
     are_apart,
@@ -14,6 +16,7 @@ from splitbrain.configuration.rules.reachability import (
     is_machine,
     is_remote_ip,
 )
+from splitbrain.configuration.rules.runner import rule
 from splitbrain.configuration.system import Values
 from splitbrain.configuration.versions import EVER
 from splitbrain.models.systems.zookeeper import pitfalls
@@ -68,6 +71,7 @@ def facts(cluster: Cluster, given: Values) -> Iterator[Facts]:
             ),
             quorum_probes=r"zkServer\S* status|\bMode\b|zkCli" if entries else "",
             refusals=tuple(_server_has_no_client_port(server)),
+            address_settings=tuple(server.settings.get(f"server.{n}") for n in entries),
         )
 
 
@@ -91,6 +95,7 @@ def findings(cluster: Cluster) -> Iterator[Diagnostic]:
     yield from pitfalls.findings(servers)
 
 
+@rule(APART)
 def _servers_share_a_quorum_port(server: Server) -> Iterator[Diagnostic]:
     """Two lines of a list lead to one socket."""
     entries = server.listed.entries.values()
@@ -100,11 +105,13 @@ def _servers_share_a_quorum_port(server: Server) -> Iterator[Diagnostic]:
         yield finding("startup/port-conflict", server.place, message, "Give each its own.")
 
 
+@rule(APART)
 def _quorum_port_is_the_client_port(server: Server) -> Iterator[Diagnostic]:
     """An elected leader cannot bind the port for its followers."""
     entries = server.listed.entries
     if len(entries) < 2:
         return
+    require_address(server.node, server.settings.get("clientPort"))
     own = [entry for id, entry in entries.items() if server.id in (None, id)]
     if all(str(entry.port) == server.text("clientPort") for entry in own):
         message = "server.N has the client port as its quorum port, which the leader cannot bind"
@@ -117,6 +124,7 @@ def _shares_its_host(server: Server) -> bool:
     return len(hosts) > 1 and not server.node.count and all(map(is_loopback, hosts))
 
 
+@rule(APART)
 def _servers_on_one_host_collide(
     server: Server, name: str, servers: Sequence[Server]
 ) -> Iterator[Diagnostic]:
@@ -124,6 +132,7 @@ def _servers_on_one_host_collide(
     value = server.text(name)
     if not (value and len(servers) > 1 and _shares_its_host(server)):
         return
+    require_address(server.node, server.settings.get(name))
     if name == "dataDir" and not re.match(r"/|\w:", value):
         return
     first = next(s for s in servers if s.text(name) == value and _shares_its_host(s))
@@ -140,6 +149,7 @@ def _servers_on_one_host_collide(
         yield Diagnostic("zookeeper/may-not-start", "warning", place, message, fix)
 
 
+@rule(APART)
 def _lists_have_different_quorum_ports(servers: Sequence[Server]) -> Iterator[Diagnostic]:
     """Some servers cannot follow a leader, because they connect to the wrong port."""
     first: dict[tuple[int, str], Entry] = {}
@@ -158,6 +168,7 @@ def _lists_have_different_quorum_ports(servers: Sequence[Server]) -> Iterator[Di
             )
 
 
+@rule(APART)
 def _server_cannot_bind_its_address(server: Server) -> Iterator[Diagnostic]:
     """A server binds to the address in its own line, which a bridged container does not have."""
     own = server.listed.entries.get(server.id or -1)
@@ -189,6 +200,7 @@ def _server_cannot_bind_its_address(server: Server) -> Iterator[Diagnostic]:
         )
 
 
+@rule(APART)
 def _server_has_no_client_port(server: Server) -> Iterator[Diagnostic]:
     """No client can connect: the official image has not written clientPort since 3.5."""
     entries = server.listed.entries.values()
@@ -209,6 +221,7 @@ def _server_has_no_client_port(server: Server) -> Iterator[Diagnostic]:
         )
 
 
+@rule(APART)
 def _server_announces_a_wildcard(server: Server, apart: bool) -> Iterator[Diagnostic]:
     """The others cannot connect: since 3.5, a server tells them the address in its own line."""
     entries = server.listed.entries.values()
@@ -216,6 +229,7 @@ def _server_announces_a_wildcard(server: Server, apart: bool) -> Iterator[Diagno
     if not (own and (apart or sum(entry.port == own.port for entry in entries) > 1)):
         return
     fix = "List its real address, and set quorumListenOnAllIPs=true."
+    require_known(server.settings.get("reconfigEnabled"))
     if server.text("reconfigEnabled").lower() == "true":
         message = (
             "with reconfigEnabled, all servers adopt one list, with 0.0.0.0 as a peer's address"

@@ -5,8 +5,14 @@ from collections.abc import Iterator, Sequence
 
 from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.diagnostics import Diagnostic
-from splitbrain.configuration.rules.assumptions import NO_REJOIN, NOT_A_QUESTION, NOT_A_SCENARIO
+from splitbrain.configuration.rules.assumptions import (
+    APART,
+    NO_REJOIN,
+    NOT_A_QUESTION,
+    NOT_A_SCENARIO,
+)
 from splitbrain.configuration.rules.causes import finding
+from splitbrain.configuration.rules.inputs import known_text
 from splitbrain.configuration.rules.pitfalls import (
     HARMFUL,
     Agreement,
@@ -19,6 +25,7 @@ from splitbrain.configuration.rules.pitfalls import (
     short_timeout,
 )
 from splitbrain.configuration.rules.reachability import is_loopback
+from splitbrain.configuration.rules.runner import rule
 from splitbrain.configuration.settings import Platform, Setting
 from splitbrain.configuration.versions import EVER
 from splitbrain.models.systems.zookeeper.servers import Server
@@ -81,6 +88,7 @@ def election_port(server: Server, id: int | None) -> str:
     return "".join(re.findall(r":\s*(\d+)", re.split("[;|]", server.text(f"server.{id}"))[0])[-1:])
 
 
+@rule(APART)
 def _election_port_is_wrong(servers: Sequence[Server]) -> Iterator[Diagnostic]:
     """Votes do not arrive at a port that has another use, or that differs between the lists."""
     listed: dict[tuple[int, str], str] = {}
@@ -94,19 +102,22 @@ def _election_port_is_wrong(servers: Sequence[Server]) -> Iterator[Diagnostic]:
             if entry.host == "0.0.0.0" or "$" in entry.host:
                 continue
             if owners.setdefault((entry.host, port), id) != id:
-                rule = "startup/port-conflict"
+                rule_id = "startup/port-conflict"
                 problem = "belongs to another server on that host"
             elif port == server.text("clientPort") and server.id in (None, id):
-                rule = "startup/port-conflict"
+                rule_id = "startup/port-conflict"
                 problem = "is also the client port"
             elif not is_loopback(entry.host) and listed.setdefault((id, entry.host), port) != port:
-                rule = "network/lists-differ"
+                rule_id = "network/lists-differ"
                 problem = "differs between the lists"
             if problem:
                 message = f"the election port of server.{id} {problem}, so its votes do not arrive"
-                yield finding(rule, entry.place, message, "Give it one port of its own.", "warning")
+                yield finding(
+                    rule_id, entry.place, message, "Give it one port of its own.", "warning"
+                )
 
 
+@rule(APART)
 def _peer_is_listed_as_a_wildcard(servers: Sequence[Server]) -> Iterator[Diagnostic]:
     """A server connects to itself in place of a peer.
 
@@ -126,6 +137,7 @@ def _peer_is_listed_as_a_wildcard(servers: Sequence[Server]) -> Iterator[Diagnos
                 yield finding("network/wildcard-peer", entry.place, message, fix, "warning")
 
 
+@rule(APART)
 def _server_cannot_bind_its_service_address(server: Server) -> Iterator[Diagnostic]:
     """A pod does not have the cluster IP of its Service, so it opens no port for its peers."""
     own = server.listed.entries.get(server.id or -1)
@@ -138,6 +150,7 @@ def _server_cannot_bind_its_service_address(server: Server) -> Iterator[Diagnost
         )
 
 
+@rule(APART)
 def _probe_sends_a_forbidden_command(server: Server) -> Iterator[Diagnostic]:
     """No pod becomes ready: since 3.5.3, only srvr is answered by default."""
     gate = server.node.workload.gate
@@ -145,7 +158,9 @@ def _probe_sends_a_forbidden_command(server: Server) -> Iterator[Diagnostic]:
     word = gate and re.search(r"\becho \W?(ruok|mntr|stat)\b", gate.text)
     if not (gate and word):
         return
-    known = plain(allowed) if allowed else server.node.image and (3, 5, 3) <= server.release < EVER
+    known = (
+        known_text(allowed) if allowed else server.node.image and (3, 5, 3) <= server.release < EVER
+    )
     if known and not re.search(rf"\*|{word[1]}", plain(allowed)):
         message = (
             f"the readiness probe sends {word[1]}, which is not in 4lw.commands.whitelist, and pods"
@@ -156,6 +171,7 @@ def _probe_sends_a_forbidden_command(server: Server) -> Iterator[Diagnostic]:
         )
 
 
+@rule(NO_REJOIN)
 def _peers_are_resolved_only_once(server: Server) -> Iterator[Diagnostic]:
     """A pod with a new address cannot rejoin."""
     version = server.node.workload.version

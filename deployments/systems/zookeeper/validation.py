@@ -5,6 +5,9 @@ from collections.abc import Iterator
 
 from splitbrain.configuration.container import MAX_REPLICAS
 from splitbrain.configuration.diagnostics import Diagnostic, InputError, UnknownValueError
+from splitbrain.configuration.rules.assumptions import APART, SEARCHED, UNSTABLE
+from splitbrain.configuration.rules.inputs import require_known
+from splitbrain.configuration.rules.runner import rule
 from splitbrain.configuration.settings import Setting, unfilled
 from splitbrain.models.systems.zookeeper.inputs import MEMBERSHIP
 from splitbrain.models.systems.zookeeper.members import number, refused
@@ -59,6 +62,7 @@ def validate(server: Server) -> list[Diagnostic]:
     ]
 
 
+@rule(UNSTABLE)
 def _quorum_timeout_is_short(server: Server, integers: dict[str, int]) -> Iterator[Diagnostic]:
     """A slow disk or a pause breaks the quorum.
 
@@ -72,6 +76,7 @@ def _quorum_timeout_is_short(server: Server, integers: dict[str, int]) -> Iterat
             place = server.settings[name].place
             fix = "Use tickTime=2000, initLimit=10, syncLimit=5."
             yield Diagnostic("zookeeper/short-timeout", "warning", place, message, fix)
+    require_known(*map(server.settings.get, ("tickTime", "initLimit", "syncLimit")))
 
 
 def _is_whole_file(server: Server) -> bool:
@@ -167,6 +172,7 @@ def _doubts(server: Server) -> Iterator[Diagnostic]:
             yield from _server_has_several_addresses(server, name)
 
 
+@rule(APART)
 def _data_directory_is_not_set(server: Server) -> Iterator[Diagnostic]:
     """A server exits without dataDir."""
     if _is_whole_file(server) and "dataDir" not in server.settings:
@@ -174,6 +180,7 @@ def _data_directory_is_not_set(server: Server) -> Iterator[Diagnostic]:
         yield Diagnostic(_MAY_NOT_START, "warning", server.node.place, message, "Set dataDir.")
 
 
+@rule(SEARCHED)
 def _intended_observer_votes(server: Server) -> Iterator[Diagnostic]:
     """The quorum is larger than intended, because the list overrides peerType."""
     own = server.listed.entries.get(server.id or -1)
@@ -182,14 +189,17 @@ def _intended_observer_votes(server: Server) -> Iterator[Diagnostic]:
         yield Diagnostic("zookeeper/observers", "warning", own.place, message, "Add :observer.")
 
 
+@rule(APART)
 def _switch_is_no_boolean(server: Server, name: str) -> Iterator[Diagnostic]:
     """Current versions exit on a switch that is neither true nor false."""
     line = server.settings[name]
+    require_known(line)
     if server.text(name).lower() not in ("true", "false"):
         message = f"{name} is neither true nor false, which current versions reject"
         yield Diagnostic(_MAY_NOT_START, "warning", line.place, message)
 
 
+@rule(APART)
 def _number_has_white_space(name: str, line: Setting) -> Iterator[Diagnostic]:
     """Since 3.5, a server may exit on such a line of its list."""
     if _SPACED_NUMBER.search(str(line.value)):
@@ -197,6 +207,7 @@ def _number_has_white_space(name: str, line: Setting) -> Iterator[Diagnostic]:
         yield Diagnostic(_MAY_NOT_START, "warning", line.place, message, "Remove it.")
 
 
+@rule(APART)
 def _server_has_several_addresses(server: Server, name: str) -> Iterator[Diagnostic]:
     """A server exits on a line with several addresses, unless they are enabled."""
     line = server.settings[name]

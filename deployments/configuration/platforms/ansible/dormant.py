@@ -24,13 +24,18 @@ def files_of(task: Task, scope: Scope, seen: frozenset[Path] = frozenset()) -> I
         yield from files_of(parse(tree), scope, seen)
     if not (kind := _FOLDERS.get(task.module)):
         return
-    with suppress(InputError, *FAILURES):
+    try:
         given = next(filter(None, map(task.arguments.get, ("src", "file", FREE))), "")
         name = known(to_text(scope.expand(given)))
-        if name:
-            for path in {*scope.search(name, kind, task.tree.place)} - seen:
-                yield scope.project.read(path)
-                if kind != "tasks":
-                    continue
+        paths = {*scope.search(name, kind, task.tree.place)} if name else set()
+    except (InputError, *FAILURES):
+        return
+    for path in paths - seen:
+        sources = []
+        # A file that is not attributed to the task is read on its own.
+        with suppress(InputError, *FAILURES):
+            sources.append(scope.project.read(path))
+            if kind == "tasks":
                 for tree in scope.project.tree(path).elements:
-                    yield from files_of(parse(tree), scope, seen | {path})
+                    sources += files_of(parse(tree), scope, seen | {path})
+        yield from sources

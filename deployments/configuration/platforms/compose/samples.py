@@ -2,7 +2,6 @@
 
 import re
 from collections.abc import Iterator
-from contextlib import suppress
 
 from attrs import evolve
 
@@ -34,15 +33,17 @@ def provide(source: Source, workspace: Workspace) -> Iterator[str]:
     required = {"".join(names) for names in _REQUIRED.findall(code)} - {*workspace.environ}
     for name in dict.fromkeys((*listed, ".env")):
         path = Path(ospath.normpath(folder / name))
-        with suppress(InputError):
+        try:
             if workspace.find(path, source.place()) or not (sample := _of(path, source, workspace)):
                 continue
-            if name in listed or required & {*re.findall(r"(?m)^[ \t]*(\w+)=", sample.text)}:
-                copy = evolve(sample, text=_BLANK.sub(r"\1", sample.text))
-                if path not in workspace.generated:
-                    workspace.generate(path, copy)
-                if workspace.generated[path] == copy:
-                    yield Guess(f"{path} is a copy of {sample.file}", "files/sample")
+        except InputError:
+            continue  # The project reports the file when it needs it.
+        if name in listed or required & {*re.findall(r"(?m)^[ \t]*(\w+)=", sample.text)}:
+            copy = evolve(sample, text=_BLANK.sub(r"\1", sample.text))
+            if path not in workspace.generated:
+                workspace.generate(path, copy)
+            if workspace.generated[path] == copy:
+                yield Guess(f"{path} is a copy of {sample.file}", "files/sample")
 
 
 def options(source: Source, workspace: Workspace) -> list[str]:

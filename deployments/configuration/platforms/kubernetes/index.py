@@ -3,7 +3,6 @@
 import os
 from collections import defaultdict
 from collections.abc import Iterable, Iterator
-from contextlib import suppress
 
 from splitbrain.configuration.diagnostics import InputError, UnknownValueError
 from splitbrain.configuration.formats.tree import Tree
@@ -86,9 +85,11 @@ class Index:
     def secret_entries(self) -> Iterator[tuple[str, str]]:
         """Yield the key and the decoded value of each entry of a Secret that a container reads."""
         for item in {item for item, _ in self.used if item.kind == "Secret"}:
-            with suppress(InputError):
+            try:
                 entries = item.data().items()
-                yield from ((key, value.text) for key, value in entries if (item, key) in self.used)
+            except InputError:
+                continue  # No container has got a value from it.
+            yield from ((key, value.text) for key, value in entries if (item, key) in self.used)
 
     def _regions(self, item: Object) -> Iterator[str]:
         """Yield ever larger parts of the tree that contain an object."""

@@ -129,9 +129,13 @@ def referenced_paths(source: Source) -> set[Path]:
 def bases(source: Source, workspace: Workspace) -> Iterator[Source]:
     """Yield the kustomizations that one uses directly. The build reports unreadable ones."""
     for path in sorted(referenced_paths(source)):
-        with suppress(InputError):
-            if workspace.find(path, source.place()) and path.is_dir():
-                yield read_in(path, source.place(), workspace)
+        try:
+            if not (workspace.find(path, source.place()) and path.is_dir()):
+                continue
+            base = read_in(path, source.place(), workspace)
+        except InputError:
+            continue
+        yield base
 
 
 def roots(sources: Sequence[Source]) -> list[Source]:

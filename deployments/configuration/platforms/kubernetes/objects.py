@@ -208,6 +208,8 @@ def _header(document: Source, offset: int) -> list[Tree]:
 def _unpack(tree: Tree) -> Iterator[Tree]:
     """Yield an object, or the objects of a List or an OpenShift Template."""
     kind = tree.get("kind").text
+    if "$" in kind:
+        raise UnknownValueError(tree.get("kind").place, "this object's kind is a placeholder")
     if kind.endswith("List") or (kind == "Template" and tree.get("objects")) or tree.elements:
         defaults = {
             parameter.get("name").text: value
