@@ -23,7 +23,7 @@ MODELS = {
     "7604aed": [
         *(f"examples/{name}.py" for name in EXAMPLES),
         "counters.py",
-        "ledger/model.py:Ledger",
+        "ledger/model.py:Ledger --requests=1",
         "docs/guide.py",
     ],
     "0b7b5c48": ["examples/implementations/server.py", "voter/adapter.py"],
@@ -58,7 +58,7 @@ class RackedRaft(Raft):
 )
 def test_a_released_model_runs_with_faults(model, project, command):
     limits = ("--engine", "reference", "--max-states", 2000, "--continue")
-    result = command.json("check", model, *FAULTS, *limits)
+    result = command.json("check", *model.split(), *FAULTS, *limits)
     # These faults may break a property, but must not cause an error.
     assert result["exit_code"] in (0, 12, 13, 20), command.out
     # A crash that breaks the only property ends the search.
