@@ -59,8 +59,9 @@ class Releases:
         """Read charts with their default values, unless they have a declared release."""
         found = Found()
         declared = {ospath.abspath(r.folder) for r in self.discovery.workspace.declared.charts}
-        for folder in (folder for folder in folders if ospath.abspath(folder) not in declared):
-            found.add(self._chart(ChartRelease(folder)))
+        for folder in folders:
+            if ospath.abspath(folder) not in declared:
+                found.add(self._chart(ChartRelease(folder)))
         return found
 
     def overlays(self, sources: Sequence[Source]) -> Found:

@@ -42,7 +42,9 @@ def releases(sources: Sequence[Source], workspace: Workspace) -> Iterator[Releas
                 found += [_release(x, workspace.vocabulary.publishers) for x in instances]
             evaluated |= modules_of(root, sources)
     yield from (release for n, release in enumerate(found) if release not in found[:n])
-    for source in (source for source in sources if source.file not in evaluated):
+    for source in sources:
+        if source.file in evaluated:
+            continue
         for block in TERRAFORM.finditer(source.text):
             if name := re.search(r'\bchart\s*=\s*"([^"]+)', block[0]):
                 chart = Tree(source.place_at(block.start() + name.start()), name[1])
