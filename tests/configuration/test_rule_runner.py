@@ -3,6 +3,7 @@
 import pickle
 
 import pytest
+import yaml
 from attrs import evolve
 
 from splitbrain.configuration.diagnostics import Diagnostic, InputError, Place
@@ -102,3 +103,28 @@ def test_a_single_node_needs_its_directory_only_beside_a_read_only_mount(tmp_pat
     service["volumes"] = [f"./db:/db:{mode}"]
     files = pitfalls.compose({"m": service}) | {"init.js": "rs.initiate()"}
     assert judged(*audited(write(tmp_path, files))).verdict == verdict
+
+
+def test_an_unset_variable_in_a_myid_file_is_reported(tmp_path):
+    files = pitfalls.zookeeper(volumes=["./myid:/data/myid"]) | {"myid": "${ID}"}
+    (warning,) = unchecked(tmp_path, files)
+    assert warning.names == ("server may have the wrong id",)
+
+
+def test_a_stop_hook_that_cannot_be_read_is_reported(tmp_path):
+    members = ",".join(f"e-{n}=http://e-{n}.e:2380" for n in range(3))
+    flags = (
+        "--listen-peer-urls=http://0.0.0.0:2380 --initial-advertise-peer-urls=http://$(POD).e:2380"
+    )
+    container = {
+        "image": "quay.io/coreos/etcd:v3.5.17",
+        "command": f"etcd --name=$(POD) --data-dir=/d --initial-cluster={members} {flags}".split(),
+        "env": [{"name": "POD", "valueFrom": {"fieldRef": {"fieldPath": "metadata.name"}}}],
+        "volumeMounts": [{"name": "scripts", "mountPath": "/scripts"}],
+        "lifecycle": {"preStop": {"exec": {"command": ["/scripts/stop.sh"]}}},
+    }
+    pods, service = yaml.safe_load_all(pitfalls.workload("e", container))
+    volume = {"name": "scripts", "configMap": {"name": "absent"}}
+    pods["spec"]["template"]["spec"]["volumes"] = [volume]
+    (warning,) = unchecked(tmp_path, {"e.yaml": yaml.safe_dump_all([pods, service])})
+    assert warning.names == ("stop hook removes member",)

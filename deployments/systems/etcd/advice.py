@@ -16,6 +16,7 @@ from splitbrain.configuration.scenarios import PARTIAL_PARTITION, STABLE_LEADER,
 from splitbrain.configuration.system import CheckSpec, Fix, Values
 from splitbrain.models.systems.etcd.members import Server
 from splitbrain.models.systems.etcd.operators import REPLACED
+from splitbrain.models.systems.etcd.rollouts import stop_hook_removes_member
 from splitbrain.models.systems.etcd.roster import Seat
 from splitbrain.models.systems.etcd.scenarios import Row
 from splitbrain.models.systems.etcd.settings import SCHEMA
@@ -161,6 +162,8 @@ def _of_member(server: Server, size: int, given: Values) -> Iterator[Diagnostic]
         yield from _member_does_not_fsync(server)
     if size > 1 and "strict_reconfig_check" not in given:
         yield from _reconfiguration_can_lose_quorum(server)
+    if size > 1 and "remove_on_stop" not in given:
+        yield from stop_hook_removes_member(server.node)
     yield from _flag_shadows_variable(server)
     yield from _member_lists_only_itself(server, size)
     yield from _member_is_never_restarted(server)

@@ -101,11 +101,9 @@ def _server_number_is_repeated(server: Server) -> Iterator[Diagnostic]:
 @rule(APART)
 def _server_may_have_the_wrong_id(server: Server) -> Iterator[Diagnostic]:
     """A server cannot join with the id of another, such as the image's default."""
+    require_address(server.node, server.unresolved_id)
     setting = server.settings.get(MYID)
-    if server.myid or not setting:
-        return
-    require_address(server.node, setting)
-    if setting.form == "image":
+    if not server.myid and setting and setting.form == "image":
         message = "no server id is set, so the image uses 1 unless the data volume has a myid file"
         fix = "Set ZOO_MY_ID (Bitnami: ZOO_SERVER_ID)."
         yield Diagnostic("zookeeper/myid", "warning", setting.place, message, fix)

@@ -33,6 +33,8 @@ class Server:
     settings: Mapping[str, Setting]
     listed: ServerList
     myid: Setting | None
+    #: In place of `myid`, if that has a variable.
+    unresolved_id: Setting | None = None
 
     @property
     def id(self) -> int | None:
@@ -104,7 +106,11 @@ def read_server(node: Node, fragments: Sequence[Node] = ()) -> Server:
         # These releases accept an entry without an election port, and ignore a list of one.
         short = re.fullmatch(r"[\w.-]+:\d{1,4}", settings[lines[0]].text.strip())
         settings = {name: s for name, s in settings.items() if not (short and name in lines)}
-    return Server(node, settings, read_list(settings), _myid(node))
+    listed = read_list(settings)
+    myid = _myid(node)
+    if myid and myid.missing:
+        return Server(node, settings, listed, None, unresolved_id=myid)
+    return Server(node, settings, listed, myid)
 
 
 def _dynamic(node: Node, setting: Setting, fragments: Sequence[Node]) -> Mapping[str, Setting]:
@@ -126,6 +132,8 @@ def _myid(node: Node) -> Setting | None:
         try:
             if source := node.files.read(path) or _myid_in_copy(node, posixpath.dirname(path)):
                 first = source.text.partition("\n")[0].strip()
+                if variables := re.findall(r"\$\{([A-Z_][A-Z\d_]*)\}", first):
+                    return Setting(MYID, first, source.place(), tuple(variables))
                 unresolved = source.missing or re.search(r"[${<]", first)
                 return None if unresolved else Setting(MYID, first, source.place())
             # A volume may hold a myid already, which images leave alone.
@@ -134,7 +142,7 @@ def _myid(node: Node) -> Setting | None:
         except InputError:
             if default:
                 return None
-    return None if myid is None or myid.missing else myid
+    return myid
 
 
 def _myid_in_copy(node: Node, data_directory: str) -> Source | None:
