@@ -56,11 +56,15 @@ def whole_state():
 
 def interrupt_at_new_line(action, seen):
     """Raise at the first line that is not yet in `seen` with its callers. Returns the exception."""
+    passed = set()
 
     def on_line(frame, event, argument):
         if event == "line":
             caller = frame.f_back or frame
+            # A loop that patches several things must also be interrupted after the first one.
             location = (frame.f_code, frame.f_lineno, caller.f_code, caller.f_lineno)
+            location += (location in passed,)
+            passed.add(location[:-1])
             if location not in seen:
                 seen.add(location)
                 raise KeyboardInterrupt(f"{frame.f_code.co_filename}:{frame.f_lineno}")
