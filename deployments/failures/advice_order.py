@@ -16,6 +16,7 @@ from splitbrain.configuration.rules.assumptions import (
     NO_COPY,
     NO_COPY_BACK,
     NO_REJOIN,
+    UNCHECKED,
     denial_of,
 )
 from splitbrain.configuration.scenarios import ROLLING_RESTART
@@ -26,6 +27,7 @@ from splitbrain.failures.table import FailureTable, Finding
 _SPLIT = "a split brain exists"
 _POSSIBLY_SPLIT = "a split brain may exist"
 _UNSAFE = "a restart is unsafe"
+_POSSIBLY_UNSAFE = "a restart may be unsafe"
 #: With NO_COPY, the restart of a leader promotes a replica that lacks its data.
 _UNSAFE_DENIALS = (FORGETS, NO_REJOIN, NO_COPY_BACK, NO_COPY)
 
@@ -88,6 +90,8 @@ def _hazard(finding: Finding, table: FailureTable, required: Collection[str]) ->
     is_harmful = any(_is_harm_of_restart(cell, table) for cell in cells)
     if not (is_harmful or denial_of(finding.diagnostic) in _UNSAFE_DENIALS):
         return None
+    if rule == UNCHECKED:
+        return _Hazard(rule, _POSSIBLY_UNSAFE, Stage.ONLINE)
     if procedures and not any(procedure.restarts for procedure in procedures):
         return _Hazard(rule, _UNSAFE, Stage.ONLINE)
     if any(procedure.risk is Risk.STORAGE for procedure in procedures):
@@ -129,8 +133,10 @@ class _Order:
         dangers = {hazard.danger for hazard in self.hazards}
         if _SPLIT in dangers:
             dangers.discard(_POSSIBLY_SPLIT)
+        if _UNSAFE in dangers:
+            dangers.discard(_POSSIBLY_UNSAFE)
         state = ", and ".join(
-            text for text in (_SPLIT, _POSSIBLY_SPLIT, _UNSAFE) if text in dangers
+            text for text in (_SPLIT, _POSSIBLY_SPLIT, _UNSAFE, _POSSIBLY_UNSAFE) if text in dangers
         )
         stages = ([h.rule for h in self.hazards if h.stage is stage] for stage in Stage)
         remedies = ", then ".join(" and ".join(rules) for rules in stages if rules)

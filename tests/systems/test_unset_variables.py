@@ -121,6 +121,7 @@ def test_no_value_of_a_failing_deployment_gives_a_pass_when_it_is_unset(tmp_path
     [
         ("rocketmq/data-loss-controller", "mqbroker -c ["),
         ("rocketmq/data-loss-controller", "kind: ["),
+        ("mongodb/split-brain", "DATABASE_URL: ["),
     ],
 )
 def test_an_unset_variable_hides_no_file_and_no_workload(tmp_path, name, line):
@@ -132,6 +133,17 @@ def test_an_unset_variable_hides_no_file_and_no_workload(tmp_path, name, line):
 def test_a_variable_is_unset_also_in_a_format_without_variables(tmp_path):
     (row,) = audited(write(tmp_path, {"redis.conf": f"cluster-enabled yes\nbind {UNSET}\n"}))
     assert [finding.rule for finding in denials(row)] == ["input/unchecked-rule"]
+
+
+def test_an_unset_variable_may_shadow_a_flag_of_etcd(tmp_path):
+    (row,) = audited(write(tmp_path, with_environment(project("etcd"), f"ETCD_NAME={UNSET}")))
+    assert any("flag shadows variable" in finding.message for finding in denials(row))
+
+
+def test_an_unset_variable_may_make_a_master_its_own_replica(tmp_path):
+    text = f"sentinel monitor m 192.0.2.1 6379 2\nsentinel known-replica m 192.0.2.1 {UNSET}\n"
+    (row,) = audited(write(tmp_path, {"sentinel.conf": text}))
+    assert any("master is its own replica" in finding.message for finding in denials(row))
 
 
 def with_environment(files, *variables):

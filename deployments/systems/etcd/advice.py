@@ -10,6 +10,7 @@ from splitbrain.configuration.rules.assumptions import (
     NOT_A_SCENARIO,
     SEARCHED,
 )
+from splitbrain.configuration.rules.inputs import require_address
 from splitbrain.configuration.rules.quorum import Member, voter_warnings
 from splitbrain.configuration.rules.runner import rule
 from splitbrain.configuration.scenarios import PARTIAL_PARTITION, STABLE_LEADER, Violation
@@ -193,6 +194,7 @@ def _reconfiguration_can_lose_quorum(server: Server) -> Iterator[Diagnostic]:
 def _flag_shadows_variable(server: Server) -> Iterator[Diagnostic]:
     """Since 3.4, a member exits if a setting is both a flag and a variable."""
     if (variable := server.shadowed()) and server.release >= (3, 4):
+        require_address(server.node, variable)
         yield _warning("etcd/shadowed-variable", variable.place, "Remove one of them.")
 
 

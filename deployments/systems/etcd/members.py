@@ -143,7 +143,10 @@ class Server:
         settings = self.node.document.settings
         variables = from_variables(process.environment.values() if process else ())
         both = (name for name in variables if name in settings and settings[name].form == FLAG)
-        return next((variables[name] for name in both if not variables[name].missing), None)
+        # etcd ignores an empty variable, so one with a known value decides.
+        return min(
+            (variables[name] for name in both), key=lambda each: bool(each.missing), default=None
+        )
 
 
 def _is_inline(setting: Setting) -> bool:
@@ -214,7 +217,8 @@ def validate(server: Server) -> None:
     if server.discovery and server.peers:
         message = "multiple discovery or bootstrap flags are set: etcd does not start"
         raise InputError(server.discovery.place, message, "Keep only one.")
-    if (variable := server.shadowed()) and (3, 4) <= server.release < EVER:
+    variable = server.shadowed()
+    if variable and not variable.missing and (3, 4) <= server.release < EVER:
         message = f"the variable for {variable.name} is shadowed by the flag: etcd does not start"
         raise InputError(variable.place, message, "Remove one of them.")
     if not server.peers:

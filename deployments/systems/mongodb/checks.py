@@ -15,6 +15,7 @@ from splitbrain.configuration.rules import quorum
 from splitbrain.configuration.rules.assumptions import APART, NO_KNOWN_EFFECT
 from splitbrain.configuration.rules.runner import rule
 from splitbrain.configuration.schema import Value, derived
+from splitbrain.configuration.settings import Guess
 from splitbrain.configuration.system import CheckSpec, Values
 from splitbrain.models.mongodb.topology import MAJORITY, topology
 from splitbrain.models.systems.mongodb import concerns, network, pitfalls
@@ -45,9 +46,20 @@ def checks(cluster: Cluster, given: Values) -> list[CheckSpec]:
             spec,
             subject=spec.subject if names.count(spec.name) > 1 else "",
             name=spec.name if len({*names}) > 1 else "",
+            assumptions=(*spec.assumptions, *_guess_of_separation(spec, specs.values(), cluster)),
         )
         for spec in specs.values()
     ]
+
+
+def _guess_of_separation(
+    spec: CheckSpec, specs: Iterable[CheckSpec], cluster: Cluster
+) -> Iterator[Guess]:
+    """A client whose connection string is not in the files may take such sets for one."""
+    hosts = {other.hosts for other in specs if other.single and other.name == spec.name}
+    if spec.single and len(hosts) > 1 and len(cluster.servers) > 1:
+        text = f"{len(hosts)} servers are separate although their replica sets have one name"
+        yield Guess(text, "members/separate")
 
 
 def _with_health(spec: CheckSpec, found: ReplicaSet, facts: list[Fact], given: Values) -> CheckSpec:

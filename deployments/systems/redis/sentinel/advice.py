@@ -16,6 +16,7 @@ from splitbrain.configuration.rules.assumptions import (
 )
 from splitbrain.configuration.rules.inputs import (
     known_text,
+    require_address,
     require_comparable,
 )
 from splitbrain.configuration.rules.quorum import Member, is_local, voter_warnings
@@ -266,6 +267,7 @@ def _master_is_its_own_replica(views: Sequence[Monitor]) -> Iterator[Diagnostic]
     """
     for view in views:
         for line in view.options("known-replica", "known-slave"):
+            require_address(view.node, line)
             if tuple(word.lower() for word in words(line)[1:]) == view.address:
                 message = (
                     f"{line.name} lists the master, so the sentinel makes it a replica of itself"
