@@ -65,6 +65,7 @@ class Container:
     entrypoint, command: None keeps the image's.
     init: containers that run first. hooks: commands that run beside it (health checks, postStart).
     before_stop: the command that runs before it is stopped.
+    preparers: other services that run before each of its starts, and may change its mounts.
     storage: of the paths that no mount covers. one_shot: it runs to completion, as a Job does.
     """
 
@@ -83,6 +84,7 @@ class Container:
     unknown: tuple[Diagnostic, ...] = ()
     unknown_environment: tuple[Diagnostic, ...] = ()
     before_stop: tuple[Setting, ...] = ()
+    preparers: tuple["Container", ...] = ()
 
 
 @frozen

@@ -69,6 +69,7 @@ class Process:
     unknown_environment: sources that may set any variable, such as an absent `envFrom`.
     before_stop: the command that runs before its container is stopped.
     assigned: the variables that a script has set, which it does after the image's entry point.
+    is_protected: whether its service manager makes a folder read-only for it.
     restart: takes the texts that the server has saved, by path, and returns the servers and tools of
         its next start. None if the commands that prepare it run only once. Raises InputError.
     """
@@ -83,6 +84,7 @@ class Process:
     unknown_environment: tuple[Diagnostic, ...] = ()
     before_stop: tuple[Setting, ...] = ()
     assigned: frozenset[str] = field(default=frozenset(), eq=False)
+    is_protected: Callable[[str], bool] = field(default=lambda path: False, eq=False, repr=False)
     restart: Callable[[Mapping[str, str]], Sequence["Process"]] | None = field(
         default=None, eq=False, repr=False
     )

@@ -140,7 +140,21 @@ class _Order:
         )
         stages = ([h.rule for h in self.hazards if h.stage is stage] for stage in Stage)
         remedies = ", then ".join(" and ".join(rules) for rules in stages if rules)
-        return f"{state}. First resolve {remedies}. Until then, restart no node for another reason."
+        text = f"{state}. First resolve {remedies}. Until then, restart no node for another reason."
+        if self.hazards[0].stage is Stage.STORAGE:
+            return text
+        return f"{text} {self._loss_by_replacement()}".strip()
+
+    def _loss_by_replacement(self) -> str:
+        """The warning for a remedy that precedes that of the storage; "" if the data is safe."""
+        rules = [hazard.rule for hazard in self.hazards if hazard.stage is Stage.STORAGE]
+        rules += self.unsaved
+        if not rules:
+            return ""
+        return (
+            f"A container or pod that is replaced loses its data ({', '.join(rules)}). If a change"
+            " replaces one, move its data to a volume in the same step."
+        )
 
     def table(self, table: FailureTable) -> FailureTable:
         findings = tuple(
@@ -175,6 +189,10 @@ class _Order:
 
     def _procedure(self, procedure: Procedure, earlier: Sequence[str]) -> Procedure:
         if not procedure.restarts:
+            # A flag in a container's command changes only with the container.
+            if procedure.effect == "restart" and (loss := self._loss_by_replacement()):
+                warning = f"{loss} Also, {procedure.warning}" if procedure.warning else loss
+                return evolve(procedure, warning=warning)
             return procedure
         if self.unsaved and procedure.risk is not Risk.STORAGE:
             caution = f"resolve {' and '.join(self.unsaved)} before you replace a container or pod"

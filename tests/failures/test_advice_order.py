@@ -88,7 +88,9 @@ def test_the_remedies_of_hazards_wait_for_each_other():
     )
     assert "etcd/force-new-cluster, then etcd/ephemeral-storage, then settings/harmful" in caution
     assert postponed(tables) == {"etcd/ephemeral-storage", "settings/harmful"}
-    assert tables[0].findings[0] == FLAG
+    first = tables[0].findings[0]
+    assert first.diagnostic == FLAG.diagnostic
+    assert "loses its data (etcd/ephemeral-storage)" in first.procedures[0].warning
 
 
 def test_a_verified_fix_waits_only_for_the_hazards_that_it_leaves():
@@ -154,3 +156,9 @@ def test_real_members_stay_together_only_if_the_flag_goes_first(tmp_path, flags,
             assert len(members.ask(number, "member", "list").splitlines()) == size
     finally:
         members.kill(*members.running)
+
+
+def test_the_first_remedy_does_not_replace_a_container_without_a_volume():
+    caution, (own,) = in_safe_order([table(FLAG, advised("storage/no-volume"))])
+    assert "loses its data (storage/no-volume)" in caution
+    assert "loses its data (storage/no-volume)" in own.findings[0].procedures[0].warning

@@ -48,10 +48,15 @@ def _start_again(container: Container, programs: Programs, left: FileSystem) -> 
     workspace = left.provided.workspace
     volumes: _Volumes = {}
     unshared = {}
+    container = _with_shared_host_paths(container)
+    preparers = map(_with_shared_host_paths, container.preparers)
+    writers = [each for each in preparers if _may_write_mounts_of(each, container)]
+    container = evolve(container, init=(*writers, *container.init))
     for path, file in left.changes.items():
         mount = left.provided.mount(path)
         if mount is None or left.provided.storage(path).kind == "ephemeral":
             continue
+        mount = _as_volume(mount)
         if mount.volume:
             volumes[_root(mount) + path[len(mount.target) :]] = file
         else:
@@ -60,6 +65,28 @@ def _start_again(container: Container, programs: Programs, left: FileSystem) -> 
     container, state = _prepare(container, workspace, programs, volumes)
     state.files = evolve(state.files, changes={**state.files.changes, **unshared})
     return [*tools, *_run(evolve(container, hooks=()), state, programs)]
+
+
+def _as_volume(mount: Mount) -> Mount:
+    """Name a bind mount after its source, so that containers see each other's changes of it."""
+    if mount.volume or not mount.path:
+        return mount
+    return evolve(mount, volume=f"host/{mount.path.absolute().as_posix()}")
+
+
+def _with_shared_host_paths(container: Container) -> Container:
+    return evolve(container, mounts=tuple(map(_as_volume, container.mounts)))
+
+
+def _may_write_mounts_of(writer: Container, container: Container) -> bool:
+    roots = [_root(mount) for mount in container.mounts if mount.volume]
+    for mount in writer.mounts:
+        if not mount.volume or (mount.storage and mount.storage.read_only):
+            continue
+        for root in roots:
+            if below(root, _root(mount)) is not None or below(_root(mount), root) is not None:
+                return True
+    return False
 
 
 def _initialise_all(

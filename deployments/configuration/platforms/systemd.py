@@ -2,6 +2,7 @@
 
 import re
 from collections.abc import Iterator, Sequence
+from functools import partial
 
 from attrs import evolve
 
@@ -39,6 +40,14 @@ _UNSUPPORTED = (
     "BindReadOnlyPaths",
     "TemporaryFileSystem",
 )
+#: The folders that each value of ProtectSystem makes read-only, and in which settings can be.
+_PROTECTED = {"true": ("/usr",), "yes": ("/usr",), "full": ("/usr", "/etc"), "strict": ("/",)}
+#: The directives that give a service a writable folder, with the parent of that folder.
+_OWN_FOLDERS = {
+    "ConfigurationDirectory": "/etc",
+    "RuntimeDirectory": "/run",
+    "StateDirectory": "/var/lib",
+}
 #: The unit of a distribution's package, under a drop-in that sets the program's variables.
 _PACKAGED = """[Service]
 EnvironmentFile=-/etc/default/{0}
@@ -164,11 +173,36 @@ def _start(
 
     deployment = scripts.started(source, end, workload)
     deployment.processes = processes.restartable(deployment.processes, start_again)
+    deployment.processes = [
+        evolve(process, is_protected=partial(_is_protected, service))
+        for process in deployment.processes
+    ]
     deployment.containers = [
         evolve(container, workload=evolve(container.workload, replicas=None))
         for container in deployment.containers
     ]
     return deployment
+
+
+def _is_protected(service: _Service, folder: str) -> bool:
+    """Whether a unit makes a folder read-only. The longest path that contains it decides."""
+
+    def paths(*names: str) -> list[str]:
+        settings = [setting for name in names for setting in service.get(name, ())]
+        return [word.lstrip("-+") for setting in settings for word in setting.text.split()]
+
+    read_only = paths("ReadOnlyPaths", "ReadOnlyDirectories")
+    if levels := paths("ProtectSystem"):
+        read_only += _PROTECTED.get(levels[-1].lower(), ())
+    writable = paths("ReadWritePaths", "ReadWriteDirectories")
+    for name, parent in _OWN_FOLDERS.items():
+        writable += [f"{parent}/{path}" for path in paths(name)]
+
+    def longest(parents: list[str]) -> int:
+        prefixes = [f"{parent.rstrip('/')}/" for parent in parents]
+        return max((len(each) for each in prefixes if f"{folder}/".startswith(each)), default=0)
+
+    return longest(read_only) > longest(writable)
 
 
 def _require_unconditional(file: Source) -> None:

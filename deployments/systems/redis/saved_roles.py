@@ -50,6 +50,22 @@ def role_lost_in_restart(node: Node) -> Iterator[Diagnostic]:
         yield Diagnostic("redis/state-file", "warning", place, message, OWN_FILE)
 
 
+@rule(FORGETS)
+def start_sends_replicaof(command: Node, watched: Sequence[Node]) -> Iterator[Diagnostic]:
+    """A command that is part of each start demotes an instance that a failover has promoted."""
+    own = command.workload
+    # Compose also runs a service that has completed again at each `up`.
+    is_repeated = own.platform is Platform.COMPOSE
+    is_repeated |= any(node.process and node.workload.place == own.place for node in watched)
+    if watched and is_repeated:
+        message = (
+            "every start can send REPLICAOF again, so after a failover a restarted instance can"
+            " return in its original role, which discards the writes since then"
+        )
+        place = command.document.settings["replicaof"].place
+        yield Diagnostic("redis/state-file", "warning", place, message, OWN_FILE)
+
+
 def settings_path(node: Node) -> str:
     """Return the file that a started server rewrites; "" if it has none that the files show."""
     if not node.process:
@@ -92,6 +108,8 @@ def _unsaved_file(node: Node) -> tuple[Place, str] | None:
     storage = node.storage(path)
     if storage.read_only:
         return storage.place, "the settings file is read-only"
+    if node.process.is_protected(posixpath.dirname(path)):
+        return node.place, "the unit makes the settings file read-only (see ReadWritePaths)"
     is_in_container = node.contained and storage == node.storage("/")
     if storage.kind == "ephemeral" or is_in_container:
         return storage.place, "the settings file is on no persistent volume"

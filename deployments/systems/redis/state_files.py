@@ -19,13 +19,14 @@ from splitbrain.configuration.rules.inputs import (
 from splitbrain.configuration.rules.runner import rule
 from splitbrain.configuration.settings import Platform
 from splitbrain.models.systems.redis import data
-from splitbrain.models.systems.redis.command import server_program
+from splitbrain.models.systems.redis.command import REPLICATE, server_program
 from splitbrain.models.systems.redis.roles import is_cluster_node, is_sentinel
 from splitbrain.models.systems.redis.saved_roles import (
     OWN_FILE,
     can_rewrite,
     role_lost_in_restart,
     settings_path,
+    start_sends_replicaof,
 )
 from splitbrain.models.systems.redis.sentinel.checks import watched_instances
 from splitbrain.models.systems.redis.settings import SCHEMA, is_unresolved, named, text_of
@@ -42,6 +43,9 @@ def findings(cluster: Cluster, servers: Sequence[Node]) -> Iterator[Diagnostic]:
             yield from _sentinel_loses_state(node)
         for node in watched:
             yield from role_lost_in_restart(node)
+        for node in cluster.nodes:
+            if node.fragment == REPLICATE:
+                yield from start_sends_replicaof(node, watched)
         yield from _nodes_share_settings_file([*sentinels, *watched])
     yield from _servers_share_data_files(instances)
     for node in filter(is_cluster_node, instances):

@@ -5,6 +5,7 @@ import shutil
 from contextlib import ExitStack
 
 import pytest
+import yaml
 
 from splitbrain.configuration.rules.assumptions import denial_of
 from tests.support.systems import audited, write
@@ -220,3 +221,36 @@ def test_an_address_from_the_sentinels_is_no_unknown_input(tmp_path):
     script = f'{ASK}; [ -n "$m" ] || m=10.0.0.1; redis-server --replicaof $m 6379'
     (row,) = audited(write(tmp_path, project(**scripted("b", script))))
     assert [d for d in row.checks[0].spec.diagnostics if denial_of(d).questions] == []
+
+
+def test_a_command_in_the_start_sets_the_role_again(tmp_path):
+    command = ["sh", "-c", f"{SERVER} & sleep 2; redis-cli {FOLLOW}; wait"]
+    assert "send REPLICAOF again" in doubts(tmp_path, project(b={"command": command}))
+
+
+@pytest.mark.parametrize(("script", "is_lost"), [(COPY, True), (COPY_ONCE, False)])
+def test_another_service_may_overwrite_the_file(tmp_path, script, is_lost):
+    files = project(s={"depends_on": {"init": {"condition": "service_completed_successfully"}}})
+    content = yaml.safe_load(files["compose.yml"])
+    content["services"]["init"] = {
+        "image": "busybox",
+        "command": ["sh", "-c", script],
+        "volumes": ["./seed.tpl:/seed/redis.conf:ro", "./s:/data"],
+    }
+    files |= {"compose.yml": yaml.safe_dump(content), "seed.tpl": MONITOR}
+    assert bool(doubts(tmp_path, files)) == is_lost
+
+
+@pytest.mark.parametrize(
+    ("lines", "is_lost"),
+    [
+        ("ProtectSystem=full", True),
+        ("ReadOnlyDirectories=/", True),
+        ("ProtectSystem=true", False),
+        ("ProtectSystem=strict\nReadWritePaths=-/etc/redis", False),
+    ],
+)
+def test_a_unit_may_protect_the_file(tmp_path, lines, is_lost):
+    unit = f"[Service]\n{lines}\nExecStart=/usr/bin/redis-sentinel /etc/redis/sentinel.conf\n"
+    found = doubts(tmp_path, {"sentinel.service": unit, "sentinel.conf": MONITOR})
+    assert ("read-only" in found) == is_lost

@@ -73,7 +73,21 @@ def containers_of(project: Project, workspace: Workspace) -> dict[str, list[Cont
         one_shot = name in awaited or tree.get("deploy", "mode").text.endswith("-job")
         container = _fill(Container(workload, one_shot=one_shot), service, project, workspace)
         containers[name] = list(_replicas(container, service))
-    return containers
+    prepared = {}
+    for name, replicas in containers.items():
+        needed = project.services[name].tree.get("depends_on").entries
+        earlier = [each for other in needed for each in containers.get(other, ())]
+        prepared[name] = [_with_preparers(container, earlier) for container in replicas]
+    return prepared
+
+
+def _with_preparers(container: Container, earlier: list[Container]) -> Container:
+    """A lasting service with the same image is another server, which prepares nothing."""
+    image = container.image.text if container.image else ""
+    preparers = [
+        other for other in earlier if other.one_shot or (other.image and other.image.text != image)
+    ]
+    return evolve(container, preparers=tuple(preparers))
 
 
 def _fill(
