@@ -125,7 +125,7 @@ class Procedure:
         """Return it as advice to wait for other remedies. Its summary becomes a later step."""
         names = " and ".join(rules)
         summary = f"not yet. This change can restart a node, so resolve {names} first."
-        steps = (f"Resolve {names}.", f"Only then: {self.summary}", *self.steps)
+        steps: list[Any] = [f"Resolve {names}.", f"Only then: {self.summary}", *self.steps]
         return evolve(self, summary=summary, steps=steps)
 
     def has_rule(self, rule: str) -> bool:

@@ -9,6 +9,7 @@ from enum import IntEnum, auto
 
 from attrs import evolve, frozen
 
+from splitbrain.configuration.health import MEMBER_DOWN
 from splitbrain.configuration.observations import Cause
 from splitbrain.configuration.procedures import Procedure, Risk
 from splitbrain.configuration.rules.assumptions import (
@@ -92,7 +93,9 @@ def _hazard(finding: Finding, table: FailureTable, required: Collection[str]) ->
         return None
     if rule == UNCHECKED:
         return _Hazard(rule, _POSSIBLY_UNSAFE, Stage.ONLINE)
-    if procedures and not any(procedure.restarts for procedure in procedures):
+    is_online = procedures and not any(procedure.restarts for procedure in procedures)
+    # Restoring a member stops none that runs.
+    if is_online or rule == MEMBER_DOWN:
         return _Hazard(rule, _UNSAFE, Stage.ONLINE)
     if any(procedure.risk is Risk.STORAGE for procedure in procedures):
         return _Hazard(rule, _UNSAFE, Stage.STORAGE)

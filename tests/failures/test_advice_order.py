@@ -162,3 +162,10 @@ def test_the_first_remedy_does_not_replace_a_container_without_a_volume():
     caution, (own,) = in_safe_order([table(FLAG, advised("storage/no-volume"))])
     assert "loses its data (storage/no-volume)" in caution
     assert "loses its data (storage/no-volume)" in own.findings[0].procedures[0].warning
+
+
+def test_a_failed_member_is_restored_before_data_moves():
+    _, tables = in_safe_order(
+        [table(STORAGE, advised("health/member-down", "rolling-restart availability"))]
+    )
+    assert postponed(tables) == {"etcd/ephemeral-storage"}

@@ -292,6 +292,7 @@ def test_every_format_has_the_steps_and_the_stored_values(command, tmp_path):
             tmp_path / "in",
             "--jobs",
             1,
+            "--verbose",
             "--require",
             "availability",
             "--out",
