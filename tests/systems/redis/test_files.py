@@ -16,8 +16,9 @@ OWN = {
     "sentinel/two.conf": (13, (2,), 2),
     "sentinel/fresh.conf": OPEN_SENTINELS,
     "sentinel/two-masters.conf": (13, (3,), 1),
-    "sentinel/bitnami.yml": (0, (3,), 1),
-    "sentinel/bitnami-defaults.yml": (0, (3,), 2),
+    # Their variables restore the original roles at every start.
+    "sentinel/bitnami.yml": (20, (3,), 1),
+    "sentinel/bitnami-defaults.yml": (20, (3,), 2),
     "sentinel/sentinel.tmpl": OPEN_SENTINELS,
     "sentinel/no-replica.yml": (13, (3,), 0),
     "sentinel/one-sentinel.yml": (13, (1,), 1),
