@@ -8,7 +8,7 @@ from xml.etree import ElementTree
 
 import pytest
 
-SWEEP = "sweep", "ledger", "--property", "majority_is_up"
+SWEEP = "sweep", "ledger", "--property", "majority_is_up", "--requests", "1"
 GRID = "--over", "nodes=2..3,5", "--over", "crashes=1,2"
 VERDICTS = ["violated", "violated", "holds", "violated", "holds", "holds"]
 

@@ -15,6 +15,7 @@ from splitbrain.failures.preparation import prepare
 from splitbrain.failures.table import _withdrawn
 from tests.support.places import ROOT
 from tests.support.systems import SYSTEMS, audited, judged, write
+from tests.systems.redis_releases import NEWER, findings_of, redis
 
 #: These rules are errors, or explain a counterexample.
 NEVER_WARN = """
@@ -48,7 +49,6 @@ NEVER_WARN = """
 """
 DECLARED = [*DENIALS, *(rule for system in SYSTEMS for rule in system.denials)]
 PLACE = Place("file", 1)
-NEWER = "version/master-newer-than-replica"
 
 
 def test_every_rule_is_declared_or_never_warns():
@@ -74,10 +74,6 @@ def with_plugin_warning(rule, denies):
     warning = Diagnostic(rule, "warning", PLACE, "", denies=denies)
     system = evolve(row.target.system, findings=lambda cluster: [warning])
     return prepare(evolve(row.target, system=system))
-
-
-def findings_of(rows, rule):
-    return [d for row in rows for c in row.checks for d in c.spec.diagnostics if d.rule == rule]
 
 
 @pytest.mark.parametrize(
@@ -113,26 +109,6 @@ def test_a_lagging_member_denies_the_failover_until_it_is_accepted(command, tmp_
     assert ("node-down", "availability") in undetermined(judged(*audited(tmp_path)).tables[0].cells)
     entry = 'accepted = [{ finding = "health/replica-behind", reason = "It is new." }]'
     assert command("audit", write(tmp_path, {"splitbrain.toml": entry}), "--jobs", 1) == 0
-
-
-def redis(master="redis:7.2", replica="redis:7.2", host="10.0.0.1", mount="./s:/s", own="./r:/r"):
-    compose = f"""\
-services:
-  a: {{image: "{master}", command: redis-server /m/redis.conf, volumes: ["./m:/m"],
-      networks: {{default: {{ipv4_address: 10.0.0.1}}}}}}
-  b: {{image: "{replica}", command: redis-server /r/redis.conf, volumes: ["{own}"]}}
-"""
-    files = {
-        "compose.yml": compose,
-        "m/redis.conf": "port 6379\n",
-        "r/redis.conf": f"replicaof {host} 6379\n",
-    }
-    if mount:
-        files["compose.yml"] += (
-            f'  s: {{image: redis, command: redis-sentinel /s/s.conf, volumes: ["{mount}"]}}\n'
-        )
-        files["s/s.conf"] = f"sentinel resolve-hostnames yes\nsentinel monitor m {host} 6379 1\n"
-    return files
 
 
 def three(service):

@@ -8,46 +8,17 @@ import os
 import shutil
 import signal
 import socket
-import subprocess
-import time
 from contextlib import ExitStack, suppress
 from pathlib import Path
 
 import pytest
 
-from tests.support.processes import HUNG
 from tests.systems.etcd.etcd_servers import Members, free_ports
+from tests.systems.live_servers import cli, kill, run, start, until
 from tests.systems.replies import STATES, state_of
 
 pytestmark = pytest.mark.slow
 JARS = os.environ.get("CLASSPATH", "/usr/share/java/zookeeper.jar:/usr/share/java/slf4j-simple.jar")
-
-
-def until(condition):
-    deadline = time.monotonic() + HUNG
-    while not condition():
-        assert time.monotonic() < deadline
-        time.sleep(0.2)
-
-
-def run(*words):
-    """The output of a command, with its standard error."""
-    options = {"stdout": subprocess.PIPE, "stderr": subprocess.STDOUT, "encoding": "utf-8"}
-    return subprocess.run([*map(str, words)], check=False, **options).stdout
-
-
-def start(stack, *words):
-    process = subprocess.Popen(
-        [*map(str, words)], stdout=subprocess.DEVNULL, stderr=subprocess.STDOUT
-    )
-    stack.callback(kill, process)
-    return process
-
-
-def kill(*processes):
-    for process in processes:
-        process.kill()
-        process.wait()
 
 
 def etcd(folder, stack):
@@ -84,10 +55,6 @@ def redis(folder, stack, port, *options):
     process = start(stack, "redis-server", *place, "--repl-diskless-sync-delay", 0, *options)
     until(lambda: "PONG" in cli(port, "ping"))
     return process
-
-
-def cli(port, *words):
-    return run("redis-cli", "-h", "127.0.0.1", "-p", port, *words)
 
 
 def replication(ports):

@@ -12,7 +12,7 @@ from tests.failures.scripted import judged
 from tests.support.places import ROOT
 from tests.support.systems import audited, write
 from tests.systems.redis.services import compose
-from tests.systems.test_denials import NEWER, findings_of, redis
+from tests.systems.redis_releases import NEWER, findings_of, redis
 
 
 def running(system, *versions):

@@ -10,8 +10,8 @@ import yaml
 from splitbrain.configuration.rules.assumptions import denial_of
 from tests.support.systems import audited, write
 from tests.systems.etcd.etcd_servers import free_ports
+from tests.systems.live_servers import cli, start, until
 from tests.systems.redis.services import compose
-from tests.systems.test_live_output import cli, start, until
 
 FOLLOW = "replicaof 10.0.0.1 6379"
 MONITOR = "sentinel monitor m 10.0.0.1 6379 1"
