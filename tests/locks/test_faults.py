@@ -167,7 +167,7 @@ def test_the_table_separates_limits_from_bugs():
     table.assert_holds()
     limits = [name for name, row in table.rows.items() if row.cells["exclusive"].grade == "limit"]
     assert limits == ["pause", "slow call", "clock skew", "failover"]
-    assert table.durations == "lease 2 s (measured), grace 2 s, takeover 4 s"
+    assert table.durations == "lease 2 s (measured), grace 2 s, takeover 4 s (estimated)"
 
 
 def test_a_trace_shows_whether_an_sql_write_changed_a_row():
