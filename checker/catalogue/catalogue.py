@@ -301,7 +301,10 @@ def plan_of_bug(model: Model, bug: Bug, control: bool = False) -> Plan:
     protocol = model.build({**bug.set, **bug.control} if control else bug.set)
     environment = requested_environment(protocol, bug.world)
     reduce = named_reductions(control and bug.reduce)
-    request = SearchRequest(until="explored" if control else "decided", reduce=reduce)
+    # The broken run shows that the model acts, and a fix may forbid its very first step.
+    request = SearchRequest(
+        until="explored" if control else "decided", reduce=reduce, may_be_idle=control
+    )
     return Plan(model, protocol, environment, select_properties(protocol, [bug.property]), request)
 
 
