@@ -12,8 +12,7 @@ NO_STEP = "no handler of the model ever took a step"
 
 def is_idle(plan: Plan, system: System, exploration: Exploration) -> bool:
     """Whether a complete search has taken no step but those of faults."""
-    # A search from the end of a run has a subclass of Plan, and continues that run's steps.
-    if plan.request.may_be_idle or not exploration.complete or type(plan) is not Plan:
+    if plan.request.may_be_idle or not exploration.complete:
         return False
     for handler, name in system.event_names.of_handlers.items():
         is_written = handler is not FLUSH and handler.kind not in system.subject.supplied_faults
