@@ -11,6 +11,7 @@ import attrs
 from splitbrain.checks.auto_reduction import SizeTest, with_reductions
 from splitbrain.checks.confirmation.confirm import confirm, confirm_subject
 from splitbrain.checks.engines import SearchResult
+from splitbrain.checks.field_inference import FieldInference
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.planner import PlannedSearch, Schedule, kind_of, plan_searches
 from splitbrain.checks.refining import with_refinements
@@ -38,7 +39,7 @@ from splitbrain.search.request import EPOCH_SHIFT, SYMMETRY
 from splitbrain.search.scout import Helpers, Scout
 from splitbrain.search.shift_symmetry import verify_shifts
 from splitbrain.search.symmetry import Symmetry
-from splitbrain.semantics.merged_views import Declaration, IncompleteFieldsError
+from splitbrain.semantics.merged_views import Declaration, IncompleteFieldsError, WrongGuessError
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.system import System
 from splitbrain.semantics.watchdog import Watchdog
@@ -99,14 +100,21 @@ class _Searches:
         self._automatic = frozenset[str]()
         #: The declarations of fields that a search has relied on in vain.
         self._incomplete_fields: dict[Declaration, str] = {}
+        self._inference = FieldInference()
         self._failed_shortcuts: set[Property] = set()
 
     def run(self) -> Report:
         while self._waiting and not (self._reports and _ends_check(self._reports[-1])):
             shortcuts = Shortcuts(self._waiting, self._failed_shortcuts)
             search = shortcuts.search
+            earlier_states = self._tally.states
             try:
                 report = self._run_search(search)
+            except WrongGuessError as error:
+                self._inference.correct(error)
+                # How far that search came depends on its workers, so no report counts it.
+                self._tally.rewind(earlier_states)
+                continue
             except IncompleteFieldsError as error:
                 self._incomplete_fields |= error.incomplete
                 continue
@@ -146,13 +154,14 @@ class _Searches:
         # A symmetry is verified only on the representatives.
         merged_views.is_relied_on = task.symmetry is not None
         try:
-            return _check(plan, search, task)
+            return _check(plan, search, task, self._inference)
         except Exception:
             # The check may continue, although this has refuted the symmetry.
             self._tally.covered_if_symmetric.clear()
             raise
         finally:
             merged_views.is_relied_on = False
+            task.system.assume_fields({})
 
     def _report_progress(self, counts: Counts) -> None:
         assert self._progress
@@ -233,11 +242,12 @@ def _task(plan: Plan, system: System, search: PlannedSearch, tally: Tally, begun
 
 
 @restoring
-def _check(plan: Plan, search: PlannedSearch, task: Task) -> Report:
+def _check(plan: Plan, search: PlannedSearch, task: Task, inference: FieldInference) -> Report:
     """Run and confirm one search. plan: narrowed to that search."""
     system = task.system
     kind = kind_of(plan)
     with task.watchdog:
+        system.assume_fields(inference.guesses(task))
         found = _search(plan, task)
         # A search may add properties, such as one for each panic.
         plan = attrs.evolve(plan, properties=found.monitor.properties)

@@ -28,7 +28,11 @@ class Tally:
         return self.earlier_states + self.counts.distinct
 
     def begin_pass(self) -> None:
-        self.earlier_states = self.states
+        self.rewind(self.states)
+
+    def rewind(self, earlier_states: int) -> None:
+        """Begin a pass, and count only this many states before it."""
+        self.earlier_states = earlier_states
         self.counts = Counts()
 
     def cover(self, names: Iterable[str], steps: int, *, uses_symmetry: bool) -> None:

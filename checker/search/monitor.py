@@ -285,9 +285,12 @@ class Monitor:
     def evaluate(self, prop: Property, *args: Any) -> bool | str:
         """The property's value for these views (two tuples of them for a step), histories and named
         arguments."""
-        if not prop.is_local:
+        merged_views = self.system.merged_views
+        if not merged_views.is_local(prop):
+            if prop in merged_views.inferred:
+                args = merged_views.merged_arguments(prop, args)
             return self.evaluate_instance(prop, *args)
-        incomplete = self.system.merged_views.incomplete
+        incomplete = merged_views.incomplete
         known = len(incomplete)
         try:
             value = self._evaluate_merged(prop, args)
@@ -306,7 +309,7 @@ class Monitor:
         key = (prop, *map(id, chain(*clusters, histories)))
         if key not in self._combined:
             parts = instances(prop.over, clusters)
-            if prop.on_change:
+            if self.system.merged_views.sees_changes(prop):
                 changed = [*map(is_not, *clusters)]
                 parts = compress(parts, changed if prop.over == "process" else [any(changed)])
             results = [self.evaluate_instance(prop, *part, *histories) for part in parts]
@@ -325,15 +328,16 @@ class Monitor:
     @calls_model
     def ask(self, prop: Property, *args: Any) -> bool | str:
         """Evaluate a property without memoising the result."""
+        merged_views = self.system.merged_views
         try:
-            function = prop.on_change or self.function_of(prop)
-            if prop.fields is None:
+            function = self.function_of(prop)
+            if prop.on_change and merged_views.sees_changes(prop):
+                function = prop.on_change
+            # A refinement gets the real views of an initial state, and None before them.
+            if merged_views.fields(prop) is None or args[0] is None:
                 result = function(*args)
             else:
-                clusters = args[: prop.views]
-                result = self.system.merged_views.call(
-                    prop, function, clusters, *args[prop.views :]
-                )
+                result = merged_views.call(prop, function, args[: prop.views], *args[prop.views :])
         except IncompleteFieldsError:
             raise
         except FAULTS as error:

@@ -8,6 +8,7 @@ from collections import Counter
 from collections.abc import Callable, Iterable, Iterator
 from itertools import islice
 from math import floor, log2
+from operator import is_
 from typing import Any, TypeVar
 
 from splitbrain.errors import ModelError, UnsoundError
@@ -19,7 +20,7 @@ from splitbrain.semantics.state import ClusterState
 from splitbrain.semantics.system import System
 from splitbrain.spec.properties import Property
 from splitbrain.spec.protocol import Cluster, Envelope
-from splitbrain.spec.values import Id, Renaming, rename, same
+from splitbrain.spec.values import PLAIN, Id, Renaming, rename, same, value_type
 
 K = TypeVar("K")
 V = TypeVar("V")
@@ -185,7 +186,8 @@ class Symmetry:
             by.in_place(views) if prop.over == "cluster" else tuple(map(by, views))
             for views in args[: prop.views]
         ]
-        yield from self.system.merged_views.merged(prop, images) if prop.fields else images
+        merged_views = self.system.merged_views
+        yield from merged_views.merged(prop, images) if merged_views.fields(prop) else images
         yield from map(by, args[prop.views : prop.views + prop.histories])
         for word, value in zip(prop.words, args[prop.views + prop.histories :], strict=True):
             yield self.system.network.put((), map(by, value)) if word == "messages" else by(value)
@@ -226,12 +228,21 @@ class InternedPermutation:
         found = self._done.get(id(value))
         if found is not None:
             return found[1]
-        image = self._value(rename(value, self.names))
+        image = self._value(self._renamed(value))
         self._keep(value, image)
         if self._swap:
             # Renaming twice restores the original.
             self._keep(image, self._value(value))
         return image
+
+    def _renamed(self, value: Any) -> Any:
+        """Rename through the memo, because a new state shares most parts with an old one."""
+        _, parts, build = value_type(value.__class__)
+        if parts is None:
+            return rename(value, self.names)
+        old = [*parts(value)]
+        new = [part if part.__class__ in PLAIN else self(part) for part in old]
+        return value if all(map(is_, old, new)) else build(new)
 
     def _keep(self, value: Any, image: Any) -> None:
         # The value is retained to keep its id in use.

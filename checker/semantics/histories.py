@@ -1,6 +1,6 @@
 """History variables: one value for each fold, stored in every state."""
 
-from collections.abc import Sequence
+from collections.abc import Container, Sequence
 from functools import partial
 from itertools import permutations
 from typing import Any
@@ -27,7 +27,12 @@ class Histories:
         self._updates = [
             (fold, model_cache.memoise(fold.name, partial(self._remember, fold))) for fold in folds
         ]
-        self._representatives = {id(f): merged_views.representatives(f.fields) for f in folds}
+
+    def forget_calls(self, folds: Container[Fold]) -> None:
+        """Discard the memoised updates of these histories."""
+        for fold, update in self._updates:
+            if fold in folds:
+                update.results.clear()
 
     def begun(self, locals_: tuple[Any, ...]) -> tuple[Any, ...]:
         """The histories of an initial state, after folding in each process's view."""
@@ -58,16 +63,17 @@ class Histories:
 
     def _merged(self, fold: Fold, before: Any, after: Any) -> tuple[Any, Any] | None:
         """The views with which a history is updated in place of these; None if it skips them."""
-        if self._merged_views.fields(fold) is None:
+        fields = self._merged_views.fields(fold)
+        if fields is None:
             return None if before is after else (before, after)
-        representatives = self._representatives[id(fold)]
+        representatives = self._merged_views.representatives(fields)
         new = representatives(after)
         if before is None:
             return None, new
         old = representatives(before)
         if old is not new:
             return old, new
-        if fold.is_shipped or before is after:
+        if fold.triggers or before is after:
             return None
         return old, representatives.after_change(before, after)
 
@@ -89,7 +95,7 @@ class Histories:
     def _remember(self, fold: Fold, before: Any, after: Any, seen: Any) -> Any:
         clusters = () if before is None else (before,), (after,)
         try:
-            result = self._merged_views.call(fold, _updated, clusters, fold, seen)
+            result = self._merged_views.call(fold, partial(_updated, fold), clusters, seen)
         except (ModelError, IncompleteFieldsError):
             raise
         except FAULTS as error:
@@ -98,7 +104,7 @@ class Histories:
 
 
 @calls_model
-def _updated(before: tuple[Any, ...], after: tuple[Any], fold: Fold, seen: Any) -> Any:
+def _updated(fold: Fold, before: tuple[Any, ...], after: tuple[Any], seen: Any) -> Any:
     return fold.update(seen, before[0] if before else None, after[0])
 
 

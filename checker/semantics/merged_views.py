@@ -2,13 +2,18 @@
 
 The declaration is only a hint. The function gets real views, and its result stands for other views
 only if the call has shown that it uses nothing else. Otherwise the declaration is ignored from then on.
+Fields that `splitbrain.checks.field_inference` has guessed are tested in the same way.
 """
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from functools import cache
 from itertools import chain
 from typing import Any
 
+import attrs
+
+from splitbrain.host.undo import hold, restoring
+from splitbrain.semantics.references import References
 from splitbrain.semantics.view_reads import RECORDING_LOCK, ReadRecorder, can_be_recorded
 from splitbrain.semantics.watchdog import calls_model
 from splitbrain.spec.locality import Fields, projection_key
@@ -26,6 +31,15 @@ class IncompleteFieldsError(Exception):
     def __init__(self, incomplete: dict[Declaration, str]) -> None:
         super().__init__(", ".join(each.name for each in incomplete))
         self.incomplete = incomplete
+
+
+class WrongGuessError(IncompleteFieldsError):
+    """The inferred fields of a function are incomplete. missed: None if it needs whole views."""
+
+    def __init__(self, name: str, missed: Fields) -> None:
+        super().__init__({})
+        self.name = name
+        self.missed = missed
 
 
 class Representatives:
@@ -70,19 +84,38 @@ class MergedViews:
         self.incomplete: dict[Declaration, str] = {}
         #: Set by a search that keeps representatives, and so cannot go back to the real views.
         self.is_relied_on = False
+        #: The guessed fields, while a search runs that can begin again: see `System.assume_fields`.
+        self.inferred: Mapping[Declaration, tuple[str, ...]] = {}
         self.representatives = cache(Representatives)
+        self.references = cache(_references)
         self._recorders = cache(ReadRecorder)
 
     def fields(self, declaration: Declaration) -> Fields:
         """The fields by which views are merged for it; None if they are not merged."""
         if self.incomplete and declaration in self.incomplete:
             return None
+        if self.inferred and declaration.fields is None:
+            return self.inferred.get(declaration)
         return declaration.fields
+
+    def is_local(self, prop: Property) -> bool:
+        """`Property.is_local`, which inferred fields also make true."""
+        return prop.is_local or (prop in self.inferred and prop.can_be_local)
+
+    def sees_changes(self, prop: Property) -> bool:
+        """Whether a property with fields is also evaluated on the steps that keep them."""
+        if prop.kind != "step" or prop.triggers:
+            return False
+        return prop.fields is not None or prop in self.inferred
+
+    def merged_arguments(self, prop: Property, args: tuple[Any, ...]) -> tuple[Any, ...]:
+        """The arguments of a property or bound, with representatives in place of its views."""
+        return (*self.merged(prop, args[: prop.views]), *args[prop.views :])
 
     def merged(self, prop: Property, clusters: Clusters) -> Clusters:
         """The views on which a property is evaluated in place of these."""
         representatives = self.representatives(self.fields(prop))
-        if not prop.on_change:
+        if not self.sees_changes(prop):
             return [tuple(map(representatives, views)) for views in clusters]
         # The property can see which views a step has changed, as with `old is new`.
         after = [
@@ -103,22 +136,51 @@ class MergedViews:
         fields = self.fields(declaration)
         if fields is None:
             return function(*clusters, *rest)
-        recorder = self._recorders(fields)
-        is_complete = True
-        with RECORDING_LOCK:
-            try:
-                recorder.start({*map(type, chain(*clusters))})
-                result = function(*clusters, *rest)
-                if not (declaration.is_shipped or recorder.undeclared):
-                    is_complete = _fields_suffice(recorder, function, clusters, rest, result)
-                return result
-            finally:
-                recorder.stop()
-                if recorder.undeclared or not is_complete:
-                    self._ignore(declaration, next(iter(recorder.undeclared), ""))
+        return self._call_recorded(declaration, self._recorders(fields), function, clusters, rest)
 
-    def _ignore(self, declaration: Declaration, attribute: str) -> None:
-        self.incomplete[declaration] = attribute
+    @restoring
+    @calls_model
+    def _call_recorded(
+        self,
+        declaration: Declaration,
+        recorder: ReadRecorder,
+        function: Callable[..., Any],
+        clusters: Clusters,
+        rest: tuple[Any, ...],
+    ) -> Any:
+        classes = frozenset(map(type, chain(*clusters)))
+        is_tested = not declaration.triggers
+        is_complete = not (is_tested and self.may_recognise(declaration, clusters, rest))
+        hold(RECORDING_LOCK)
+        recorder.start(classes)
+        try:
+            result = function(*clusters, *rest)
+        except Exception:
+            # A report of the error should show the real views, which a guess must not replace.
+            if declaration.fields is None or recorder.undeclared or not is_complete:
+                self._refute(declaration, recorder.undeclared, classes)
+            raise
+        if is_complete and is_tested and not recorder.undeclared:
+            is_complete = _fields_suffice(recorder, function, clusters, rest, result)
+        if recorder.undeclared or not is_complete:
+            self._refute(declaration, recorder.undeclared, classes)
+        return result
+
+    def may_recognise(
+        self, declaration: Declaration, clusters: Clusters, rest: Sequence[Any]
+    ) -> bool:
+        """Whether a call could tell a view from its representative with `is`, without a read."""
+        classes = frozenset(filter(can_be_recorded, map(type, chain(*clusters))))
+        values = chain(rest, _field_values(clusters))
+        return self.references(declaration, classes).may_recognise(classes, values)
+
+    def _refute(self, declaration: Declaration, read: list[str], classes: frozenset[type]) -> None:
+        """Give up some fields. read: the further attributes that a call has read, if any."""
+        if declaration.fields is None:
+            stored = {name for cls in classes if attrs.has(cls) for name in attrs.fields_dict(cls)}
+            missed = tuple(read) if read and stored.issuperset(read) else None
+            raise WrongGuessError(declaration.name, missed)
+        self.incomplete[declaration] = read[0] if read else ""
         if self.is_relied_on:
             raise IncompleteFieldsError(self.incomplete)
 
@@ -130,6 +192,31 @@ class MergedViews:
             use = f"reads `{attribute}`" if is_public else "uses whole views"
             notes.append(f"{declaration.name} {use}, so its fields= did not speed up the check")
         return sorted(notes)
+
+
+def can_track_reads(properties: Sequence[Property], folds: Sequence[Fold]) -> bool:
+    """Whether a search without symmetry can widen the fields as it goes, and so needs no guess.
+
+    It then renumbers the views, so nothing may compare those numbers or look them up later.
+    """
+    if folds or any(prop.is_liveness for prop in properties):
+        return False
+    return all(prop.is_local for prop in properties if prop.kind == "step" or prop.is_progress)
+
+
+def _references(declaration: Declaration, classes: frozenset[type]) -> References:
+    if isinstance(declaration, Fold):
+        return References([declaration.update, *classes])
+    specification = getattr(declaration, "spec", None)
+    return References([declaration.function, specification, *classes])
+
+
+def _field_values(clusters: Clusters) -> Iterator[Any]:
+    """The contents of the views, one of which may hold another. These reads are not recorded."""
+    for view in chain(*clusters):
+        if can_be_recorded(view.__class__):
+            for field in attrs.fields(type(view)):
+                yield object.__getattribute__(view, field.name)
 
 
 def _fields_suffice(

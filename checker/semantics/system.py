@@ -4,7 +4,7 @@ Steps are enumerated in the same fixed order for every model: by kind, process a
 """
 
 from collections import Counter
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from functools import cache, partial
 from itertools import chain, product
 from typing import Any
@@ -18,7 +18,7 @@ from splitbrain.semantics.histories import Histories
 from splitbrain.semantics.invoke import is_within
 from splitbrain.semantics.links import detector_link
 from splitbrain.semantics.live_calls import LiveCalls
-from splitbrain.semantics.merged_views import MergedViews
+from splitbrain.semantics.merged_views import Declaration, MergedViews
 from splitbrain.semantics.network import Network
 from splitbrain.semantics.partitions import LinkPartitions, Partitions
 from splitbrain.semantics.reductions import Observes, Reductions, observed_by
@@ -119,6 +119,15 @@ class System:
     def remove(self, dead_messages: DeadMessages | None) -> None:
         """Start or stop removing dead messages from the states that are made from now on."""
         self.dead_messages = self._steps.dead_messages = dead_messages
+
+    def assume_fields(self, guesses: Mapping[Declaration, tuple[str, ...]]) -> None:
+        """Merge views by these fields from now on. A call that uses more raises WrongGuessError."""
+        self.merged_views.inferred = guesses
+        # An earlier result was not tested against the guess, so it cannot stand for other views.
+        self.histories.forget_calls(guesses)
+        for bound in self.bounds:
+            if bound in guesses:
+                self.bounds_said[bound].clear()
 
     def bound_spread(self, name: str, spread: int) -> None:
         """Add the bound on the spread of epochs, under the name of its parameter."""
@@ -368,6 +377,8 @@ class System:
     def is_within_bound(self, bound: Property, *seen: Any) -> bool:
         """Evaluate a state constraint, with memoisation."""
         said = self.bounds_said[bound]
+        if bound in self.merged_views.inferred:
+            seen = self.merged_views.merged_arguments(bound, seen)
         seen = Exact(seen)
         within = said.get(seen)
         if within is None:
@@ -376,8 +387,11 @@ class System:
 
     def ask_bound(self, bound: Property, *seen: Any) -> bool:
         """Evaluate a state constraint, for a caller that has its own cache."""
+        evaluate = partial(is_within, bound.function)
         try:
-            return is_within(bound.function, *seen)
+            return bool(
+                self.merged_views.call(bound, evaluate, seen[: bound.views], *seen[bound.views :])
+            )
         except CallError as error:
             error.about(bound, seen)
             raise

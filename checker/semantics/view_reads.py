@@ -8,6 +8,8 @@ from typing import Any
 
 import attrs
 
+from splitbrain.host.undo import on_exit
+
 Reader = Callable[[Any, str], Any]
 
 #: Held while view classes have a recording `__getattribute__`, because all threads share a class.
@@ -23,33 +25,22 @@ class ReadRecorder:
         self.undeclared: list[str] = []
         self._reader = cache(self._new_reader)
         self._thread: int | None = None
-        self._replaced: dict[Any, Reader | None] = {}
         #: The view behind each result of `stripped`, by the `id()` of that result.
         self._originals: dict[int, Any] = {}
 
     def start(self, classes: Iterable[Any]) -> None:
-        """Record this thread's reads of these classes. Requires RECORDING_LOCK until `stop`."""
+        """Record this thread's reads of these classes: see `intercept_reads`."""
         self.undeclared.clear()
+        self._originals.clear()
         self._thread = get_ident()
         for cls in classes:
             if can_be_recorded(cls):
-                self._replaced[cls] = vars(cls).get("__getattribute__")
-                cls.__getattribute__ = self._reader(cls)
-
-    def stop(self) -> None:
-        """Restore the classes."""
-        self._originals.clear()
-        while self._replaced:
-            cls, previous = self._replaced.popitem()
-            if previous is None:
-                del cls.__getattribute__
-            else:
-                cls.__getattribute__ = previous
+                intercept_reads(cls, self._reader(cls))
 
     def stripped(self, view: Any) -> Any:
         """Another instance of a view's class, in which only the declared fields are set."""
         cls: Any = type(view)
-        if cls not in self._replaced:
+        if not can_be_recorded(cls):
             return view
         stripped = object.__new__(cls)
         for name in _stored_fields(cls, self._fields):
@@ -70,7 +61,7 @@ class ReadRecorder:
                 self.undeclared.append(name)
             return get(view, name)
 
-        return recording(read)
+        return read
 
     def _computed(self, view: Any, name: str) -> Any:
         """Views are merged by the value of a declared attribute, whichever fields it comes from."""
@@ -86,10 +77,19 @@ def _stored_fields(cls: Any, names: tuple[str, ...]) -> tuple[str, ...]:
     return tuple(name for name in attrs.fields_dict(cls) if name in names)
 
 
-def recording(reader: Any) -> Reader:
-    """Mark a `__getattribute__` as the checker's, so that it is not taken for the model's."""
+def intercept_reads(cls: Any, reader: Any) -> None:
+    """Give a class this `__getattribute__` until the `UndoScope` ends. Requires RECORDING_LOCK."""
+    # Otherwise it would be taken for the model's own.
     reader.is_recording = True
-    return reader  # type: ignore[no-any-return]
+    on_exit(_restore_reads, cls, vars(cls).get("__getattribute__"))
+    cls.__getattribute__ = reader
+
+
+def _restore_reads(cls: Any, previous: Reader | None) -> None:
+    if previous is not None:
+        cls.__getattribute__ = previous
+    elif "__getattribute__" in vars(cls):
+        del cls.__getattribute__
 
 
 @cache

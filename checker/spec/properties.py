@@ -52,7 +52,7 @@ class Fold:
     """A history variable, updated whenever the view of a node changes.
 
     update(seen, before, after) -> seen; `before` is None for the initial view.
-    fields, is_shipped: see `Property`.
+    fields, is_shipped, decorated: see `Property`.
     """
 
     name: str
@@ -60,6 +60,11 @@ class Fold:
     update: Callable[[Any, Any, Any], Any]
     fields: Fields = None
     is_shipped: bool = False
+    decorated: tuple[Any, ...] = attrs.field(default=(), eq=False, repr=False)
+
+    def __attrs_post_init__(self) -> None:
+        if self.decorated != (self.update, self.fields):
+            object.__setattr__(self, "is_shipped", False)
 
     @property
     def triggers(self) -> Fields:
@@ -112,11 +117,13 @@ class Property:
     folds, words: the histories and optional arguments that follow the views. blind: it takes no views.
     healed, after: see `recoverable`.
     over, fields: its declared locality. `function` always takes the views of the whole cluster.
-    on_change: replaces `function` for a step whose `triggers` exceed its fields. It assumes that the
+    on_change: replaces `function` for a step with fields but no `triggers`. It assumes that the
     views have changed, because comparing them would read every field.
     is_shipped: whether splitbrain has declared it, so that the tests verify its `triggers`.
     implied_by: a stronger property without a history, which a reduced search tries first. It must be
     vacuous whenever this one is. The implication is trusted, so no decorator offers it.
+    decorated: the function and the fields that the decorator made. A copy with others, as from
+    `attrs.evolve`, does not inherit `on_change` and `is_shipped`.
     """
 
     name: str
@@ -135,6 +142,12 @@ class Property:
     on_change: Callable[..., bool | str] | None = None
     is_shipped: bool = False
     implied_by: "Property | None" = None
+    decorated: tuple[Any, ...] = attrs.field(default=(), repr=False)
+
+    def __attrs_post_init__(self) -> None:
+        if self.decorated != (self.function, self.fields):
+            object.__setattr__(self, "on_change", None)
+            object.__setattr__(self, "is_shipped", False)
 
     @property
     def __name__(self) -> str:
@@ -159,6 +172,11 @@ class Property:
     def is_local(self) -> bool:
         """Whether the property declares that it sees less than all of every view."""
         return self.over != "cluster" or self.fields is not None
+
+    @property
+    def can_be_local(self) -> bool:
+        """Whether it takes only the arguments that a property with `fields=` may take."""
+        return not self.words
 
     @property
     def views(self) -> int:
@@ -227,9 +245,9 @@ def make_property(
     is_shipped = is_shipped_declaration(function)
     triggers = fields if is_shipped else None
     on_change = None
-    if kind == "step" and triggers != fields:
-        on_change = whole_cluster(function, kind, over, triggers, skips=False)
     if over != "cluster" or fields is not None:
+        if kind == "step" and triggers is None:
+            on_change = whole_cluster(function, kind, over, triggers, skips=False)
         function = whole_cluster(function, kind, over, triggers)
     return Property(
         name,
@@ -247,6 +265,7 @@ def make_property(
         fields,
         on_change,
         is_shipped,
+        decorated=(function, fields),
     )
 
 
@@ -508,7 +527,7 @@ def history(
         is_shipped = is_shipped_declaration(update)
         if is_shipped and names:
             update = triggered_update(update, names)
-        return Fold(update.__name__, initial, update, names, is_shipped)
+        return Fold(update.__name__, initial, update, names, is_shipped, (update, names))
 
     return declare
 

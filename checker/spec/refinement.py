@@ -32,6 +32,11 @@ class Refinement(Property):
     def histories(self) -> int:
         return 2 * len(self.folds)
 
+    @property
+    def can_be_local(self) -> bool:
+        # Local tables do not have the histories after a step.
+        return not self.folds
+
     def spec_for(self, model: Any) -> Any:
         """The specification with the parameters of a model. Raises ModelError."""
         spec = self.spec

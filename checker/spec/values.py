@@ -389,8 +389,8 @@ def inspect(value: Any) -> None:
 
 
 #: Classes that renaming leaves unchanged, and classes that contain no other values.
-_PLAIN = frozenset({int, str, bool, type(None)})
-_LEAVES = _PLAIN | {Id}
+PLAIN = frozenset({int, str, bool, type(None)})
+_LEAVES = PLAIN | {Id}
 #: A constant, because `tuple | frozenset` builds a type each time it is evaluated.
 _CONTAINERS = (tuple, frozenset)
 
@@ -445,7 +445,7 @@ def rename(value: Any, names: Renaming) -> Any:
     renamed = []
     changed = False
     for part in parts(value):
-        if part.__class__ not in _PLAIN:
+        if part.__class__ not in PLAIN:
             image = rename(part, names)
             if image is not part:
                 changed = True

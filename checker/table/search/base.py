@@ -14,6 +14,7 @@ from splitbrain.search.request import SearchRequest
 from splitbrain.search.runs import Run
 from splitbrain.search.sleep_sets import may_sleep
 from splitbrain.search.symmetry import Symmetry
+from splitbrain.semantics.merged_views import can_track_reads
 from splitbrain.semantics.state import ClusterState
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.system import System
@@ -137,10 +138,8 @@ class Workspace:
         narrows_views = (
             not self.request.takes_walks
             and self.symmetry is None
-            and not self.system.folds
-            and not any(prop.is_liveness for prop in properties)
             and bool(whole or self.system.bounds)
-            and not any(prop.kind == "step" or prop.is_progress for prop in whole)
+            and can_track_reads(properties, self.system.folds)
         )
         tables = SystemTables(
             self.system,

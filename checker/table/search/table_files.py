@@ -124,6 +124,7 @@ def table_file(
     if (
         request.symmetry
         or system.dead_messages
+        or system.merged_views.inferred
         or system.spread is not None
         or any(prop.is_liveness for prop in properties)
         or request.checkpoints

@@ -1,8 +1,10 @@
 """Bound tables: which states are beyond the bounds of the model, and are not expanded."""
 
 from collections.abc import Sequence
+from typing import Any
 
 from splitbrain.semantics.system import System
+from splitbrain.spec.properties import Property
 from splitbrain.spec.values import Exact
 from splitbrain.table.encoding import schema as a
 from splitbrain.table.encoding.storage import Storage
@@ -22,7 +24,7 @@ class BoundTables:
         projections: Projections,
         keep: bool,
     ) -> None:
-        """keep: record every call for confirmation, instead of a sample."""
+        """keep: record every call instead of a sample. `projections` must then merge no views."""
         self._system = system
         self._storage = storage
         self._sights = sights
@@ -50,10 +52,16 @@ class BoundTables:
             if within < 0:
                 tuple_ = self._sights.view_tuples[views]
                 arguments = tuple(self._sights.arguments(bound, tuple_, fields))
-                within = self._projections.ask(self._system.ask_bound, bound, *arguments)
-                self._asked += 1
-                if self._keep or is_sample(self._asked):
-                    self._system.bounds_said[bound][Exact(arguments)] = within
+                within = self._evaluate(bound, arguments)
                 sights.put(a.SIGHT_BOUND, seen, group, within)
             if not within:
                 break
+
+    def _evaluate(self, bound: Property, arguments: tuple[Any, ...]) -> bool:
+        if self._keep:
+            return self._system.is_within_bound(bound, *arguments)
+        within: bool = self._projections.ask(self._system.ask_bound, bound, *arguments)
+        self._asked += 1
+        if is_sample(self._asked):
+            self._system.bounds_said[bound][Exact(arguments)] = within
+        return within

@@ -52,12 +52,13 @@ class LocalTables:
         self._monitor = monitor
         self._arena = tables.storage.arena
         self._merged_views = tables.system.merged_views
+        sees_changes = self._merged_views.sees_changes
         groups: dict[Group, list[Question]] = {}
         for question in questions:
             prop = question.asked
             assert prop is not None
             form = (_STEP_FORMS if prop.kind == "step" else _STATE_FORMS)[prop.over]
-            if form == k.CLUSTER_STEP and prop.on_change:
+            if form == k.CLUSTER_STEP and sees_changes(prop):
                 form = k.CLUSTER_CHANGE
             fields = self._merged_views.fields(prop)
             if fields:
@@ -67,7 +68,7 @@ class LocalTables:
         self._groups = list(groups)
         self._questions = list(groups.values())
         columns = list(dict.fromkeys(group.fields for group in groups))
-        if None not in columns and any(q.asked and q.asked.on_change for q in questions):
+        if None not in columns and any(q.asked and sees_changes(q.asked) for q in questions):
             columns.append(None)  # Column 0 must then distinguish all views.
         self._representatives = [*map(self._merged_views.representatives, columns)]
         n = self._n = tables.interners.n
@@ -209,7 +210,8 @@ class LocalTables:
         word = 0
         for bit, prop, wanted in self._questions[leaf.group]:
             if prop is not None and bit & self._open[step]:
-                given = self._changed_views(leaf) if prop.on_change else clusters
+                sees_changes = self._merged_views.sees_changes(prop)
+                given = self._changed_views(leaf) if sees_changes else clusters
                 result = self._monitor.evaluate_instance(prop, *given, *leaf.histories)
                 word |= bit if (result is True) == wanted else 0
         return word

@@ -16,23 +16,26 @@ from typing import Any
 import attrs
 
 from splitbrain.errors import ModelError
+from splitbrain.host.undo import UndoScope, hold, set_attribute
 from splitbrain.semantics.handlers import UNSEEN
+from splitbrain.semantics.system import System
 from splitbrain.semantics.view_reads import (
     RECORDING_LOCK,
     can_be_recorded,
     follows_from_fields,
-    recording,
+    intercept_reads,
 )
 from splitbrain.spec.properties import Property
-from splitbrain.spec.values import Exact, Id
+from splitbrain.spec.values import Exact
 
 
 class Projections:
     """Maps views to representatives. When `version` changes, earlier results are invalid."""
 
-    def __init__(self, ids: Sequence[Id], narrows: bool) -> None:
+    def __init__(self, system: System, narrows: bool) -> None:
         """narrows: whether views may be merged."""
-        self._ids = ids
+        self._ids = system.ids
+        self._merged_views = system.merged_views
         self._narrows = narrows
         self.version = 0
         #: The fields read so far, by view class.
@@ -65,7 +68,7 @@ class Projections:
             return
         self._read[kind] = []
         if self._is_watching:
-            kind.__getattribute__ = self._reader(kind)
+            intercept_reads(kind, self._reader(kind))
 
     def contents(self, views: Sequence[Any]) -> list[Any]:
         """The state for the table cache. A class is identified by the index of one of its `views`."""
@@ -88,7 +91,10 @@ class Projections:
         """Call a model function, and record the fields that it reads. Requires `watched`."""
         given = args
         if self._narrows and not prop.blind:
-            given = (tuple(map(self._private, args[0])), *args[1:])
+            if not prop.is_shipped and self._merged_views.may_recognise(prop, args[:1], args[1:]):
+                self._tell_all_apart()
+            else:
+                given = (tuple(map(self._private, args[0])), *args[1:])
         self._takes_notes = True
         try:
             return function(prop, *given)
@@ -120,17 +126,12 @@ class Projections:
         if not self._narrows:
             yield
             return
-        with RECORDING_LOCK:
-            self._is_watching = True
-            kind: Any
+        with UndoScope():
+            hold(RECORDING_LOCK)
+            set_attribute(self, "_is_watching", value=True)
             for kind in self._read:
-                kind.__getattribute__ = self._reader(kind)
-            try:
-                yield
-            finally:
-                self._is_watching = False
-                for kind in self._read:
-                    del kind.__getattribute__
+                intercept_reads(kind, self._reader(kind))
+            yield
 
     def _reader(self, kind: type) -> Callable[[Any, str], Any]:
         """A recording `__getattribute__` for a view class."""
@@ -147,7 +148,7 @@ class Projections:
                     self._tell_all_apart()
             return get(view, name)
 
-        return recording(read)
+        return read
 
     def _tell_all_apart(self) -> None:
         if self._narrows:

@@ -50,15 +50,16 @@ class PropertyTables:
         #: The current batch size of speculative evaluation.
         self._ahead = 1
         questions = self._questions()
-        local = [q for q in questions if q.asked and q.asked.is_local]
+        is_local = tables.system.merged_views.is_local
+        local = [q for q in questions if q.asked and is_local(q.asked)]
         questions = [q for q in questions if q not in local]
         self._local_steps = [
             Question(1 << bit, p, False)
             for bit, p in enumerate(self._step_properties)
-            if p.is_local
+            if is_local(p)
         ]
         self.local = LocalTables(tables, monitor, local + self._local_steps)
-        whole_steps = [p for p in self._step_properties if not p.is_local]
+        whole_steps = [p for p in self._step_properties if not is_local(p)]
         self._plain = [q for q in questions if q.asked is None or not q.asked.words]
         others = [q for q in questions if q.asked is not None and q.asked.words]
         self.groups = GroupTables(tables, monitor, others, keep)

@@ -1,0 +1,80 @@
+"""Guesses the `fields=` of the properties, histories and bounds that declare none.
+
+A guess is as untrusted as a declaration: `splitbrain.semantics.merged_views` tests it on every call.
+If it is wrong, the search begins again, first with the missing fields and then with whole views.
+"""
+
+import attrs
+
+from splitbrain.checks.task import Task
+from splitbrain.errors import ModelError
+from splitbrain.search.request import DEFERRED_REPLIES
+from splitbrain.search.sources import is_shipped_check
+from splitbrain.semantics.merged_views import Declaration, WrongGuessError, can_track_reads
+from splitbrain.semantics.system import System
+from splitbrain.semantics.view_reads import can_be_recorded
+from splitbrain.spec.locality import Fields
+
+
+class FieldInference:
+    """The guesses of one check. They are kept by name, because each search has its own bounds."""
+
+    def __init__(self) -> None:
+        #: The fields that a first guess lacked; None if there is to be no further guess.
+        self._corrections: dict[str, Fields] = {}
+
+    def guesses(self, task: Task) -> dict[Declaration, tuple[str, ...]]:
+        """The fields to assume in a search."""
+        candidates = [each for each in _candidates(task) if each.fields is None]
+        if not candidates:
+            return {}
+        classes = _view_classes(task.system)
+        stored = {name for cls in classes for name in attrs.fields_dict(cls)}
+        guesses = {}
+        for declaration in candidates:
+            missed = self._corrections.get(declaration.name, ())
+            if missed is None:
+                continue
+            named = task.system.merged_views.references(declaration, classes).names
+            fields = {"id", *missed, *(named & stored)}
+            # Otherwise no two views would be merged.
+            if stored - fields:
+                guesses[declaration] = tuple(sorted(fields))
+        return guesses
+
+    def correct(self, error: WrongGuessError) -> None:
+        """Learn from a search that must begin again."""
+        is_repeated = error.name in self._corrections
+        self._corrections[error.name] = None if is_repeated else error.missed
+
+
+def _candidates(task: Task) -> list[Declaration]:
+    """The functions on which a guess saves more than testing it costs."""
+    system = task.system
+    request = task.request
+    # A walk repeats few views. A stored search, or one of real code, is too long to begin again.
+    if request.takes_walks or request.checkpoints or request.sharding or not system.subject.is_pure:
+        return []
+    asked = [each for prop in task.properties for each in (prop, prop.about) if each]
+    if request.symmetry or DEFERRED_REPLIES in task.reductions:
+        # These multiply the calls: by all renamings, and by all combinations of deferred steps.
+        readers = [each for each in (*asked, *system.bounds) if not each.blind]
+        # Few states have the same messages.
+        return [*(each for each in readers if "messages" not in each.words), *system.folds]
+    if is_shipped_check(system.protocol, task.properties):
+        # The table cache has their results.
+        return []
+    if can_track_reads(task.properties, system.folds):
+        return [each for each in asked if each.is_local]
+    return [*(each for each in asked if each.can_be_local), *system.folds]
+
+
+def _view_classes(system: System) -> frozenset[type]:
+    """The classes of the initial views whose reads can be recorded."""
+    model = system.model_cache
+    try:
+        classes = {type(model.view(local)) for local in model.beginnings.locals()}
+    except ModelError:
+        # The search reports this with a trace.
+        return frozenset()
+    return frozenset(filter(can_be_recorded, classes))
