@@ -2,7 +2,8 @@
 
 The decision counts the states after each level, and the distinct local states and histories in them,
 each of which needs table entries. Both counts are the same for both engines and any number of workers,
-whereas the number of calls to the model also depends on the table cache.
+whereas the number of calls to the model also depends on the table cache. A fixed sample of the states
+shows what removing dead messages would gain.
 """
 
 from collections.abc import Mapping, Sequence
@@ -11,11 +12,13 @@ from math import factorial, inf, prod
 
 import attrs
 
+from splitbrain.checks.gain import dead_message_gain
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.planner import PlannedSearch, plan_searches
 from splitbrain.checks.tally import Tally
+from splitbrain.errors import ModelError
 from splitbrain.search.portfolio import projected
-from splitbrain.search.request import SYMMETRY
+from splitbrain.search.request import DEAD_MESSAGES, SYMMETRY
 
 #: The renamings of four interchangeable nodes. With fewer, verification costs much of the gain.
 MANY_RENAMINGS = 24
@@ -28,6 +31,8 @@ STATES_BEFORE_PASSES = 1 << 18
 STATES_BEFORE_WEAK_SYMMETRY = 1 << 20
 #: The states after which reductions are used if symmetry is not among them.
 STATES_WITHOUT_SYMMETRY = 1 << 21
+#: The states after which the gain is first estimated. Fewer cost less than the passes of a reduction.
+STATES_BEFORE_SAMPLE = 1 << 17
 #: Filling the entries of a local state or history takes at least as long as visiting this many states.
 PART_COST = 64
 #: Those parts are counted in the first states only: in the largest of these numbers that is reached.
@@ -63,6 +68,12 @@ class SizeTest:
         further = [each.reductions - search.reductions for each in searches]
         # The least reduced search determines the duration of the check.
         self._min_states = max(_min_states(reductions, renamings) for reductions in further)
+        #: Whether beginning again would apply a further reduction to some property.
+        self.can_reduce = any(further)
+        self._removes_messages = all(DEAD_MESSAGES in reductions for reductions in further)
+        self._renamings = renamings if all(SYMMETRY in reductions for reductions in further) else 1
+        self._sampling_system = cache(search.narrow(plan).system)
+        self._sampled_at_states = 0
         #: Whether the search should memoise all its calls, because another will soon repeat them.
         self.expects_reuse = further == [{SYMMETRY}] and renamings >= MANY_RENAMINGS
 
@@ -76,7 +87,23 @@ class SizeTest:
         ):
             return False
         counted = max((count for count in COUNTED_STATES if count <= states), default=0)
-        return states >= self._min_states or PART_COST * self._parts(counted) >= self._min_states
+        if states >= self._min_states or PART_COST * self._parts(counted) >= self._min_states:
+            return True
+        return self._has_large_gain(states)
+
+    def _has_large_gain(self, states: int) -> bool:
+        """Whether dead messages make the reductions as strong as the symmetry of many nodes."""
+        state_at = self._tally.counts.state_at
+        is_due = states >= max(STATES_BEFORE_SAMPLE, 2 * self._sampled_at_states)
+        if not (is_due and self._removes_messages and state_at):
+            return False
+        self._sampled_at_states = states
+        try:
+            gain = dead_message_gain(self._sampling_system(), state_at, states)
+        except ModelError:
+            # If a run has that call, the search reports it with a trace.
+            return False
+        return gain * self._renamings >= MANY_RENAMINGS
 
     def _count_parts(self, states: int) -> int:
         count_parts = self._tally.counts.count_parts

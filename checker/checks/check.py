@@ -108,8 +108,9 @@ class _Searches:
             shortcuts = Shortcuts(self._waiting, self._failed_shortcuts)
             search = shortcuts.search
             earlier_states = self._tally.states
+            size_test = self._size_test(search)
             try:
-                report = self._run_search(search)
+                report = self._run_search(search, size_test)
             except WrongGuessError as error:
                 self._inference.correct(error)
                 # How far that search came depends on its workers, so no report counts it.
@@ -127,6 +128,10 @@ class _Searches:
                 continue
             if report.exploration.stopped == StopReason("large"):
                 self._begin_reducing(search, report)
+            elif size_test and size_test.can_reduce and _needs_more_memory(report):
+                # The memoised calls of its system may be what has filled the memory.
+                report = attrs.evolve(report, system=report.plan.system())
+                self._begin_reducing(search, report)
             elif refuted := shortcuts.refuted(report):
                 self._failed_shortcuts |= refuted
             else:
@@ -140,13 +145,17 @@ class _Searches:
         report = attrs.evolve(report, tally=self._tally)
         return report.after_plain_search(self._outgrown) if self._outgrown else report
 
-    def _run_search(self, search: PlannedSearch) -> Report:
+    def _size_test(self, search: PlannedSearch) -> SizeTest | None:
+        if self._plan.request.reduce_when_large and search.properties:
+            return SizeTest(self._plan, search, self._dropped, self._tally)
+        return None
+
+    def _run_search(self, search: PlannedSearch, size_test: SizeTest | None) -> Report:
         plan = search.narrow(self._plan)
         self._tally.begin_pass()
         task = _task(plan, self._system_for(plan, search), search, self._tally, self._begun)
         task = task._replace(scout=self._scout, progress=self._progress and self._report_progress)
-        if plan.request.reduce_when_large and plan.properties:
-            size_test = SizeTest(self._plan, search, self._dropped, self._tally)
+        if size_test:
             task.system.model_cache.keeps_calls = size_test.expects_reuse
             task = task._replace(is_large=size_test.is_large)
         merged_views = task.system.merged_views
@@ -211,6 +220,16 @@ class _Searches:
         for search in searches:
             if rest := tuple(prop for prop in search.properties if prop not in done):
                 self._waiting.append(search._replace(properties=rest))
+
+
+def _needs_more_memory(report: Report) -> bool:
+    """Whether a lack of memory has kept a search from the answer that was asked for."""
+    stopped = report.exploration.stopped
+    if stopped is None or stopped.kind != "memory" or report.exploration.failure:
+        return False
+    if report.plan.request.until == "violated" and report.verdict is Verdict.VIOLATED:
+        return False
+    return any(result.verdict is Verdict.UNDETERMINED for result in report.results)
 
 
 def _ends_check(report: Report) -> bool:
