@@ -12,7 +12,14 @@ from splitbrain.checks.check import Report, Result, check
 from splitbrain.checks.gate import gate
 from splitbrain.checks.long_search import with_storage
 from splitbrain.checks.plan import Plan
-from splitbrain.checks.planner import named_reductions, options_of, refuse, requested_plan
+from splitbrain.checks.planner import (
+    is_allowed,
+    named_reductions,
+    options_of,
+    refuse,
+    requested_plan,
+)
+from splitbrain.checks.reduction_hint import ReductionHint
 from splitbrain.checks.vacuity import NO_STEP
 from splitbrain.errors import UsageError
 from splitbrain.host.signals import deferring_termination
@@ -202,7 +209,7 @@ def check_model(
     cluster: str | None = None,
     checkpoint: str | Path | None = None,
     resume: str | Path | None = None,
-    reduce: bool | Iterable[str] = False,
+    reduce: bool | Iterable[str] | None = None,
     findings: str | Path | None = None,
     compare: Protocol | None = None,
     **world: Any,
@@ -246,6 +253,7 @@ def check_model(
         reduce: The reductions, which skip equivalent states. `True` applies every sound one.
             `"auto"` starts without them, and begins again with them once the search proves large.
             You can also list some of `"symmetry"`, `"dead-messages"` and `"deferred-replies"`.
+            By default there are none, and a large search says so on stderr. `False` omits that hint.
         findings: A directory in which a hunt saves its findings. The hunt first replays those that
             are already there, and does not report those in the subdirectory `accepted`.
         compare: The model with a presumed fix. Each counterexample then marks the steps in which
@@ -282,7 +290,7 @@ def check_model(
     request = SearchRequest(search, engine, symmetry, seed, workers, limits, until)
     if reduce == "auto":
         request = attrs.evolve(request, reduce_when_large=named_reductions(True))
-    else:
+    elif reduce is not None:
         request = attrs.evolve(request, reduce=named_reductions(reduce))
     # Any hunt may be given to `assert_passes`.
     request = attrs.evolve(request, seeks_evidence=search == "hunt")
@@ -302,7 +310,17 @@ def check_model(
             if has_findings(report):
                 advice = advice_for_call(plan, model, folder, world, properties, all_properties)
             return CheckReport(report, controls, advice)
-        return CheckReport(check(plan), controls)
+        if reduce is not None or request.takes_walks:
+            return CheckReport(check(plan), controls)
+        hint = ReductionHint(plan, 'reduce="auto"' if _can_change(plan) else "reduce=True")
+        report = check(plan, hint.tick)
+        hint.conclude(report)
+        return CheckReport(report, controls)
+
+
+def _can_change(plan: Plan) -> bool:
+    """Whether the search could begin again with reductions."""
+    return is_allowed(plan, ["--auto-reduce"])
 
 
 def _control(plan: Plan, fixed: Protocol) -> Controls:

@@ -12,7 +12,7 @@ from typing import TypeVar
 
 from splitbrain.checks.task import Task
 from splitbrain.errors import KernelError
-from splitbrain.search.api import Counts
+from splitbrain.search.api import COMPILING, Counts
 from splitbrain.search.request import SearchRequest
 from splitbrain.table.native import cache
 from splitbrain.table.native.kernel import reload_kernels
@@ -55,7 +55,7 @@ def compile_missing(task: Task, draft: bool) -> bool:
         return True
     print("compiling the search kernels (only once) ...", file=sys.stderr, flush=True)
     if task.progress is not None:
-        task.progress(Counts(phase="compiling"))
+        task.progress(Counts(phase=COMPILING))
     with cache.Compilation(task.code, draft) as compilation:
         if not wait_for(compilation, task):
             return False

@@ -217,7 +217,9 @@ def _run(arguments: CheckArguments, selected: Selection, search: Search) -> Chec
     host_names = {}
     with (
         redirect_stdout(sys.stderr),
-        Ticker(hint=long_check.hint, diagnose=long_check.diagnose) as ticker,
+        Ticker(
+            hint=long_check.hint, diagnose=long_check.diagnose, watch=long_check.reduction_hint.tick
+        ) as ticker,
     ):
         if selected.cases:
             sweep = sweep_cases(selected, plan, ticker.tick, arguments.begun)
@@ -227,6 +229,7 @@ def _run(arguments: CheckArguments, selected: Selection, search: Search) -> Chec
         else:
             report = hunting.search(search)(plan, ticker.tick, arguments.begun)
             report = hunting.with_unrepeated_saved(report, arguments.out)
+        long_check.reduction_hint.conclude(report)
         if arguments.quiescent_faults:
             report = _without_races(report)
         if arguments.out:

@@ -11,7 +11,8 @@ import attrs
 import click
 
 from splitbrain.checks.plan import Plan
-from splitbrain.checks.planner import further_reductions, is_allowed
+from splitbrain.checks.planner import is_allowed
+from splitbrain.checks.reduction_hint import ReductionHint
 from splitbrain.checks.report import Report
 from splitbrain.checks.summary import coverage
 from splitbrain.search.api import Counts
@@ -23,7 +24,7 @@ if TYPE_CHECKING:
 
 
 class LongCheck:
-    """Give `hint` and `diagnose` to the `Ticker`."""
+    """Give `hint`, `diagnose` and `reduction_hint.tick` to the `Ticker`."""
 
     def __init__(self, plan: Plan, named: set[str], options: Mapping[str, Any] | None) -> None:
         """named: see `plan_searches`. options: those of `choose`, unless a file sets the scope."""
@@ -32,13 +33,12 @@ class LongCheck:
         self._options = options
         self._begun = monotonic()
         self._advisor: Advisor | None = None
+        self.reduction_hint = ReductionHint(plan, "--reduce", named)
 
     def hint(self) -> str:
-        """The model's own advice, or else to add --reduce if that would apply a further reduction."""
-        if advice := self._model_advice():
-            return advice
-        names = [] if "--no-reduce" in self._named else further_reductions(self._plan, self._named)
-        return f"to search fewer states, add --reduce ({', '.join(names)})" if names else ""
+        """Say if reductions are off, and return the model's own advice."""
+        self.reduction_hint.show()
+        return self._model_advice()
 
     def diagnose(self, counts: Counts) -> None:
         """Print on stderr what makes the search large, as that becomes known."""
@@ -83,7 +83,8 @@ class LongCheck:
         if growth is None:
             growth = [*growing(report.system)]
         yield from (each.text for each in growth)
-        yield from advisor.advice if advisor else ()
+        if advisor:
+            yield from advisor.advice
         if self._options is not None:
             budgets = advisor.variety.costly_budgets() if advisor else []
             yield from next_commands(report, self._options, growth, budgets)

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, NamedTuple
 import click
 
 from splitbrain.host.memory import resident
-from splitbrain.search.api import HUNTING, Counts, Progress
+from splitbrain.search.api import COMPILING, HUNTING, VERIFYING, Counts, Progress
 
 if TYPE_CHECKING:
     from rich.console import Console
@@ -21,16 +21,15 @@ if TYPE_CHECKING:
 PLAIN = 30.0
 #: Refreshes per second of the live line.
 LIVE = 10.0
-#: Seconds after which a hint is printed.
+#: Seconds of searching after which a hint is printed.
 HINT = 5.0
-#: The window over which the rate is measured, in seconds.
-LATELY = 10.0
+#: The window over which the rate is measured.
+RATE_WINDOW_SECONDS = 10.0
 #: The sampling interval of the rate, in seconds.
 APART = 1.0
 #: A search alternates rapidly between these phases, so a change between them is not announced.
 SWIFT = ("searching", "filling tables")
-#: The width of the spinner.
-SIGN = 2
+SPINNER_WIDTH = 2
 
 
 class Moment(NamedTuple):
@@ -51,8 +50,11 @@ class Ticker:
         memory: Callable[[], int] = resident,
         hint: Callable[[], str] | None = None,
         diagnose: Progress | None = None,
+        watch: Progress | None = None,
     ) -> None:
-        """hint: gives advice to print once, if the search lasts. diagnose: then gets the counts."""
+        """hint: gives advice to print once, if the search lasts. diagnose: then gets the counts.
+        watch: gets them from the start."""
+        self._watch = watch
         self._diagnose = diagnose
         self._hint = hint
         self._console = console or _terminal()
@@ -60,6 +62,8 @@ class Ticker:
         self._memory = memory
         self._live: Live | None = None
         self._begun = self._last = self._phase_begun = self._deepened = clock()
+        #: A new installation compiles first, which says nothing about the size of the search.
+        self._search_begun = self._begun
         self._counts = Counts()
         self._phase = SWIFT[0]
         self._depth = 0
@@ -98,6 +102,8 @@ class Ticker:
         """Record the counts. This is cheap enough to call at any rate."""
         now = self._clock()
         changed = counts.phase != self._phase
+        if changed and self._phase == COMPILING:
+            self._search_begun += now - self._phase_begun
         self._phase = counts.phase
         lasts = changed and counts.phase not in SWIFT
         if changed:
@@ -107,12 +113,15 @@ class Ticker:
             self._deepened = now
         self._remember(counts, now)
         self._counts = counts
-        if self._hint and now - self._begun >= HINT and counts.phase in SWIFT:
+        if self._watch:
+            self._watch(counts)
+        is_long = now - self._search_begun >= HINT and counts.phase in SWIFT
+        if self._hint and is_long:
             advice = self._hint()
             self._hint = None
             if advice:
                 print(advice, file=sys.stderr, flush=True)
-        if self._diagnose and now - self._begun >= HINT and counts.phase in SWIFT:
+        if self._diagnose and is_long:
             self._diagnose(counts)
         if not self._live and (now - self._last >= PLAIN or (lasts and now - self._begun >= PLAIN)):
             self._last = now
@@ -121,7 +130,7 @@ class Ticker:
     def line(self) -> str:
         """The progress text, shortened to the terminal's width."""
         assert self._console is not None
-        width = self._console.width - SIGN
+        width = self._console.width - SPINNER_WIDTH
         parts = self._parts(short)
         while len(_joined(parts)) > width and len(parts) > 1:
             parts.remove(max(parts))
@@ -135,7 +144,7 @@ class Ticker:
             moments.clear()
         if not moments or now - moments[-1].time >= APART:
             moments.append(Moment(now, counts.distinct, counts.transitions))
-        while len(moments) > 1 and now - moments[1].time >= LATELY:
+        while len(moments) > 1 and now - moments[1].time >= RATE_WINDOW_SECONDS:
             moments.popleft()
 
     def _parts(self, number: Callable[[int], str]) -> list[tuple[int, str]]:
@@ -153,6 +162,12 @@ class Ticker:
                 (2, f"{number(counts.transitions)} steps"),
                 (3, f"{number(counts.views)} distinct local states"),
             ]
+        if self._phase == VERIFYING and counts.known_calls:
+            # Each verified call can add its renamings.
+            calls = (
+                f"{number(counts.verified_calls)} of at least {number(counts.known_calls)} calls"
+            )
+            return [(1, phase), (0, calls), (2, f"{number(self._memory() >> 20)} MB")]
         states = counts.earlier + counts.distinct
         if not states or not self._moments:
             return [(0, phase)]

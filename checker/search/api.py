@@ -23,7 +23,9 @@ Enough = Callable[[int], StopReason | None]
 DEFAULT_WALKS = 100
 #: The default maximum length of a random walk.
 WALK_DEPTH = 100
-#: The phase of a hunt, in `Counts`.
+#: Phases in `Counts`.
+COMPILING = "compiling"
+VERIFYING = "checking symmetry"
 HUNTING = "hunting"
 #: The default time limit of a hunt.
 HUNT_SECONDS = 60.0
@@ -79,7 +81,7 @@ class Counts:
     coverage: how often each action was taken. walks: random walks started. views: for random walks,
     the distinct pairs of a process and its view; last_view: the last walk, from 1, that found a new
     one. A hunt counts distinct local states as views. phase: HUNTING, "searching",
-    "filling tables", "compiling", "checking symmetry" or "writing".
+    "filling tables", COMPILING, VERIFYING or "writing".
     violated: whether a property is violated while others are undecided. bounded: for a complete
     search, the states outside the model's state constraints.
     """
@@ -99,6 +101,9 @@ class Counts:
     tallies: dict[str, int] = attrs.field(factory=dict)
     #: In a report of progress: the states of the check's earlier searches and passes.
     earlier: int = attrs.field(default=0, eq=False)
+    #: While symmetry is verified: the calls to the model that are done, and all that are known so far.
+    verified_calls: int = attrs.field(default=0, eq=False, kw_only=True)
+    known_calls: int = attrs.field(default=0, eq=False, kw_only=True)
     #: While an exhaustive search runs: returns the state at a fraction of those that it has stored.
     state_at: Callable[[float], Any] | None = attrs.field(default=None, eq=False, repr=False)
     #: While a plain search runs: counts the distinct local states and histories in its first states.

@@ -27,6 +27,11 @@ V = TypeVar("V")
 
 #: The calls of each function that are verified if no verdict depends on the symmetry.
 SAMPLED_CALLS = 256
+#: The calls between two reports of progress.
+CALLS_PER_REPORT = 2_048
+
+#: Gets the numbers of verified and of known calls.
+VerificationProgress = Callable[[int, int], None]
 
 
 class Symmetry:
@@ -77,7 +82,12 @@ class Symmetry:
     def _key_of_lowered(self, state: ClusterState) -> tuple[Any, ...]:
         return self.orbits.key(self.system.model_cache.shifts.lowered(state))
 
-    def verify(self, monitor: Monitor, exhaustive: bool = True) -> float:
+    def verify(
+        self,
+        monitor: Monitor,
+        exhaustive: bool = True,
+        progress: VerificationProgress | None = None,
+    ) -> float:
         """Raise UnsoundError, with an example, if the model does not commute with renaming.
 
         This covers every call that the search made through the model's gate or to a property,
@@ -92,22 +102,21 @@ class Symmetry:
                 self._verify_start(call)
         if exhaustive and system.folds:
             self._verify_history_order()
-        most = None if exhaustive else SAMPLED_CALLS
-        tables: list[dict[Any, Any]] = []
+        calls = [call for call in system.model_cache.all_calls() if not call.is_start]
+        evaluated: dict[Property, Any] = {**monitor.values, **system.bounds_said}
+        tables = [*(call.results for call in calls), *evaluated.values()]
+        agenda = _Agenda(tables, None if exhaustive else SAMPLED_CALLS, progress)
         for call in system.model_cache.calls:
             if not call.is_start:
-                self._verify_call(call, most, obeys_limits=not monitor.recoverable)
-                tables.append(call.results)
-        evaluated: dict[Property, Any] = {**monitor.values, **system.bounds_said}
+                self._verify_call(call, agenda, obeys_limits=not monitor.recoverable)
         for prop, results in evaluated.items():
             kind = "bound" if prop in system.bounds else "property"
             evaluate = system.is_within_bound if kind == "bound" else monitor.evaluate_instance
-            for args, result in islice(_growing(results), most):
+            for args, result in agenda.items(results):
                 for by in self.renamings:
                     renamed = evaluate(prop, *self._renamed_arguments(prop, args, by))
                     if (renamed is True) != (result is True):
                         self._refuse(f"{kind} {prop.name}, on {list(args)},", by.names)
-            tables.append(results)
         total = sum(map(len, tables))
         if exhaustive or not total:
             return 1.0
@@ -148,12 +157,12 @@ class Symmetry:
                             " unsound: make the update commutative, or run with --no-symmetry"
                         )
 
-    def _verify_call(self, call: MemoisedCall, most: int | None, *, obeys_limits: bool) -> None:
+    def _verify_call(self, call: MemoisedCall, agenda: "_Agenda", *, obeys_limits: bool) -> None:
         images: list[tuple[InternedPermutation, Callable[[int], Any]]] = [
             (by, by.image.get) for by in self.renamings
         ]
         # Calls with renamed arguments are added to the results.
-        for key, found in islice(_growing(call.results), most):
+        for key, found in agenda.items(call.results):
             word = found[-1]
             plain = word is NOTHING or word is True or word is False
             for by, image in images:
@@ -199,6 +208,27 @@ class Symmetry:
             f" but {what} does not commute with renaming {swapped}: a symmetric model must not"
             " order or special-case ids. Remove the declaration, or run with --no-symmetry"
         )
+
+
+class _Agenda:
+    """Lists the calls to verify, and reports how many are done."""
+
+    def __init__(
+        self, tables: list[dict[Any, Any]], most: int | None, progress: VerificationProgress | None
+    ) -> None:
+        """tables: the results of each function. most: the limit on the calls of each."""
+        self._tables = tables
+        self._most = most
+        self._progress = progress
+        self._verified = 0
+
+    def items(self, results: dict[K, V]) -> Iterator[tuple[K, V]]:
+        """The calls of one function."""
+        for item in islice(_growing(results), self._most):
+            yield item
+            self._verified += 1
+            if self._progress and not self._verified % CALLS_PER_REPORT:
+                self._progress(self._verified, sum(map(len, self._tables)))
 
 
 def _growing(results: dict[K, V]) -> Iterator[tuple[K, V]]:

@@ -129,6 +129,7 @@ def test_a_long_search_is_diagnosed_while_it_runs(command, monkeypatch, options)
     monkeypatch.setattr(progress, "HINT", 0)
     monkeypatch.setattr(advisor, "TIME_SHARE", 1e9)
     monkeypatch.setattr(advisor, "MIN_STATES", 20)
+    monkeypatch.setattr(advisor, "LARGE_STATES", 20)
     monkeypatch.setattr("splitbrain.table.search.clock.REPORT_INTERVAL_SECONDS", 0)
     command(*arguments)
     for text in ("sampled states differ most in", "still grew", "def symmetric"):

@@ -1,6 +1,7 @@
 """Confirms a search: determinism, symmetry, and each of its runs."""
 
 import os
+from functools import partial
 
 import attrs
 
@@ -10,7 +11,7 @@ from splitbrain.checks.planner import kind_of
 from splitbrain.checks.task import Task
 from splitbrain.errors import SplitbrainError
 from splitbrain.loading.transfer import MARK
-from splitbrain.search.api import Exploration
+from splitbrain.search.api import VERIFYING, Counts, Exploration
 from splitbrain.search.determinism import ask_again, walk_again
 from splitbrain.search.fair_lassos import lasso_objection
 from splitbrain.search.monitor import Monitor
@@ -81,23 +82,29 @@ def confirm(plan: Plan, task: Task, found: SearchResult) -> Confirmed:
             and exploration.failure is None
             and not exploration.halted
         ):
-            counts = exploration.counts
-            counts.phase = "checking symmetry"
-            if task.progress is not None:
-                task.progress(counts)
+            progress = partial(_report_verification, task, exploration.counts)
+            progress(0, 0)
             # A counterexample is a real run. Only claims about all runs depend on the symmetry.
             exhaustive = exploration.complete or stuck
             trusted = exhaustive and plan.request.trusts_catalogue
             trusted = trusted and is_verified(task.system, plan.properties, task.reductions)
             confirmed.rests_on_catalogue = trusted
             confirmed.symmetry_checked = task.symmetry.verify(
-                found.monitor, exhaustive and not trusted
+                found.monitor, exhaustive and not trusted, progress
             )
     except Stopped as stopped:
         confirmed.exploration = attrs.evolve(exploration, stopped=stopped.reason)
     except MemoryError:
         confirmed.exploration = attrs.evolve(exploration, stopped=StopReason("memory"))
     return confirmed
+
+
+def _report_verification(task: Task, counts: Counts, verified_calls: int, known_calls: int) -> None:
+    counts.phase = VERIFYING
+    counts.verified_calls = verified_calls
+    counts.known_calls = known_calls
+    if task.progress is not None:
+        task.progress(counts)
 
 
 def _verify_set_order(task: Task, monitor: Monitor) -> tuple[str, ...]:

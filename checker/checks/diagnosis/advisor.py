@@ -10,6 +10,7 @@ from splitbrain.checks.diagnosis.likeness import find_likeness
 from splitbrain.checks.diagnosis.variety import Variety
 from splitbrain.checks.diagnosis.walks import STYLE_COUNT
 from splitbrain.checks.plan import Plan
+from splitbrain.checks.reduction_hint import LARGE_STATES
 from splitbrain.search.api import Counts
 from splitbrain.search.sources import is_shipped
 
@@ -18,6 +19,8 @@ TIME_SHARE = 0.025
 SAMPLED_STATES = 300
 #: A pass with fewer states says little about the search.
 MIN_STATES = 3_000
+#: A check with fewer than LARGE_STATES is called large only after this time.
+LARGE_SECONDS = 20.0
 _WALK_COUNT = 3 * STYLE_COUNT
 
 
@@ -42,8 +45,15 @@ class Advisor:
         self.variety = Variety(plan)
         #: None until the walks have ended.
         self.growth: list[Growth] | None = None
-        #: The other results.
-        self.advice: list[str] = []
+        self._likeness = ""
+        self._has_walked = False
+        self._has_told_variety = False
+
+    @property
+    def advice(self) -> list[str]:
+        """The results other than `growth`. One that keeps the scope comes first."""
+        variety = self.variety.describe() if self.variety.states == SAMPLED_STATES else ""
+        return [text for text in (self._likeness, variety) if text]
 
     def tick(self, counts: Counts) -> None:
         """Work until the diagnosis has had its share of the time so far."""
@@ -52,6 +62,16 @@ class Advisor:
         while self._clock() < deadline and (self._sample(counts) or self._take_step()):
             pass
         self._spent_seconds += self._clock() - started
+        is_large = counts.earlier + counts.distinct >= LARGE_STATES
+        if is_large or started - self._begun >= LARGE_SECONDS:
+            self._tell_variety()
+
+    def _tell_variety(self) -> None:
+        """The walks come first, because a missing bound or symmetry has the better remedy."""
+        is_known = self._has_walked and self.variety.states == SAMPLED_STATES
+        if is_known and not self._has_told_variety:
+            self._has_told_variety = True
+            self._tell(self.variety.describe())
 
     def _sample(self, counts: Counts) -> bool:
         """Read one stored state. Returns whether it did."""
@@ -60,8 +80,6 @@ class Advisor:
             return False
         # In ascending order, because cached tables recreate their objects in that order.
         variety.add(counts.state_at((variety.states + self._random.random()) / SAMPLED_STATES))
-        if variety.states == SAMPLED_STATES:
-            self._advise(variety.describe())
         return True
 
     def _take_step(self) -> bool:
@@ -75,9 +93,7 @@ class Advisor:
             for growth in self.growth:
                 self._tell(growth.text)
             if not is_shipped(type(self._plan.protocol)):
-                self._advise((yield from find_likeness(self._plan)))
-
-    def _advise(self, text: str) -> None:
-        if text:
-            self.advice.append(text)
-            self._tell(text)
+                self._likeness = yield from find_likeness(self._plan)
+        if self._likeness:
+            self._tell(self._likeness)
+        self._has_walked = True

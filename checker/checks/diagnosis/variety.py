@@ -62,6 +62,6 @@ class Variety:
 
 _REMEDIES = {
     "field": "Bound it more tightly, or reset the field once no rule reads it.",
-    "messages": "Let a limit stop the timer that causes these messages sooner.",
+    "messages": "Their interleavings multiply with each node and round, so try fewer of either first.",
     "history": "Keep in the history only what the property needs.",
 }
