@@ -5,10 +5,11 @@ import sys
 from pathlib import Path
 from resource import RUSAGE_SELF, getrusage
 
+import click
 import pytest
 from attrs import evolve
 
-from benchmarks import critical_path, measuring, model_calls, reduced, report, shipped
+from benchmarks import critical_path, measuring, model_calls, pairs, reduced, report, shipped
 from benchmarks.floors import floors
 from benchmarks.machine import facts
 from benchmarks.measuring import Ratio, Row, measure
@@ -318,6 +319,19 @@ def test_the_cost_of_reduce_is_relative_to_a_plain_check(
         lambda command, _: evolve(ended(), cpu=cpu if "--auto-reduce" in command else 1),
     )
     assert ("`raft`", "1.00", f"{cpu:.2f}", f"{cpu:.2f}", outcome) in reduced.defaults()
+
+
+def test_a_pair_of_checks_gives_their_ratio(monkeypatch):
+    monkeypatch.setattr(
+        pairs, "run", lambda command, _: evolve(ended(), cpu=4 if "old" in command else 1)
+    )
+    assert pairs.measure(next(pairs.five("old")), 1)[1:3] == ("1.0 / 4.0", "0.25")
+
+
+def test_a_pair_with_different_verdicts_is_not_compared(monkeypatch):
+    monkeypatch.setattr(pairs, "run", lambda command, _: ended(code=12 if "old" in command else 0))
+    with pytest.raises(click.ClickException, match=r"exit codes \[0, 12\]"):
+        pairs.measure(next(pairs.five("old")), 1)
 
 
 def test_a_refused_reduction_does_not_meet_the_target(monkeypatch: pytest.MonkeyPatch) -> None:
