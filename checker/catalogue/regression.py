@@ -10,7 +10,8 @@ from splitbrain.catalogue.catalogue import Bug, Catalogue, Scope, plan_of_bug, p
 from splitbrain.catalogue.fixes import fix_of
 from splitbrain.catalogue.pool import worker_pool
 from splitbrain.checks.check import Report, check
-from splitbrain.checks.planner import plan_searches
+from splitbrain.checks.plan import Plan
+from splitbrain.checks.planner import Schedule, plan_searches
 from splitbrain.errors import ModelError, SplitbrainError, UsageError
 from splitbrain.loading.registry import find
 from splitbrain.runs import recording
@@ -18,6 +19,7 @@ from splitbrain.runs.comparison import record_compared
 from splitbrain.runs.rerun import rerun
 from splitbrain.runs.stored import plan_of
 from splitbrain.search.monitor import Verdict
+from splitbrain.search.request import DEFERRED_REPLIES
 from splitbrain.search.verified import digest
 from splitbrain.traces.errors import TraceError
 from splitbrain.traces.schedule import Schedule, dump
@@ -95,6 +97,7 @@ def _scope(catalogue: Catalogue, row: Scope) -> dict[str, Any]:
     wrong = []
     schedule = plan_searches(plan)
     if row.verified:
+        schedule = _without_deferring(plan, report) or schedule
         found["verified"] = tuple(
             digest(s.narrow(plan).system(), s.properties, s.reductions) for s in schedule.searches
         )
@@ -105,6 +108,16 @@ def _scope(catalogue: Catalogue, row: Scope) -> dict[str, Any]:
     if not report.exploration.complete:
         wrong.append(f"the search is not complete: {report.exploration.stopped}")
     return {"wrong": tuple(wrong), "stale": _differences(row, found), "found": found}
+
+
+def _without_deferring(plan: Plan, report: Report) -> Schedule | None:
+    """The searches that ran, if all of them did so after deferred replies proved too slow.
+
+    `check` makes the same choice, and then looks for the digests of these searches.
+    """
+    if DEFERRED_REPLIES not in report.dropped or DEFERRED_REPLIES in report.reductions:
+        return None
+    return plan_searches(plan, unusable={DEFERRED_REPLIES: report.dropped[DEFERRED_REPLIES]})
 
 
 def _bug(catalogue: Catalogue, row: Bug, draw: bool) -> dict[str, Any]:

@@ -147,6 +147,16 @@ def test_symmetry_rests_on_the_catalogue_only_for_the_same_source_and_scope(monk
     assert not rests(Paxos())
 
 
+def test_a_verified_scope_has_the_digest_of_the_search_that_ran(monkeypatch):
+    model = registry.find("paxos")
+    row = catalogue.Scope(name="a", story="", reduce=True, properties=["agreement"], verified=["?"])
+    monkeypatch.setattr("splitbrain.search.deferred.explorer.TRIAL_STATES", 0)
+    result = regression._scope(catalogue.read(model), row)
+    plan = catalogue.plan_of_scope(model, row)
+    expected = verified.digest(plan.system(), plan.properties, {"symmetry", "dead-messages"})
+    assert (result["wrong"], result["found"]["verified"]) == ((), (expected,))
+
+
 ROWS = [
     (found, row)
     for model in registry.installed()
