@@ -10,8 +10,7 @@ from splitbrain.catalogue.catalogue import Bug, Catalogue, Scope, plan_of_bug, p
 from splitbrain.catalogue.fixes import fix_of
 from splitbrain.catalogue.pool import worker_pool
 from splitbrain.checks.check import Report, check
-from splitbrain.checks.plan import Plan
-from splitbrain.checks.planner import Schedule, plan_searches
+from splitbrain.checks.planner import plan_searches
 from splitbrain.errors import ModelError, SplitbrainError, UsageError
 from splitbrain.loading.registry import find
 from splitbrain.runs import recording
@@ -95,9 +94,8 @@ def _scope(catalogue: Catalogue, row: Scope) -> dict[str, Any]:
         "depth": counts.depth,
     }
     wrong = []
-    schedule = plan_searches(plan)
+    schedule = plan_searches(plan, unusable=_never_applied(report) if row.verified else None)
     if row.verified:
-        schedule = _without_deferring(plan, report) or schedule
         found["verified"] = tuple(
             digest(s.narrow(plan).system(), s.properties, s.reductions) for s in schedule.searches
         )
@@ -110,14 +108,14 @@ def _scope(catalogue: Catalogue, row: Scope) -> dict[str, Any]:
     return {"wrong": tuple(wrong), "stale": _differences(row, found), "found": found}
 
 
-def _without_deferring(plan: Plan, report: Report) -> Schedule | None:
-    """The searches that ran, if all of them did so after deferred replies proved too slow.
+def _never_applied(report: Report) -> dict[str, str]:
+    """Deferred replies, with the reason, if every search has done without them.
 
-    `check` makes the same choice, and then looks for the digests of these searches.
+    `check` gives them up at the same point, and then looks for the digests of the searches that follow.
     """
     if DEFERRED_REPLIES not in report.dropped or DEFERRED_REPLIES in report.reductions:
-        return None
-    return plan_searches(plan, unusable={DEFERRED_REPLIES: report.dropped[DEFERRED_REPLIES]})
+        return {}
+    return {DEFERRED_REPLIES: report.dropped[DEFERRED_REPLIES]}
 
 
 def _bug(catalogue: Catalogue, row: Bug, draw: bool) -> dict[str, Any]:
