@@ -11,7 +11,7 @@ import attrs
 from splitbrain.checks.auto_reduction import SizeTest, with_reductions
 from splitbrain.checks.confirmation.confirm import confirm, confirm_subject
 from splitbrain.checks.engines import SearchResult
-from splitbrain.checks.field_inference import FieldInference
+from splitbrain.checks.field_inference import FieldInference, review_guess
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.planner import PlannedSearch, Schedule, kind_of, plan_searches
 from splitbrain.checks.refining import with_refinements
@@ -266,7 +266,7 @@ def _check(plan: Plan, search: PlannedSearch, task: Task, inference: FieldInfere
     system = task.system
     kind = kind_of(plan)
     with task.watchdog:
-        system.assume_fields(inference.guesses(task))
+        system.assume_fields(inference.guesses(task), partial(review_guess, task))
         found = _search(plan, task)
         # A search may add properties, such as one for each panic.
         plan = attrs.evolve(plan, properties=found.monitor.properties)

@@ -15,6 +15,11 @@ from splitbrain.semantics.system import System
 from splitbrain.semantics.view_reads import can_be_recorded
 from splitbrain.spec.locality import Fields
 
+#: A call that tests a guess costs about as much as this many plain calls.
+TESTED_CALL_COST = 4
+#: It also costs about as much as visiting this many states, or as computing one new local state.
+STATES_PER_CALL = 50
+
 
 class FieldInference:
     """The guesses of one check. They are kept by name, because each search has its own bounds."""
@@ -35,7 +40,9 @@ class FieldInference:
             missed = self._corrections.get(declaration.name, ())
             if missed is None:
                 continue
-            named = task.system.merged_views.references(declaration, classes).names
+            references = task.system.merged_views.references(declaration, classes)
+            # An f-string usually explains a violation, so it does not run while the property holds.
+            named = references.names if missed else references.names_outside_text
             fields = {"id", *missed, *(named & stored)}
             # Otherwise no two views would be merged.
             if stored - fields:
@@ -46,6 +53,13 @@ class FieldInference:
         """Learn from a search that must begin again."""
         is_repeated = error.name in self._corrections
         self._corrections[error.name] = None if is_repeated else error.missed
+
+
+def review_guess(task: Task, declaration: Declaration, calls: int, gain: float) -> None:
+    """Raise WrongGuessError if a guess merges few views, and its calls cost more than a new search."""
+    search_cost = task.tally.counts.distinct / STATES_PER_CALL + len(task.system.model_cache.value)
+    if gain < TESTED_CALL_COST and calls > search_cost:
+        raise WrongGuessError(declaration.name, None)
 
 
 def _candidates(task: Task) -> list[Declaration]:

@@ -1,6 +1,7 @@
 """Verifies that a model's behaviour is invariant under raising all epochs."""
 
 from collections.abc import Callable
+from functools import partial
 from typing import Any
 
 from splitbrain.errors import CallError, UnsoundError
@@ -37,6 +38,9 @@ def verify_shifts(system: System, monitor: Monitor) -> None:
             for *args, result in [*call.results.values()]:
                 if _is_near(system, args) and not commutes(call.compute, args, result):
                     _refuse(place_of(system, call, args), args)
+        views = [view for view in model.views_seen() if _is_near(system, [view])]
+        declarations = (*evaluated, *monitor.properties, *system.folds)
+        system.merged_views.verify_mapping(declarations, views, partial(shifted, rounds=rounds))
         for prop, results in evaluated.items():
             for args, result in [*results.items()]:
                 if not commutes(

@@ -109,6 +109,13 @@ class Symmetry:
         for call in system.model_cache.calls:
             if not call.is_start:
                 self._verify_call(call, agenda, obeys_limits=not monitor.recoverable)
+        if exhaustive:
+            # Verifying `view` has added all renamings of the views.
+            views = system.model_cache.views_seen()
+            for by in self.renamings:
+                system.merged_views.verify_mapping(
+                    (*evaluated, *monitor.properties, *system.folds), views, by
+                )
         for prop, results in evaluated.items():
             kind = "bound" if prop in system.bounds else "property"
             evaluate = system.is_within_bound if kind == "bound" else monitor.evaluate_instance

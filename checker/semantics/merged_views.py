@@ -5,7 +5,8 @@ only if the call has shown that it uses nothing else. Otherwise the declaration 
 Fields that `splitbrain.checks.field_inference` has guessed are tested in the same way.
 """
 
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections import Counter
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from functools import cache
 from itertools import chain
 from typing import Any
@@ -23,6 +24,10 @@ from splitbrain.spec.values import same
 Declaration = Property | Fold
 #: The views of a state, or those of both ends of a step.
 Clusters = Sequence[tuple[Any, ...]]
+#: Gets a function, its number of calls, and about how many clusters each call has served.
+Review = Callable[[Declaration, int, float], None]
+#: The calls of a function with inferred fields between two reviews.
+CALLS_PER_REVIEW = 1_024
 
 
 class IncompleteFieldsError(Exception):
@@ -34,7 +39,7 @@ class IncompleteFieldsError(Exception):
 
 
 class WrongGuessError(IncompleteFieldsError):
-    """The inferred fields of a function are incomplete. missed: None if it needs whole views."""
+    """The inferred fields of a function do not serve. missed: None if it should get whole views."""
 
     def __init__(self, name: str, missed: Fields) -> None:
         super().__init__({})
@@ -62,6 +67,11 @@ class Representatives:
             found = self._known[id(view)] = view, first
         return found[1]
 
+    @property
+    def mean_size(self) -> float:
+        """For how many of the views so far a representative stands."""
+        return len(self._known) / max(len(self._first), 1)
+
     def after_change(self, old: Any, new: Any) -> Any:
         """The representative of a view that has changed. It is never that of the old view."""
         first = self(new)
@@ -86,6 +96,9 @@ class MergedViews:
         self.is_relied_on = False
         #: The guessed fields, while a search runs that can begin again: see `System.assume_fields`.
         self.inferred: Mapping[Declaration, tuple[str, ...]] = {}
+        #: May end a guess that does not pay, by raising WrongGuessError.
+        self.review: Review | None = None
+        self._calls = Counter[Declaration]()
         self.representatives = cache(Representatives)
         self.references = cache(_references)
         self._recorders = cache(ReadRecorder)
@@ -136,6 +149,11 @@ class MergedViews:
         fields = self.fields(declaration)
         if fields is None:
             return function(*clusters, *rest)
+        if self.review and declaration.fields is None:
+            self._calls[declaration] += 1
+            if not self._calls[declaration] % CALLS_PER_REVIEW:
+                gain = self.representatives(fields).mean_size ** len(clusters[-1])
+                self.review(declaration, self._calls[declaration], gain)
         return self._call_recorded(declaration, self._recorders(fields), function, clusters, rest)
 
     @restoring
@@ -173,6 +191,25 @@ class MergedViews:
         classes = frozenset(filter(can_be_recorded, map(type, chain(*clusters))))
         values = chain(rest, _field_values(clusters))
         return self.references(declaration, classes).may_recognise(classes, values)
+
+    def verify_mapping(
+        self, declarations: Iterable[Declaration], views: Sequence[Any], image: Callable[[Any], Any]
+    ) -> None:
+        """Give up the fields by which two of these views are merged, although their images are not.
+
+        A symmetry is verified only on the representatives. That covers the other views unless a field
+        is computed from what the symmetry changes, as in `leads = id > peer`.
+        """
+
+        @cache
+        def is_respected(fields: tuple[str, ...]) -> bool:
+            first = self.representatives(fields)
+            return all(first(image(view)) is first(image(first(view))) for view in views)
+
+        for declaration in declarations:
+            fields = self.fields(declaration)
+            if fields and not is_respected(fields):
+                self._refute(declaration, [], frozenset())
 
     def _refute(self, declaration: Declaration, read: list[str], classes: frozenset[type]) -> None:
         """Give up some fields. read: the further attributes that a call has read, if any."""

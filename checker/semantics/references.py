@@ -16,6 +16,9 @@ from typing import Any
 from splitbrain.errors import is_engine
 from splitbrain.spec.values import value_type
 
+#: The line and column at which an expression begins, and at which it ends.
+Span = tuple[tuple[int, int], tuple[int, int]]
+
 #: A function that refers to more objects is assumed to recognise any view.
 MAX_OBJECTS = 100_000
 _ATOMS = (int, float, bool, bytes, NoneType)
@@ -31,6 +34,8 @@ class References:
         """roots: a function, and the classes of its arguments."""
         #: The names and strings in the model's code that can be reached.
         self.names = set(_IMPLICIT_NAMES)
+        #: Those that do not occur only inside f-strings.
+        self.names_outside_text = set[str]()
         self._compares_identities = False
         #: The classes of the objects that were reached.
         self._classes = set[type]()
@@ -55,6 +60,7 @@ class References:
             for value in waiting:
                 if type(value) is str:
                     self.names.add(value)
+                    self.names_outside_text.add(value)
                 elif type(value) not in _ATOMS and id(value) not in seen:
                     waiting += self._visit(value)
                 seen[id(value)] = value
@@ -90,13 +96,26 @@ class References:
         self._classes.add(cls)
         return [cls, *gc.get_referents(value)]
 
-    def _read_code(self, code: CodeType, namespace: Mapping[str, Any]) -> list[Any]:
-        """Record the names in some code, and return its constants and global values."""
+    def _read_code(
+        self, code: CodeType, namespace: Mapping[str, Any], texts: Sequence[Span] = ()
+    ) -> list[Any]:
+        """Record the names in some code, and return its constants and global values.
+
+        texts: the f-strings of the enclosing code.
+        """
         self.names.update(code.co_names)
         found = []
         instructions = [*dis.get_instructions(code)]
+        texts = [
+            *texts,
+            *(_span(each) for each in instructions if each.opname.startswith("FORMAT_")),
+        ]
         for index, instruction in enumerate(instructions):
             name = instruction.argval
+            if instruction.opcode in dis.hasname:
+                position, _ = _span(instruction)
+                if not any(begin <= position < end for begin, end in texts):
+                    self.names_outside_text.add(name)
             if instruction.opname == "IS_OP":
                 self._compares_identities |= not _is_harmless(instructions[: index + 1], namespace)
             elif instruction.opname == "LOAD_GLOBAL":
@@ -108,10 +127,18 @@ class References:
         self._compares_identities |= not {"is_", "is_not"}.isdisjoint(code.co_names)
         for constant in code.co_consts:
             if isinstance(constant, CodeType):
-                found += self._read_code(constant, namespace)
+                found += self._read_code(constant, namespace, texts)
             else:
                 found.append(constant)
         return found
+
+
+def _span(instruction: dis.Instruction) -> Span:
+    """Where an instruction comes from. It is empty if Python has kept no positions."""
+    positions = instruction.positions or dis.Positions()
+    begin = positions.lineno or 0, positions.col_offset or 0
+    end = positions.end_lineno or 0, positions.end_col_offset or 0
+    return begin, end
 
 
 def _is_harmless(instructions: Sequence[dis.Instruction], namespace: Mapping[str, Any]) -> bool:

@@ -18,7 +18,7 @@ from splitbrain.semantics.histories import Histories
 from splitbrain.semantics.invoke import is_within
 from splitbrain.semantics.links import detector_link
 from splitbrain.semantics.live_calls import LiveCalls
-from splitbrain.semantics.merged_views import Declaration, MergedViews
+from splitbrain.semantics.merged_views import Declaration, MergedViews, Review
 from splitbrain.semantics.network import Network
 from splitbrain.semantics.partitions import LinkPartitions, Partitions
 from splitbrain.semantics.reductions import Observes, Reductions, observed_by
@@ -120,9 +120,12 @@ class System:
         """Start or stop removing dead messages from the states that are made from now on."""
         self.dead_messages = self._steps.dead_messages = dead_messages
 
-    def assume_fields(self, guesses: Mapping[Declaration, tuple[str, ...]]) -> None:
+    def assume_fields(
+        self, guesses: Mapping[Declaration, tuple[str, ...]], review: Review | None = None
+    ) -> None:
         """Merge views by these fields from now on. A call that uses more raises WrongGuessError."""
         self.merged_views.inferred = guesses
+        self.merged_views.review = review
         # An earlier result was not tested against the guess, so it cannot stand for other views.
         self.histories.forget_calls(guesses)
         for bound in self.bounds:

@@ -110,3 +110,10 @@ def test_one_failed_row_fails_the_json_report(ring, command):
     result = command.json("regress", "--model", ring, "--jobs", 1)
     assert [row["as_expected"] for row in result["rows"]] == [True, False]
     assert result["exit_code"] == 30
+
+
+def test_a_control_holds_if_its_fix_forbids_every_step(tmp_path, command):
+    guard = "when=lambda s: s.holds", "when=lambda self, s: s.holds and self.keep"
+    model = write_model(tmp_path, guard)
+    assert regression.run(model, BUG).wrong == ()
+    assert command("check", model) == 21

@@ -21,7 +21,7 @@ from splitbrain.checks.summary import coverage, remarks
 from splitbrain.cli import progress
 from splitbrain.cli.options import choose
 from splitbrain.loading.registry import Model, installed
-from splitbrain.search.api import Counts, Limits
+from splitbrain.search.api import COMPILING, VERIFYING, Counts, Limits
 from splitbrain.search.request import REDUCTIONS
 from tests.checks import voting
 from tests.checks.voting import Beating, Deaf, Echoing, Election, Favourite, Ordered, ticking
@@ -147,6 +147,42 @@ def test_the_sample_names_the_varied_field_and_the_spent_budget():
         variety.add(evolve(start, locals=locals_, world=world))
     assert "most in extra (20 values). 75% have spent all of --crashes 1," in variety.describe()
     assert variety.costly_budgets() == ["crashes"]
+
+
+@pytest.mark.parametrize(("states", "hints"), [(100_000, 1), (1_000_000, 2)])
+def test_a_bounded_model_is_first_told_of_its_symmetry(monkeypatch, states, hints):
+    monkeypatch.setattr(advisor, "TIME_SHARE", 1e9)
+    plan = plan_of(Election)
+    system = plan.system()
+    start = next(system.initial_states())
+    sample = [evolve(start, flight=state.flight) for _, state in system.successors(start)]
+    told = []
+    counts = Counts(distinct=states, state_at=lambda fraction: sample[int(fraction * len(sample))])
+    found = advisor.Advisor(plan, 0, told.append, lambda: 1)
+    found.tick(counts)
+    symmetry, variety = found.advice
+    assert told == [symmetry, variety][:hints]
+    assert "def symmetric" in symmetry
+    assert "messages in flight" in variety
+    assert "limit" not in variety
+
+
+def test_the_time_to_compile_does_not_make_a_search_long(monkeypatch):
+    monkeypatch.setattr(progress, "HINT", 5)
+    diagnosed = []
+    ticker = progress.Ticker(clock=iter([0, 1, 11, 12, 16]).__next__, diagnose=diagnosed.append)
+    for counts in (Counts(phase=COMPILING), Counts(1), Counts(2), Counts(3)):
+        ticker.tick(counts)
+    assert diagnosed == [Counts(3)]
+
+
+def test_verifying_symmetry_shows_its_progress(command, monkeypatch):
+    monkeypatch.setattr(progress, "PLAIN", 0)
+    monkeypatch.setattr("splitbrain.search.symmetry.CALLS_PER_REPORT", 10)
+    assert command("check", "paxos", "--set=ballots=1", "--property=agreement", "--symmetry") == 0
+    lines = [line for line in command.err.splitlines() if line.startswith(VERIFYING)]
+    assert ", 10 of at least " in lines[1]
+    assert ", 20 of at least " in lines[2]
 
 
 def test_the_diagnosis_takes_only_its_share_of_the_time():

@@ -12,6 +12,7 @@ from types import SimpleNamespace
 
 import pytest
 
+from splitbrain import Id, invariant
 from splitbrain.host.memory import growth_limit
 from splitbrain.host.signals import deferring_termination
 from splitbrain.host.undo import UndoScope, on_exit, restoring, set_attribute
@@ -25,9 +26,13 @@ from splitbrain.locks.runtime.calls import Input
 from splitbrain.locks.runtime.histories import InputTree
 from splitbrain.locks.runtime.process import Identity
 from splitbrain.locks.runtime.sandbox import sandbox
+from splitbrain.properties.views.leaders import LeaderView
 from splitbrain.search.chance import noticed
+from splitbrain.semantics.merged_views import MergedViews
+from splitbrain.semantics.view_reads import RECORDING_LOCK
 from splitbrain.semantics.watchdog import Watchdog
 from splitbrain.spec.harness import NEWEST_LOCKS
+from splitbrain.table.tabulate.projections import Projections
 from tests.support.shared_state import shared_state
 
 #: These only read, and tracing them would take most of the time.
@@ -47,6 +52,7 @@ def whole_state():
     state["loop"] = (asyncio._get_running_loop(), sys.get_asyncgen_hooks())
     state["SIGINT"] = signal.getsignal(signal.SIGINT)
     state["is locked"] = isolation._NODE_PATCHES._lock._is_owned()
+    state["recording"] = (RECORDING_LOCK._is_owned(), vars(LeaderView).get("__getattribute__"))
     with suppress(ImportError):
         import resource
 
@@ -136,6 +142,21 @@ def test_the_isolation_of_a_node_is_undone():
         assert time.time() == isolation.START_SECONDS
 
     assert_always_restored(run_node)
+
+
+def test_the_recording_of_reads_is_undone():
+    view = LeaderView(id=Id("n", 1))
+    prop = invariant(fields=["leads"])(lambda views: not views[0].leads)
+    system = SimpleNamespace(ids=[view.id], merged_views=MergedViews())
+
+    @restoring
+    def record():
+        assert system.merged_views.call(prop, prop.function, [(view,)])
+        projections = Projections(system, narrows=True)
+        with projections.watched():
+            projections.of(0, view)
+
+    assert_always_restored(record)
 
 
 def test_the_import_path_of_a_model_is_undone(tmp_path):

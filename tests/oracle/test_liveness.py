@@ -95,7 +95,7 @@ def solved(first_seed, kind=FairModel):
 def results(case, engine, workers=1):
     """`check` tests each lasso on a new system before it reports it."""
     model, environment = Model("random", type(case.model)), change_environment(None, case.scope)
-    request = SearchRequest(engine=engine, until="decided", workers=workers)
+    request = SearchRequest(engine=engine, until="decided", workers=workers, may_be_idle=True)
     report = check(Plan(model, case.model, environment, tuple(g[3] for g in case.goals), request))
     return [result.verdict for result in report.results], [len(r.run or ()) for r in report.results]
 

@@ -37,7 +37,8 @@ def results(case, engine):
     protocol = case.for_engines()
     model = Model("random", type(protocol))
     environment = change_environment(None, case.scope)
-    request = SearchRequest(engine=engine, until="decided")
+    # The oracle specifies the search. That a model without a step is vacuous is decided afterwards.
+    request = SearchRequest(engine=engine, until="decided", may_be_idle=True)
     try:
         report = check(Plan(model, protocol, environment, case.properties, request))
         if report.exploration.failure:

@@ -7,6 +7,8 @@ from splitbrain import Outcome, check, not_inherited, poll
 from splitbrain.errors import ModelError, UnsoundError
 from splitbrain.spec.protocol import handlers
 from splitbrain.spec.signatures import check_signatures
+from splitbrain.table.tabulate import tables
+from splitbrain.table.tabulate.handlers import HandlerTables
 from tests.support.counting import Counting, engines
 
 
@@ -44,6 +46,22 @@ def test_a_selection_gives_the_same_search(engine, options):
     whole, selected = (check(cls(), engine=engine, **options) for cls in (Whole, Selecting))
     selected.assert_holds()
     assert selected.report.exploration.counts == whole.report.exploration.counts
+
+
+@pytest.mark.parametrize("bits", [tables.REPLY_BITS, 3], ids=["packed", "chained"])
+def test_the_table_has_one_entry_for_each_combination_of_selected_parts(monkeypatch, bits):
+    monkeypatch.setattr(tables, "REPLY_BITS", bits)
+    replies = set()
+    polled = HandlerTables._polled
+
+    def recorded(self, heard, *poll):
+        replies.update(reply for _, reply in heard)
+        return polled(self, heard, *poll)
+
+    monkeypatch.setattr(HandlerTables, "_polled", recorded)
+    counts = check(Selecting(), engine="table").report.exploration.counts
+    assert counts == check(Whole(), engine="reference").report.exploration.counts
+    assert replies == {False}
 
 
 @engines

@@ -6,6 +6,7 @@ from functools import cache, cached_property, wraps
 from operator import attrgetter
 from random import Random
 from typing import NamedTuple
+from unittest.mock import patch
 
 import attrs
 import pytest
@@ -13,6 +14,7 @@ from attrs import evolve, frozen
 
 import splitbrain as sb
 from splitbrain import Id, Outcome, Protocol, Simulation, check, timeout, to, upon
+from splitbrain.checks.field_inference import FieldInference
 from splitbrain.checks.long_search import with_storage
 from splitbrain.properties.election import terms_never_fall
 from splitbrain.properties.views.leaders import LeaderView
@@ -227,11 +229,14 @@ def assert_same_verdicts(kind, seeds):
             searches.append({"search": "hunt", "walks": 10, "time_limit": 3600})
         options = random.choice(searches)
         declared = generated(kind, f"{kind}{seed}", random.choice(FIELDS))
-        expected = outcome(generated(kind, f"{kind}{seed}", None), view, **options)
-        found = outcome(declared, view, **options)
+        plain = generated(kind, f"{kind}{seed}", None)
+        with patch.object(FieldInference, "guesses", return_value={}):
+            expected = outcome(plain, view, **options)
         # A reduced search need not find a shortest run.
         compared = 1 if "reduce" in options else 2
-        assert found[:compared] == expected[:compared], (seed, options)
+        for prop in (declared, plain):
+            found = outcome(prop, view, **options)
+            assert found[:compared] == expected[:compared], (seed, options)
         verdicts.add(found[0])
     return verdicts
 
@@ -252,17 +257,21 @@ def test_many_generated_properties(kind):
     assert len(assert_same_verdicts(kind, range(3, 200))) > 1
 
 
+@pytest.mark.parametrize("fields", [["term"], None])
 @pytest.mark.parametrize("style", STYLES)
-def test_each_use_of_a_view(style):
-    prop = sb.invariant(over="process", fields=["term"])(claim(lambda v: not STYLES[style](v)))
+def test_each_use_of_a_view(style, fields):
+    condition = STYLES[style]
+    prop = sb.invariant(over="process", fields=fields)(claim(lambda v: not condition(v)))
     view = VIEWS["unslotted" if style in ("vars", "computed", "in set") else "roles"]
     assert outcome(prop, view)[0] == "violated"
 
 
 @engines
+@pytest.mark.parametrize("fields", [["term"], None])
 @pytest.mark.parametrize("change", CHANGES)
-def test_each_comparison_of_views(change, engine):
-    prop = sb.step(fields=["term"])(claim(lambda old, new: not any(map(CHANGES[change], old, new))))
+def test_each_comparison_of_views(change, engine, fields):
+    condition = CHANGES[change]
+    prop = sb.step(fields=fields)(claim(lambda old, new: not any(map(condition, old, new))))
     assert outcome(prop, engine=engine)[0] == ("holds" if change == "falls" else "violated")
 
 

@@ -1,0 +1,149 @@
+"""Reductions begin when a sample shows their gain, or at the memory limit. Programs get a hint."""
+
+import io
+import json
+from weakref import WeakSet
+
+import pytest
+from attrs import evolve
+
+from benchmarks.models.epaxos import EPaxos
+from splitbrain import check
+from splitbrain.checks import auto_reduction, gain, reduction_hint
+from splitbrain.checks.plan import Plan
+from splitbrain.search import portfolio
+from splitbrain.search.exhaustive import Explorer
+from splitbrain.semantics.stop_reason import StopReason
+from splitbrain.semantics.system import System
+from tests.checks.test_auto_reduction import PAXOS, Dials, WithFailingClaim
+
+
+def test_a_sample_of_all_states_gives_the_exact_gain(monkeypatch):
+    monkeypatch.setattr(gain, "PAIRS_PER_STATE", 100)
+    system = check(EPaxos(nodes=2, ballots=1)).report.plan.system()
+    start = next(system.initial_states())
+    (_, asked), _ = system.successors(start)
+    # Both nodes are in ballot 1 now, so each ignores the other's Prepare.
+    (dueling,) = (state for action, state in system.successors(asked) if action.kind == "timeout")
+    states = [dueling, evolve(dueling, flight=()), asked, evolve(asked, flight=())]
+    assert gain.dead_message_gain(system, lambda at: states[int(at * 4)], 4) == (2 + 2 + 1 + 1) / 4
+    assert gain.dead_message_gain(system, lambda at: start, 1) == 1
+
+
+@pytest.fixture
+def sampling(monkeypatch):
+    monkeypatch.setattr(auto_reduction, "STATES_BEFORE_SAMPLE", 300)
+    monkeypatch.setattr(portfolio, "MAX_LAST_STEPS", 0)
+
+
+def reduced_after(**options):
+    return check(EPaxos(ballots=2), reduce="auto", max_states=3_000, **options).report.reduced_after
+
+
+@pytest.mark.extended
+def test_the_sample_does_not_depend_on_the_engine(sampling, monkeypatch):
+    estimates = []
+
+    def record(*arguments):
+        estimates.append(gain.dead_message_gain(*arguments))
+        return 1
+
+    monkeypatch.setattr(auto_reduction, "dead_message_gain", record)
+    for options in ({"engine": "reference"}, {"engine": "table", "workers": 2}):
+        assert reduced_after(**options) is None
+    half = len(estimates) // 2
+    assert estimates[:half] == estimates[half:]
+    assert max(estimates) > 1
+
+
+@pytest.mark.parametrize(("estimate", "changes"), [(23, False), (24, True)])
+def test_only_a_large_gain_starts_the_reductions(sampling, monkeypatch, estimate, changes):
+    monkeypatch.setattr(auto_reduction, "dead_message_gain", lambda *_: estimate)
+    assert (reduced_after() is not None) == changes
+
+
+@pytest.mark.extended
+def test_a_plain_model_changes_before_a_million_states():
+    report = check(EPaxos(), reduce="auto")
+    assert (report.verdict, report.distinct) == ("holds", 12_537)
+    assert report.report.reduced_after < 300_000
+
+
+def limit_memory(monkeypatch, states):
+    def look(search):
+        return StopReason("memory", 1 << 20) if len(search.visited) > states else None
+
+    monkeypatch.setattr(Explorer, "_look", look)
+
+
+@pytest.mark.parametrize(("states", "verdict"), [(50, "holds"), (20, "undetermined")])
+def test_reductions_are_tried_at_the_memory_limit(monkeypatch, states, verdict):
+    limit_memory(monkeypatch, states)
+    report = check(Dials(), reduce="auto")
+    assert (report.verdict, report.reductions) == (verdict, ["symmetry"])
+
+
+def test_the_calls_that_filled_the_memory_are_freed(monkeypatch):
+    limit_memory(monkeypatch, 50)
+    alive = WeakSet[System]()
+    new_system = Plan.system
+    monkeypatch.setattr(Plan, "system", lambda plan: alive.add(made := new_system(plan)) or made)
+    report = check(Dials(), reduce="auto").report
+    assert [*alive] == [report.system]
+
+
+def test_a_violation_before_the_memory_limit_is_kept(monkeypatch):
+    limit_memory(monkeypatch, 50)
+    report = check(Dials(), reduce="auto", all_properties=True, go_on=True)
+    assert list(report.verdicts.values()) == ["holds", "violated", "violated"]
+
+
+def test_without_reductions_the_memory_limit_ends_the_check(monkeypatch, capsys):
+    limit_memory(monkeypatch, 50)
+    assert check(WithFailingClaim(), reduce="auto").report.reduced_after is None
+    assert check(Dials()).verdict == "undetermined"
+    assert "reductions are off" in capsys.readouterr().err
+
+
+@pytest.fixture
+def large(monkeypatch):
+    monkeypatch.setattr(reduction_hint, "LARGE_STATES", 20)
+
+
+@pytest.mark.parametrize(
+    ("options", "advice"), [({}, 'reduce="auto"'), ({"search": "dfs"}, "reduce=True")]
+)
+def test_a_large_call_keeps_its_counts_and_says_so(large, capsys, options, advice):
+    assert check(Dials(), **options).distinct == 5**3
+    expected = f"reductions are off: to search fewer states, add {advice} (symmetry)\n"
+    assert capsys.readouterr() == ("", expected)
+
+
+def test_no_hint_is_given_where_it_cannot_help(large, capsys):
+    check(Dials(), reduce=False)
+    check(Dials(), symmetry=True)
+    check(Dials(nodes=1))
+    check(WithFailingClaim())
+    assert capsys.readouterr().err == ""
+
+
+def test_a_small_call_is_silent(capsys):
+    check(Dials())
+    assert capsys.readouterr().err == ""
+
+
+@pytest.mark.parametrize("is_absent", [True, False])
+def test_the_hint_needs_no_stderr(large, monkeypatch, capsys, is_absent):
+    closed = io.StringIO()
+    closed.close()
+    with monkeypatch.context() as patches:
+        patches.setattr("sys.stderr", None if is_absent else closed)
+        assert check(Dials()).verdict == "holds"
+    assert capsys.readouterr().out == ""
+
+
+@pytest.mark.parametrize(("options", "hints"), [((), 1), (("--no-reduce",), 0)])
+def test_json_keeps_its_counts_and_says_so(large, command, options, hints):
+    assert command(*PAXOS, "--json", *options) == 0
+    assert json.loads(command.out)["reductions"] == []
+    assert command.err.count("reductions are off") == hints
