@@ -87,7 +87,7 @@ def _view_classes(system: System) -> frozenset[type]:
     """The classes of the initial views whose reads can be recorded."""
     model = system.model_cache
     try:
-        classes = {type(model.view(local)) for local in model.beginnings.locals()}
+        classes = {model.view(local).__class__ for local in model.beginnings.locals()}
     except ModelError:
         # The search reports this with a trace.
         return frozenset()

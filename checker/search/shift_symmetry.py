@@ -8,6 +8,7 @@ from splitbrain.errors import CallError, UnsoundError
 from splitbrain.search.determinism import behaviour, holds, place_of
 from splitbrain.search.monitor import Monitor
 from splitbrain.semantics.invoke import place
+from splitbrain.semantics.merged_views import Declaration
 from splitbrain.semantics.system import System
 from splitbrain.spec.epochs import FAR
 from splitbrain.spec.properties import Property
@@ -39,7 +40,7 @@ def verify_shifts(system: System, monitor: Monitor) -> None:
                 if _is_near(system, args) and not commutes(call.compute, args, result):
                     _refuse(place_of(system, call, args), args)
         views = [view for view in model.views_seen() if _is_near(system, [view])]
-        declarations = (*evaluated, *monitor.properties, *system.folds)
+        declarations: list[Declaration] = [*evaluated, *monitor.properties, *system.folds]
         system.merged_views.verify_mapping(declarations, views, partial(shifted, rounds=rounds))
         for prop, results in evaluated.items():
             for args, result in [*results.items()]:

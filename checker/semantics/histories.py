@@ -9,7 +9,7 @@ from splitbrain.errors import CallError, ModelError
 from splitbrain.semantics.handlers import UNSEEN, ModelCache
 from splitbrain.semantics.invoke import FAULTS, accept, raised
 from splitbrain.semantics.memoised_call import MemoisedCall
-from splitbrain.semantics.merged_views import IncompleteFieldsError, MergedViews
+from splitbrain.semantics.merged_views import Declaration, IncompleteFieldsError, MergedViews
 from splitbrain.semantics.watchdog import calls_model
 from splitbrain.spec.properties import Fold
 
@@ -28,7 +28,7 @@ class Histories:
             (fold, model_cache.memoise(fold.name, partial(self._remember, fold))) for fold in folds
         ]
 
-    def forget_calls(self, folds: Container[Fold]) -> None:
+    def forget_calls(self, folds: Container[Declaration]) -> None:
         """Discard the memoised updates of these histories."""
         for fold, update in self._updates:
             if fold in folds:

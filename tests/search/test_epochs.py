@@ -89,6 +89,29 @@ def test_a_property_that_compares_with_a_constant_is_refused():
         checked(Ticks(1), early)
 
 
+@frozen
+class Alarm(Clock):
+    is_set: bool = False
+
+    @property
+    def rings(self):
+        return self.is_set and self.term > Epoch().next().next().next()
+
+
+def test_a_declared_attribute_that_compares_with_a_constant_is_refused():
+    class Alarms(Ticks):
+        def initial(self, id):
+            return Alarm(id, Epoch())
+
+        @sb.timeout()
+        def arm(self, s):
+            return Outcome(evolve(s, is_set=True))
+
+    silent = sb.invariant(fields=["rings"])(stated(lambda views: not views[0].rings))
+    with pytest.raises(UnsoundError, match="all epochs are raised"):
+        checked(Alarms(1), silent)
+
+
 def test_the_spread_is_a_bound_that_proves_no_liveness():
     trivial = sb.infinitely_often()(stated(lambda views: True))
     assert checked(Ticks(2), trivial).verdict == "undetermined"
