@@ -31,8 +31,10 @@ STATES_BEFORE_PASSES = 1 << 18
 STATES_BEFORE_WEAK_SYMMETRY = 1 << 20
 #: The states after which reductions are used if symmetry is not among them.
 STATES_WITHOUT_SYMMETRY = 1 << 21
-#: The states after which the gain is first estimated. Fewer cost less than the passes of a reduction.
+#: The states after which the gain is first estimated.
 STATES_BEFORE_SAMPLE = 1 << 17
+#: A plain search that is projected to have fewer states costs less than the passes of a reduction.
+STATES_WORTH_PASSES = 1 << 21
 #: Filling the entries of a local state or history takes at least as long as visiting this many states.
 PART_COST = 64
 #: Those parts are counted in the first states only: in the largest of these numbers that is reached.
@@ -89,7 +91,7 @@ class SizeTest:
         counted = max((count for count in COUNTED_STATES if count <= states), default=0)
         if states >= self._min_states or PART_COST * self._parts(counted) >= self._min_states:
             return True
-        return self._has_large_gain(states)
+        return projected(totals) >= STATES_WORTH_PASSES and self._has_large_gain(states)
 
     def _has_large_gain(self, states: int) -> bool:
         """Whether dead messages make the reductions as strong as the symmetry of many nodes."""

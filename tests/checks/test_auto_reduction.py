@@ -5,9 +5,8 @@ from itertools import accumulate
 from weakref import WeakSet
 
 import pytest
-from attrs import evolve, frozen
 
-from splitbrain import Id, Outcome, Protocol, check, invariant, timeout
+from splitbrain import check
 from splitbrain.catalogue import catalogue
 from splitbrain.checks import auto_reduction
 from splitbrain.checks.check import check as check_plan
@@ -20,80 +19,16 @@ from splitbrain.models.paxos.model import Paxos
 from splitbrain.search import portfolio
 from splitbrain.search.request import REDUCTIONS
 from splitbrain.table.tabulate.groups import GroupTables
+from tests.checks.dials import (
+    PAXOS,
+    Asymmetric,
+    Dials,
+    FailingLate,
+    WithFailingClaim,
+    WithUnknownNode,
+)
 
 ALL = frozenset(REDUCTIONS)
-PAXOS = ("check", "paxos", "--set=ballots=1", "--property=agreement")
-
-
-@frozen
-class Dial:
-    id: Id
-    value: int = 0
-
-
-@invariant()
-def is_in_range(views):
-    """No dial passes its limit."""
-    return all(view.value <= 4 for view in views)
-
-
-@invariant()
-def is_untouched(views):
-    """The first step violates this."""
-    return not any(view.value for view in views)
-
-
-@invariant()
-def is_never_full(views):
-    """Only the last state violates this."""
-    return any(view.value < 4 for view in views)
-
-
-@frozen
-class Dials(Protocol):
-    """It has 5**nodes states, and one orbit for each multiset of values."""
-
-    properties = (is_in_range, is_untouched, is_never_full)
-
-    def promises(self):
-        return (is_in_range,)
-
-    def initial(self, id):
-        return Dial(id)
-
-    def symmetric(self):
-        return (self.processes(),)
-
-    @timeout(when=lambda s: s.value < 4)
-    def turn(self, s):
-        return Outcome(evolve(s, value=s.value + 1))
-
-
-@frozen
-class Asymmetric(Dials):
-    @timeout(when=lambda s: s.value < (2 if s.id.number == 1 else 4))
-    def turn(self, s):
-        return Outcome(evolve(s, value=s.value + 1))
-
-
-@frozen
-class WithUnknownNode(Dials):
-    def symmetric(self):
-        return ((*self.processes(), Id("n", 9)),)
-
-
-@frozen
-class WithFailingClaim(Dials):
-    def symmetric(self):
-        raise NotImplementedError
-
-
-@frozen
-class FailingLate(Dials):
-    @timeout(when=lambda s: s.value < 4)
-    def turn(self, s):
-        assert s.value < 3
-        return Outcome(evolve(s, value=s.value + 1))
 
 
 def reduce_after(monkeypatch, states):

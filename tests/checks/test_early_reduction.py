@@ -15,7 +15,7 @@ from splitbrain.search import portfolio
 from splitbrain.search.exhaustive import Explorer
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.system import System
-from tests.checks.test_auto_reduction import PAXOS, Dials, WithFailingClaim
+from tests.checks.dials import PAXOS, Dials, WithFailingClaim
 
 
 def test_a_sample_of_all_states_gives_the_exact_gain(monkeypatch):
@@ -33,6 +33,7 @@ def test_a_sample_of_all_states_gives_the_exact_gain(monkeypatch):
 @pytest.fixture
 def sampling(monkeypatch):
     monkeypatch.setattr(auto_reduction, "STATES_BEFORE_SAMPLE", 300)
+    monkeypatch.setattr(auto_reduction, "STATES_WORTH_PASSES", 300)
     monkeypatch.setattr(portfolio, "MAX_LAST_STEPS", 0)
 
 
@@ -59,6 +60,14 @@ def test_the_sample_does_not_depend_on_the_engine(sampling, monkeypatch):
 @pytest.mark.parametrize(("estimate", "changes"), [(23, False), (24, True)])
 def test_only_a_large_gain_starts_the_reductions(sampling, monkeypatch, estimate, changes):
     monkeypatch.setattr(auto_reduction, "dead_message_gain", lambda *_: estimate)
+    assert (reduced_after() is not None) == changes
+
+
+@pytest.mark.parametrize(("size", "changes"), [(99_999, False), (100_000, True)])
+def test_only_a_search_that_will_be_long_changes(sampling, monkeypatch, size, changes):
+    monkeypatch.setattr(auto_reduction, "STATES_WORTH_PASSES", 100_000)
+    monkeypatch.setattr(auto_reduction, "projected", lambda totals: size)
+    monkeypatch.setattr(auto_reduction, "dead_message_gain", lambda *_: 1_000)
     assert (reduced_after() is not None) == changes
 
 

@@ -12,10 +12,13 @@ from splitbrain.checks.plan import Plan, change_environment
 from splitbrain.errors import ModelError
 from splitbrain.loading.registry import Model
 from splitbrain.search.request import SearchRequest
+from splitbrain.semantics.merged_views import MergedViews
 from splitbrain.semantics.reductions import Reductions
+from splitbrain.spec.properties import Property
 from tests.oracle import interpreter
 from tests.oracle.interpreter import Interpreter, TooLargeError
 from tests.oracle.ordinary_models import OrdinaryModel
+from tests.oracle.plain_models import STYLES, PlainModel
 from tests.oracle.random_models import OperatedModel, RandomModel, with_healing
 
 MOST_STATES = 200
@@ -132,6 +135,39 @@ def test_the_oracle_notices_when_a_fix_is_undone(fix, seed, monkeypatch):
     assert results(case, "table") == expected
     undo(fix, monkeypatch)
     assert results(RandomModel(case.seed), "table") != expected
+
+
+@pytest.fixture
+def identity_is_allowed(monkeypatch):
+    """Confirmation refuses a use of `is` that its sample meets, which would hide a wrong verdict."""
+    confirm = "splitbrain.checks.confirmation.confirm"
+    monkeypatch.setattr(f"{confirm}.ask_again", lambda *_: None)
+    monkeypatch.setattr(f"{confirm}.walk_again", lambda *_: None)
+    monkeypatch.setattr(f"{confirm}._verify_set_order", lambda *_: ())
+
+
+@pytest.mark.parametrize("models", [len(STYLES), pytest.param(700, marks=pytest.mark.slow)])
+@pytest.mark.usefixtures("identity_is_allowed")
+def test_plain_properties(models):
+    assert_agreement(0, models, PlainModel)
+
+
+@pytest.mark.parametrize(
+    ("seed", "owner", "rule"),
+    [
+        pytest.param(19, Property, "__attrs_post_init__", id="new function"),
+        pytest.param(32, MergedViews, "may_recognise", id="constant"),
+        pytest.param(45, MergedViews, "may_recognise", id="stored"),
+        pytest.param(51, MergedViews, "_refute", id="printed"),
+        pytest.param(57, MergedViews, "_refute", id="computed name"),
+    ],
+)
+@pytest.mark.usefixtures("identity_is_allowed")
+def test_the_oracle_notices_a_missing_rule(seed, owner, rule, monkeypatch):
+    case, expected = next(solved(seed, PlainModel))
+    assert results(case, "reference") == expected
+    monkeypatch.setattr(owner, rule, lambda *_: False)
+    assert results(PlainModel(seed), "reference") != expected
 
 
 def test_the_oracle_imports_nothing_from_the_checker():

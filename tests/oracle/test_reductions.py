@@ -162,3 +162,11 @@ def test_each_side_condition_is_needed(name, monkeypatch):
 @pytest.mark.parametrize("models", [3, pytest.param(150, marks=pytest.mark.slow)])
 def test_restricted_healing(models):
     assert_agreement(models * 1_000, models, with_healing(QuorumModel))
+
+
+@pytest.mark.parametrize("models", [4, pytest.param(150, marks=pytest.mark.slow)])
+def test_reduced_searches_without_declarations(models, monkeypatch):
+    solved = [*islice(small(0), models)]
+    monkeypatch.setattr("splitbrain.spec.properties.declared_fields", lambda fields: None)
+    for declared, expected in solved:
+        assert not disagreement(QuorumModel(declared.seed), expected)
