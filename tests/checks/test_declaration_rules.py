@@ -329,3 +329,22 @@ def test_a_restart_that_does_nothing_is_no_step(command, write):
 def test_a_property_that_compares_an_id_with_its_name_is_named(command, write):
     assert command("check", with_condition(write, 'not any(n.id == "n2" for n in nodes)')) == 0
     assert "compare str(id) at mine.py:" in command.out
+
+
+@pytest.mark.parametrize(("rare", "is_named"), [(2, False), (9, True)])
+def test_a_line_that_only_a_skipped_call_runs_is_not_named(
+    command, write, monkeypatch, rare, is_named
+):
+    monkeypatch.setattr("splitbrain.checks.diagnosis.unrun_lines.CALLS_PER_ROUND", 1)
+    helper = "def shared(is_rare):\n    if is_rare:\n        return ()\n    return ()"
+    body = f"""
+    @timeout
+    def seldom(self, s):
+        return shared(True) if s.id.number == {rare} else ()
+
+    @timeout
+    def always(self, s):
+        return shared(False)
+    """
+    assert command("check", write(helper, body)) == 0
+    assert ("never ran" in command.out) == is_named

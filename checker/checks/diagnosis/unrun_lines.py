@@ -6,7 +6,8 @@ Tracing would slow down a search, so this repeats the calls that the search has 
 import ast
 import sys
 from collections import defaultdict
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
+from functools import cache
 from io import StringIO
 from os.path import basename
 from types import CodeType, FrameType
@@ -18,9 +19,17 @@ from splitbrain.host.undo import on_exit, restoring, set_attribute
 from splitbrain.search.sources import is_shipped, is_users_module
 from splitbrain.semantics.handlers import ModelCache
 from splitbrain.semantics.memoised_call import MemoisedCall
+from splitbrain.semantics.storage import memory
+from splitbrain.spec.protocol import Envelope
 
 #: About this many calls are repeated at most. A larger search is sampled evenly.
 MAX_CALLS = 10_000
+#: The calls of a handler are repeated in rounds of about this many, until all its lines have run.
+CALLS_PER_ROUND = 64
+
+#: One of the user's functions: its module and its code.
+Function = tuple[str, CodeType]
+Arguments = tuple[Any, ...]
 
 
 class UnrunLines(NamedTuple):
@@ -42,25 +51,21 @@ def unrun_lines(report: Report) -> UnrunLines:
     system = completely_searched(report, report.results)
     if system is None or not system.subject.is_pure or is_shipped(type(system.protocol)):
         return UnrunLines()
-    # Imported late, because shipped models need no parser.
-    from splitbrain.loading.source import definition_of
-
     calls = _handler_calls(system.model_cache)
     stride = 1 + sum(map(len, calls.values())) // MAX_CALLS
     tracer = _Tracer()
     for call, arguments in calls.items():
-        tracer.repeat(call, arguments[::stride])
+        for of_one_handler in _by_classes(arguments[::stride]):
+            tracer.cover(call, of_one_handler)
+    tracer.confirm()
     unrun = set()
-    for (module, code), executed in tracer.executed.items():
-        if definition := definition_of(module, code):
-            compiled = {line for _, _, line in code.co_lines() if line}
-            for line in _unrun_blocks(definition.body, executed, compiled):
-                unrun.add((basename(code.co_filename), line))
+    for module, code in tracer.executed:
+        unrun |= {(basename(code.co_filename), line) for line in tracer.unrun(module, code)}
     locations = tuple(f"{file}:{line}" for file, line in sorted(unrun))
     return UnrunLines(locations, stride > 1 or not all(call.has_all_calls for call in calls))
 
 
-def _handler_calls(model: ModelCache) -> dict[MemoisedCall, list[tuple[Any, ...]]]:
+def _handler_calls(model: ModelCache) -> dict[MemoisedCall, list[Arguments]]:
     calls = {}
     for call in model.all_calls():
         if call.handler or call is model.deliver:
@@ -70,14 +75,57 @@ def _handler_calls(model: ModelCache) -> dict[MemoisedCall, list[tuple[Any, ...]
     return calls
 
 
+def _by_classes(calls: list[Arguments]) -> Iterable[list[Arguments]]:
+    """Group calls by the classes of their local state and message, which select the handler."""
+    groups = defaultdict(list)
+    for arguments in calls:
+        messages = [type(each.message) for each in arguments if isinstance(each, Envelope)]
+        groups[type(memory(arguments[0])), *messages].append(arguments)
+    return groups.values()
+
+
 class _Tracer:
     def __init__(self) -> None:
-        #: The lines that ran, by the module and the code of each of the user's functions.
-        self.executed: dict[tuple[str, CodeType], set[int]] = defaultdict(set)
+        # Imported late, because shipped models need no parser.
+        from splitbrain.loading.source import definition_of
+
+        self._definition_of = cache(definition_of)
+        #: The lines that ran.
+        self.executed: dict[Function, set[int]] = defaultdict(set)
+        #: The functions that the current handler has called.
+        self._entered = set[Function]()
+        self._skipped: list[tuple[MemoisedCall, list[Arguments]]] = []
         self._modules = set(filter(is_users_module, list(sys.modules)))
 
+    def cover(self, call: MemoisedCall, calls: list[Arguments]) -> None:
+        """Repeat the calls of one handler, until no function that they enter has an unrun line."""
+        self._entered.clear()
+        rounds = 1 + len(calls) // CALLS_PER_ROUND
+        for first in range(rounds):
+            self._repeat(call, calls[first::rounds])
+            # An inherited handler may call the user's method only rarely.
+            if self._entered and not any(self.unrun(*function) for function in self._entered):
+                self._skipped += [
+                    (call, calls[later::rounds]) for later in range(first + 1, rounds)
+                ]
+                return
+
+    def confirm(self) -> None:
+        """Before a line is named, repeat the skipped calls, one of which may reach its function."""
+        if any(self.unrun(*function) for function in self.executed):
+            for call, calls in self._skipped:
+                self._repeat(call, calls)
+
+    def unrun(self, module: str, code: CodeType) -> list[int]:
+        """The first line of each block of a function that has not run so far."""
+        definition = self._definition_of(module, code)
+        if not definition:
+            return []
+        compiled = {line for _, _, line in code.co_lines() if line}
+        return [*_unrun_blocks(definition.body, self.executed[module, code], compiled)]
+
     @restoring
-    def repeat(self, call: MemoisedCall, calls: list[tuple[Any, ...]]) -> None:
+    def _repeat(self, call: MemoisedCall, calls: list[Arguments]) -> None:
         # The report is being written, and the model may print.
         set_attribute(sys, "stdout", StringIO())
         on_exit(sys.settrace, sys.gettrace())
@@ -89,6 +137,7 @@ class _Tracer:
         module = frame.f_globals.get("__name__")
         if module not in self._modules:
             return None
+        self._entered.add((module, frame.f_code))
         executed = self.executed[module, frame.f_code]
 
         def on_line(frame: FrameType, event: str, argument: object) -> Any:
