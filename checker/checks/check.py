@@ -32,7 +32,7 @@ from splitbrain.checks.unevaluated import unevaluated
 from splitbrain.checks.verdicts import results_of
 from splitbrain.errors import NotApplicableError, SplitbrainError, UnsoundError
 from splitbrain.host.undo import restoring
-from splitbrain.search.api import Counts, Progress
+from splitbrain.search.api import Counts, Exploration, Progress
 from splitbrain.search.determinism import ask_again
 from splitbrain.search.monitor import Verdict
 from splitbrain.search.request import EPOCH_SHIFT, SYMMETRY
@@ -42,7 +42,7 @@ from splitbrain.search.symmetry import Symmetry
 from splitbrain.semantics.merged_views import Declaration, IncompleteFieldsError, WrongGuessError
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.system import System
-from splitbrain.semantics.watchdog import Watchdog
+from splitbrain.semantics.watchdog import Stopped, Watchdog
 from splitbrain.spec.epochs import spread_of
 from splitbrain.spec.properties import Property
 
@@ -266,8 +266,7 @@ def _check(plan: Plan, search: PlannedSearch, task: Task, inference: FieldInfere
     system = task.system
     kind = kind_of(plan)
     with task.watchdog:
-        system.assume_fields(inference.guesses(task), partial(review_guess, task))
-        found = _search(plan, task)
+        found = _search(plan, task, inference)
         # A search may add properties, such as one for each panic.
         plan = attrs.evolve(plan, properties=found.monitor.properties)
         searched = monotonic()
@@ -315,7 +314,16 @@ def _fault_notes(system: System) -> tuple[str, ...]:
     return (f"a failed disk stops {who}, as a crash does{why}",)
 
 
-def _search(plan: Plan, task: Task) -> SearchResult:
+def _search(plan: Plan, task: Task, inference: FieldInference) -> SearchResult:
+    try:
+        guesses = inference.guesses(task)
+    except Stopped as stopped:
+        # A guess needs the initial views, and a limit can end a call that does not return.
+        counts = Counts(coverage=dict.fromkeys(task.coverage, 0))
+        return SearchResult(
+            Exploration(counts, stopped.reason, 0.0, {}), task.monitor(), "reference"
+        )
+    task.system.assume_fields(guesses, partial(review_guess, task))
     try:
         return with_refinements(kind_of(plan).run, plan, task)
     except (NotApplicableError, IncompleteFieldsError):

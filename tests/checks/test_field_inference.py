@@ -16,7 +16,9 @@ from splitbrain.search.monitor import Monitor
 from splitbrain.semantics import references
 from splitbrain.semantics.merged_views import WrongGuessError
 from splitbrain.semantics.references import References
+from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.system import System
+from splitbrain.semantics.watchdog import Stopped
 from tests.support.counting import engines
 
 
@@ -235,6 +237,14 @@ def test_an_exception_is_reported_on_whole_views(guesses):
     report = checked(prop, Noisy, symmetry=True)
     assert "ZeroDivisionError" in report.exploration.failure.message
     assert guesses == [[("done", "id")], []]
+
+
+def test_a_limit_during_the_guess_leaves_the_check_undetermined():
+    class Endless(Noisy):
+        def view(self, s):
+            raise Stopped(StopReason("time", 1))
+
+    assert verdict(KINDS["step"](), Endless) == "undetermined"
 
 
 def test_a_stored_search_never_begins_again(guesses, tmp_path):
