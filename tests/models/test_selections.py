@@ -52,7 +52,8 @@ def test_whole_replies_give_the_same_effects(monkeypatch, model, faults, states)
         return effects
 
     monkeypatch.setattr(ModelCache, "poll", compare)
-    check(model, max_states=states, go_on=True, engine="table", **faults)
+    # The kernels of the table engine select first, so only this engine has the whole replies.
+    check(model, max_states=states, go_on=True, engine="reference", **faults)
     assert compared
 
 
