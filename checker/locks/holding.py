@@ -3,6 +3,7 @@
 from splitbrain.locks.excuses import limit_grace_periods
 from splitbrain.locks.listener import Listener, announce
 from splitbrain.locks.program import Program
+from splitbrain.locks.rules import INTENT_NEEDS_EVIDENCE
 from splitbrain.locks.runtime.calls import Call
 from splitbrain.locks.state import Contender, Habits, LockState, Timing
 
@@ -35,6 +36,9 @@ class Holding:
             state.never_held = tuple(other for other in state.never_held if other != name)
             state.newcomer = -1
             state.orphaned_ms = 0
+            if INTENT_NEEDS_EVIDENCE.is_in(self._program.rules):
+                # The wait ends here, so no later state of this instant is judged as overdue.
+                state.vacant_ms = 0
             contender.lock_sessions = tuple(self._program.lock_owners(state, contender))
             contender.lacks_lock = self._habits.is_session_lock and not contender.lock_sessions
             if state.now_ms > contender.notified_ms:

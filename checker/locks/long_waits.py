@@ -42,12 +42,16 @@ class LongWaits:
 
     def cause(self, state: LockState) -> Cause:
         """Why nobody holds the lock in an overdue state."""
-        if not state.has_waiter():
+        if state.newcomer >= 0 and not state.has_waiter():
             # The search itself has started a newcomer, which was refused.
             return Cause.STUCK
         continued = state.copy()
         patience_ms = max(PATIENCE_MS, PATIENCE_TAKEOVERS * self._timing.takeover_ms)
         is_taken = self._is_taken_within(continued, patience_ms)
+        if is_taken and continued.now_ms == state.now_ms:
+            # The wait ends now, and an earlier state has shown its cause. The other trial would
+            # end a waiter in the middle of its calls, and so orphan the lock.
+            return Cause.BACKOFF
         delay_ms = self._delay_of_newcomers_ms(state)
         if not is_taken and (delay_ms == NEVER or self._hangs(continued)):
             return Cause.STUCK

@@ -125,6 +125,28 @@ def test_a_waiter_may_back_off_unless_there_is_a_deadline():
     assert result(backs_off, crashes=1, lease=3, takeover=10).verdict == "violated"
 
 
+@pytest.mark.parametrize("retries", [True, False])
+def test_the_end_of_a_long_wait_is_not_a_stuck_lock(retries):
+    def main(node):
+        try:
+            is_taken = node.db().take(node.name, 3)
+        except OSError:
+            time.sleep(20)
+            is_taken = retries and node.db().take(node.name, 3)
+        if is_taken:
+            work(node)
+            node.db().release(node.name)
+
+    # Late contenders let the search branch in the instant in which the wait ends.
+    model = program(main, nodes=3, late_starts=2, repeats=2, lease=3, seconds=30, lost_calls=1)
+    report = check(model, properties=["taken_over"]).report
+    assert report.verdict == "holds"
+    graph = report.plan.protocol.state_graph
+    overdue = [graph.states[key] for key in graph.wait_causes]
+    assert overdue
+    assert not any(each.holds for state in overdue for each in state.contenders)
+
+
 def loser_serves(node, lease=3):
     if node.db().take(node.name, lease):
         work(node)
