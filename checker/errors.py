@@ -69,7 +69,7 @@ class ModelError(SplitbrainError):
 
 
 class ConnectionAtLoadError(ModelError):
-    """The top-level code of a lock's file has tried to reach a server."""
+    """The top-level code or the constructor in a lock's file has tried to reach a server."""
 
 
 class ParameterError(UsageError, ModelError):

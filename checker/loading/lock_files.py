@@ -10,20 +10,34 @@ from pathlib import Path
 
 from splitbrain.host.undo import catch_warnings, restoring
 from splitbrain.loading.source_import import is_library
+from splitbrain.search.sources import is_users_module
 
 #: The members of `splitbrain` that only a lock needs.
 _LOCK_NAMES = ("Contenders", "locks", "stores")
+_CONSTRUCTORS = ("__init__", "__attrs_pre_init__", "__attrs_post_init__")
 
 
-def guarding(files: Iterable[Path]) -> AbstractContextManager[None]:
+def guarding(files: Iterable[Path], code: str = "top-level code") -> AbstractContextManager[None]:
     """The block in which to run these files: `offline` if one of them is a lock's."""
     for file in files:
         if is_lock_file(file):
             # Other models start faster without it.
             from splitbrain.loading.offline import offline
 
-            return offline(file)
+            return offline(file, code)
     return nullcontext()
+
+
+def guarding_constructor(model: type) -> AbstractContextManager[None]:
+    """The block in which to instantiate a model: `offline` if the user's code of a lock runs."""
+    files = []
+    for cls in model.__mro__:
+        for name in _CONSTRUCTORS:
+            code = getattr(vars(cls).get(name), "__code__", None)
+            # The `__init__` that attrs generates has no file.
+            if code and is_users_module(cls.__module__) and code.co_filename.endswith(".py"):
+                files.append(Path(code.co_filename))
+    return guarding(files, "the constructor")
 
 
 def is_lock_file(path: Path) -> bool:

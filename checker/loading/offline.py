@@ -1,4 +1,4 @@
-"""Refuses the connections of a lock's top-level code, which runs outside the simulation.
+"""Refuses the connections of a lock's top-level code and constructor, which run outside the simulation.
 
 The guard covers the loading thread while the file loads, and the threads that its code starts for as
 long as they live. It prevents accidents, and is no defence against hostile code.
@@ -48,8 +48,9 @@ class Refused(SystemExit):
 class _Guard:
     """The loading of one file."""
 
-    def __init__(self, path: Path) -> None:
+    def __init__(self, path: Path, code: str) -> None:
         self._path = path
+        self.code = code
         self._loading_thread = get_ident()
         self.threads: list[threading.Thread] = []
         self.is_loading = True
@@ -112,11 +113,14 @@ _current = _Current()
 
 
 @contextmanager
-def offline(path: Path) -> Iterator[None]:
-    """The block in which a lock's file runs. Raises ConnectionAtLoadError after any attempt."""
+def offline(path: Path, code: str) -> Iterator[None]:
+    """The block in which a lock's file runs. Raises ConnectionAtLoadError after any attempt.
+
+    code: what messages call the part of the file that runs.
+    """
     _install_audit_hook()
     install_client_hooks()
-    guard = _Guard(path)
+    guard = _Guard(path, code)
     try:
         with UndoScope():
             set_attribute(_current, "origin", _Origin(guard))
@@ -168,7 +172,7 @@ def _audit(
         return
     guard, start = current.origin
     location = start or guard.location()
-    actor = "a thread that top-level code has started" if start else "top-level code"
+    actor = f"a thread that {guard.code} has started" if start else guard.code
     if event in THREAD_EVENTS:
         thread = getattr(arguments[0], "__self__", None)
         if not isinstance(thread, threading.Thread):

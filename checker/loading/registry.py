@@ -24,7 +24,7 @@ from splitbrain.errors import (
 )
 from splitbrain.host.undo import add_import_folder, restoring
 from splitbrain.loading.entry_points import EntryPoint, entry_points, find_entry_point, kebab
-from splitbrain.loading.lock_files import guarding, module_files
+from splitbrain.loading.lock_files import guarding, guarding_constructor, module_files
 from splitbrain.loading.products import models_meant
 from splitbrain.loading.scope import has_fixed_processes
 from splitbrain.loading.source_import import OLD_PACKAGES, install_finder
@@ -94,7 +94,8 @@ class Model:
         """Instantiate the model with these parameters: see `values`. Raises UsageError."""
         chosen = self.values(values)
         try:
-            protocol = self.protocol(**chosen)
+            with guarding_constructor(self.protocol):
+                protocol = self.protocol(**chosen)
         except SplitbrainError:
             raise
         except (ValueError, TypeError) as error:

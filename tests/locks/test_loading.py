@@ -146,6 +146,18 @@ def test_each_command_refuses(words, command, address):
     assert command.err.count(f"top-level code connects to 127.0.0.1:{address[1]}") == 1
 
 
+@pytest.mark.parametrize("constructor", ["__init__", "__attrs_post_init__"])
+@pytest.mark.parametrize("words", ["check", "show", "simulate"])
+def test_a_constructor_cannot_connect(words, constructor, command, address):
+    source = LOCK + f"\n    def {constructor}(self, **parameters):\n        {connecting(address)}"
+    if constructor == "__attrs_post_init__":
+        source = source.replace("class Job", "import attrs\n@attrs.frozen\nclass Job")
+    Path("job.py").write_text(source)
+    assert command(words, "job.py") == ModelError.exit_code
+    line = len(source.splitlines())
+    assert f"job.py:{line}: the constructor connects" in command.err
+
+
 def test_a_replay_refuses(command, address):
     Path("job.py").write_text(LOCK + "        assert False")
     assert command("check", "job.py", "--property=no_error", "--out=run.trace") == 12
