@@ -7,13 +7,14 @@ A catalogue row stores a digest of the model's code and of the scope of each of 
 import ast
 import sys
 from collections.abc import Sequence, Set
-from functools import cache
+from functools import cache, partial, partialmethod
 from pathlib import Path
+from types import FunctionType
 
 import attrs
 
 from splitbrain.search.code_digest import code_digest, text_digest
-from splitbrain.search.sources import is_shipped_check
+from splitbrain.search.sources import is_shipped_check, is_users_module
 from splitbrain.semantics.system import System
 from splitbrain.spec.properties import Property
 
@@ -24,9 +25,39 @@ def is_verified(system: System, properties: Sequence[Property], reductions: Set[
     """Whether the catalogue of a shipped model has the digest of this search."""
     if not is_shipped_check(system.protocol, properties):
         return False
-    catalogue = _file(type(system.protocol).__module__).with_name("bugs.toml")
+    module = type(system.protocol).__module__
+    catalogue = _file(module).with_name("bugs.toml")
     text = catalogue.read_text("utf-8") if catalogue.exists() else ""
-    return "verified = " in text and f'"{digest(system, properties, reductions)}"' in text
+    if "verified = " not in text or is_patched(module):
+        return False
+    return f'"{digest(system, properties, reductions)}"' in text
+
+
+def is_patched(module: str) -> bool:
+    """Whether a model has a function or a mock that is not in its files, and so not in its digest."""
+    for name in _modules(module):
+        members = [*vars(sys.modules[name]).values()]
+        for cls in [each for each in members if isinstance(each, type)]:
+            if cls.__module__ == name:
+                members += vars(cls).values()
+        if any(map(_is_foreign, members)):
+            return True
+    return False
+
+
+def _is_foreign(member: object) -> bool:
+    if isinstance(member, staticmethod | classmethod):
+        return _is_foreign(member.__func__)
+    if isinstance(member, property):
+        return _is_foreign(member.fget)
+    if isinstance(member, partial | partialmethod):
+        return _is_foreign(member.func)
+    if isinstance(member, FunctionType):
+        # Unlike `__module__`, this is not copied by `functools.wraps`.
+        origin = member.__globals__.get("__name__")
+    else:
+        origin = type(member).__module__
+    return origin in (None, "unittest.mock") or is_users_module(origin)
 
 
 def digest(system: System, properties: Sequence[Property], reductions: Set[str]) -> str:
@@ -41,18 +72,24 @@ def digest(system: System, properties: Sequence[Property], reductions: Set[str])
 
 @cache
 def _source(module: str) -> bytes:
-    """The code digests of a module, and of all models and properties that it imports."""
-    texts = {}
+    """The code digests of the `_modules` of a model."""
+    return "\0".join(code_digest(_file(name).read_bytes()) for name in _modules(module)).encode()
+
+
+@cache
+def _modules(module: str) -> list[str]:
+    """A module, and all models and properties that it imports."""
+    found = set()
     waiting = [module]
     for name in waiting:
-        if name not in texts and name.startswith(_PACKAGES) and name in sys.modules:
-            texts[name] = _file(name).read_bytes()
-            for node in ast.parse(texts[name]).body:
+        if name not in found and name.startswith(_PACKAGES) and name in sys.modules:
+            found.add(name)
+            for node in ast.parse(_file(name).read_bytes()).body:
                 if isinstance(node, ast.ImportFrom):
                     waiting += [str(node.module), *(f"{node.module}.{a.name}" for a in node.names)]
                 elif isinstance(node, ast.Import):
                     waiting += [alias.name for alias in node.names]
-    return "\0".join(code_digest(texts[name]) for name in sorted(texts)).encode()
+    return sorted(found)
 
 
 def _file(module: str) -> Path:

@@ -1,7 +1,9 @@
 """`check --reduce`: the choice of reductions, the report, and the validity of counterexamples."""
 
 import json
+from functools import wraps
 from itertools import count
+from unittest.mock import patch
 
 import attrs
 import pytest
@@ -143,8 +145,32 @@ def test_symmetry_rests_on_the_catalogue_only_for_the_same_source_and_scope(monk
     monkeypatch.setattr(verified, "_file", lambda module: tmp_path / "model.py")
     assert rests(Paxos()) and not rests(Paxos(ballots=1))
     assert not rests(attrs.frozen(type("Paxos", (Paxos,), {}))())
+    initial = Paxos.initial
+    with patch.object(Paxos, "initial", lambda self, id: initial(self, id)):
+        assert not rests(Paxos())
     monkeypatch.setattr(verified, "_source", lambda module: b"edited")
     assert not rests(Paxos())
+
+
+@pytest.mark.parametrize("model", registry.installed(), ids=lambda model: model.name)
+def test_a_shipped_model_is_not_taken_for_a_patched_one(model):
+    assert not verified.is_patched(model.protocol.__module__)
+
+
+@pytest.mark.parametrize("name", ["model.Paxos.initial", "model.evolve"])
+@pytest.mark.parametrize(
+    "options",
+    [
+        {},
+        {"autospec": True},
+        {"new": wraps(Paxos.initial)(lambda *_: None)},
+        {"new": property(lambda _: 1)},
+    ],
+    ids=["mock", "autospec", "wrapper", "property"],
+)
+def test_a_patch_of_a_shipped_model_is_noticed(name, options):
+    with patch(f"splitbrain.models.paxos.{name}", **options):
+        assert verified.is_patched(Paxos.__module__)
 
 
 def test_a_verified_scope_has_the_digest_of_the_search_that_ran(monkeypatch):
