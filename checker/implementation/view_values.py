@@ -160,10 +160,35 @@ class BytesText(_Equality, str):
     __slots__ = ()
     __hash__ = str.__hash__
 
+    def __bytes__(self) -> bytes:
+        data: bytes = literal_eval(str(self))
+        return data
+
     def __eq__(self, other: object) -> bool:
         if isinstance(other, bytes):
             return str(self) == repr(other)
         return str.__eq__(self, other)
 
     def __len__(self) -> int:
-        return len(literal_eval(str(self)))
+        return len(bytes(self))
+
+    def __iter__(self) -> Any:
+        return iter(bytes(self))
+
+    def __getitem__(self, index: Any) -> Any:
+        if isinstance(index, slice):
+            # Adapters for earlier releases cut the text.
+            return BytesTextSlice(str.__getitem__(self, index))
+        return bytes(self)[index]
+
+
+class BytesTextSlice(_Equality, str):
+    """A part of that text, which no longer says which bytes it stands for."""
+
+    __slots__ = ()
+    __hash__ = str.__hash__
+
+    def __eq__(self, other: object) -> bool:
+        if isinstance(other, bytes):
+            raise TypeError("a slice of a view's bytes is text: slice bytes(field) instead")
+        return str.__eq__(self, other)

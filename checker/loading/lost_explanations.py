@@ -5,6 +5,7 @@ A property fails by returning a string. Inside `all`, `if` or `and`, that string
 
 import ast
 import inspect
+import sys
 from collections.abc import Iterator
 from types import FunctionType
 from typing import Any
@@ -58,6 +59,9 @@ def _unsaved(operands: list[ast.expr], context: str) -> list[tuple[ast.expr, str
 
 def _items(tree: ast.AST, collection: ast.expr) -> list[ast.expr]:
     match _assigned_value(tree, collection) or collection:
+        case ast.GeneratorExp(ast.Call(ast.Name(name)), [loop]) if _is_named(loop.target, name):
+            # It calls each function of a list.
+            return [_call_of(function) for function in _items(tree, loop.iter)]
         case ast.GeneratorExp(item) | ast.ListComp(item) | ast.SetComp(item):
             return [item]
         case ast.List(items) | ast.Tuple(items):
@@ -65,8 +69,16 @@ def _items(tree: ast.AST, collection: ast.expr) -> list[ast.expr]:
             append = f"{ast.unparse(collection)}.append"
             return [*items, *(call.args[0] for call in calls if ast.unparse(call.func) == append)]
         case ast.Call(ast.Name("map"), [function, *_]):
-            return [ast.copy_location(ast.Call(function, [], []), function)]
+            return [_call_of(function)]
     return []
+
+
+def _is_named(node: ast.expr, name: str) -> bool:
+    return isinstance(node, ast.Name) and node.id == name
+
+
+def _call_of(function: ast.expr) -> ast.expr:
+    return ast.copy_location(ast.Call(function, [], []), function)
 
 
 def _assigned_value(tree: ast.AST, node: ast.expr) -> ast.expr | None:
@@ -105,6 +117,9 @@ def _results(
         branches = [value]
     elif isinstance(node, ast.Call):
         function, branches = _returns_of(model, function, node.func)
+    elif isinstance(getter := _member(model, function, node), property):
+        function = getter.fget
+        branches = _returned_by(function)
     if not branches or depth > _MAX_DEPTH:
         yield node
         return
@@ -119,11 +134,25 @@ def _returns_of(model: type[Protocol], caller: Any, name: ast.expr) -> tuple[Any
     for inner in ast.walk(tree_of(caller)):
         if isinstance(inner, ast.FunctionDef) and inner.name == ast.unparse(name):
             return caller, list(returned(inner))
-    callee = value_of(model, caller, name)
-    tree = tree_of(callee) if isinstance(callee, FunctionType) else None
+    callee = value_of(model, caller, name) or _member(model, caller, name)
+    return callee, _returned_by(callee)
+
+
+def _returned_by(function: object) -> list[ast.expr]:
+    tree = tree_of(function) if isinstance(function, FunctionType) else None
     if isinstance(tree, ast.Lambda):
-        return callee, [tree.body]
-    return callee, list(returned(tree)) if tree else []
+        return [tree.body]
+    return list(returned(tree)) if tree else []
+
+
+def _member(model: type[Protocol], function: Any, node: ast.expr) -> Any:
+    """What `view.name` finds, if only one of the user's classes defines that name."""
+    if not isinstance(node, ast.Attribute):
+        return None
+    namespaces = [function.__globals__, vars(sys.modules[model.__module__])]
+    classes = {each for names in namespaces for each in names.values() if type(each) is type}
+    owners = [cls for cls in classes if is_users_module(cls.__module__) and node.attr in vars(cls)]
+    return vars(owners[0])[node.attr] if len(owners) == 1 else None
 
 
 def _is_explained(results: list[ast.expr]) -> bool:
@@ -138,7 +167,7 @@ def _is_explained(results: list[ast.expr]) -> bool:
 
 def _is_text(node: ast.expr) -> bool:
     match node:
-        case ast.Constant(str()) | ast.JoinedStr():
+        case ast.Constant(str()) | ast.JoinedStr() | ast.Call(ast.Name("str" | "repr")):
             return True
         case ast.BinOp(left, ast.Add() | ast.Mod(), right):
             return _is_text(left) or _is_text(right)

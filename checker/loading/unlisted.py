@@ -61,7 +61,11 @@ def _properties_in(namespace: object) -> Iterator[tuple[str, Property]]:
 
 
 def _listed_by(cls: type) -> Iterator[Any]:
-    for attribute in ("properties", "optional_properties"):
+    attributes = ["properties"]
+    # Only an adapter has the second list.
+    if hasattr(cls, "__protocol__"):
+        attributes.append("optional_properties")
+    for attribute in attributes:
         listed = inspect.getattr_static(cls, attribute, ())
         if isinstance(listed, tuple | list):
             yield from listed

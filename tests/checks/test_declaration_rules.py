@@ -20,6 +20,16 @@ class Node:
     id: Id
     leads: bool = False
 
+    def is_harmless(self):
+        return not self.leads or "it leads"
+
+    @property
+    def looks_harmless(self):
+        return not self.leads or "it leads"
+
+    def complaint(self):
+        return "negative" if self.id.number < 0 else None
+
 @invariant
 def harmless(nodes):
     return True
@@ -141,6 +151,16 @@ def test_a_property_that_no_model_lists_is_named(command, write, base, where):
         check(find(model).protocol()).assert_holds()
 
 
+@pytest.mark.parametrize("base", [CLAIMS, WORKER], ids=["model", "adapter"])
+def test_only_an_adapter_has_optional_properties(command, write, base):
+    assert (
+        command("check", write(FORGOTTEN, "optional_properties = (forgotten,)", base), "--json")
+        == 0
+    )
+    unlisted = json.loads(command.out).get("unlisted_properties", [])
+    assert unlisted == (["forgotten"] if base is CLAIMS else [])
+
+
 def test_a_property_of_another_model_is_not_named(command, write):
     other = f"{FORGOTTEN}\n@frozen\nclass Other(Claims):\n    properties = (forgotten,)"
     assert command("check", write(other)) == 0
@@ -220,6 +240,10 @@ def with_condition(write, condition):
         'all([f"{n.id} leads" if n.leads else True for n in nodes])',
         "all(follows(n) for n in nodes)",
         "all(map(follows, nodes))",
+        "all(n.is_harmless() for n in nodes)",
+        "all(n.looks_harmless for n in nodes)",
+        "all(rule(nodes[0]) for rule in (bool, follows))",
+        "all(not n.leads or str(n.id) for n in nodes)",
         "not [n for n in nodes if not follows(n)]",
         "all(not n.leads or __name__ for n in nodes)",
         'all((n.leads is False, "leads") for n in nodes)',
@@ -238,6 +262,8 @@ def test_a_condition_that_cannot_fail_is_vacuous(command, write, condition):
     [
         'all(n.id.number > 0 for n in nodes) or "negative"',
         "not any(problem(n) for n in nodes)",
+        "not any(n.complaint() for n in nodes)",
+        "all(n.is_harmless() is not None for n in nodes)",
         'len(nodes) > 1 and (len(nodes) < 9 or "too many")',
     ],
 )
@@ -262,6 +288,26 @@ def test_a_line_that_never_ran_is_named(command, write, tmp_path, option):
     assert command("check", write(body=DEAD_BRANCH), option) == 0
     lines = [line.strip() for line in (tmp_path / "mine.py").read_text().splitlines()]
     assert f"handlers that never ran: mine.py:{lines.index('return ()') + 1}\n" in command.out
+
+
+def test_an_assertion_hides_no_later_line(command, write):
+    body = DEAD_BRANCH.replace("return ()", "assert s.leads\n        return ()")
+    assert command("check", write(body=body)) == 0
+    assert "never ran" in command.out
+
+
+def test_a_line_that_only_initial_runs_is_not_named(command, write):
+    helper = "def reset(s, is_new):\n    if is_new:\n        return s\n    return Node(s.id, True)"
+    body = """
+    def initial(self, id):
+        return reset(Node(id), True)
+
+    @timeout(when=lambda s: not s.leads)
+    def claim(self, s):
+        return Outcome(reset(s, False))
+    """
+    assert command("check", write(helper, body)) == 0
+    assert "never ran" not in command.out
 
 
 def test_a_sample_of_the_calls_is_called_one(command, write, monkeypatch):

@@ -117,6 +117,20 @@ def test_an_undeclared_mapping_is_pairs_that_contain_their_keys(converted):
     assert 1 not in jobs
 
 
+def test_declared_bytes_have_the_items_of_bytes(converted):
+    data = converted(bytes, b"\x01a")
+    assert data[0] == 1
+    assert list(data) == [1, 97]
+    assert bytes(data)[1:] == b"a"
+
+
+def test_a_slice_of_bytes_is_text_that_is_not_compared_with_bytes(converted):
+    data = converted(bytes, b"abc")
+    assert data[2:-1] == "abc"
+    with pytest.raises(TypeError, match=r"slice bytes\(field\)"):
+        assert data[:2] != b"ab"
+
+
 def test_the_parts_of_a_field_follow_their_annotations(converted):
     assert converted(dict[int, set[int]], {"7": [2, 1]}) == {7: {1, 2}}
     assert converted(list[tuple[int, dict]], [[1, {"a": 2}]]) == [(1, {"a": 2})]

@@ -58,8 +58,14 @@ def unrun_lines(report: Report) -> UnrunLines:
         for of_one_handler in _by_classes(arguments[::stride]):
             tracer.cover(call, of_one_handler)
     tracer.confirm()
+    functions = [*tracer.executed]
+    if any(tracer.unrun(*function) for function in functions):
+        # A handler may share a function with `initial` or `view`.
+        for call in system.model_cache.all_calls():
+            if call not in calls:
+                tracer.repeat(call, _arguments(call)[:MAX_CALLS])
     unrun = set()
-    for module, code in tracer.executed:
+    for module, code in functions:
         unrun |= {(basename(code.co_filename), line) for line in tracer.unrun(module, code)}
     locations = tuple(f"{file}:{line}" for file, line in sorted(unrun))
     return UnrunLines(locations, stride > 1 or not all(call.has_all_calls for call in calls))
@@ -69,10 +75,14 @@ def _handler_calls(model: ModelCache) -> dict[MemoisedCall, list[Arguments]]:
     calls = {}
     for call in model.all_calls():
         if call.handler or call is model.deliver:
-            calls[call] = [each[:-1] for each in (*call.results.values(), *call.sampled)]
+            calls[call] = _arguments(call)
     # A reduction removes a message that would be ignored, instead of delivering it.
     calls[model.deliver] += [each[:-1] for each in model.ignores.results.values() if each[-1]]
     return calls
+
+
+def _arguments(call: MemoisedCall) -> list[Arguments]:
+    return [each[:-1] for each in (*call.results.values(), *call.sampled)]
 
 
 def _by_classes(calls: list[Arguments]) -> Iterable[list[Arguments]]:
@@ -102,7 +112,7 @@ class _Tracer:
         self._entered.clear()
         rounds = 1 + len(calls) // CALLS_PER_ROUND
         for first in range(rounds):
-            self._repeat(call, calls[first::rounds])
+            self.repeat(call, calls[first::rounds])
             # An inherited handler may call the user's method only rarely.
             if self._entered and not any(self.unrun(*function) for function in self._entered):
                 self._skipped += [
@@ -114,7 +124,7 @@ class _Tracer:
         """Before a line is named, repeat the skipped calls, one of which may reach its function."""
         if any(self.unrun(*function) for function in self.executed):
             for call, calls in self._skipped:
-                self._repeat(call, calls)
+                self.repeat(call, calls)
 
     def unrun(self, module: str, code: CodeType) -> list[int]:
         """The first line of each block of a function that has not run so far."""
@@ -125,7 +135,8 @@ class _Tracer:
         return [*_unrun_blocks(definition.body, self.executed[module, code], compiled)]
 
     @restoring
-    def _repeat(self, call: MemoisedCall, calls: list[Arguments]) -> None:
+    def repeat(self, call: MemoisedCall, calls: list[Arguments]) -> None:
+        """Make these calls again, and record the lines that they run."""
         # The report is being written, and the model may print.
         set_attribute(sys, "stdout", StringIO())
         on_exit(sys.settrace, sys.gettrace())
@@ -155,9 +166,10 @@ def _unrun_blocks(block: list[ast.stmt], executed: set[int], compiled: set[int])
         if compiled.isdisjoint(span) or isinstance(statement, ast.FunctionDef | ast.ClassDef):
             continue
         if executed.isdisjoint(span):
-            # In a search without an error, these cannot have run.
-            if not isinstance(statement, ast.Raise | ast.Assert):
-                yield statement.lineno
+            # These guard against an error, so they are not meant to run.
+            if isinstance(statement, ast.Raise | ast.Assert):
+                continue
+            yield statement.lineno
             return
         for inner in _blocks_in(statement):
             yield from _unrun_blocks(inner, executed, compiled)
