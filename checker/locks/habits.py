@@ -2,7 +2,7 @@
 
 from splitbrain.locks.polling import polling_paths
 from splitbrain.locks.program import Program
-from splitbrain.locks.rules import INTENT_NEEDS_EVIDENCE
+from splitbrain.locks.rules import EAGER_NEWCOMERS, INTENT_NEEDS_EVIDENCE
 from splitbrain.locks.runtime.calls import Reply
 from splitbrain.locks.state import ENDED, Habits, Timing
 from splitbrain.locks.trials import Trial
@@ -53,6 +53,10 @@ def learn_habits(
         has_several_calls=has_several_calls,
         polling_paths={reply: paths for reply, paths in sleeps.items() if paths},
     )
+    if habits.gives_up and EAGER_NEWCOMERS.is_in(program.rules):
+        # Its exit is the last news of that trial.
+        last_call_ms = max(refused.last_calls_ms.values(), default=0)
+        habits = habits._replace(exit_delay_ms=max(0, refused.last_news_ms - last_call_ms))
 
     later = _after_the_work(program, nodes, holder, timing)
     if later is None:

@@ -3,7 +3,7 @@
 from splitbrain.locks.excuses import limit_grace_periods
 from splitbrain.locks.listener import Listener, announce
 from splitbrain.locks.program import Program
-from splitbrain.locks.rules import INTENT_NEEDS_EVIDENCE
+from splitbrain.locks.rules import EAGER_NEWCOMERS, INTENT_NEEDS_EVIDENCE
 from splitbrain.locks.runtime.calls import Call
 from splitbrain.locks.state import Contender, Habits, LockState, Timing
 
@@ -80,6 +80,11 @@ class Holding:
             contender.acquisition += (operation,)
         if operation in contender.acquisition and not contender.skips_work:
             contender.is_waiting = True
+
+    def note_giving_up(self, state: LockState) -> None:
+        """A waiter has exited, which it may do only in situations that no trial run has shown."""
+        if EAGER_NEWCOMERS.is_in(self._program.rules) and not self._habits.gives_up:
+            state.possible_newcomers = self._habits.able
 
     def refuse_newcomer(self, state: LockState) -> None:
         """A newcomer has exited without the unused lock. Another follows, until it is overdue."""

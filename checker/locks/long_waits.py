@@ -80,8 +80,10 @@ class LongWaits:
             trial = state.copy()
             self._steps.remove(trial, index)
             self._steps.start_again(trial, index)
+            # The state forgets a contender that exits, as one does that finds the work done.
+            newcomer = trial.contenders[index]
             is_taken = self._is_taken_within(trial, usual_ms + self._timing.takeover_ms)
-            if trial.contenders[index].skips_work:
+            if newcomer.skips_work:
                 continue
             if not is_taken:
                 return NEVER

@@ -71,3 +71,5 @@ ENDED_SERIES = Rule(3)
 EARNED_GRACE = Rule(3)
 #: Trial runs or a declaration decide whether work runs once, and whether a long wait is a bug.
 INTENT_NEEDS_EVIDENCE = Rule(3)
+#: Newcomers follow any waiter that gives up, and arrive before a lease that it has renewed ends.
+EAGER_NEWCOMERS = Rule(3)

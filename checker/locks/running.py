@@ -84,6 +84,8 @@ class Running:
             is_used = any(each.holds for each in state.contenders)
             if index == state.newcomer and not (is_used or contender.skips_work):
                 self._holding.refuse_newcomer(state)
+            elif contender.is_waiting:
+                self._holding.note_giving_up(state)
         self._serving.close_sessions(state, index)
 
     def _check_pooled(

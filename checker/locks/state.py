@@ -32,6 +32,8 @@ class Habits(NamedTuple):
     gives_up: bool = False
     #: Whether a failed attempt extends a lease, so that frequent arrivals may keep an orphan alive.
     renews_when_refused: bool = False
+    #: The time from the last call of a contender that gives up until it exits.
+    exit_delay_ms: int = 0
     #: The time from the start of a contender to its first call, by its index.
     startup_ms: Mapping[int, int] = {}
     #: Whether a waiting contender can sleep through a whole lease.

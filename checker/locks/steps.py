@@ -72,7 +72,8 @@ class LockSteps:
         #: For how long the lock is unused before a newcomer arrives.
         self.arrival_ms = timing.takeover_ms
         if self._habits.renews_when_refused:
-            self.arrival_ms = min(timing.takeover_ms, max(1, timing.lease_ms // 2))
+            until_half_lease_ms = timing.lease_ms // 2 - self._habits.exit_delay_ms
+            self.arrival_ms = min(timing.takeover_ms, max(1, until_half_lease_ms))
 
     def begin(
         self,

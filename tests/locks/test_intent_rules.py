@@ -9,7 +9,7 @@ from attrs import frozen
 
 from splitbrain import Contenders, check, invariant
 from splitbrain.errors import ModelError, UsageError
-from splitbrain.stores import Plain
+from splitbrain.stores import Plain, Redis
 from tests.locks.support import SMALLEST, Lease, keep_rows, program
 
 FOREVER = 10**9
@@ -145,6 +145,49 @@ def test_the_end_of_a_long_wait_is_not_a_stuck_lock(retries):
     overdue = [graph.states[key] for key in graph.wait_causes]
     assert overdue
     assert not any(each.holds for state in overdue for each in state.contenders)
+
+
+def test_a_waiter_may_back_off_from_work_that_is_done():
+    def main(node):
+        delay = 2
+        while not node.db().take(node.name, 3):
+            time.sleep(delay)
+            delay = 60
+        if not node.stamp().get():
+            work(node)
+            node.stamp().put("done", FOREVER)
+        node.db().release(node.name)
+
+    assert result(main, runs_once=True, crashes=1, lease=3).verdict == "holds"
+
+
+@pytest.mark.parametrize(("first_lease", "verdict"), [(FOREVER, "violated"), (3, "holds")])
+def test_a_newcomer_follows_a_waiter_that_gives_up_only_after_a_fault(first_lease, verdict):
+    def main(node):
+        while not node.db().take(node.name, first_lease):
+            if node.stamp().get() != node.db().get():
+                return
+            time.sleep(1)
+        node.db().renew(node.name, 3)
+        node.stamp().put(node.name, 3)
+        work(node)
+        node.db().release(node.name)
+
+    assert result(main, crashes=1, lease=3).verdict == verdict
+
+
+def test_a_last_sleep_does_not_hide_that_refusals_renew_an_orphan():
+    def main(node):
+        db = node.db()
+        if db.set("job", node.name, nx=True, ex=6):
+            work(node)
+            db.delete("job")
+        else:
+            db.expire("job", 6)
+            time.sleep(4)
+
+    model = program(main, {"db": Redis()}, crashes=1)
+    assert check(model, properties=["taken_over"]).verdict == "violated"
 
 
 def loser_serves(node, lease=3):
