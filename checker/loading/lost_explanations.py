@@ -18,6 +18,9 @@ from splitbrain.spec.protocol import Protocol
 
 #: How many variables and calls are followed from one condition.
 _MAX_DEPTH = 4
+_BUILT_INS = (dict, list, set, str, tuple)
+#: The contexts in which a true value usually means a problem.
+_FINDS_PROBLEMS = ("inside any()", "after `if`")
 
 
 def lost_explanations(model: type[Protocol], prop: Property) -> Iterator[LintFinding]:
@@ -29,7 +32,7 @@ def lost_explanations(model: type[Protocol], prop: Property) -> Iterator[LintFin
         if not is_users_module(function.__module__ or ""):
             continue
         for condition, context in _conditions(tree):
-            if _is_explained(list(_results(model, function, condition))):
+            if _is_explained(list(_results(model, function, condition)), context):
                 text = (
                     f"an explanation {context} counts as true, so this condition of {prop.name}"
                     ' cannot fail: write `all(...) or "reason"`, or return the explanation directly'
@@ -146,8 +149,8 @@ def _returned_by(function: object) -> list[ast.expr]:
 
 
 def _member(model: type[Protocol], function: Any, node: ast.expr) -> Any:
-    """What `view.name` finds, if only one of the user's classes defines that name."""
-    if not isinstance(node, ast.Attribute):
+    """What `view.name` finds, if one of the user's classes and no built-in one has that name."""
+    if not isinstance(node, ast.Attribute) or any(hasattr(cls, node.attr) for cls in _BUILT_INS):
         return None
     namespaces = [function.__globals__, vars(sys.modules[model.__module__])]
     classes = {each for names in namespaces for each in names.values() if type(each) is type}
@@ -155,19 +158,21 @@ def _member(model: type[Protocol], function: Any, node: ast.expr) -> Any:
     return vars(owners[0])[node.attr] if len(owners) == 1 else None
 
 
-def _is_explained(results: list[ast.expr]) -> bool:
+def _is_explained(results: list[ast.expr], context: str) -> bool:
     """Whether these are the results of a verdict with an explanation, and not of a name or label."""
     constants = [each.value for each in results if isinstance(each, ast.Constant)]
     # With `False`, `None` or "" for the other case, the text is meant to be true.
     if not all(constants):
         return False
-    has_verdict = True in constants or any(isinstance(each, ast.Compare) for each in results)
+    # A function that finds problems may also return a text for one, and a comparison for another.
+    compares = any(isinstance(each, ast.Compare) for each in results)
+    has_verdict = True in constants or (compares and context not in _FINDS_PROBLEMS)
     return has_verdict and any(map(_is_text, results))
 
 
 def _is_text(node: ast.expr) -> bool:
     match node:
-        case ast.Constant(str()) | ast.JoinedStr() | ast.Call(ast.Name("str" | "repr")):
+        case ast.Constant(str()) | ast.JoinedStr():
             return True
         case ast.BinOp(left, ast.Add() | ast.Mod(), right):
             return _is_text(left) or _is_text(right)

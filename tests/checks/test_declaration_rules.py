@@ -28,7 +28,10 @@ class Node:
         return not self.leads or "it leads"
 
     def complaint(self):
-        return "negative" if self.id.number < 0 else None
+        return "negative" if self.id.number < 0 else self.id.number > 9
+
+    def get(self, key):
+        return key == "leads" or "not found"
 
 @invariant
 def harmless(nodes):
@@ -243,7 +246,6 @@ def with_condition(write, condition):
         "all(n.is_harmless() for n in nodes)",
         "all(n.looks_harmless for n in nodes)",
         "all(rule(nodes[0]) for rule in (bool, follows))",
-        "all(not n.leads or str(n.id) for n in nodes)",
         "not [n for n in nodes if not follows(n)]",
         "all(not n.leads or __name__ for n in nodes)",
         'all((n.leads is False, "leads") for n in nodes)',
@@ -263,6 +265,8 @@ def test_a_condition_that_cannot_fail_is_vacuous(command, write, condition):
         'all(n.id.number > 0 for n in nodes) or "negative"',
         "not any(problem(n) for n in nodes)",
         "not any(n.complaint() for n in nodes)",
+        "not [n for n in nodes if n.complaint()]",
+        "not any({}.get(n.id) for n in nodes)",
         "all(n.is_harmless() is not None for n in nodes)",
         'len(nodes) > 1 and (len(nodes) < 9 or "too many")',
     ],
