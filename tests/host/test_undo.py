@@ -116,7 +116,7 @@ def assert_always_restored(action):
         noticed,
         refusing_dropped_coroutines,
         sandbox,
-        pytest.param(lambda: offline(Path("job.py")), id="offline"),
+        pytest.param(lambda: offline(Path("job.py"), "top-level code"), id="offline"),
         pytest.param(lambda: capturing_python_log(LogBuffer()), id="log"),
         pytest.param(lambda: growth_limit(2**40), id="memory"),
     ],
