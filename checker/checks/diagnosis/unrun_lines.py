@@ -7,7 +7,6 @@ import ast
 import sys
 from collections import defaultdict
 from collections.abc import Iterable, Iterator
-from functools import cache
 from io import StringIO
 from os.path import basename
 from types import CodeType, FrameType
@@ -59,7 +58,7 @@ def unrun_lines(report: Report) -> UnrunLines:
             tracer.cover(call, of_one_handler)
     tracer.confirm()
     functions = [*tracer.executed]
-    if any(tracer.unrun(*function) for function in functions):
+    if tracer.has_unrun(functions):
         # A handler may share a function with `initial` or `view`.
         for call in system.model_cache.all_calls():
             if call not in calls:
@@ -99,7 +98,7 @@ class _Tracer:
         # Imported late, because shipped models need no parser.
         from splitbrain.loading.source import definition_of
 
-        self._definition_of = cache(definition_of)
+        self._definition_of = definition_of
         #: The lines that ran.
         self.executed: dict[Function, set[int]] = defaultdict(set)
         #: The functions that the current handler has called.
@@ -114,7 +113,7 @@ class _Tracer:
         for first in range(rounds):
             self.repeat(call, calls[first::rounds])
             # An inherited handler may call the user's method only rarely.
-            if self._entered and not any(self.unrun(*function) for function in self._entered):
+            if self._entered and not self.has_unrun(self._entered):
                 self._skipped += [
                     (call, calls[later::rounds]) for later in range(first + 1, rounds)
                 ]
@@ -122,9 +121,13 @@ class _Tracer:
 
     def confirm(self) -> None:
         """Before a line is named, repeat the skipped calls, one of which may reach its function."""
-        if any(self.unrun(*function) for function in self.executed):
+        if self.has_unrun(self.executed):
             for call, calls in self._skipped:
                 self.repeat(call, calls)
+
+    def has_unrun(self, functions: Iterable[Function]) -> bool:
+        """Whether one of these has a line that has not run so far."""
+        return any(self.unrun(*function) for function in functions)
 
     def unrun(self, module: str, code: CodeType) -> list[int]:
         """The first line of each block of a function that has not run so far."""
