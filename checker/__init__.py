@@ -52,17 +52,20 @@ from splitbrain.spec.protocol import (
 )
 from splitbrain.spec.recovery import Recovery
 from splitbrain.spec.refinement import refines
+from splitbrain.spec.tolerance import tolerates as tolerates
 from splitbrain.spec.values import DURABLE, Id, durable, ids
 
 if TYPE_CHECKING:
     from splitbrain.api import check_model as check
+    from splitbrain.deep.api import deep_check as deep_check
     from splitbrain.implementation.objects import Implementation
     from splitbrain.implementation.subprocesses import Subprocess
     from splitbrain.locks.contenders import Contenders as Contenders
     from splitbrain.runs.simulation import Simulation
     from splitbrain.spec.frozen_dict import FrozenDict
 
-# `Contenders` needs an extra, without which `import *` must still work.
+# `Contenders` needs an extra, without which `import *` must still work. `deep_check` and
+# `tolerates` are left out so that `import *` cannot replace a name of a released program.
 __all__ = [
     "DURABLE",
     "UNLIMITED",
@@ -132,6 +135,7 @@ _LATER = {
     "Simulation": ("runs.simulation", "Simulation"),
     "Subprocess": ("implementation.subprocesses", "Subprocess"),
     "check": ("api", "check_model"),
+    "deep_check": ("deep.api", "deep_check"),
 }
 
 

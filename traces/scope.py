@@ -74,7 +74,8 @@ def scope_text(scope: Mapping[str, Any], size: str = "") -> str:
     return "; ".join(filter(None, parts))
 
 
-def _faults(scope: Mapping[str, Any]) -> str:
+def budget_words(scope: Mapping[str, Any]) -> tuple[list[str], list[str]]:
+    """The budgets of a scope, as in "2 crashes": the limited ones, and the unlimited ones."""
     limited: list[str] = []
     unlimited: list[str] = []
     for name, plural in _BUDGETS.items():
@@ -85,6 +86,11 @@ def _faults(scope: Mapping[str, Any]) -> str:
             owner, _, number = share.rpartition("=")
             words = amount(number, plural) + (f" of {owner}" if owner else "")
             (unlimited if number == "unlimited" else limited).append(words)
+    return limited, unlimited
+
+
+def _faults(scope: Mapping[str, Any]) -> str:
+    limited, unlimited = budget_words(scope)
     absent = [name for name in ("crashes", "partitions") if scope.get(name) == 0]
     parts = [f"up to {listed(limited)}"] if limited else []
     return ", ".join([*parts, *unlimited, *([f"no {listed(absent, 'or')}"] if absent else [])])

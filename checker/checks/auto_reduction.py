@@ -19,6 +19,7 @@ from splitbrain.checks.tally import Tally
 from splitbrain.errors import ModelError
 from splitbrain.search.portfolio import projected
 from splitbrain.search.request import DEAD_MESSAGES, SYMMETRY
+from splitbrain.search.work import PART_COST
 
 #: The renamings of four interchangeable nodes. With fewer, verification costs much of the gain.
 MANY_RENAMINGS = 24
@@ -35,9 +36,7 @@ STATES_WITHOUT_SYMMETRY = 1 << 21
 STATES_BEFORE_SAMPLE = 1 << 17
 #: A plain search that is projected to have fewer states costs less than the passes of a reduction.
 STATES_WORTH_PASSES = 1 << 21
-#: Filling the entries of a local state or history takes at least as long as visiting this many states.
-PART_COST = 64
-#: Those parts are counted in the first states only: in the largest of these numbers that is reached.
+#: Local states and histories are counted in the largest of these numbers of states that is reached.
 COUNTED_STATES = (1 << 14, 1 << 15)
 #: A search continues plainly while it is projected to grow by less than this factor.
 MIN_GROWTH = 4

@@ -108,13 +108,14 @@ class _Searches:
             shortcuts = Shortcuts(self._waiting, self._failed_shortcuts)
             search = shortcuts.search
             earlier_states = self._tally.states
+            earlier_work = self._tally.work
             size_test = self._size_test(search)
             try:
                 report = self._run_search(search, size_test)
             except WrongGuessError as error:
                 self._inference.correct(error)
                 # How far that search came depends on its workers, so no report counts it.
-                self._tally.rewind(earlier_states)
+                self._tally.rewind(earlier_states, earlier_work)
                 continue
             except IncompleteFieldsError as error:
                 self._incomplete_fields |= error.incomplete

@@ -111,9 +111,12 @@ def _large_search(task: Task, begun: float, either: bool) -> SearchResult:
 def _after_level(task: Task, companion: Companion | None) -> Enough:
     """The test of whether one breadth-first search ends after a level."""
     totals = []
+    work_test = task.work_test()
 
     def find_end(distinct: int) -> StopReason | None:
         totals.append(distinct)
+        if work_test and (stopped := work_test(distinct)):
+            return stopped
         if companion and (stopped := companion.find_end(distinct)):
             return stopped
         if not (task.is_large and task.is_large(totals)):

@@ -107,8 +107,11 @@ class WorkerReport(NamedTuple):
 class JobProcess:
     """The handle of a process that gets a job, and answers in lines."""
 
-    def __init__(self, stack: ExitStack, module: str, job: Job, *numbers: int) -> None:
-        """Run `serve` of a module, until the stack ends. Raises TransferError or OSError."""
+    def __init__(self, stack: ExitStack, module: str, job: Any, *numbers: int) -> None:
+        """Run `serve` of a module, until the stack ends. Raises TransferError or OSError.
+
+        job: a record such as `Job`, whose `protocol` is the model.
+        """
         model = type(job.protocol)
         modules = [cls.__module__ for cls in model.__mro__]
         message = (model_files(model), modules, pickled(job), numbers, gc.get_threshold())
@@ -135,7 +138,7 @@ class JobProcess:
 
 
 @restoring
-def read_job() -> tuple[Job, tuple[int, ...], TextIO]:
+def read_job() -> tuple[Any, tuple[int, ...], TextIO]:
     """In a `JobProcess`: its job, its numbers, and the stream for its lines."""
     files, modules, payload, numbers, gc_thresholds = pickle.load(sys.stdin.buffer)
     gc.set_threshold(*gc_thresholds)

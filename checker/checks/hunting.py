@@ -42,6 +42,7 @@ from splitbrain.search.hunt_outcome import SavedRun, Unrepeated
 from splitbrain.search.portfolio import with_findings
 from splitbrain.search.repeating import FRESH_NODE_TRIES
 from splitbrain.search.runs import Run
+from splitbrain.search.work import work_of_walks
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.system import System
 from splitbrain.semantics.watchdog import run_until_stopped
@@ -193,11 +194,23 @@ class _Coordinator:
                 return stopped
             if first_unfinished == self._max_walks and not self._allow_further_walks():
                 return StopReason("walks", self._max_walks)
+            if self._has_spent_work():
+                return StopReason("walks", first_unfinished)
             if 0 < watchdog.seconds_left() <= self.findings.reserved_seconds:
                 self.findings.finish_shortening()
             if self._task.progress:
                 self._task.progress(self.counts())
         return stopped
+
+    def _has_spent_work(self) -> bool:
+        """Whether a limit on work is reached. Only without workers is that always at the same walk."""
+        limit = self._request.limits.work
+        if limit is None:
+            return False
+        statistics = self.statistics
+        work = work_of_walks(statistics.walks, statistics.steps, len(statistics.local_states))
+        self._task.tally.current_work = work
+        return work >= limit
 
     def _allow_further_walks(self) -> bool:
         """Raise the limit if a few walks may have lacked evidence by chance. Returns whether it has."""

@@ -66,7 +66,7 @@ def _one_pass(task: Task, loud: LoudChanges) -> tuple[SearchResult, DeferringExp
     explorer.counts.coverage.update(dict.fromkeys(task.coverage, 0))
     companion = task.companion(monitor, RELATIVE_STATE_COST)
     task.tally.counts = explorer.counts
-    enough = companion.find_end if companion else None
+    enough = companion.find_end if companion else task.work_test(RELATIVE_STATE_COST)
     exploration = explorer.explore(task.watchdog, task.progress_of(monitor), enough)
     return SearchResult(
         companion.complete(exploration) if companion else exploration, monitor, "reference"

@@ -22,17 +22,26 @@ class Tally:
     covered_if_symmetric: dict[str, int] = attrs.field(factory=dict)
     #: By the name of a property: the system of the search that has visited every state for it.
     complete_systems: dict[str, System] = attrs.field(factory=dict)
+    #: If there is a limit on work: that of all passes before the current one, and that of this one.
+    earlier_work: int = 0
+    current_work: int = 0
 
     @property
     def states(self) -> int:
         return self.earlier_states + self.counts.distinct
 
-    def begin_pass(self) -> None:
-        self.rewind(self.states)
+    @property
+    def work(self) -> int:
+        return self.earlier_work + self.current_work
 
-    def rewind(self, earlier_states: int) -> None:
-        """Begin a pass, and count only this many states before it."""
+    def begin_pass(self) -> None:
+        self.rewind(self.states, self.work)
+
+    def rewind(self, earlier_states: int, earlier_work: int) -> None:
+        """Begin a pass, and count only these states and this work before it."""
         self.earlier_states = earlier_states
+        self.earlier_work = earlier_work
+        self.current_work = 0
         self.counts = Counts()
 
     def cover(self, names: Iterable[str], steps: int, *, uses_symmetry: bool) -> None:

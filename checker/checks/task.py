@@ -7,12 +7,13 @@ from typing import TYPE_CHECKING, NamedTuple, TypeVar
 import attrs
 
 from splitbrain.checks.tally import Tally
-from splitbrain.search.api import WALK_DEPTH, Counts, Limits, Progress
+from splitbrain.search.api import WALK_DEPTH, Counts, Enough, Limits, Progress
 from splitbrain.search.monitor import Monitor
 from splitbrain.search.portfolio import LARGE_CLUSTER, Companion
 from splitbrain.search.request import SYMMETRY, SearchRequest
 from splitbrain.search.scout import Scout
 from splitbrain.search.symmetry import Symmetry
+from splitbrain.search.work import LevelMeter
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.system import System
 from splitbrain.semantics.watchdog import Watchdog
@@ -68,6 +69,9 @@ class Task(NamedTuple):
         request = self.request
         if not request.has_levels or request.until == "explored" or request.checkpoints:
             return None
+        if request.limits.work is not None:
+            # Whoever counts the work also decides when to hunt.
+            return None
         if self.scout is None or all(prop.is_progress for prop in self.properties):
             return None
         size = max(Counter(id.kind for id in self.system.ids).values())
@@ -75,6 +79,19 @@ class Task(NamedTuple):
         return Companion(
             self.scout, monitor, request.until, self.watchdog, cost=cost, is_hopeless=is_hopeless
         )
+
+    def work_test(self, state_cost: int = 1) -> Enough | None:
+        """If there is a limit on work, the test of whether a breadth-first search has reached it."""
+        limit = self.request.limits.work
+        if limit is None:
+            return None
+        meter = LevelMeter(state_cost)
+
+        def find_end(distinct: int) -> StopReason | None:
+            self.tally.current_work = meter.work(distinct, self.tally.counts.count_parts)
+            return StopReason("states", distinct) if self.tally.work >= limit else None
+
+        return find_end
 
     def progress_of(self, monitor: Monitor) -> Progress | None:
         """The progress callback, extended to report whether a property is violated."""

@@ -112,6 +112,7 @@ def check_command(**options: Any) -> int:
     \b
     Examples:
       splitbrain check paxos
+      splitbrain check my_model.py --deep
       splitbrain check bully --set votes=off --out two-leaders.html
       splitbrain check raft/vote-without-log --out bug.svg
       splitbrain check elasticsearch --config elasticsearch.yml
@@ -128,6 +129,9 @@ def check_command(**options: Any) -> int:
         if _has_failure_table(arguments.model_options):
             return _fill_failure_table(arguments, compilation)
 
+    if arguments.deep and not arguments.has_config:
+        return _check_deeply(arguments)
+
     selected, search = _choose(arguments)
     if _wants_fault_table(arguments, selected.plan):
         return _fill_fault_table(arguments, selected)
@@ -142,10 +146,10 @@ def check_command(**options: Any) -> int:
 
 def _choose(arguments: CheckArguments) -> tuple[Selection, Search]:
     """Load the model. Returns what to check, and the function that checks it."""
-    if arguments.deep or arguments.require:
+    if arguments.require or (arguments.deep and arguments.has_config):
         raise UsageError(
-            "--deep and --require apply to the failure table: give an installed model, --config,"
-            " and no option that selects faults, properties or a kind of search"
+            "--require, and --deep with --config, apply to the failure table: give an installed"
+            " model, --config, and no option that selects faults, properties or a kind of search"
         )
     options = arguments.model_options
     # Keep the model's own output out of the result.
@@ -271,7 +275,16 @@ def _without_races(report: Report) -> Report:
     return report
 
 
-# -- the failure table of a cluster, and the fault table of a lock ---------------------------
+# -- the tables of a model, a cluster and a lock --------------------------------------------
+
+
+def _check_deeply(arguments: CheckArguments) -> int:
+    # This imports Rich.
+    from splitbrain.cli.deep_check import check_deeply, refuse_single_search
+
+    refuse_single_search()
+    selected, _ = _choose(arguments)
+    return check_deeply(arguments, selected)
 
 
 def _start_drafts(arguments: CheckArguments) -> "Compilation | None":

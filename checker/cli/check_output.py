@@ -19,8 +19,10 @@ from splitbrain.cli.output import print_json
 from splitbrain.cli.pictures import Pictures
 from splitbrain.cli.selection import Selection
 from splitbrain.search.monitor import Verdict
+from splitbrain.search.sources import is_shipped
 
 if TYPE_CHECKING:
+    from splitbrain.cli.short_look import Look
     from splitbrain.failures.sweeping import Sweep
 
 
@@ -77,7 +79,35 @@ def _print_text(outcome: CheckOutcome, arguments: CheckArguments) -> None:
     _print_advice(outcome, arguments)
     if outcome.gate:
         print_gate(outcome.gate)
-    print_verdict(report, selected, outcome.sweep)
+    if not _may_go_deeper(outcome):
+        print_verdict(report, selected, outcome.sweep)
+        return
+    look = _look(outcome, arguments)
+    click.echo("to search for the faults, sizes and bounds that break the model, add --deep")
+    print_verdict(report, selected, outcome.sweep, look)
+
+
+def _may_go_deeper(outcome: CheckOutcome) -> bool:
+    """Whether the result is "holds", for a model to which --deep applies."""
+    selected = outcome.selected
+    if outcome.exit_code or outcome.gate or selected.configuration or selected.start:
+        return False
+    subject = outcome.plan.subject
+    can_fail = any(prop.kind != "reachable" for prop in outcome.plan.properties)
+    return subject.has_plain_states and subject.nodes_are_processes and can_fail
+
+
+def _look(outcome: CheckOutcome, arguments: CheckArguments) -> "Look | None":
+    """Look at other faults, unless the user has chosen them or the model is a shipped one."""
+    model = outcome.plan.model
+    if is_shipped(model.protocol) and ":" not in model.name:
+        return None
+    if outcome.selected.rules.keys() - {"requests"}:
+        return None
+    # Most checks of shipped models need none of these modules.
+    from splitbrain.cli.short_look import short_look
+
+    return short_look(arguments, outcome.selected, outcome.report)
 
 
 def _print_advice(outcome: CheckOutcome, arguments: CheckArguments) -> None:

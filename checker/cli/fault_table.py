@@ -5,7 +5,6 @@ import shlex
 from collections import defaultdict
 from collections.abc import Sequence
 from functools import partial
-from pathlib import Path
 from typing import Any
 
 import click
@@ -13,11 +12,18 @@ from rich.console import Console
 from rich.table import Table
 from rich.text import Text
 
-from splitbrain.cli.failure import failure_of
 from splitbrain.cli.output import print_json
 from splitbrain.cli.pictures import Pictures
 from splitbrain.cli.selection import Selection
 from splitbrain.cli.status import Status
+from splitbrain.cli.table_parts import (
+    CELLS,
+    NamedTrace,
+    new_grid,
+    print_verdict_line,
+    print_written,
+    write_traces,
+)
 from splitbrain.cli.text_report import COLOURS
 from splitbrain.locks.fault_table import COLUMNS, Cell, FaultTable, Grade
 from splitbrain.locks.scope import PAUSE_CAVEAT, bounds_text
@@ -25,18 +31,9 @@ from splitbrain.search.monitor import Verdict
 from splitbrain.traces import itf
 from splitbrain.traces.characters import printable
 from splitbrain.traces.console import open_console
-from splitbrain.traces.errors import TraceError
-from splitbrain.traces.render import render
 from splitbrain.traces.scope import listed
 from splitbrain.traces.text import StepListing
 
-_CELLS = {
-    Grade.HOLDS: Text("ok", "green"),
-    Grade.LIMIT: Text("limit", "yellow"),
-    Grade.VACUOUS: Text("vacuous", "yellow"),
-    Grade.UNDETERMINED: Text("unknown", "yellow"),
-    Grade.BUG: Text("BUG", "bold red"),
-}
 #: A cell with the bug of an earlier row.
 _SAME_BUG = Text("(same)", "dim")
 _MARK_LEADERSHIP = (
@@ -70,9 +67,7 @@ def check_each_fault(
         console.print()
         for note in (*_bounds_texts(table), *_remaining_notes(table)):
             console.print(Text(printable(note)))
-        for paths in pictures.files.values():
-            for path in paths:
-                console.print(Text(f"written: {path}"), soft_wrap=True)
+        print_written(console, pictures)
         _print_verdict(console, table)
     pictures.report()
     return code
@@ -99,34 +94,23 @@ def _bugs(table: FaultTable) -> list[tuple[str, str, Cell]]:
 
 
 def _write_traces(table: FaultTable, out: Sequence[str]) -> Pictures:
-    """Write the first bug to each file, and the others beside it."""
-    pictures = Pictures()
-    bugs = _bugs(table)
-    for file in map(Path, out):
-        if not bugs:
-            state = "from an earlier run, and left unchanged" if file.exists() else "not written"
-            pictures.notes.append(f"{file} is {state}: no bug was found")
-        for number, (fault, name, cell) in enumerate(bugs):
-            assert cell.trace
-            suffix = f"{fault.replace(' ', '-')}.{name}"
-            path = file.with_stem(f"{file.stem}.{suffix}") if number else file
-            try:
-                render(cell.trace, path)
-            except TraceError as error:
-                pictures.failures.append(failure_of(error))
-            else:
-                pictures.files.setdefault(f"{fault} {name}", []).append(str(path))
-    return pictures
+    traces = []
+    for fault, name, cell in _bugs(table):
+        assert cell.trace
+        traces.append(
+            NamedTrace(f"{fault} {name}", f"{fault.replace(' ', '-')}.{name}", cell.trace)
+        )
+    return write_traces(traces, out)
 
 
 def _grid(table: FaultTable) -> Table:
-    grid = Table("fault", *COLUMNS.values(), box=None, padding=(0, 2, 0, 0), pad_edge=False)
+    grid = new_grid("fault", *COLUMNS.values())
     first = {(fault, name) for fault, name, _ in _bugs(table)}
     for fault, row in table.rows.items():
         cells = [
             _SAME_BUG
             if cell.grade is Grade.BUG and (fault, name) not in first
-            else _CELLS[cell.grade]
+            else CELLS[cell.grade]
             for name, cell in row.cells.items()
         ]
         grid.add_row(fault, *cells)
@@ -186,7 +170,7 @@ def _print_findings(console: Console, selected: Selection, table: FaultTable) ->
     _print_limits(console, selected, table)
     open_cells = table.graded(Grade.VACUOUS, Grade.UNDETERMINED)
     for grade, reason in dict.fromkeys((cell.grade, cell.reason) for _, _, cell in open_cells):
-        console.print(Text.assemble("\n", _CELLS[grade], f": {reason}"))
+        console.print(Text.assemble("\n", CELLS[grade], f": {reason}"))
 
 
 def _remaining_notes(table: FaultTable) -> list[str]:
@@ -231,8 +215,7 @@ def _print_verdict(console: Console, table: FaultTable) -> None:
     else:
         words = "No bug was found, but some searches did not finish: raise --time-limit,"
         words += " or try --nodes 2."
-    line = Text.assemble((f"\nverdict: {verdict}. ", f"bold {COLOURS[verdict]}"), words)
-    console.print(line, soft_wrap=not console.is_terminal)
+    print_verdict_line(console, verdict, COLOURS[verdict], words)
 
 
 def _facts(

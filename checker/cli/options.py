@@ -29,7 +29,7 @@ BUDGETS = {field.name: field.metadata["about"] for field in attrs.fields(Budget)
 #: How --help groups the options of a command that takes a model; a command has some of them.
 GROUPS = {
     "Model": ("nodes", "config", "settings", "start"),
-    "Failure table (with --config)": ("deep", "require"),
+    "Tables of faults": ("deep", "require"),
     "Fault budgets": tuple(BUDGETS),
     "Environment": ("timing", "detector", "network", "storage", "cuts", "heal", "gate"),
     "Properties": ("properties", "all_properties"),
@@ -124,12 +124,17 @@ def model_options(function: F) -> F:
 def table_options(function: F) -> F:
     """Add the options of the failure table."""
     options = [
-        click.option("--deep", is_flag=True, help="Add the slower scenarios to the failure table."),
+        click.option(
+            "--deep",
+            is_flag=True,
+            help="Search for the faults, sizes and bounds that break the model. With --config,"
+            " add the slower scenarios to the failure table.",
+        ),
         click.option(
             "--require",
             type=click.Choice(QUESTIONS),
             multiple=True,
-            help="Make every violation in this column an error (repeatable).",
+            help="With --config, make every violation in this column an error (repeatable).",
         ),
         click.option(
             "--verbose",
@@ -182,13 +187,14 @@ def choose(
     values = {knob: value for knob, (value, _) in given.items()}
     origins = {knob: option for knob, (_, option) in given.items()}
     if bug is None:
-        return Selection(plan(found, values), None, origins)
+        return Selection(plan(found, values), None, origins, rules=rules, names=properties)
     # Most commands read no catalogue.
     from splitbrain.catalogue.fixes import fix_of
 
     preset = {found.knob(knob).name: value for knob, value in bug.set.items()}
     origins = dict.fromkeys(preset, name) | origins
-    return Selection(plan(found, preset | values), None, origins, controls=fix_of(correct, bug))
+    selected = Selection(plan(found, preset | values), None, origins, rules=rules, names=properties)
+    return selected._replace(controls=fix_of(correct, bug))
 
 
 def single_plan(selected: Selection) -> Plan:

@@ -1,7 +1,8 @@
 """The search that the options of a command select."""
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from typing import TYPE_CHECKING, NamedTuple
+from types import MappingProxyType
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from splitbrain.checks.plan import Plan
 from splitbrain.errors import UsageError
@@ -26,6 +27,7 @@ class Selection(NamedTuple):
     reason: explains the verdict on one case in terms of the configuration.
     start: the file and the length of the run from whose end the search starts.
     controls: the fixes with which a counterexample is compared.
+    rules, names: the changes to the fault model, and the properties, that the options choose.
     """
 
     plan: Plan
@@ -35,6 +37,8 @@ class Selection(NamedTuple):
     reason: Callable[["Finding"], str] = lambda finding: ""
     start: tuple[str, int] | None = None
     controls: "Controls | None" = _catalogued_fixes
+    rules: Mapping[str, Any] = MappingProxyType({})
+    names: Sequence[str] = ()
 
 
 def split_assignments(texts: Sequence[str], option: str = "--set") -> list[tuple[str, str]]:

@@ -29,6 +29,7 @@ from splitbrain.traces.naming import rename, rename_text, role_names
 from splitbrain.traces.scope import counted
 
 if TYPE_CHECKING:
+    from splitbrain.cli.short_look import Look
     from splitbrain.failures.sweeping import Sweep
     from splitbrain.runs.controls import Controls
 
@@ -100,7 +101,9 @@ def print_gate(gate: Gate) -> None:
     open_console().print(Text(f"--ci {printable(result)}"), soft_wrap=True)
 
 
-def print_verdict(report: Report, selected: Selection, sweep: "Sweep | None") -> None:
+def print_verdict(
+    report: Report, selected: Selection, sweep: "Sweep | None", look: "Look | None" = None
+) -> None:
     """Print the last line of a check. In a pipe it is not wrapped, so `tail -1` gets all of it."""
     verdict = report.verdict
     words = conclusion(report)
@@ -114,7 +117,13 @@ def print_verdict(report: Report, selected: Selection, sweep: "Sweep | None") ->
     if selected.start:
         words += f" Only continuations of {selected.start[0]} were checked."
     label = "error" if report.exploration.failure else verdict
-    line = Text.assemble((f"verdict: {label}.", f"bold {COLOURS[verdict]}"), " ", printable(words))
+    colour = COLOURS[verdict]
+    if look:
+        words += f" {look.advice}"
+    if look and look.verdict:
+        label = printable(look.verdict)
+        colour = "yellow"
+    line = Text.assemble((f"verdict: {label}.", f"bold {colour}"), " ", printable(words))
     console = open_console()
     console.print()
     console.print(line, soft_wrap=not console.is_terminal)

@@ -1,10 +1,10 @@
 """The result of checking a lock under each fault."""
 
 from collections.abc import Iterator
-from enum import StrEnum
 
 from attrs import define, field
 
+from splitbrain.checks.grades import Grade as Grade
 from splitbrain.checks.report import EXIT
 from splitbrain.locks.faults import Fault
 from splitbrain.locks.state import Timing
@@ -14,21 +14,6 @@ from splitbrain.traces.trace import Trace
 
 #: The heading of the column of each property.
 COLUMNS = {"exclusive": "two holders", "taken_over": "no holder", "no_error": "errors"}
-
-
-class Grade(StrEnum):
-    """The result in a `Cell`. The members are strings."""
-
-    #: The property holds within the bounds of the row.
-    HOLDS = "holds"
-    #: The property is violated, but correct code of this design would violate it too.
-    LIMIT = "limit"
-    #: The runs do not test the property.
-    VACUOUS = "vacuous"
-    #: The search did not finish, or the result depends on a fact that the class does not declare.
-    UNDETERMINED = "undetermined"
-    #: The property is violated, and the code is at fault.
-    BUG = "bug"
 
 
 @define

@@ -65,13 +65,14 @@ class Observer(Protocol):
 @attrs.frozen
 class Limits:
     """Limits that end a search early. states: distinct states; depth: steps from an initial state;
-    seconds: wall time; memory: resident bytes; walks: random walks."""
+    seconds: wall time; memory: resident bytes; walks: random walks; work: see `search/work.py`."""
 
     states: int | None = None
     depth: int | None = None
     seconds: float | None = None
     memory: int | None = None
     walks: int = DEFAULT_WALKS
+    work: int | None = None
 
 
 @attrs.define

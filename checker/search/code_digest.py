@@ -1,7 +1,10 @@
-"""Digests of Python source that ignore comments, docstrings and layout."""
+"""Digests of Python source that ignore comments, docstrings, layout and `@tolerates`."""
 
 import ast
 from functools import cache
+
+#: This decorator changes no transition, so stored searches stay valid if it is added or edited.
+_DECLARATION = "tolerates"
 
 
 def text_digest(source: bytes) -> str:
@@ -18,17 +21,17 @@ def code_digest(source: bytes) -> str:
 
     A file that is not Python source, such as an extension module, gets its `text_digest`.
     """
-    tree = _parse_without_docstrings(source)
+    tree = _parse_behaviour(source)
     return text_digest(source if tree is None else _dump(tree).encode())
 
 
 def legacy_code_digest(source: bytes) -> str:
     """The digest of the syntax tree that releases up to 0.5.0 stored on this version of Python."""
-    tree = _parse_without_docstrings(source)
+    tree = _parse_behaviour(source)
     return text_digest(source if tree is None else ast.dump(tree).encode())
 
 
-def _parse_without_docstrings(source: bytes) -> ast.Module | None:
+def _parse_behaviour(source: bytes) -> ast.Module | None:
     try:
         tree = ast.parse(source)
     except (SyntaxError, ValueError):
@@ -37,7 +40,30 @@ def _parse_without_docstrings(source: bytes) -> ast.Module | None:
     for node in ast.walk(tree):
         if isinstance(node, documented) and ast.get_docstring(node):
             del node.body[0]
+    if _remove_import(tree, _DECLARATION):
+        for node in ast.walk(tree):
+            if isinstance(node, ast.ClassDef):
+                node.decorator_list = [d for d in node.decorator_list if not _is_declaration(d)]
     return tree
+
+
+def _remove_import(tree: ast.Module, name: str) -> bool:
+    """Remove a name from `from splitbrain import ...`. Returns whether it was there."""
+    for node in tree.body:
+        if isinstance(node, ast.ImportFrom) and node.module == "splitbrain" and not node.level:
+            others = [alias for alias in node.names if alias.name != name or alias.asname]
+            if len(others) < len(node.names):
+                node.names = others
+                if not others:
+                    tree.body.remove(node)
+                return True
+    return False
+
+
+def _is_declaration(decorator: ast.expr) -> bool:
+    if not isinstance(decorator, ast.Call):
+        return False
+    return isinstance(decorator.func, ast.Name) and decorator.func.id == _DECLARATION
 
 
 def _dump(node: object) -> str:

@@ -243,6 +243,8 @@ class HandlerCall:
         self.takes_sender = self._message and takes_sender(self._method, len(handler.shares))
         self._envelopes: dict[tuple[Id, Id, Any], Envelope] = {}
         self._runs = 0
+        #: Whether an outcome has asked for a flush.
+        self.has_synced = False
 
     @calls_model
     def __call__(self, local: Any, *event: Any) -> tuple[Effect, ...]:
@@ -416,6 +418,8 @@ class HandlerCall:
                 f"turned the state of {local.id} into {state!r}: an outcome carries the next local"
                 " state of the same node",
             )
+        if sync:
+            self.has_synced = True
         # The memory inside an interned `Unflushed` need not be the interned instance.
         after = local if state is local else accept(self._method, state, self._value)
         if self._fresh and local.id in self._ids:

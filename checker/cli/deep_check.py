@@ -1,0 +1,264 @@
+"""`splitbrain check --deep` for a model: runs the deep check, and prints its table."""
+
+import json
+import sys
+from contextlib import redirect_stdout
+from time import monotonic
+from typing import Any
+
+import attrs
+import click
+from rich.console import Console
+from rich.text import Text
+
+from splitbrain.checks.grades import Grade
+from splitbrain.checks.summary import scope_line, unlisted_text
+from splitbrain.cli.check_arguments import CheckArguments
+from splitbrain.cli.output import print_json
+from splitbrain.cli.pictures import Pictures, has_diagram
+from splitbrain.cli.selection import Selection
+from splitbrain.cli.status import Status
+from splitbrain.cli.table_parts import (
+    CELLS,
+    NamedTrace,
+    new_grid,
+    print_verdict_line,
+    print_written,
+    write_traces,
+)
+from splitbrain.deep.schedule import (
+    MAX_MEMORY_BYTES,
+    Effort,
+    deep_table,
+    effort_of,
+    refuse_unsuitable,
+)
+from splitbrain.deep.shrinking import Finding
+from splitbrain.deep.space import Scope, Space
+from splitbrain.deep.table import Row, Table
+from splitbrain.errors import UsageError
+from splitbrain.runs.comparison import record_compared
+from splitbrain.search.request import REDUCTIONS, SYMMETRY
+from splitbrain.search.sources import is_shipped
+from splitbrain.traces import itf
+from splitbrain.traces.characters import printable
+from splitbrain.traces.console import open_console
+from splitbrain.traces.naming import rename, role_names
+from splitbrain.traces.text import StepListing
+from splitbrain.traces.trace import Trace
+
+_CELLS = CELLS | {Grade.HOLDS: Text("holds", "green"), Grade.BUG: Text("violated", "bold red")}
+_COLOURS = {"passed": "green", "violated": "red", "error": "red"}
+#: The options that choose a single search, by the names of their parameters.
+_SINGLE_SEARCH_OPTIONS = (
+    "start", "search", "until", "seed", "walks", "states", "depth", "checkpoint", "checkpoint_every",
+    "resume", "spill", "cluster", "quiescent_faults", "require",
+)  # fmt: skip
+
+
+def check_deeply(arguments: CheckArguments, selected: Selection) -> int:
+    """Fill and print the table, and return the exit code."""
+    refuse_unsuitable(selected.plan)
+    space = space_of(arguments, selected)
+    with redirect_stdout(sys.stderr), Status() as status:
+        table = deep_table(space, effort_for(arguments), status.show)
+        traces = {
+            finding: record_compared(finding.report, finding.result, selected.controls)
+            for finding in table.findings
+            if not finding.limit or arguments.out or arguments.with_traces
+        }
+    pictures = _write(table, traces, arguments.out)
+    code = pictures.exit_code(table.exit_code)
+    if arguments.prints_json:
+        print_json(code, _facts(table, pictures, traces if arguments.with_traces else {}))
+    else:
+        _print_text(table, traces, pictures, verbose=arguments.verbose)
+    pictures.report()
+    return code
+
+
+def refuse_single_search() -> None:
+    """Raise UsageError for an option of the current command that a deep check cannot follow."""
+    context = click.get_current_context()
+    for parameter in context.command.params:
+        if parameter.name in _SINGLE_SEARCH_OPTIONS and _is_given(parameter.name):
+            option = parameter.opts[0]
+            raise UsageError(
+                f"{option} cannot be combined with --deep, which chooses its own searches: omit one"
+            )
+
+
+def _is_given(name: str) -> bool:
+    source = click.get_current_context().get_parameter_source(name)
+    return source is not click.core.ParameterSource.DEFAULT
+
+
+def space_of(arguments: CheckArguments, selected: Selection) -> Space:
+    """The scopes that keep the options of the command."""
+    all_properties = arguments.model_options["all_properties"]
+    return Space.around(
+        selected.plan,
+        selected.origins,
+        selected.rules,
+        selected.names,
+        all_properties=all_properties,
+    )
+
+
+def effort_for(arguments: CheckArguments) -> Effort:
+    """The effort that the options of the command allow."""
+    request = arguments.request
+    given = click.get_current_context().params
+    reductions = frozenset(() if given["reduce"] is False else REDUCTIONS)
+    if given["symmetry"] is False:
+        reductions -= {SYMMETRY}
+    if not _is_given("memory"):
+        memory = min(request.limits.memory or MAX_MEMORY_BYTES, MAX_MEMORY_BYTES)
+        request = attrs.evolve(request, limits=attrs.evolve(request.limits, memory=memory))
+    return effort_of(request, arguments.begun or monotonic(), reductions)
+
+
+def _key(table: Table, finding: Finding) -> str:
+    """Names a finding by its first row and its property."""
+    row = next(row for row in table.rows if finding in row.findings)
+    return f"{row.name.replace('=', '-').replace('/', '-')}.{finding.name}"
+
+
+def _write(table: Table, traces: dict[Finding, Trace], out: tuple[str, ...]) -> Pictures:
+    named = [NamedTrace(_key(table, each), _key(table, each), traces[each]) for each in traces]
+    return write_traces(named, out)
+
+
+# -- text ----------------------------------------------------------------------------------
+
+
+def _print_text(
+    table: Table, traces: dict[Finding, Trace], pictures: Pictures, *, verbose: bool
+) -> None:
+    console = open_console()
+    plan = table.base.plan
+    console.print(Text(printable(plan.model.name), "bold"))
+    console.print(Text(printable(f"base scope: {scope_line(plan)}")))
+    console.print(Text(printable(f"properties: {', '.join(table.properties)}")), end="\n\n")
+    grid = new_grid("fault or bound", "result", "scope")
+    grid.columns[0].no_wrap = True
+    grid.columns[2].overflow = "fold"
+    for row in table.rows:
+        grid.add_row(Text(printable(row.title)), _CELLS[row.grade], Text(_detail(table, row)))
+    console.print(grid)
+    for finding in table.findings:
+        _print_finding(console, table, finding)
+        if not finding.limit:
+            is_drawn = has_diagram(pictures.files.get(_key(table, finding), ()))
+            names = role_names(tuple(map(str, finding.report.system.ids)))
+            console.print()
+            console.print(
+                StepListing(rename(traces[finding], names), abridged=is_drawn and not verbose)
+            )
+    for row in table.rows:
+        if row.error:
+            console.print(
+                Text.assemble(
+                    (f"\nerror ({printable(row.title)}): ", "bold red"), printable(row.error)
+                )
+            )
+    if notes := _notes(table):
+        console.print()
+    for note in notes:
+        console.print(Text(printable(note)))
+    print_written(console, pictures)
+    colour = _COLOURS.get(table.verdict, "yellow")
+    print_verdict_line(console, table.verdict, colour, table.conclusion())
+
+
+def _detail(table: Table, row: Row) -> str:
+    detail = table.detail(row)
+    if not row.is_claimed and row.grade is not Grade.LIMIT:
+        detail += "; not claimed"
+    return printable(detail)
+
+
+def _print_finding(console: Console, table: Table, finding: Finding) -> None:
+    label = ("\nlimit: ", "bold yellow") if finding.limit else ("\nviolated: ", "bold red")
+    text = f"{table.failure_text(finding)}. {finding.limit}".strip()
+    console.print(Text.assemble(label, printable(text)))
+    if finding.is_error:
+        console.print(
+            Text(f"  {printable(finding.result.reason.partition(chr(10))[0])}"), soft_wrap=True
+        )
+    console.print(Text(f"  {printable(finding.command(table.space))}", "dim"), soft_wrap=True)
+
+
+def _notes(table: Table) -> list[str]:
+    notes = [*table.notes, *table.base.notes]
+    plan = table.base.plan
+    if text := unlisted_text(plan):
+        notes.append(text)
+    numbers = [
+        knob.name
+        for knob in plan.model.knobs()
+        if not knob.bounds and type(knob.default) is int and knob.name not in table.space.values
+    ]
+    if numbers and not is_shipped(plan.model.protocol):
+        notes.append(
+            f"not varied, because they are not declared with bound(): {', '.join(numbers)}"
+        )
+    return notes
+
+
+# -- JSON ----------------------------------------------------------------------------------
+
+
+def _facts(table: Table, pictures: Pictures, traces: dict[Finding, Trace]) -> dict[str, Any]:
+    findings = table.findings
+    return {
+        "command": "check",
+        "model": table.space.model.name,
+        "deep": True,
+        "verdict": table.verdict,
+        "conclusion": table.conclusion(),
+        "interrupted": table.is_interrupted,
+        "base": _scope_facts(table.space, Scope()),
+        "checked": table.properties,
+        "rows": [_row_facts(table, row, findings) for row in table.rows],
+        "findings": [_finding_facts(table, each, pictures, traces.get(each)) for each in findings],
+        "notes": _notes(table),
+    }
+
+
+def _scope_facts(space: Space, scope: Scope) -> dict[str, Any]:
+    plan = space.plan(scope)
+    return {"knobs": plan.knobs(), "scope": plan.scope()}
+
+
+def _row_facts(table: Table, row: Row, findings: list[Finding]) -> dict[str, Any]:
+    holds = row.grade is Grade.HOLDS and row.held is not None
+    return {
+        "name": row.name,
+        "title": row.title,
+        "grade": row.grade,
+        "claimed": row.is_claimed,
+        "detail": table.detail(row),
+        "holds_in": _scope_facts(table.space, row.held or Scope()) if holds else None,
+        "sampled_states": row.states,
+        "sampled_walks": row.walks,
+        "findings": [findings.index(finding) for finding in dict.fromkeys(row.findings)],
+    }
+
+
+def _finding_facts(
+    table: Table, finding: Finding, pictures: Pictures, trace: Trace | None
+) -> dict[str, Any]:
+    facts = {
+        "property": finding.name,
+        "summary": table.failure_text(finding),
+        "reason": finding.result.reason,
+        "limit": finding.limit,
+        **_scope_facts(table.space, finding.trial.scope),
+        "trace_length": len(finding.result.run or ()) - 1,
+        "command": finding.command(table.space),
+        "files": pictures.files.get(_key(table, finding), []),
+    }
+    if trace:
+        facts["trace"] = json.loads(itf.dump(trace))
+    return facts

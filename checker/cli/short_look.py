@@ -1,0 +1,52 @@
+"""After a plain check holds: a short look for a tolerated fault that breaks the model."""
+
+import sys
+from contextlib import redirect_stdout
+from time import monotonic
+from typing import NamedTuple
+
+from splitbrain.checks.report import Report
+from splitbrain.cli.check_arguments import CheckArguments
+from splitbrain.cli.deep_check import effort_for, space_of
+from splitbrain.cli.selection import Selection
+from splitbrain.cli.status import Status
+from splitbrain.deep.schedule import deep_table
+from splitbrain.deep.wording import causes_in, has_faults
+from splitbrain.traces.characters import printable
+
+#: The counted work usually ends the look long before this. A slow handler must not delay a verdict.
+MAX_SECONDS = 15.0
+
+
+class Look(NamedTuple):
+    """verdict: the words that replace "holds", if a fault breaks the model. advice: a sentence."""
+
+    verdict: str
+    advice: str
+
+
+def short_look(arguments: CheckArguments, selected: Selection, report: Report) -> Look | None:
+    """Returns None if it finds nothing. It raises nothing, because the plain result stands."""
+    effort = effort_for(arguments)
+    deadline = min(effort.deadline or float("inf"), monotonic() + MAX_SECONDS)
+    # Starting workers would take much of the time.
+    effort = effort._replace(workers=1, deadline=deadline, is_short=True)
+    try:
+        space = space_of(arguments, selected)
+        with redirect_stdout(sys.stderr), Status() as status:
+            table = deep_table(space, effort, status.show, report)
+    except Exception as error:
+        return Look("", f"Other faults were not tried: {printable(str(error))}")
+    if table.failures:
+        finding = table.failures[0]
+        held = "in this scope" if has_faults(report.plan) else "without faults"
+        fails = "raises an exception" if finding.is_error else "fails"
+        causes = causes_in(space, finding.trial.scope)
+        if finding.is_error or finding.name in {prop.name for prop in report.plan.properties}:
+            failure = f"{fails} with {causes or 'lower bounds'}"
+        else:
+            failure = table.failure_text(finding)
+        return Look(f"holds {held}, but {failure}", f"To see that, run: {finding.command(space)}")
+    if table.verdict == "error":
+        return Look("", table.conclusion())
+    return None

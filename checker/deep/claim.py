@@ -1,0 +1,206 @@
+"""Decides whether a violation is within what the model claims to survive, or a limit."""
+
+import operator
+import re
+from collections import Counter
+from typing import Any, NamedTuple
+
+from splitbrain.checks.plan import Plan
+from splitbrain.checks.report import Report, Result
+from splitbrain.deep.faults import FAULTS, UNFLUSHED_WRITES, Fault, total
+from splitbrain.deep.space import Scope, Space
+from splitbrain.errors import ModelError, SplitbrainError, did_you_mean
+from splitbrain.spec.knobs import parse_value
+from splitbrain.spec.locations import class_location
+from splitbrain.spec.properties import Property
+from splitbrain.spec.tolerance import declared_tolerance
+
+NO_MAJORITY = "No majority of the nodes is running and connected, so progress is not expected."
+
+_FAULTS = {fault.name: fault for fault in FAULTS}
+_COMPARISONS = {"!=": operator.ne, "=": operator.eq, ">": operator.gt, "<": operator.lt}
+_CONDITION = re.compile(r"(\w+)(?:\s*(!=|=|>|<)\s*(.*))?")
+
+
+class _Condition(NamedTuple):
+    """A comparison of a parameter, or of how often a fault may occur, with a value."""
+
+    name: str
+    comparison: str
+    value: Any
+    fault: Fault | None = None
+
+    def is_met(self, plan: Plan) -> bool:
+        if self.fault:
+            actual = self.fault.amount(plan.environment)
+        elif self.name == "requests" and not hasattr(plan.protocol, "requests"):
+            actual = plan.environment.budget.requests
+        else:
+            actual = getattr(plan.protocol, self.name)
+        if self.comparison in "<>" and not isinstance(actual, int | float):
+            return False
+        return bool(_COMPARISONS[self.comparison](actual, self.value))
+
+
+class _Limit(NamedTuple):
+    """A declared exception. properties: those to which it applies; all if it is empty."""
+
+    conditions: list[_Condition]
+    properties: list[str]
+    reason: str
+
+    def applies(self, plan: Plan, name: str) -> bool:
+        if self.properties and name not in self.properties:
+            return False
+        return all(condition.is_met(plan) for condition in self.conditions)
+
+
+class Claim:
+    """The faults under which each property must hold. Raises ModelError for an invalid declaration."""
+
+    def __init__(self, space: Space) -> None:
+        self._space = space
+        self._base = space.plan(Scope())
+        self._owner, tolerance = declared_tolerance(space.model.protocol)
+        protocol = space.protocol
+        self._known_properties = {p.name for p in (*protocol.properties, *protocol.promises())}
+        #: Whether some search has seen the model flush its writes.
+        self.has_synced = False
+        self._faults = tolerance.faults
+        for name in tolerance.faults:
+            if name not in _FAULTS:
+                raise self._unknown("fault", name, [*_FAULTS])
+        for name in tolerance.properties:
+            if name not in self._known_properties and self._is_own():
+                raise self._unknown("property", name, sorted(self._known_properties))
+        for name, values in tolerance.bounds.items():
+            self._validate_bound(name, values)
+        self._limits = [self._limit(text, reason) for text, reason in tolerance.limits.items()]
+
+    def limit(self, plan: Plan, name: str) -> str:
+        """Why the property of this name need not hold in a plan's scope; "" if it must."""
+        for limit in self._limits:
+            # The base scope is always claimed. A limit that it meets would excuse every violation.
+            if limit.applies(plan, name) and not limit.applies(self._base, name):
+                return limit.reason
+        for fault in FAULTS:
+            if fault.amount(plan.environment) and not self._tolerates(fault, plan):
+                return (
+                    f'The model does not claim to survive this; @tolerates("{fault.name}") would.'
+                )
+        return ""
+
+    def properties(self, plan: Plan) -> list[Property]:
+        """The properties that can be violated in a plan's scope, including optional ones."""
+        optional = [
+            prop
+            for prop in self._space.optional_properties(plan)
+            # Such a limit says that the property is not meant for the user's parameters.
+            if not any(limit.applies(self._base, prop.name) for limit in self._limits)
+        ]
+        return [prop for prop in (*plan.properties, *optional) if prop.kind != "reachable"]
+
+    def _tolerates(self, fault: Fault, plan: Plan) -> bool:
+        base = self._base.environment
+        if fault.name in self._faults or fault.is_claimed_in(base):
+            return True
+        if fault is UNFLUSHED_WRITES and self.has_synced:
+            return True
+        # The model's own faults may depend on its size.
+        own = self._space.environment_of(plan.protocol)
+        return fault.amount(plan.environment) <= max(fault.amount(base), fault.amount(own))
+
+    # -- reading the declaration -------------------------------------------------------------
+
+    def _is_own(self) -> bool:
+        """A subclass may lack properties that an inherited declaration names."""
+        return self._owner is self._space.model.protocol
+
+    def _error(self, problem: str) -> ModelError:
+        return ModelError(f"{class_location(self._owner)}: @tolerates: {problem}")
+
+    def _unknown(self, what: str, name: str, known: list[str]) -> ModelError:
+        hint = did_you_mean(name, known)
+        return self._error(f"there is no {what} {name!r}{hint}: choose from {', '.join(known)}")
+
+    def _validate_bound(self, name: str, values: tuple[Any, ...]) -> None:
+        knobs = {knob.name: knob for knob in self._space.model.knobs()}
+        if name not in knobs or (self._is_own() and not knobs[name].bounds):
+            raise self._unknown("bound", name, [each for each in knobs if knobs[each].bounds])
+        if not self._is_own():
+            # The subclass may accept fewer values, and the table then shows the others as refused.
+            return
+        for value in values:
+            try:
+                self._space.model.values({name: value})
+            except SplitbrainError as error:
+                raise self._error(str(error)) from error
+
+    def _limit(self, text: str, reason: str) -> _Limit:
+        conditions = []
+        properties = []
+        for part in map(str.strip, text.split(",")):
+            match = _CONDITION.fullmatch(part)
+            if match is None:
+                raise self._error(f"{part!r} is not a condition such as pauses or crashes>1")
+            name, comparison, value = match.groups()
+            if comparison:
+                conditions.append(self._comparison(name, comparison, value))
+            elif name in _FAULTS:
+                conditions.append(_Condition(name, ">", 0, _FAULTS[name]))
+            elif name in self._known_properties or not self._is_own():
+                properties.append(name)
+            else:
+                known = [*_FAULTS, *sorted(self._known_properties)]
+                raise self._unknown("fault or property", name, known)
+        if not conditions:
+            raise self._error(f"the limit {text!r} names no fault, and compares no parameter")
+        return _Limit(conditions, properties, reason)
+
+    def _comparison(self, name: str, comparison: str, text: str) -> _Condition:
+        knobs = {knob.name: knob for knob in self._space.model.knobs()}
+        if name not in (*knobs, *_FAULTS, "requests"):
+            raise self._unknown("fault or parameter", name, [*_FAULTS, "requests", *knobs])
+        if name not in knobs or comparison in "<>":
+            if not text.isdecimal():
+                raise self._error(f"{name}{comparison}{text} needs a whole number")
+            fault = None if name in knobs else _FAULTS.get(name)
+            return _Condition(name, comparison, int(text), fault)
+        try:
+            return _Condition(name, comparison, parse_value(knobs[name], text))
+        except SplitbrainError as error:
+            if self._is_own():
+                raise self._error(str(error)) from error
+            # The subclass does not have this value.
+            return _Condition(name, comparison, text)
+
+
+def needs_majority(prop: Property) -> bool:
+    """Whether a property may ask for progress."""
+    return prop.is_progress or prop.kind == "at_rest"
+
+
+def may_lose_majority(plan: Plan) -> bool:
+    """Whether the faults of a plan are likely to leave no working majority."""
+    budget = plan.environment.budget
+    stopped = total(budget.crashes) + total(budget.pauses) + total(budget.failed_disks)
+    nodes = plan.protocol.nodes
+    if budget.partitions:
+        return bool(stopped) or nodes % 2 == 0 or total(budget.partitions) > 1
+    return 2 * stopped >= nodes
+
+
+def lacks_majority(report: Report, result: Result) -> bool:
+    """Whether a violation is a lack of progress after faults have left no working majority."""
+    if not (result.run and needs_majority(result.property)):
+        return False
+    ids = (result.system or report.system).model_cache.ids
+    # As in a hunt, the most numerous role is taken to form the quorums.
+    role, size = Counter(id.kind for id in ids).most_common(1)[0]
+    world = result.run[-1][1].world
+    running = [id for id in ids if id.kind == role and world.steps(id)]
+    for id in running:
+        group = [peer for peer in running if peer == id or world.answers(id, peer)]
+        if 2 * len(group) > size:
+            return False
+    return True

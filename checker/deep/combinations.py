@@ -1,0 +1,71 @@
+"""Chooses the scopes with several steps."""
+
+from collections import defaultdict
+from collections.abc import Iterator, Mapping, Sequence
+from itertools import combinations_with_replacement
+from random import Random
+
+from splitbrain.deep.space import Scope, Space
+from splitbrain.deep.steps import Step, combined
+
+# A value that is repeated in a tuple below is drawn more often.
+#: The kinds of faults in one hunt, and how often each may occur.
+FAULT_KINDS = (1, 1, 2, 2, 3)
+FAULT_COUNTS = (1, 2, 2, 3)
+#: By how much a bound or the number of requests rises.
+RISES = (0, 1, 1, 2)
+#: The probability of another number of nodes.
+RESIZE_PROBABILITY = 0.35
+#: The probability of another value for a bound that is no number, or that is 0. Such a bound often
+#: turns a feature on, or limits something that was unlimited.
+SWITCH_PROBABILITY = 0.4
+#: The probability that the faults of the base scope stay.
+KEEP_PROBABILITY = 0.5
+
+
+def pairs(space: Space, costs: Mapping[Step, int]) -> Iterator[tuple[int, Scope]]:
+    """The scopes of two steps, each with the work that it will probably need, the cheapest first.
+
+    costs: the work of the complete search of each step alone.
+    """
+    least = min(costs.values(), default=1)
+    estimates = [
+        (costs[first] * costs[second] // least, [first, second])
+        for first, second in combinations_with_replacement(costs, 2)
+        if _can_combine(first, second)
+    ]
+    for work, steps in sorted(estimates, key=lambda estimate: estimate[0]):
+        yield work, combined(space, steps, keeps_faults=False)
+
+
+def _can_combine(first: Step, second: Step) -> bool:
+    if first is second:
+        return first.is_repeatable
+    return first.parameters.keys().isdisjoint(second.parameters)
+
+
+def drawn(space: Space, steps: Sequence[Step], number: int) -> Scope:
+    """A random combination of some of the steps, which depends only on its number."""
+    random = Random(number)
+    chosen = _drawn_faults(random, [step for step in steps if step.fault])
+    alternatives = defaultdict(list)
+    for step in steps:
+        if not step.fault:
+            alternatives[(*step.parameters, *step.rules)].append(step)
+    for (name,), values in alternatives.items():
+        step = random.choice(values)
+        if step.is_repeatable and getattr(space.protocol, name, None) != 0:
+            chosen += [step] * random.choice(RISES)
+        elif random.random() < (RESIZE_PROBABILITY if name == "nodes" else SWITCH_PROBABILITY):
+            chosen.append(step)
+    return combined(space, chosen, keeps_faults=random.random() < KEEP_PROBABILITY)
+
+
+def _drawn_faults(random: Random, steps: list[Step]) -> list[Step]:
+    """A hunt reaches deeper if some kinds of faults are absent."""
+    weights = [step.fault.weight for step in steps if step.fault]
+    kinds = random.choices(steps, weights, k=random.choice(FAULT_KINDS)) if steps else []
+    chosen = []
+    for step in dict.fromkeys(kinds):
+        chosen += [step] * random.choice(FAULT_COUNTS)
+    return chosen

@@ -1,0 +1,127 @@
+"""The kinds of faults that a deep check tries, each of them a row of its table."""
+
+from collections.abc import Callable, Mapping
+from typing import Any
+
+import attrs
+
+from splitbrain.semantics.environment import Environment
+from splitbrain.semantics.shares import Times
+
+Test = Callable[[Environment], bool]
+
+_RESTART = {"crashes": 1, "restarts": 1}
+
+
+def _always(environment: Environment) -> bool:
+    return True
+
+
+def _never(environment: Environment) -> bool:
+    return False
+
+
+def _rule(name: str, *values: str) -> Test:
+    return lambda environment: getattr(environment, name) in values
+
+
+def _shapes(*shapes: str) -> Test:
+    return lambda environment: not {*shapes}.isdisjoint(environment.cuts)
+
+
+def total(times: Times) -> int:
+    """A budget, summed over its roles or links."""
+    return times if isinstance(times, int) else sum(times.values())
+
+
+@attrs.frozen
+class Fault:
+    """A kind of fault."""
+
+    #: Its name in `tolerates`.
+    name: str
+    #: The heading of its row.
+    title: str
+    #: The changes to the fault model that allow it once. The last is the one that sets it apart.
+    changes: Mapping[str, Any]
+    #: The budget that counts it, if any, and the rule without which that counts another fault.
+    budget: str = ""
+    needs_rule: Test = _always
+    #: The kinds of handlers of which the model needs one, unless it has durable fields and it
+    #: `affects_disk`.
+    needs_handler: tuple[str, ...] = ()
+    affects_disk: bool = False
+    #: Whether a model with this environment claims to survive it, unless it declares otherwise.
+    is_claimed_in: Test = _never
+    #: Whether this environment has it without any budget.
+    is_implied_by: Test = _never
+    #: How often a combination has it, relative to the others.
+    weight: int = 1
+    #: The words for its rule in a list of faults, if the title does not suit.
+    rule_text: str = ""
+
+    @property
+    def option(self) -> str:
+        """The option that sets it apart."""
+        return [*self.changes][-1]
+
+    def amount(self, environment: Environment) -> int:
+        """How often it may occur in a run; 1 if it is a rule without a budget."""
+        if not self.needs_rule(environment):
+            return 0
+        return total(getattr(environment.budget, self.budget)) if self.budget else 1
+
+
+_has_set_network = _rule("network", "set")
+_writes_back = _rule("storage", "write-back")
+_is_partial = _shapes("intersecting", "star")
+_is_one_way = _shapes("one-way", "into", "out-of")
+
+UNFLUSHED_WRITES = Fault(
+    "unflushed_writes",
+    "loss of unflushed writes",
+    {**_RESTART, "storage": "write-back"},
+    "crashes",
+    _writes_back,
+    affects_disk=True,
+    is_claimed_in=_writes_back,
+    weight=3,
+)
+
+FAULTS = (
+    Fault("crashes", "crash", {"crashes": 1}, "crashes", is_claimed_in=_always),
+    Fault("restarts", "crash and restart", _RESTART, "restarts", is_claimed_in=_always, weight=3),
+    UNFLUSHED_WRITES,
+    Fault("lost_disks", "lost disk", {**_RESTART, "lost_disks": 1}, "lost_disks",
+          needs_handler=("disk-lost",), affects_disk=True),
+    Fault("damaged_disks", "damaged disk", {**_RESTART, "damaged_disks": 1}, "damaged_disks",
+          needs_handler=("disk-damaged",)),
+    Fault("failed_disks", "failed disk", {**_RESTART, "failed_disks": 1}, "failed_disks",
+          needs_handler=("disk-failed",)),
+    Fault("rollouts", "rolling restart", {"rollouts": 1}, "rollouts",
+          needs_handler=("terminate", "ready")),
+    Fault("partitions", "partition", {"partitions": 1}, "partitions", is_claimed_in=_always,
+          weight=2),
+    Fault("partial_partitions", "partial partition", {"partitions": 1, "cuts": ("intersecting",)},
+          "partitions", _is_partial, is_claimed_in=_is_partial, rule_text="partial cuts"),
+    Fault("one_way_partitions", "one-way partition",
+          {"partitions": 1, "cuts": ("one-way", "into", "out-of")}, "partitions", _is_one_way,
+          is_claimed_in=_is_one_way, rule_text="one-way cuts"),
+    Fault("pauses", "pause", {"pauses": 1}, "pauses", is_claimed_in=_always),
+    Fault("drops", "lost message", {"drops": 1}, "drops", needs_handler=("deliver", "poll"),
+          is_claimed_in=lambda environment: bool(environment.budget.drops),
+          is_implied_by=_has_set_network),
+    Fault("duplicates", "duplicated message", {"duplicates": 1}, "duplicates",
+          needs_handler=("deliver",),
+          is_claimed_in=lambda environment: bool(environment.budget.duplicates),
+          is_implied_by=_has_set_network),
+    Fault("reordering", "reordered messages", {"network": "bag"}, "", _rule("network", "bag", "set"),
+          needs_handler=("deliver",)),
+    Fault("early_timeouts", "early timeouts", {"timing": "asynchronous"}, "",
+          _rule("timing", "asynchronous"), needs_handler=("timeout", "poll", "meet")),
+    Fault("suspicions", "false suspicion", {"detector": "eventually-perfect", "suspicions": 1},
+          "suspicions", needs_handler=("suspect",),
+          is_claimed_in=_rule("detector", "eventually-perfect"), weight=3),
+    Fault("expiries", "session expiry", {"expiries": 1}, "expiries", needs_handler=("expire",)),
+    Fault("drifts", "clock drift", {"drifts": 1}, "drifts", needs_handler=("drift",)),
+)  # fmt: skip

@@ -1,0 +1,163 @@
+"""The scopes around the one that the user has given."""
+
+import shlex
+from collections.abc import Collection, Mapping, Sequence
+from typing import Any, NamedTuple
+
+import attrs
+
+from splitbrain.checks.plan import Plan, environment_with, select_properties, with_implied_faults
+from splitbrain.errors import UsageError
+from splitbrain.loading.registry import Model
+from splitbrain.loading.scope import objection, without_effect
+from splitbrain.semantics.environment import Budget, Environment
+from splitbrain.spec.knobs import value_text
+from splitbrain.spec.properties import Property
+from splitbrain.spec.protocol import Protocol, handlers
+from splitbrain.spec.tolerance import declared_tolerance
+
+Changes = tuple[tuple[str, Any], ...]
+
+BUDGETS = tuple(field.name for field in attrs.fields(Budget))
+#: The order of options in a command.
+_OPTIONS = (*BUDGETS, *attrs.fields_dict(Environment))
+
+
+class Scope(NamedTuple):
+    """The parameters, and the rules and budgets of the fault model, that differ from the user's.
+
+    `Space.scope` builds one, so that equal scopes compare equal. `Scope()` is the base scope.
+    """
+
+    parameters: Changes = ()
+    rules: Changes = ()
+
+
+@attrs.frozen
+class Space:
+    """A model with the options of the user, which every scope keeps."""
+
+    model: Model
+    #: The model in the base scope.
+    protocol: Protocol
+    #: The parameters that the user has set.
+    values: Mapping[str, Any]
+    #: The changes that the user has made to the fault model.
+    rules: Mapping[str, Any]
+    #: The properties that the user has named, or whether all are wanted.
+    names: tuple[str, ...]
+    all_properties: bool
+
+    @classmethod
+    def around(
+        cls,
+        plan: Plan,
+        parameters: Collection[str],
+        rules: Mapping[str, Any],
+        names: Sequence[str],
+        *,
+        all_properties: bool,
+    ) -> "Space":
+        """The space of a plan. The other arguments are the options from which that was made."""
+        protocol = plan.protocol
+        values = {name: getattr(protocol, name) for name in parameters}
+        rules = with_implied_faults(protocol, rules)
+        return cls(plan.model, protocol, values, dict(rules), tuple(names), all_properties)
+
+    @property
+    def environment(self) -> Environment:
+        """The fault model of the base scope."""
+        return self.environment_of(self.protocol)
+
+    def environment_of(self, protocol: Protocol) -> Environment:
+        """The fault model that the model has with other bounds, before a scope changes it."""
+        return environment_with(protocol, self.rules)
+
+    def build(self, parameters: Mapping[str, Any]) -> Protocol:
+        """The model with other bounds. Unlike `evolve`, this derives dependent defaults again."""
+        if not parameters:
+            return self.protocol
+        values = {**self.values, **self.model.values(parameters)}
+        fields = attrs.fields_dict(self.model.protocol)
+        return self.model.protocol(**{str(fields[name].alias): values[name] for name in values})
+
+    def scope(self, parameters: Mapping[str, Any], rules: Mapping[str, Any]) -> Scope:
+        """The scope with these changes, except those that the user has fixed or that do nothing."""
+        parameters = {
+            name: value
+            for name, value in sorted(parameters.items())
+            if value_text(value) != value_text(getattr(self.protocol, name))
+        }
+        rules = {name: rules[name] for name in _OPTIONS if name in rules and name not in self.rules}
+        try:
+            rules = self._effective(self.build(parameters), rules)
+        except Exception:
+            # `refusal` reports it.
+            return Scope(tuple(parameters.items()), tuple(rules.items()))
+        ordered = [(name, rules[name]) for name in _OPTIONS if name in rules]
+        return Scope(tuple(parameters.items()), tuple(ordered))
+
+    def _effective(self, protocol: Protocol, rules: dict[str, Any]) -> dict[str, Any]:
+        usual = self.environment_of(protocol)
+        environment = environment_with(protocol, {**self.rules, **rules})
+        for name in without_effect(environment, handlers(type(protocol))):
+            if name in BUDGETS and name not in self.rules:
+                rules[name] = 0
+            else:
+                rules.pop(name, None)
+        return {name: value for name, value in rules.items() if value != setting(usual, name)}
+
+    def plan(self, scope: Scope, names: Sequence[str] = ()) -> Plan:
+        """The plan of a scope with these properties, or with those of a plain check."""
+        protocol = self.build(dict(scope.parameters))
+        environment = environment_with(protocol, {**self.rules, **dict(scope.rules)})
+        which: Any = "all" if self.all_properties else "promised"
+        properties = select_properties(protocol, names or self.names, which)
+        return Plan(self.model, protocol, environment, properties)
+
+    def optional_properties(self, plan: Plan) -> list[Property]:
+        """The properties that the model leaves out of this plan only because of their cost."""
+        if self.names:
+            return []
+        _, tolerance = declared_tolerance(self.model.protocol)
+        offered = [prop for prop in plan.protocol.properties if prop not in plan.properties]
+        return [prop for prop in offered if prop.name in tolerance.properties]
+
+    def refusal(self, scope: Scope) -> str:
+        """Why the model does not accept a scope or cannot start in it; "" if it can."""
+        try:
+            plan = self.plan(scope)
+            if why := objection(plan.protocol, plan.environment):
+                return why
+            idle = without_effect(plan.environment, handlers(self.model.protocol))
+            for name in BUDGETS:
+                if name in idle and self.rules.get(name):
+                    return f"--{name.replace('_', '-')} has no effect: {idle[name]}"
+            if next(plan.system().initial_states(), None) is None:
+                raise UsageError("it has no initial state")
+        except Exception as error:
+            return str(error).partition("\n")[0] or type(error).__name__
+        return ""
+
+    def command(self, scope: Scope, options: Sequence[str]) -> str:
+        """The plain command that checks a scope, with further options."""
+        words = ["splitbrain", "check", self.model.name]
+        for name, value in {**self.values, **dict(scope.parameters)}.items():
+            if name == "nodes":
+                words += ["--nodes", str(value)]
+            else:
+                words += ["--set", f"{name}={value_text(value)}"]
+        for name, value in {**self.rules, **dict(scope.rules)}.items():
+            words += [f"--{name.replace('_', '-')}", _option_text(name, value)]
+        return shlex.join([*words, *options])
+
+
+def setting(environment: Environment, name: str) -> Any:
+    """A rule or a budget of a fault model."""
+    return getattr(environment.budget if name in BUDGETS else environment, name)
+
+
+def _option_text(name: str, value: Any) -> str:
+    if name in BUDGETS:
+        return str(Budget(**{name: value}).plain()[name])
+    return ",".join(value) if name == "cuts" else str(value)

@@ -1,0 +1,231 @@
+"""The result of a deep check, and the rules by which a row holds and the check passes."""
+
+from typing import Literal
+
+import attrs
+
+from splitbrain.checks.grades import Grade
+from splitbrain.checks.report import EXIT, STUCK, Report
+from splitbrain.deep.shrinking import Finding
+from splitbrain.deep.space import Scope, Space
+from splitbrain.deep.trials import Outcome, Trial
+from splitbrain.deep.wording import causes_in, changes_in
+from splitbrain.errors import ModelError
+from splitbrain.search.monitor import Verdict
+from splitbrain.semantics.environment import Budget
+from splitbrain.traces.scope import counted, listed
+
+Conclusion = Literal["passed", "violated", "error", "vacuous", "undetermined"]
+
+BASE = "base"
+COMBINATIONS = "combinations"
+INTERRUPTED = 130
+NOT_SEARCHED = "not searched"
+_FAULT_ACTIONS = {field.name: field.metadata["action"] for field in attrs.fields(Budget)}
+
+
+@attrs.define(eq=False)
+class Row:
+    """The results for one kind of fault, or one value of a bound."""
+
+    name: str
+    title: str
+    #: The budget that a search must spend to show anything about this row, if any.
+    budget: str = ""
+    #: Whether the model claims that some property holds here.
+    is_claimed: bool = True
+    findings: list[Finding] = attrs.field(factory=list)
+    #: How the model has broken the rules for models, if no run shows that, and whether it counts.
+    error: str = ""
+    is_error_claimed: bool = False
+    #: The largest scope in which the properties hold, and those of them that it does not decide.
+    held: Scope | None = None
+    unshown: tuple[str, ...] = ()
+    #: The scopes that were searched only in part, and the sums of those searches.
+    sampled: list[Scope] = attrs.field(factory=list)
+    states: int = 0
+    walks: int = 0
+    #: Why the latest other scope has shown nothing.
+    problem: Grade = Grade.UNDETERMINED
+    reason: str = NOT_SEARCHED
+
+    def add(self, trial: Trial, outcome: Outcome, required: set[str], checked: set[str]) -> None:
+        """Record a search without a violation.
+
+        required: the properties that must hold for the row to hold. checked: all that were wanted.
+        """
+        if outcome.refusal:
+            self.refuse(outcome.refusal)
+        elif not outcome.is_complete:
+            self.add_sample(trial, outcome)
+        elif (action := _FAULT_ACTIONS.get(self.budget)) in outcome.missing:
+            self.problem = Grade.VACUOUS
+            self.reason = f"no {action} ever happens"
+        elif blocking := [each for each in outcome.unshown if each[0] in required]:
+            name, verdict, reason = blocking[0]
+            self.problem = Grade(verdict)
+            self.reason = f"{name}: {reason}"
+        elif required <= {*trial.properties}:
+            self.held = trial.scope
+            unshown = {name for name, _, _ in outcome.unshown}
+            self.unshown = tuple(sorted(unshown | (checked - {*trial.properties})))
+
+    def add_sample(self, trial: Trial, outcome: Outcome) -> None:
+        """Record a search that shows nothing about the whole row."""
+        if not (outcome.walks or outcome.states):
+            return
+        if trial.scope not in self.sampled:
+            self.sampled.append(trial.scope)
+        self.states += outcome.states
+        self.walks += outcome.walks
+
+    def refuse(self, reason: str) -> None:
+        """Record that the model does not accept a scope."""
+        if self.reason == NOT_SEARCHED or self.problem is Grade.REFUSED:
+            self.problem = Grade.REFUSED
+            self.reason = reason
+
+    @property
+    def finding(self) -> Finding | None:
+        """The worst one."""
+        return min(self.findings, key=lambda finding: bool(finding.limit), default=None)
+
+    @property
+    def grade(self) -> Grade:
+        """The worst result."""
+        finding = self.finding
+        if finding and not finding.limit:
+            return Grade.ERROR if finding.is_error else Grade.BUG
+        if self.error:
+            return Grade.ERROR
+        if finding and self.name != COMBINATIONS:
+            return Grade.ERROR if finding.is_error else Grade.LIMIT
+        if self.held is not None:
+            return Grade.HOLDS
+        return Grade.SAMPLED if self.sampled else self.problem
+
+
+@attrs.define
+class Table:
+    """All rows. The first is the base scope."""
+
+    space: Space
+    base: Report
+    rows: list[Row]
+    #: The names of the properties that can be violated, including optional ones.
+    properties: list[str]
+    notes: list[str] = attrs.field(factory=list)
+    is_interrupted: bool = False
+
+    @property
+    def findings(self) -> list[Finding]:
+        """Each finding once, with those that fail the check first."""
+        distinct = dict.fromkeys(finding for row in self.rows for finding in row.findings)
+        return sorted(distinct, key=lambda finding: bool(finding.limit))
+
+    @property
+    def failures(self) -> list[Finding]:
+        """The findings within the claim of the model."""
+        return [finding for finding in self.findings if not finding.limit]
+
+    @property
+    def unsearched(self) -> list[Row]:
+        """The claimed rows for which there was no time."""
+        rows = [row for row in self.rows if row.is_claimed and row.name != COMBINATIONS]
+        return [r for r in rows if r.grade is Grade.UNDETERMINED and r.reason == NOT_SEARCHED]
+
+    @property
+    def verdict(self) -> Conclusion:
+        """It is "passed" if the base scope holds, and nothing within the claim is violated."""
+        if any(not finding.is_error for finding in self.failures):
+            return "violated"
+        if self.failures or any(row.error and row.is_error_claimed for row in self.rows):
+            return "error"
+        if self.base.verdict is Verdict.VACUOUS:
+            return "vacuous"
+        if self.is_interrupted or self.unsearched or self.base.verdict is not Verdict.HOLDS:
+            return "undetermined"
+        return "passed"
+
+    @property
+    def exit_code(self) -> int:
+        """The exit code of `check --deep`."""
+        if self.is_interrupted:
+            return INTERRUPTED
+        match self.verdict:
+            case "passed":
+                return 0
+            case "error":
+                return ModelError.exit_code
+            case "violated":
+                violated = [each.result.property for each in self.failures if not each.is_error]
+                is_stuck = all(prop.is_progress for prop in violated)
+                return STUCK if is_stuck else EXIT[Verdict.VIOLATED]
+        return EXIT[Verdict(self.verdict)]
+
+    def failure_text(self, finding: Finding) -> str:
+        """A finding as a clause: "one_leader fails with a crash and a restart"."""
+        subject = "the model raises an exception" if finding.is_error else f"{finding.name} fails"
+        if finding.trial.scope == Scope():
+            return f"{subject} in the base scope"
+        causes = causes_in(self.space, finding.trial.scope)
+        return f"{subject} with {causes}" if causes else f"{subject} without any fault"
+
+    def detail(self, row: Row) -> str:
+        """The scope or the reason that goes with the grade of a row."""
+        grade = row.grade
+        if grade in (Grade.BUG, Grade.LIMIT, Grade.ERROR):
+            finding = row.finding
+            if finding is None or (row.error and finding.limit):
+                return row.error.partition("\n")[0]
+            return self.failure_text(finding)
+        if grade is Grade.HOLDS:
+            assert row.held is not None
+            text = self._scope_text(row.held)
+            return f"{text}; not shown for {listed(row.unshown)}" if row.unshown else text
+        if grade is not Grade.SAMPLED:
+            return row.reason
+        counts = [counted(row.states, "states")] if row.states else []
+        if row.walks:
+            counts.append(counted(row.walks, "walks"))
+        where = self._scope_text(row.sampled[-1])
+        if row.name == COMBINATIONS:
+            where = counted(len(row.sampled), "scopes")
+        return f"{where} ({listed(counts)})"
+
+    def _scope_text(self, scope: Scope) -> str:
+        return "the base scope" if scope == Scope() else changes_in(self.space, scope)
+
+    def conclusion(self) -> str:
+        """The sentences after the verdict."""
+        if self.failures:
+            text = "; ".join(map(self.failure_text, self.failures))
+            return f"{text[0].upper()}{text[1:]}." if text.startswith("the ") else f"{text}."
+        if errors := [row for row in self.rows if row.error and row.is_error_claimed]:
+            return f"The model is invalid in the row {errors[0].title!r}: {errors[0].error}"
+        if self.is_interrupted:
+            return "The check was interrupted, and had found no violation within the claim."
+        if self.base.verdict is not Verdict.HOLDS:
+            return (
+                f"No violation was found, but the base scope is not shown: {self.rows[0].reason}."
+            )
+        if self.unsearched:
+            titles = listed([row.title for row in self.unsearched])
+            return f"No violation was found, but these were not searched: {titles}. Raise --time-limit."
+        return (
+            f"The base scope holds, and no tolerated fault was seen to break it. {self._counts()}"
+        )
+
+    def _counts(self) -> str:
+        phrases = {
+            Grade.HOLDS: "holding up to their scopes",
+            Grade.SAMPLED: "only sampled",
+            Grade.LIMIT: "with a limit",
+            Grade.ERROR: "with an error beyond the claim",
+            Grade.REFUSED: "refused",
+            Grade.VACUOUS: "vacuous",
+            Grade.UNDETERMINED: "unknown",
+        }
+        grades = [row.grade for row in self.rows]
+        parts = [f"{grades.count(g)} {words}" for g, words in phrases.items() if g in grades]
+        return f"Rows: {', '.join(parts)}."

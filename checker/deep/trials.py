@@ -1,0 +1,133 @@
+"""One search of a deep check, and its outcome as plain data."""
+
+from collections.abc import Callable
+from typing import Any, NamedTuple
+
+from splitbrain.checks.check import check
+from splitbrain.checks.plan import Plan
+from splitbrain.checks.report import Report, Result
+from splitbrain.deep.claim import lacks_majority
+from splitbrain.deep.space import Scope, Space
+from splitbrain.errors import ModelError, UnsoundError, UsageError
+from splitbrain.search.api import DEFAULT_WALKS, ENDLESS, Limits
+from splitbrain.search.monitor import Verdict
+from splitbrain.search.request import REDUCTIONS, Engine
+
+#: The work of building a system, of starting an engine and of confirming a search.
+SETUP_WORK = 6_000
+#: In a smaller search, the passes and the verification of reductions cost more than they save.
+WORK_FOR_REDUCTIONS = 100_000
+#: The time limit of a hunt that has none, which would otherwise get the default one.
+_NO_TIME_LIMIT_SECONDS = 1e9
+
+
+class Resources(NamedTuple):
+    """What the user's options allow a trial. Results depend only on `reductions`, unless a limit on
+    memory (in bytes) or time is reached."""
+
+    engine: Engine = "auto"
+    reductions: frozenset[str] = frozenset(REDUCTIONS)
+    memory: int | None = None
+    seconds: float | None = None
+
+
+class Trial(NamedTuple):
+    """A search of some properties in a scope. seed: that of a hunt; None for an exhaustive search."""
+
+    scope: Scope
+    properties: tuple[str, ...]
+    work: int
+    seed: int | None = None
+
+    @property
+    def is_hunt(self) -> bool:
+        return self.seed is not None
+
+    def plan(self, space: Space, resources: Resources) -> Plan:
+        """The plan of this search, which has one thread."""
+        plan = space.plan(self.scope, self.properties)
+        seconds = resources.seconds
+        if self.seed is not None:
+            if seconds is None:
+                seconds = _NO_TIME_LIMIT_SECONDS
+            limits = Limits(None, None, seconds, resources.memory, ENDLESS, self.work)
+            return plan.searched(search="hunt", seed=self.seed, limits=limits)
+        # The work is tested between levels, and a single level may be huge.
+        limits = Limits(self.work, None, seconds, resources.memory, DEFAULT_WALKS, self.work)
+        reduce = resources.reductions if self.work >= WORK_FOR_REDUCTIONS else frozenset[str]()
+        return plan.searched(engine=resources.engine, reduce=reduce, limits=limits)
+
+
+class Outcome(NamedTuple):
+    """The result of a trial."""
+
+    work: int = SETUP_WORK
+    states: int = 0
+    walks: int = 0
+    #: Whether every state was visited, and whether a signal or a lack of time or memory ended it.
+    is_complete: bool = False
+    is_halted: bool = False
+    is_interrupted: bool = False
+    #: The property with the shortest counterexample, which may be NO_FAILURE, or "".
+    violated: str = ""
+    lacks_majority: bool = False
+    #: The properties that neither hold nor are violated, each with its verdict and the reason.
+    unshown: tuple[tuple[str, str, str], ...] = ()
+    #: The names of the faults that the scope allows but that never occurred.
+    missing: tuple[str, ...] = ()
+    has_synced: bool = False
+    #: Why the search was not allowed, or how the model has broken the rules without a run.
+    refusal: str = ""
+    error: str = ""
+
+
+def worst_result(report: Report) -> Result | None:
+    """The violation to report. One that is no lack of progress without a majority comes first."""
+    violated = [result for result in report.decisive if result.verdict is Verdict.VIOLATED]
+    return min(violated, key=lambda result: lacks_majority(report, result), default=None)
+
+
+def outcome_of(report: Report) -> Outcome:
+    """Summarise a search."""
+    exploration = report.exploration
+    result = worst_result(report)
+    unshown = [
+        (each.property.name, str(each.verdict), each.reason)
+        for each in report.results
+        if each.verdict in (Verdict.VACUOUS, Verdict.UNDETERMINED)
+    ]
+    return Outcome(
+        work=SETUP_WORK + report.tally.work,
+        states=exploration.counts.distinct,
+        walks=exploration.counts.walks,
+        is_complete=exploration.complete,
+        is_halted=exploration.halted,
+        is_interrupted=exploration.interrupted,
+        violated=result.property.name if result else "",
+        lacks_majority=bool(result and lacks_majority(report, result)),
+        unshown=tuple(unshown),
+        missing=tuple(report.missing),
+        has_synced=report.system.model_cache.has_synced(),
+    )
+
+
+def search(space: Space, trial: Trial, resources: Resources, tick: Callable[[], None]) -> Report:
+    """Run a trial. tick: called now and then. Raises the errors of `check`."""
+    return check(trial.plan(space, resources), lambda counts: tick())
+
+
+def run_trial(
+    space: Space, trial: Trial, resources: Resources, tick: Callable[[], None]
+) -> Outcome:
+    """Run a trial, and turn the errors that are due to its scope into outcomes."""
+    try:
+        return outcome_of(search(space, trial, resources, tick))
+    except (UsageError, UnsoundError) as error:
+        return Outcome(refusal=str(error))
+    except ModelError as error:
+        return Outcome(error=str(error))
+
+
+def as_tuples(value: Any) -> Any:
+    """Restore the tuples of a trial or an outcome that has passed through JSON."""
+    return tuple(map(as_tuples, value)) if isinstance(value, list) else value

@@ -1,0 +1,124 @@
+"""`@tolerates`: the faults under which a model claims that its properties hold."""
+
+from collections.abc import Callable, Iterable, Mapping
+from typing import Any, TypeVar
+
+import attrs
+
+from splitbrain.errors import ModelError
+from splitbrain.spec.protocol import Protocol
+from splitbrain.spec.shorthands import name_of
+
+M = TypeVar("M", bound=type[Protocol[Any]])
+
+#: Attribute of a model class: its `Tolerance`. No field or method of an author has this name.
+_ATTRIBUTE = "__splitbrain_tolerance__"
+
+
+@attrs.frozen
+class Tolerance:
+    """The arguments of `tolerates`. A deep check validates the names in them."""
+
+    faults: tuple[str, ...] = ()
+    limits: Mapping[str, str] = attrs.field(factory=dict)
+    properties: tuple[str, ...] = ()
+    bounds: Mapping[str, tuple[Any, ...]] = attrs.field(factory=dict)
+
+
+def tolerates(
+    *faults: str,
+    limits: Mapping[str, str] | None = None,
+    properties: Iterable[Any] = (),
+    bounds: Mapping[str, Iterable[Any]] | None = None,
+) -> Callable[[M], M]:
+    """Declare, above `@frozen`, what a model claims to survive in a deep check.
+
+    Without it, a model claims crashes, restarts, partitions, pauses and the faults of its own
+    environment. It also claims the loss of unflushed writes if it ever syncs, and lost messages,
+    duplicates and false suspicions if its network or detector allows them. A violation beyond the
+    claim is a limit, and does not fail the check. A subclass inherits the declaration, unless it
+    has its own.
+
+    Args:
+        *faults: Further faults that it claims, such as `"lost_disks"`.
+        limits: The reason for each exception to the claim, by its conditions. These are separated
+            by commas, and must all be met. A condition is a fault, a comparison such as
+            `crashes>1`, `nodes=2` or `mode!=safe`, or a property. If it names properties, the
+            limit applies only to those.
+        properties: The properties, or their names, that are not default ones only because of their
+            cost. A deep check includes them.
+        bounds: The values that a deep check may give to a `bound` or to `nodes`, if the usual ones
+            do not suit. With `()`, it keeps its value.
+
+    Returns:
+        A decorator for the class of a model.
+
+    Example:
+        ```python
+        from attrs import frozen
+
+        from splitbrain import tolerates
+        from splitbrain.models.paxos.model import Paxos
+
+        @tolerates("failed_disks", limits={"lost_disks": "An acceptor forgets its promises."})
+        @frozen
+        class MyPaxos(Paxos):
+            pass
+        ```
+    """
+    for fault in faults:
+        if not isinstance(fault, str):
+            raise ModelError(
+                f'tolerates takes the names of faults, not {fault!r}: write @tolerates("pauses")'
+            )
+    tolerance = Tolerance(faults, _limits(limits), _names(properties), _bounds(bounds))
+
+    def declare(cls: M) -> M:
+        if not (isinstance(cls, type) and issubclass(cls, Protocol)):
+            raise ModelError(f"@tolerates is above {name_of(cls)}: put it above the model's class")
+        if _ATTRIBUTE in vars(cls):
+            raise ModelError(f"{cls.__name__} has @tolerates twice: combine them")
+        setattr(cls, _ATTRIBUTE, tolerance)
+        return cls
+
+    return declare
+
+
+def _limits(limits: Any) -> dict[str, str]:
+    if limits is None:
+        return {}
+    example = 'write limits={"pauses": "the reason"}'
+    if not isinstance(limits, Mapping):
+        raise ModelError(f"tolerates: limits is {limits!r}: {example}")
+    for conditions, reason in limits.items():
+        if not (isinstance(conditions, str) and isinstance(reason, str) and reason.strip()):
+            raise ModelError(
+                f"tolerates: the limit {conditions!r} is not a text with a reason: {example}"
+            )
+    return dict(limits)
+
+
+def _names(properties: Any) -> tuple[str, ...]:
+    if not _is_collection(properties):
+        raise ModelError(f"tolerates: properties is {name_of(properties)!r}: write a tuple, (one,)")
+    return tuple(map(name_of, properties))
+
+
+def _bounds(bounds: Any) -> dict[str, tuple[Any, ...]]:
+    if bounds is None:
+        return {}
+    if not (isinstance(bounds, Mapping) and all(map(_is_collection, bounds.values()))):
+        raise ModelError(f'tolerates: bounds is {bounds!r}: write bounds={{"nodes": (3, 5)}}')
+    return {name: tuple(values) for name, values in bounds.items()}
+
+
+def _is_collection(value: Any) -> bool:
+    return isinstance(value, Iterable) and not isinstance(value, str)
+
+
+def declared_tolerance(model: type) -> tuple[type, Tolerance]:
+    """The class from which a model has its declaration, and that declaration."""
+    for cls in model.__mro__:
+        if _ATTRIBUTE in vars(cls):
+            return cls, vars(cls)[_ATTRIBUTE]
+    return model, Tolerance()
