@@ -285,14 +285,19 @@ class _Schedule:
         row = climb.row
         if not climb.scopes or row.error or any(not finding.limit for finding in row.findings):
             return []
+        has_grade = bool(row.findings or row.sampled or row.held is not None)
+        if has_grade and self._has_failure():
+            # The user should see the violation soon.
+            return []
         scope = climb.scopes[0]
         claimed, others = self._split(scope)
         if climb.step.fault and not climb.step.rules:
             # The base scope has this fault, and another row has the optional properties.
             return [self._required(scope)]
         groups = [tuple(name for name in claimed if name not in climb.excused)]
-        has_result = row.findings or row.held == climb.ladder.alone
-        if not (self._effort.is_short or has_result):
+        # Beyond the claim, a row needs only one result. The work is better spent within it.
+        has_result = bool(row.findings) or row.held in (climb.ladder.alone, climb.ladder.added)
+        if not (self._effort.is_short or has_result or row.walks):
             groups.append(others)
         return [names for names in groups if names]
 

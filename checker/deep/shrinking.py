@@ -173,12 +173,10 @@ class Shrinker:
     def _find(self, finding: Finding, scope: Scope, *, has_evidence: bool) -> Finding | None:
         """Search a scope for the violation of a finding."""
         names = finding.trial.properties if finding.is_error else (finding.name,)
-        work = SHRINKING_WORK
-        if has_evidence or not finding.trial.is_hunt:
-            work = max(work, finding.trial.work)
-        if has_evidence:
-            work = max(work, EVIDENCE_FACTOR * SHRINKING_WORK)
-        trials = [Trial(scope, names, SHRINKING_WORK if finding.trial.is_hunt else work)]
+        work = EVIDENCE_FACTOR * SHRINKING_WORK if has_evidence else SHRINKING_WORK
+        trials = [Trial(scope, names, SHRINKING_WORK)]
+        if not finding.trial.is_hunt and (has_evidence or finding.result.property.is_progress):
+            trials.append(Trial(scope, names, max(finding.trial.work, SHRINKING_WORK)))
         if not finding.result.property.is_progress:
             trials.append(Trial(scope, names, work, seed=0))
         for trial in trials:
