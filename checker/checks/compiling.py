@@ -83,6 +83,8 @@ def search_and_optimise(task: Task, search: Callable[[Task], T]) -> tuple[T, flo
     waited = 0.0
     patience = 0.0 if is_optimisation_due() else ONE_SEARCH_SECONDS
     is_pending = limit is None or limit >= MIN_TIME_LIMIT_SECONDS
+    # Neither does one with a limit on its work, which is mostly spent on calls to the model.
+    is_pending &= task.request.limits.work is None
 
     def progress(counts: Counts) -> None:
         nonlocal is_pending, waited

@@ -21,6 +21,10 @@ RESIZE_PROBABILITY = 0.35
 SWITCH_PROBABILITY = 0.4
 #: The probability that the faults of the base scope stay.
 KEEP_PROBABILITY = 0.5
+#: The widest scopes have each fault of at least this weight this often.
+WIDE_WEIGHT = 3
+WIDE_FAULT_COUNT = 2
+MAX_WIDE_SCOPES = 3
 
 
 def pairs(space: Space, costs: Mapping[Step, int]) -> Iterator[tuple[int, Scope]]:
@@ -44,6 +48,33 @@ def _can_combine(first: Step, second: Step) -> bool:
     return first.parameters.keys().isdisjoint(second.parameters)
 
 
+def widest(space: Space, steps: Sequence[Step]) -> list[Scope]:
+    """High bounds and several of the commonest faults, with each value of a bound such as `start`.
+
+    A bug that needs many rounds of a protocol is out of reach of most random combinations.
+    """
+    chosen = []
+    choices = []
+    for step in steps:
+        if step.fault:
+            if step.fault.weight >= WIDE_WEIGHT:
+                chosen += [step] * WIDE_FAULT_COUNT
+        elif _rises(space, step):
+            chosen += [step] * max(RISES)
+        elif any(isinstance(value, str) for value in step.parameters.values()):
+            choices.append([step])
+    return [
+        combined(space, [*chosen, *choice], keeps_faults=True)
+        for choice in [[], *choices][:MAX_WIDE_SCOPES]
+    ]
+
+
+def _rises(space: Space, step: Step) -> bool:
+    """Whether a step raises a number that is not 0."""
+    values = [getattr(space.protocol, name) for name in step.parameters]
+    return step.is_repeatable and 0 not in values
+
+
 def drawn(space: Space, steps: Sequence[Step], number: int) -> Scope:
     """A random combination of some of the steps, which depends only on its number."""
     random = Random(number)
@@ -54,7 +85,7 @@ def drawn(space: Space, steps: Sequence[Step], number: int) -> Scope:
             alternatives[(*step.parameters, *step.rules)].append(step)
     for (name,), values in alternatives.items():
         step = random.choice(values)
-        if step.is_repeatable and getattr(space.protocol, name, None) != 0:
+        if _rises(space, step):
             chosen += [step] * random.choice(RISES)
         elif random.random() < (RESIZE_PROBABILITY if name == "nodes" else SWITCH_PROBABILITY):
             chosen.append(step)

@@ -36,12 +36,14 @@ BASE_WORK = 3_000_000
 MAX_MEMORY_BYTES = 2 << 30
 
 #: The shares of the remaining work for each round of exhaustive searches of single steps.
-ROW_SHARES = (0.18, 0.2, 0.15)
+ROW_SHARES = (0.15, 0.15, 0.1)
 #: The share for hunts in the steps that those have not completed.
-ROW_HUNT_SHARE = 0.25
+ROW_HUNT_SHARE = 0.2
 #: The share for exhaustive searches of two steps, without and with a property that needs them.
 PAIR_SHARE = 0.15
 PROGRESS_PAIR_SHARE = 0.35
+#: The share for hunts in the widest scopes. The rest is for random combinations.
+WIDE_HUNT_SHARE = 0.35
 #: The least work of a search, and the work of one hunt in a combination.
 MIN_WORK = 12_000
 HUNT_WORK = 45_000
@@ -407,6 +409,11 @@ class _Schedule:
 
     def _hunt_combinations(self) -> None:
         steps = [climb.step for climb in self._usable_steps()]
+        scopes = combinations.widest(self._space, steps)
+        work = int(WIDE_HUNT_SHARE * self._remaining_work) // len(scopes)
+        if work >= MIN_WORK and not self._has_failure():
+            trials = [self._hunt_in(scope, work, next(self._seeds)) for scope in scopes]
+            self._run_combinations([trial for trial in trials if trial])
         while self._remaining_work >= MIN_WORK and not (self._has_failure() or self._is_over()):
             work = min(HUNT_WORK, self._remaining_work)
             size = min(self._remaining_work // work, HUNTS_PER_ROUND)
@@ -418,12 +425,18 @@ class _Schedule:
     def _drawn_hunt(self, steps: list[Step], work: int) -> Trial | None:
         for seed in islice(self._seeds, MAX_DRAWS):
             scope = combinations.drawn(self._space, steps, seed)
-            names = self._claimed(scope)
-            # A hunt ends at its first violation, and would mostly end at such an expected one.
-            if names and may_lose_majority(self._space.plan(scope)):
-                names = tuple(name for name in names if name not in self._excused)
-            if names and (names := self._huntable(scope, names)):
-                return Trial(scope, names, work, seed)
+            if trial := self._hunt_in(scope, work, seed):
+                return trial
+        return None
+
+    def _hunt_in(self, scope: Scope, work: int, seed: int) -> Trial | None:
+        """Returns None if the scope has no claimed property that a hunt can violate."""
+        names = self._claimed(scope)
+        # A hunt ends at its first violation, and would mostly end at such an expected one.
+        if names and may_lose_majority(self._space.plan(scope)):
+            names = tuple(name for name in names if name not in self._excused)
+        if names and (names := self._huntable(scope, names)):
+            return Trial(scope, names, work, seed)
         return None
 
     def _run_combinations(self, trials: list[Trial]) -> list[Trial]:

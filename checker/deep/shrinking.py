@@ -21,9 +21,11 @@ from splitbrain.search.monitor import Monitor
 from splitbrain.search.shortening import Symptom, transplanted
 from splitbrain.semantics.shares import is_unlimited
 
-#: The work of each search in a smaller scope, and the factor if the known run fits into that scope.
+#: The work of each search in a smaller scope, and its factors if the known run fits into that scope,
+#: or else if the violation is a bug that needed a hunt.
 SHRINKING_WORK = 25_000
 EVIDENCE_FACTOR = 8
+DEEP_BUG_FACTOR = 5
 
 
 @attrs.define(eq=False)
@@ -173,7 +175,12 @@ class Shrinker:
     def _find(self, finding: Finding, scope: Scope, *, has_evidence: bool) -> Finding | None:
         """Search a scope for the violation of a finding."""
         names = finding.trial.properties if finding.is_error else (finding.name,)
-        work = EVIDENCE_FACTOR * SHRINKING_WORK if has_evidence else SHRINKING_WORK
+        work = SHRINKING_WORK
+        if has_evidence:
+            work *= EVIDENCE_FACTOR
+        elif finding.trial.is_hunt and not self.limit_of(finding):
+            # A bug that only a hunt has reached is as deep in the smaller scope.
+            work *= DEEP_BUG_FACTOR
         trials = [Trial(scope, names, SHRINKING_WORK)]
         if not finding.trial.is_hunt and (has_evidence or finding.result.property.is_progress):
             trials.append(Trial(scope, names, max(finding.trial.work, SHRINKING_WORK)))

@@ -42,6 +42,7 @@ from splitbrain import (
     request,
     timeout,
     to,
+    tolerates,
     upon,
 )
 from splitbrain.properties import consensus as promised
@@ -151,6 +152,12 @@ class MultiPaxosView(LeaderView, ConsensusView):
     """The view of a replica."""
 
 
+@tolerates(
+    limits={
+        "unflushed_writes": "The model takes each write to be on disk before its reply.",
+        "lost_disks": "An acceptor that loses its promises and votes lets a second value be chosen.",
+    },
+)
 @frozen
 class MultiPaxos(Protocol[R]):
     #: The highest ballot number.

@@ -30,7 +30,19 @@ from typing import Any
 
 from attrs import asdict, evolve, frozen
 
-from splitbrain import Budget, Environment, Id, Outcome, Outcomes, poll, request, timeout, to, upon
+from splitbrain import (
+    Budget,
+    Environment,
+    Id,
+    Outcome,
+    Outcomes,
+    poll,
+    request,
+    timeout,
+    to,
+    tolerates,
+    upon,
+)
 from splitbrain.models.multi_paxos.model import (
     Accept,
     MultiPaxos,
@@ -75,6 +87,14 @@ class ReaderView(MultiPaxosView, ReadView):
     """The view of a replica that serves reads."""
 
 
+@tolerates(
+    limits={
+        "unflushed_writes": "The model takes each write to be on disk before its reply.",
+        "lost_disks": "An acceptor that loses its promises and votes lets a second value be chosen.",
+        "pauses": "A paused replica serves reads under a lease that has expired.",
+        "partitions": "A candidate reads its peers for elapsed time, which a cut prevents.",
+    },
+)
 @frozen
 class MultiPaxosLeases(MultiPaxos[Reader]):
     replica_type = Reader

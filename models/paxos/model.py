@@ -43,6 +43,7 @@ from splitbrain import (
     refines,
     timeout,
     to,
+    tolerates,
     upon,
 )
 from splitbrain.errors import UsageError
@@ -153,6 +154,14 @@ REFINEMENTS = (
 )
 
 
+@tolerates(
+    "partial_partitions",
+    "one_way_partitions",
+    limits={
+        "unflushed_writes": "The model takes each write to be on disk before its reply.",
+        "lost_disks": "An acceptor that loses its promises and votes lets a second value be chosen.",
+    },
+)
 @frozen
 class Paxos(Protocol[Proposer | Acceptor]):
     #: Number of proposers.

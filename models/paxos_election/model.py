@@ -32,6 +32,7 @@ from splitbrain import (
     ids,
     poll,
     to,
+    tolerates,
     upon,
 )
 from splitbrain.properties.consensus import a_value_is_learned, agreement
@@ -91,6 +92,14 @@ def _idle(s: Proposer) -> Proposer:
     return evolve(s, quorum=frozenset(), highest=None, value=None, active=False, learned=None)
 
 
+@tolerates(
+    "partial_partitions",
+    "one_way_partitions",
+    limits={
+        "unflushed_writes": "The model takes each write to be on disk before its reply.",
+        "lost_disks": "An acceptor that loses its promises and votes lets a second value be chosen.",
+    },
+)
 @frozen
 class PaxosElection(Protocol[Proposer | Acceptor]):
     #: Number of proposers.

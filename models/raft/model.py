@@ -51,6 +51,7 @@ from splitbrain import (
     request,
     timeout,
     to,
+    tolerates,
     upon,
 )
 from splitbrain.models.raft.server import (
@@ -89,6 +90,17 @@ __all__ = [
 ]
 
 
+@tolerates(
+    "partial_partitions",
+    "one_way_partitions",
+    "unflushed_writes",
+    "suspicions",
+    limits={
+        "lost_disks": "A server that loses its vote and log can vote twice, or elect a stale leader.",
+    },
+    properties=("one_vote_per_term", "one_leader_per_term"),
+    bounds={"start": ("fresh", "settled"), "entries": ()},
+)
 @frozen
 class Raft(Servers[S]):
     """Raft's rules. Derived models extend the server state `S`."""

@@ -43,6 +43,7 @@ from splitbrain import (
     poll,
     timeout,
     to,
+    tolerates,
     upon,
 )
 from splitbrain.properties.election import (
@@ -90,6 +91,12 @@ class Server:
     leader: Id | None = None
 
 
+@tolerates(
+    limits={
+        "unflushed_writes": "The model takes each write to be on disk before its reply.",
+        "lost_disks": "A server that loses its vote can vote twice.",
+    },
+)
 @frozen
 class RaftElection(Protocol[Server]):
     #: How many terms the servers and the messages in flight may be apart.

@@ -39,6 +39,7 @@ from splitbrain import (
     durable,
     request,
     timeout,
+    tolerates,
 )
 from splitbrain.errors import UsageError
 from splitbrain.models.raft.model import NOOP, Entry, Raft, Role, Server
@@ -72,6 +73,16 @@ class MemberView(ReplicaView, MembershipView):
     """The view of a server and its configuration."""
 
 
+@tolerates(
+    "partial_partitions",
+    "one_way_partitions",
+    "unflushed_writes",
+    "suspicions",
+    limits={
+        "lost_disks": "A server that loses its vote and log can vote twice, or elect a stale leader.",
+    },
+    bounds={"start": ("fresh", "settled"), "entries": ()},
+)
 @frozen
 class RaftMembership(Raft[Member]):
     start: Literal["fresh", "settled", "figure-8"] = bound("settled")

@@ -45,6 +45,7 @@ from splitbrain import (
     request,
     timeout,
     to,
+    tolerates,
     upon,
 )
 from splitbrain.models.raft.model import NOBODY, NOOP, Raft, RequestVote, Role, Server
@@ -114,6 +115,18 @@ class ReaderView(ReplicaView, ReadView):
     """The view of a server that serves reads."""
 
 
+@tolerates(
+    "partial_partitions",
+    "one_way_partitions",
+    "unflushed_writes",
+    "suspicions",
+    limits={
+        "lost_disks": "A server that loses its vote and log can vote twice, or elect a stale leader.",
+        "pauses, reads=lease": "A paused leader does not notice that its lease has expired.",
+        "partitions, reads=lease": "Followers read the leader's round for elapsed time, which a cut prevents.",
+    },
+    bounds={"start": ("fresh", "settled"), "entries": ()},
+)
 @frozen
 class RaftReads(Raft[Reader]):
     #: How a leader serves reads: after confirmation by a majority, under a lease, or unchecked.

@@ -40,6 +40,7 @@ from splitbrain import (
     durable,
     timeout,
     to,
+    tolerates,
     upon,
 )
 from splitbrain.models.raft.model import AppendEntries, Entry, Raft, Role, Server
@@ -60,6 +61,17 @@ class Compacted(Server):
     base: int = durable(0)
 
 
+@tolerates(
+    "partial_partitions",
+    "one_way_partitions",
+    "unflushed_writes",
+    "suspicions",
+    limits={
+        "lost_disks": "A server that loses its vote and log can vote twice, or elect a stale leader.",
+    },
+    properties=("one_vote_per_term", "one_leader_per_term"),
+    bounds={"start": ("fresh", "settled"), "entries": ()},
+)
 @frozen
 class RaftSnapshots(Raft[Compacted]):
     start: Literal["fresh", "settled", "figure-8"] = bound("settled")

@@ -17,7 +17,7 @@ itself can also be torn; this is omitted.
 
 from attrs import evolve, frozen
 
-from splitbrain import Budget, Environment, Id, Outcome, Outcomes, durable, upon
+from splitbrain import Budget, Environment, Id, Outcome, Outcomes, durable, tolerates, upon
 from splitbrain.models.raft.model import Raft, RequestVote, Server
 
 
@@ -27,6 +27,17 @@ class Voter(Server):
     last: Id | None = durable(None)
 
 
+@tolerates(
+    "partial_partitions",
+    "one_way_partitions",
+    "unflushed_writes",
+    "suspicions",
+    limits={
+        "lost_disks": "A server that loses its vote and log can vote twice, or elect a stale leader.",
+    },
+    properties=("one_leader_per_term",),
+    bounds={"start": ("fresh", "settled"), "entries": ()},
+)
 @frozen
 class RaftVoteRecord(Raft[Voter]):
     #: Term and candidate are written atomically. If not, as in hashicorp/raft, a crash between the

@@ -49,6 +49,7 @@ from splitbrain import (
     bound,
     request,
     to,
+    tolerates,
     upon,
 )
 from splitbrain.models.zab import outcomes
@@ -90,6 +91,18 @@ class Inform:
     txn: Txn
 
 
+@tolerates(
+    "partial_partitions",
+    "one_way_partitions",
+    limits={
+        "lost_disks": "A server that loses its log can help to elect a leader without a commit.",
+        "unflushed_writes": "The model has no separate flush: a lost write stands for forceSync=no.",
+        "drops": "ZAB needs TCP: a gap in a channel goes unnoticed.",
+        "reordering": "ZAB needs TCP: its acknowledgements and commits are cumulative.",
+    },
+    properties=("one_leader_can_commit", "acknowledged_writes_survive"),
+    bounds={"start": ("looking", "established"), "recovery": ()},
+)
 @frozen
 class Zab(Deployed[S]):
     #: The initial state. "looking": there is no leader, and all logs are empty. "established": the

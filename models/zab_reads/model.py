@@ -37,6 +37,7 @@ from splitbrain import (
     meet,
     request,
     timeout,
+    tolerates,
 )
 from splitbrain.models.zab_reads import guarantees
 from splitbrain.models.zab_reads.guarantees import SessionView
@@ -68,6 +69,14 @@ def unforwarded(s: Server) -> list[Request]:
     return [waiting for waiting in s.requests if waiting.position is None]
 
 
+@tolerates(
+    "partial_partitions",
+    "one_way_partitions",
+    limits={
+        "unflushed_writes": "The model takes each write to be on disk before its reply.",
+        "lost_disks": "A server that loses its log can help to elect a leader without a commit.",
+    },
+)
 @frozen
 class ZabReads(Protocol[Server | Session]):
     #: The request that a client sends before each read: none, a sync, or a write to another znode.
