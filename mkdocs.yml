@@ -68,6 +68,7 @@ nav:
       - Refinement: authors/refinement.md
       - Five nodes and more: authors/reductions.md
       - Proofs for any size: authors/proofs.md
+      - Find what breaks a model: authors/deep-check.md
       - Searching: authors/searching.md
       - Coming from TLA+: authors/tla.md
       - Step through a model: authors/stepping.md

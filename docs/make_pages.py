@@ -25,6 +25,7 @@ from unittest.mock import patch
 import attrs
 import click
 
+from splitbrain import deep_check
 from splitbrain.audit.rules import RULES
 from splitbrain.catalogue.catalogue import KINDS, read
 from splitbrain.checks.combinations import REFUSED, Rule
@@ -38,6 +39,7 @@ from splitbrain.configuration.rules.assumptions import DENIALS
 from splitbrain.configuration.rules.causes import SHARED, SPECIFIC
 from splitbrain.configuration.scenarios import DEEP_ROWS
 from splitbrain.configuration.schema import SettingSpec
+from splitbrain.deep.faults import FAULTS
 from splitbrain.failures.systems import GROUP, installed_systems
 from splitbrain.loading.registry import Model, find, installed
 from splitbrain.properties import views as families
@@ -381,13 +383,29 @@ def output(arguments: str) -> str:
     return "\n".join(("```text", *wrapped, "```\n"))
 
 
+def survival(names: str) -> str:
+    """Write the grade of each model under each fault, and the reasons for its limits."""
+    reports = {name: deep_check(find(name).build({})) for name in names.split()}
+    rows = []
+    for fault in FAULTS:
+        grades = [report.grades.get(fault.name, "") for report in reports.values()]
+        if any(grades):
+            rows.append([fault.title, *("**fails**" if g == "limit" else g for g in grades)])
+    reasons = []
+    for name, report in reports.items():
+        report.assert_passes()
+        limits = dict.fromkeys(violation.limit for violation in report.violations)
+        reasons.append(f"- {code(name)}: {' '.join(limits)}\n")
+    return table(["fault", *map(code, reports)], rows) + "\n" + "".join(reasons)
+
+
 MODEL_PARTS = {part.__name__: part for part in (knobs, catalogue, views)}
 PARTS = {
     part.__name__: part
     for part in (
         settings, rules, totals, claim, commands, output,
         counterexample, diagram, ordinary, guesses, causes, denials, exceptions,
-        messages, combinations, source, start,
+        messages, combinations, source, start, survival,
     )
 }  # fmt: skip
 
@@ -397,7 +415,7 @@ def made(page: str, search: bool = False) -> str:
 
     def part(match: re.Match[str]) -> str:
         name, argument = match[2], match[3]
-        if name == "output" and not search:
+        if name in ("output", "survival") and not search:
             return match[0]
         content = (
             MODEL_PARTS[name](find(argument)) if name in MODEL_PARTS else PARTS[name](argument)

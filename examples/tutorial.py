@@ -1,6 +1,6 @@
 """The election of docs/authors/your-own-model.md, before its fix. Try
 
-splitbrain check examples/tutorial.py --crashes 1 --restarts 1
+splitbrain check examples/tutorial.py --deep
 """
 
 from attrs import evolve, frozen

@@ -52,9 +52,11 @@ TIME_LIMITS = (
     "cli.deployment.SECONDS",
     "cli.progress.HINT",
     "cli.progress.PLAIN",
+    "cli.short_look.MAX_SECONDS",
     "cli.status.PLAIN",
     "cli.sweep.SECONDS",
     "configuration.platforms.render.MAX_SECONDS",
+    "deep.workers.LATE_SECONDS",
     "failures.searcher.SECONDS",
     "failures.sweeping.SECONDS",
     "runs.explanation.SECONDS",
@@ -144,6 +146,19 @@ def patience(monkeypatch: pytest.MonkeyPatch) -> None:
     for name in TIME_LIMITS:
         monkeypatch.setattr(f"splitbrain.{name}", 1_800.0)
     monkeypatch.setattr("splitbrain.semantics.watchdog.GRACE", 30.0)
+
+
+@pytest.fixture(autouse=True)
+def brief_deep_checks(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) -> None:
+    """Save seconds in each check of a test's own model, unless the test asks for `full_work`."""
+    if "full_work" not in request.fixturenames:
+        monkeypatch.setattr("splitbrain.deep.schedule.DEEP_WORK", 150_000)
+        monkeypatch.setattr("splitbrain.cli.short_look.short_look", lambda *arguments: None)
+
+
+@pytest.fixture
+def full_work() -> None:
+    """Let a deep check, and the short look after a plain one, do what they do for a user."""
 
 
 @pytest.fixture(autouse=True)

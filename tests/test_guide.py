@@ -8,6 +8,7 @@ from typing import Any
 
 import pytest
 
+from splitbrain import check
 from tests.support.cli_samples import Command
 from tests.support.places import ROOT
 
@@ -59,7 +60,7 @@ def test_the_examples_of_properties_apply_to_the_tutorial() -> None:
     expected = dict.fromkeys(("votes_are_final", "one_winner", "no_two_leaders"), "holds")
     expected |= dict.fromkeys(("ends_with_a_leader", "leader_is_possible"), "violated")
     names["Election"].properties = tuple(names[name] for name in expected)
-    report = names["check"](names["Election"](), crashes=1, restarts=1, go_on=True)
+    report = check(names["Election"](), crashes=1, restarts=1, go_on=True)
     assert report.verdicts == expected
 
 

@@ -73,7 +73,7 @@ def test_generated_pages_match_the_models() -> None:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("page", PAGES, ids=lambda page: page.name)
-def test_pages_match_the_output_of_their_commands(page):
+def test_pages_match_the_output_of_their_commands(page, full_work):
     text = page.read_text(encoding="utf-8")
     assert runpy.run_path(str(ROOT / "docs/make_pages.py"))["made"](text, search=True) == text
 

@@ -21,7 +21,7 @@ MODEL = '''\
 Each node asks all others for their vote, and leads with the votes of a majority.
 
     splitbrain check {name}.py
-    splitbrain check {name}.py --crashes 1 --restarts 1
+    splitbrain check {name}.py --deep
 
 Your own algorithm may also need these, from splitbrain:
 
@@ -30,6 +30,8 @@ Your own algorithm may also need these, from splitbrain:
     @timeout(limit=lambda s: s.term < 2) a bound on whatever grows
     @request                             a client's request, on (self, s), with --requests 1
     @upon(Suspect)                       a peer has failed, on (self, s, peer), with --detector perfect
+    terms: int = bound(2)                a parameter of the model that --deep may raise
+    @tolerates(limits={{"pauses": "why"}}) above the model: a fault that it is not meant to survive
     @invariant                           a property of (views), or of (views, world) to see world.down
 """
 
@@ -88,15 +90,15 @@ class {title}(Protocol[Node]):
 '''
 
 MODEL_TEST = '''\
-"""The default properties of {title} hold despite a crash, and none is vacuous."""
+"""The properties of {title} hold, and survive the faults that it tolerates."""
 
 from {name} import {title}
 
-from splitbrain import check
+from splitbrain import deep_check
 
 
 def test_default_properties():
-    check({title}(nodes=3), crashes=1, restarts=1).assert_holds()
+    deep_check({title}()).assert_passes()
 '''
 
 LOCK = '''\

@@ -47,6 +47,8 @@ WIDE_HUNT_SHARE = 0.35
 #: The least work of a search, and the work of one hunt in a combination.
 MIN_WORK = 12_000
 HUNT_WORK = 45_000
+#: The optional properties get work in proportion to that of the base scope, up to this much.
+MAX_OPTIONAL_WORK = 200_000
 #: A search that did not complete is repeated only with this many times its work.
 RETRY_FACTOR = 3
 #: A step is first tried with lower bounds if the base scope needs more states than this.
@@ -55,6 +57,9 @@ STATES_FOR_LOWER_BOUNDS = 10_000
 MAX_DRAWS = 20
 #: The hunts in one round. A violation ends the check after its round.
 HUNTS_PER_ROUND = 8
+
+Names = tuple[str, ...]
+OPTIONAL = Step("optional_properties", "optional properties")
 
 
 class Effort(NamedTuple):
@@ -136,11 +141,12 @@ class _Schedule:
         self._climbs: list[_Climb] = []
         self._findings: dict[tuple[Scope, bool], Finding] = {}
         #: The complete searches, by their scopes and properties.
-        self._complete: dict[tuple[Scope, tuple[str, ...]], Outcome] = {}
+        self._complete: dict[tuple[Scope, Names], Outcome] = {}
         #: The properties that have failed for lack of a majority.
         self._excused: dict[str, None] = {}
         self._seeds = count()
         self._remaining_work = 0
+        self._optional_work = 0
 
     def _tick(self) -> None:
         self._show(self._activity)
@@ -162,8 +168,9 @@ class _Schedule:
         base = base or self._search_base(plan)
         base_work = self._add_base(base)
         steps = steps_of(space) if not base.exploration.failure else []
-        if len(names) > len([prop for prop in plan.properties if prop.name in names]):
-            steps.insert(0, Step("optional_properties", "optional properties"))
+        if steps and len(names) > len(self._required(Scope())):
+            steps.insert(0, OPTIONAL)
+        self._optional_work = min(RETRY_FACTOR * base_work, MAX_OPTIONAL_WORK)
         is_large = base.exploration.counts.distinct > STATES_FOR_LOWER_BOUNDS
         self._climbs = [self._climb(step, is_large=is_large) for step in steps]
         try:
@@ -259,7 +266,7 @@ class _Schedule:
                 scopes.append(scope)
         return _Climb(row, step, ladder, scopes)
 
-    def _split(self, scope: Scope) -> tuple[tuple[str, ...], tuple[str, ...]]:
+    def _split(self, scope: Scope) -> tuple[Names, Names]:
         """The properties that the model claims in a scope, and the others."""
         plan = self._space.plan(scope)
         names = [prop.name for prop in self._claim.properties(plan)]
@@ -282,7 +289,7 @@ class _Schedule:
         self._activity = "hunts in combinations"
         self._hunt_combinations()
 
-    def _wanted(self, climb: _Climb) -> list[tuple[str, ...]]:
+    def _wanted(self, climb: _Climb) -> list[Names]:
         """The properties of each search of a row's current scope. The first decides its grade."""
         row = climb.row
         if not climb.scopes or row.error or any(not finding.limit for finding in row.findings):
@@ -291,11 +298,7 @@ class _Schedule:
         if has_grade and self._has_failure():
             # The user should see the violation soon.
             return []
-        scope = climb.scopes[0]
-        claimed, others = self._split(scope)
-        if climb.step.fault and not climb.step.rules:
-            # The base scope has this fault, and another row has the optional properties.
-            return [self._required(scope)]
+        claimed, others = self._properties_of(climb, climb.scopes[0])
         groups = [tuple(name for name in claimed if name not in climb.excused)]
         # Beyond the claim, a row needs only one result. The work is better spent within it.
         has_result = bool(row.findings) or row.held in (climb.ladder.alone, climb.ladder.added)
@@ -303,7 +306,17 @@ class _Schedule:
             groups.append(others)
         return [names for names in groups if names]
 
-    def _required(self, scope: Scope) -> tuple[str, ...]:
+    def _properties_of(self, climb: _Climb, scope: Scope) -> tuple[Names, Names]:
+        """Like `_split`. Two kinds of rows are about the base scope, and divide its properties."""
+        claimed, others = self._split(scope)
+        required = self._required(scope)
+        if climb.step is OPTIONAL:
+            return tuple(name for name in claimed if name not in required), ()
+        if not (climb.step.rules or climb.step.parameters):
+            return required, ()
+        return claimed, others
+
+    def _required(self, scope: Scope) -> Names:
         properties = self._space.plan(scope).properties
         return tuple(prop.name for prop in properties if prop.kind != "reachable")
 
@@ -316,10 +329,12 @@ class _Schedule:
                 break
             # Fewer rows get more work each. The last ones are the larger sizes and bounds.
             del wanted[hopeless[-1]]
-        trials = {
-            climb: [Trial(climb.scopes[0], names, work) for names in groups]
-            for climb, groups in wanted.items()
-        }
+        trials = {}
+        for climb, groups in wanted.items():
+            least = (
+                self._optional_work if climb.step is OPTIONAL and not self._effort.is_short else 0
+            )
+            trials[climb] = [Trial(climb.scopes[0], names, max(work, least)) for names in groups]
         self._run_rows(trials)
 
     def _hunt_rows(self, total: int) -> None:
@@ -338,7 +353,7 @@ class _Schedule:
         }
         self._run_rows(trials)
 
-    def _huntable(self, scope: Scope, names: tuple[str, ...]) -> tuple[str, ...]:
+    def _huntable(self, scope: Scope, names: Names) -> Names:
         properties = self._space.plan(scope, names).properties
         return tuple(prop.name for prop in properties if not prop.is_progress)
 
@@ -364,13 +379,9 @@ class _Schedule:
             if not outcome.lacks_majority:
                 climb.scopes.clear()
             return
-        claimed, others = self._split(trial.scope)
+        claimed, others = self._properties_of(climb, trial.scope)
         checked = {*claimed, *others}
         required = {*self._required(trial.scope)} & {*(claimed or others)}
-        if climb.step.fault and not climb.step.rules:
-            checked = required
-        if not climb.step.fault and not (climb.step.rules or climb.step.parameters):
-            required = set()
         row.add(trial, outcome, required, checked)
         if outcome.is_complete or outcome.refusal:
             if trial.scope == climb.ladder.alone and outcome.is_complete:
@@ -385,7 +396,7 @@ class _Schedule:
         climbs = [climb for climb in self._climbs if climb.step.rules or climb.step.parameters]
         return [c for c in climbs if self._is_claimed(c) and c.row.grade is not Grade.REFUSED]
 
-    def _claimed(self, scope: Scope) -> tuple[str, ...]:
+    def _claimed(self, scope: Scope) -> Names:
         return () if self._space.refusal(scope) else self._split(scope)[0]
 
     def _search_pairs(self) -> None:

@@ -61,7 +61,7 @@ class Row:
         elif (action := _FAULT_ACTIONS.get(self.budget)) in outcome.missing:
             self.problem = Grade.VACUOUS
             self.reason = f"no {action} ever happens"
-        elif blocking := [each for each in outcome.unshown if each[0] in required]:
+        elif blocking := _blocking(trial, outcome, required):
             name, verdict, reason = blocking[0]
             self.problem = Grade(verdict)
             self.reason = f"{name}: {reason}"
@@ -103,6 +103,13 @@ class Row:
         if self.held is not None:
             return Grade.HOLDS
         return Grade.SAMPLED if self.sampled else self.problem
+
+
+def _blocking(trial: Trial, outcome: Outcome, required: set[str]) -> list[tuple[str, str, str]]:
+    """The undecided or vacuous properties of a complete search because of which no row holds."""
+    if len(outcome.unshown) == len(trial.properties):
+        return [*outcome.unshown]
+    return [each for each in outcome.unshown if each[0] in required]
 
 
 @attrs.define

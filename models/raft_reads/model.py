@@ -123,7 +123,7 @@ class ReaderView(ReplicaView, ReadView):
     limits={
         "lost_disks": "A server that loses its vote and log can vote twice, or elect a stale leader.",
         "pauses, reads=lease": "A paused leader does not notice that its lease has expired.",
-        "partitions, reads=lease": "Followers read the leader's round for elapsed time, which a cut prevents.",
+        "partitions, reads=lease": "A cut stops the reads that stand for elapsed time.",
     },
     bounds={"start": ("fresh", "settled"), "entries": ()},
 )
