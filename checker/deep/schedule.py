@@ -244,7 +244,7 @@ class _Schedule:
             row.findings.append(self._keep(Finding(trial, base, result)))
         elif base.verdict is Verdict.HOLDS:
             row.held = Scope()
-            self._shrinker.passed |= {(Scope(), name) for name in names}
+            self._shrinker.complete |= {(Scope(), name) for name in names}
             violable = tuple(p.name for p in base.plan.properties if p.kind != "reachable")
             self._complete[Scope(), violable] = outcome._replace(missing=())
         else:
@@ -441,14 +441,16 @@ class _Schedule:
         return None
 
     def _hunt_in(self, scope: Scope, work: int, seed: int) -> Trial | None:
-        """Returns None if the scope has no claimed property that a hunt can violate."""
+        """Returns None if the scope has no claimed property that a hunt could still violate."""
         names = self._claimed(scope)
         # A hunt ends at its first violation, and would mostly end at such an expected one.
         if names and may_lose_majority(self._space.plan(scope)):
             names = tuple(name for name in names if name not in self._excused)
-        if names and (names := self._huntable(scope, names)):
-            return Trial(scope, names, work, seed)
-        return None
+        if names:
+            names = self._huntable(scope, names)
+        if all((scope, name) in self._shrinker.complete for name in names):
+            return None
+        return Trial(scope, names, work, seed)
 
     def _run_combinations(self, trials: list[Trial]) -> list[Trial]:
         """Returns the trials that must be repeated for their other properties."""
@@ -484,7 +486,7 @@ class _Schedule:
                 continue
             if outcome.is_complete:
                 self._complete[trial.scope, trial.properties] = outcome
-                self._shrinker.passed |= {(trial.scope, name) for name in trial.properties}
+                self._shrinker.complete |= {(trial.scope, name) for name in trial.properties}
         return known | outcomes
 
     def _add_failure(self, row: Row, trial: Trial, outcome: Outcome) -> bool:

@@ -76,9 +76,8 @@ class Shrinker:
         self._runner = runner
         self._tick = tick
         self._results: dict[Trial, Finding | None] = {}
-        self._complete: set[tuple[Scope, str]] = set()
-        #: The scopes in which a search has not violated a property, each with its name.
-        self.passed: set[tuple[Scope, str]] = set()
+        #: The scopes in which a complete search has not violated a property, each with its name.
+        self.complete: set[tuple[Scope, str]] = set()
 
     def limit_of(self, finding: Finding) -> str:
         """Why a violation does not fail the check; "" if it does."""
@@ -108,8 +107,6 @@ class Shrinker:
             return found
         for candidate in self._candidates(scope):
             fits = self._fits(finding, candidate)
-            if not fits and (candidate, finding.name) in self.passed:
-                continue
             if found := self._find(finding, candidate, has_evidence=fits):
                 return found
         return None
@@ -187,12 +184,11 @@ class Shrinker:
         if not finding.result.property.is_progress:
             trials.append(Trial(scope, names, work, seed=0))
         for trial in trials:
+            if (scope, finding.name) in self.complete:
+                break
             found = self._search(trial)
             if found and self._is_as_bad(found, finding):
                 return found
-            if (scope, finding.name) in self._complete:
-                break
-        self.passed.add((scope, finding.name))
         return None
 
     def _is_as_bad(self, found: Finding, finding: Finding) -> bool:
@@ -221,9 +217,11 @@ class Shrinker:
         with suppress(UsageError, UnsoundError, ModelError):
             report = search(self._space, trial, resources, self._tick)
             self._runner.is_interrupted |= report.exploration.interrupted
-            if report.exploration.complete:
-                self._complete |= {(trial.scope, name) for name in trial.properties}
             if result := worst_result(report):
                 found = Finding(trial, report, result)
+            elif report.exploration.complete:
+                self.complete |= {
+                    (trial.scope, name) for name in (*trial.properties, NO_FAILURE.name)
+                }
         self._results[trial] = found
         return found

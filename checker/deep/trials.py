@@ -17,6 +17,8 @@ from splitbrain.search.request import REDUCTIONS, Engine
 SETUP_WORK = 6_000
 #: In a smaller search, the passes and the verification of reductions cost more than they save.
 WORK_FOR_REDUCTIONS = 100_000
+#: A large cluster has so many partitions that a state costs more; once more for this many of them.
+CUTS_PER_STATE = 32
 #: The time limit of a hunt that has none, which would otherwise get the default one.
 _NO_TIME_LIMIT_SECONDS = 1e9
 
@@ -53,7 +55,11 @@ class Trial(NamedTuple):
             limits = Limits(None, None, seconds, resources.memory, ENDLESS, self.work)
             return plan.searched(search="hunt", seed=self.seed, limits=limits)
         # The work is tested between levels, and a single level may be huge.
-        limits = Limits(self.work, None, seconds, resources.memory, DEFAULT_WALKS, self.work)
+        states = self.work
+        if plan.environment.budget.partitions:
+            cuts = 2 ** (len(plan.protocol.processes()) - 1)
+            states = max(states // max(cuts // CUTS_PER_STATE, 1), 1)
+        limits = Limits(states, None, seconds, resources.memory, DEFAULT_WALKS, self.work)
         reduce = resources.reductions if self.work >= WORK_FOR_REDUCTIONS else frozenset[str]()
         return plan.searched(engine=resources.engine, reduce=reduce, limits=limits)
 

@@ -1,0 +1,157 @@
+"""`check --deep`, and the short look after a plain check."""
+
+import json
+import shlex
+import signal
+
+import pytest
+from jsonschema import validate
+
+from splitbrain.deep import workers
+from splitbrain.deep.claim import Claim
+from splitbrain.deep.space import Space
+from splitbrain.loading.registry import installed
+from splitbrain.loading.transfer import MARK
+from splitbrain.search.code_digest import code_digest
+from splitbrain.spec.tolerance import declared_tolerance
+from tests.support.elections import DURABLE, FORGETFUL, write_variant
+from tests.support.places import ROOT
+
+TUTORIAL = ROOT / "examples/tutorial.py"
+FEW_ROWS = ("--nodes", 3, "--partitions", 0, "--drops", 0, "--duplicates", 0)
+
+
+def repeats(command, text):
+    """Whether a printed command finds a violation."""
+    return command(*shlex.split(text)[1:]) == 12
+
+
+def test_a_violation_is_shrunk_reported_once_and_repeated_by_its_command(command, tmp_path):
+    out = tmp_path / "bug.trace"
+    result = command.json("check", TUTORIAL, "--deep", *FEW_ROWS, "--out", out)
+    validate(result, json.loads((ROOT / "docs/output.schema.json").read_text()))
+    (finding,) = result["findings"]
+    assert result["exit_code"] == 12
+    assert finding["summary"] == "one_leader fails with a crash and a restart"
+    assert finding["files"] == [str(out)]
+    grades = {row["name"]: row["grade"] for row in result["rows"]}
+    assert (grades["crashes"], grades["restarts"], grades["pauses"]) == ("holds", "bug", "holds")
+    assert repeats(command, finding["command"])
+    assert command("replay", out, "--model", TUTORIAL) in (0, 12)
+
+
+def test_shrinking_removes_the_faults_that_a_violation_does_not_need(command, tmp_path):
+    body = "environment = Environment(budget=Budget(pauses=1))"
+    base = DURABLE.replace("durable(None)", "None")
+    result = command.json("check", write_variant(tmp_path, body, base=base), "--deep", *FEW_ROWS)
+    assert [finding["scope"]["pauses"] for finding in result["findings"]] == [0]
+
+
+def test_the_options_of_the_user_stay_fixed(command):
+    result = command.json("check", TUTORIAL, "--deep", *FEW_ROWS, "--restarts", 0)
+    assert result["verdict"] == "passed"
+    assert [row["name"] for row in result["rows"]] == ["base", "crashes", "pauses", "combinations"]
+
+
+def test_a_bound_rises_and_a_derived_default_follows_it(command, tmp_path):
+    body = """\
+slack: int = bound(0)
+quorum: int = field(default=Factory(lambda m: m.nodes // 2 + 1 - m.slack, takes_self=True))
+@upon(Vote)
+def count(self, s, msg, src):
+    votes = s.votes | {src}
+    return Outcome(evolve(s, votes=votes, leads=len(votes) >= self.quorum))"""
+    above = 'from attrs import Factory, field\n@tolerates(bounds={"nodes": (4,)})'
+    name = write_variant(tmp_path, body, above)
+    result = command.json("check", name, "--deep", *FEW_ROWS[2:], "--crashes", 0, "--pauses", 0)
+    rows = {row["name"]: row for row in result["rows"]}
+    assert rows["slack=1"]["holds_in"]["knobs"]["quorum"] == 1
+    assert rows["nodes=4"]["grade"] in ("holds", "sampled")
+
+
+def test_compare_marks_the_counterexample(command, tmp_path):
+    fixed = write_variant(tmp_path)
+    assert command("check", TUTORIAL, "--deep", *FEW_ROWS, "--compare", fixed) == 12
+    assert "Variant instead of Election" in command.out
+
+
+@pytest.mark.parametrize("can_start", [True, False])
+def test_the_result_does_not_depend_on_the_workers(command, monkeypatch, can_start):
+    arguments = ("check", TUTORIAL, "--deep", *FEW_ROWS, "--restarts", 0)
+    alone = command.json(*arguments, "--workers", 1)
+    monkeypatch.delenv(MARK)
+    monkeypatch.setattr(workers, "MIN_WORKER_BYTES", 1)
+    started = []
+
+    def start(*arguments, start=workers.JobProcess):
+        started.append(arguments)
+        if not can_start:
+            raise PermissionError
+        return start(*arguments)
+
+    monkeypatch.setattr(workers, "JobProcess", start)
+    assert command.json(*arguments, "--workers", 2, "--max-memory", "64G") == alone
+    assert started
+
+
+def test_ctrl_c_prints_the_table_so_far_and_does_not_pass(command, monkeypatch):
+    def interrupting(*arguments, run=workers.run_trial):
+        outcome = run(*arguments)
+        signal.raise_signal(signal.SIGINT)
+        return outcome
+
+    monkeypatch.setattr(workers, "run_trial", interrupting)
+    assert command("check", TUTORIAL, "--deep", "--restarts", 0) == 130
+    assert "not searched" in command.out
+    assert "verdict: undetermined. The check was interrupted" in command.out
+
+
+@pytest.mark.parametrize("option", [("--search", "hunt"), ("--depth", 3), ("--continue",)])
+def test_an_option_for_one_search_is_refused(command, option):
+    assert command("check", TUTORIAL, "--deep", *option) == 2
+    assert f"{option[0]} cannot be combined with --deep" in command.err
+
+
+def test_the_short_look_changes_only_the_verdict_line(command, full_work):
+    assert command("check", TUTORIAL) == 0
+    line = command.out.splitlines()[-1]
+    assert line.startswith("verdict: holds without faults, but fails with a crash and a restart.")
+    assert repeats(command, line.partition("run: ")[2])
+    assert command.json("check", TUTORIAL)["verdict"] == "holds"
+
+
+def test_there_is_no_short_look_if_the_user_chose_the_faults(command, full_work):
+    assert command("check", TUTORIAL, "--pauses", 1) == 0
+    assert "verdict: holds. " in command.out
+    assert "add --deep" in command.out
+
+
+def test_a_failure_of_the_short_look_leaves_the_verdict(command, tmp_path, full_work):
+    assert command("check", write_variant(tmp_path, above='@tolerates("typo")')) == 0
+    assert "Other faults were not tried" in command.out
+
+
+def test_the_declaration_does_not_change_the_digest_of_a_model():
+    declared = FORGETFUL.replace("timeout, to,", "timeout, to, tolerates,")
+    declared = declared.replace(
+        "@frozen\nclass Election", '@tolerates("drops")\n@frozen\nclass Election'
+    )
+    assert code_digest(declared.encode()) == code_digest(FORGETFUL.encode())
+    own = declared.replace("to, tolerates,", "to,")
+    assert code_digest(own.encode()) != code_digest(FORGETFUL.encode())
+
+
+@pytest.mark.parametrize("model", installed(), ids=lambda model: model.name)
+def test_every_shipped_model_has_a_valid_declaration(model):
+    owner, _ = declared_tolerance(model.protocol)
+    assert "__splitbrain_tolerance__" in vars(model.protocol)
+    assert owner is model.protocol
+    Claim(Space(model, model.build({}), {}, {}, (), all_properties=False))
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("variant", ["raft:CountsEarlierTerms", "paxos:AdoptsAnyValue"])
+def test_a_bug_that_needs_higher_bounds_is_found(command, variant, full_work):
+    result = command.json("check", variant, "--deep")
+    assert result["exit_code"] == 12
+    assert repeats(command, result["findings"][0]["command"])

@@ -1,0 +1,180 @@
+"""The rules by which a row of a deep check holds, and by which the check passes."""
+
+import pytest
+
+from splitbrain import deep_check
+from splitbrain.checks.grades import Grade
+from splitbrain.deep.space import Scope
+from splitbrain.deep.table import Row
+from splitbrain.deep.trials import Outcome, Trial
+from splitbrain.errors import ModelError
+from tests.support.elections import DURABLE, build_variant, write_variant
+
+#: Options that leave only the rows about crashes and disks.
+DISKS = {"partitions": 0, "pauses": 0, "drops": 0, "duplicates": 0, "workers": 1}
+SMALL = '@tolerates({}bounds={{"nodes": ()}})'
+SYNCS_CAMPAIGN = """\
+@timeout(when=lambda s: s.voted is None)
+def campaign(self, s):
+    outcome = super().campaign(s)
+    return Outcome(outcome.state, outcome.sends, sync=True)"""
+HALF_IS_ENOUGH = """\
+@upon(Vote)
+def count(self, s, msg, src):
+    votes = s.votes | {src}
+    return Outcome(evolve(s, votes=votes, leads=2 * len(votes) >= self.nodes))"""
+ONLY_SIZES = {**DISKS, "crashes": 0}
+TRIAL = Trial(Scope(rules=(("crashes", 1),)), ("a", "b"), work=1)
+
+
+@pytest.mark.parametrize(
+    ("outcome", "grade"),
+    [
+        (Outcome(states=9, is_complete=True), Grade.HOLDS),
+        (Outcome(states=9), Grade.SAMPLED),
+        (Outcome(walks=9), Grade.SAMPLED),
+        (Outcome(), Grade.UNDETERMINED),
+        (Outcome(refusal="no"), Grade.REFUSED),
+        (Outcome(is_complete=True, missing=("crash",)), Grade.VACUOUS),
+        (Outcome(is_complete=True, unshown=(("a", "vacuous", "why"),)), Grade.VACUOUS),
+        (Outcome(is_complete=True, unshown=(("a", "undetermined", "why"),)), Grade.UNDETERMINED),
+    ],
+)
+def test_a_row_holds_only_after_a_complete_search_that_shows_its_properties(outcome, grade):
+    row = Row("crashes", "crash", "crashes")
+    row.add(TRIAL, outcome, required={"a"}, checked={"a", "b"})
+    assert row.grade is grade
+
+
+def test_a_row_does_not_hold_if_a_default_property_was_left_out():
+    row = Row("crashes", "crash")
+    row.add(TRIAL, Outcome(is_complete=True), required={"a", "c"}, checked={"a", "b", "c"})
+    assert row.grade is not Grade.HOLDS
+
+
+def test_a_row_names_the_optional_properties_that_it_does_not_show():
+    row = Row("crashes", "crash")
+    outcome = Outcome(is_complete=True, unshown=(("b", "vacuous", "why"),))
+    row.add(TRIAL, outcome, required={"a"}, checked={"a", "b", "c"})
+    assert (row.grade, row.unshown) == (Grade.HOLDS, ("b", "c"))
+
+
+def test_faults_of_disks_are_limits_by_default(tmp_path):
+    report = deep_check(build_variant(tmp_path, above=SMALL.format("")), **DISKS)
+    report.assert_passes()
+    assert report.grades["restarts"] is Grade.HOLDS
+    assert report.grades["lost_disks"] is Grade.LIMIT
+    assert report.grades["unflushed_writes"] is Grade.LIMIT
+
+
+def test_a_model_that_ever_syncs_must_survive_unflushed_writes(tmp_path):
+    report = deep_check(build_variant(tmp_path, SYNCS_CAMPAIGN, SMALL.format("")), **DISKS)
+    assert report.grades["unflushed_writes"] is Grade.BUG
+    with pytest.raises(AssertionError, match="--storage write-back"):
+        report.assert_passes()
+
+
+def test_a_declared_fault_must_be_survived(tmp_path):
+    report = deep_check(build_variant(tmp_path, above=SMALL.format('"lost_disks", ')), **DISKS)
+    assert report.verdict == "violated"
+    assert not report
+
+
+@pytest.mark.parametrize(
+    ("conditions", "verdict"),
+    [
+        ("nodes=4", "passed"),
+        ("nodes>3, one_leader", "passed"),
+        ("nodes=5", "violated"),
+        ("nodes=4, pauses", "violated"),
+        # The base scope meets this one, so it would excuse everything.
+        ("nodes>2", "violated"),
+    ],
+)
+def test_a_limit_needs_all_its_conditions(tmp_path, conditions, verdict):
+    above = f'@tolerates(limits={{"{conditions}": "Why."}}, bounds={{"nodes": (4,)}})'
+    report = deep_check(build_variant(tmp_path, HALF_IS_ENOUGH, above), **ONLY_SIZES)
+    assert report.verdict == verdict
+    assert [each.limit for each in report.violations] == ["Why." if report else ""]
+
+
+def test_an_optional_property_is_checked_only_if_it_is_declared(tmp_path):
+    body = "properties = (one_leader, nobody)\ndef promises(self):\n    return (one_leader,)"
+    nobody = "@invariant()\ndef nobody(nodes):\n    return not any(n.leads for n in nodes)\n"
+    for declared, verdict in (("", "passed"), ('properties=("nobody",), ', "violated")):
+        folder = tmp_path / verdict
+        folder.mkdir()
+        model = build_variant(folder, body, nobody + SMALL.format(declared))
+        assert deep_check(model, **ONLY_SIZES).verdict == verdict
+
+
+def test_an_exception_within_the_claim_fails_the_check(tmp_path, command):
+    body = """\
+@upon(Vote)
+def count(self, s, msg, src):
+    assert s.votes
+    return super().count(s, msg, src)"""
+    assert command("check", write_variant(tmp_path, body), "--deep", "--nodes", 3) == 75
+    assert "raises an exception with a crash and a restart" in command.out
+
+
+def test_a_refused_size_is_shown_and_does_not_fail_the_check(tmp_path):
+    body = 'def objection(self, environment):\n    return "" if self.nodes == 3 else "only three"'
+    report = deep_check(build_variant(tmp_path, body), **ONLY_SIZES)
+    report.assert_passes()
+    assert report.grades["nodes=4"] is Grade.REFUSED
+
+
+def test_a_vacuous_base_scope_does_not_pass(tmp_path):
+    body = "@upon(Vote)\ndef count(self, s, msg, src):\n    return Outcome(s)"
+    model = build_variant(tmp_path, body, SMALL.format(""))
+    assert deep_check(model, **ONLY_SIZES).verdict == "vacuous"
+
+
+def test_an_incomplete_base_scope_does_not_pass(tmp_path, monkeypatch):
+    monkeypatch.setattr("splitbrain.deep.schedule.BASE_WORK", 100)
+    model = build_variant(tmp_path, above=SMALL.format(""))
+    assert deep_check(model, **ONLY_SIZES).verdict == "undetermined"
+
+
+def test_a_claimed_row_that_was_not_searched_does_not_pass(tmp_path, monkeypatch):
+    monkeypatch.setattr("splitbrain.deep.workers.Runner.run", lambda self, trials: {})
+    monkeypatch.setattr("splitbrain.deep.schedule._Schedule._hunt_combinations", lambda self: None)
+    assert deep_check(build_variant(tmp_path), **DISKS).verdict == "undetermined"
+
+
+LEADS_AT_REST = """
+@at_rest()
+def leads_at_rest(nodes, world):
+    return any(node.leads for node in nodes) or len(world.down) < {}
+"""
+
+
+@pytest.mark.parametrize(("down", "verdict"), [(1, "violated"), (2, "passed")])
+def test_progress_is_required_only_while_a_majority_works(tmp_path, down, verdict, monkeypatch):
+    monkeypatch.setattr("splitbrain.deep.schedule.DEEP_WORK", 300_000)
+    above = LEADS_AT_REST.format(down) + SMALL.format("")
+    model = build_variant(tmp_path, "properties = (leads_at_rest,)", above)
+    assert deep_check(model, restarts=0, **DISKS).verdict == verdict
+
+
+@pytest.mark.parametrize(
+    ("arguments", "message"),
+    [
+        ('"lost_disk"', 'did you mean "lost_disks"'),
+        ('limits={"pause": "Why."}', 'did you mean "pauses"'),
+        ('limits={"one_leader": "Why."}', "names no fault"),
+        ('limits={"crashes>x": "Why."}', "needs a whole number"),
+        ('properties=("one_leeder",)', 'did you mean "one_leader"'),
+        ('bounds={"terms": (1,)}', "no bound 'terms'"),
+    ],
+)
+def test_an_invalid_declaration_is_an_error_with_its_location(tmp_path, arguments, message):
+    model = build_variant(tmp_path, above=f"@tolerates({arguments})")
+    with pytest.raises(ModelError, match=rf"election\.py:\d+: @tolerates: .*{message}"):
+        deep_check(model)
+
+
+def test_a_subclass_may_use_the_name_of_the_declaration(tmp_path, command):
+    name = write_variant(tmp_path, "tolerates: int = 1\nlimits = ()", base=DURABLE)
+    assert command.json("check", name)["verdict"] == "holds"
