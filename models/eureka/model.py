@@ -48,6 +48,7 @@ from splitbrain import (
     request,
     setting,
     timeout,
+    tolerates,
     upon,
 )
 from splitbrain.models.eureka.peers import peer_lists, server_numbers
@@ -87,6 +88,44 @@ __all__ = [
 ]
 
 
+@tolerates(
+    "partial_partitions",
+    "one_way_partitions",
+    "drops",
+    "failed_disks",
+    "rollouts",
+    limits={
+        "requests>0, one_timestamp_one_entry": (
+            "In Eureka, a replicated status update can overtake a registration, and gives its "
+            "timestamp to the old data."
+        ),
+        "partial_partitions, sticky=true, lookups_can_succeed": (
+            "Replication is not forwarded, so a server misses the instances of a peer that it "
+            "cannot reach."
+        ),
+        "one_way_partitions, sticky=true, lookups_can_succeed": (
+            "Replication is not forwarded, so a server misses the instances of a peer that it "
+            "cannot reach."
+        ),
+        "crashes, registries_can_agree": (
+            "The instance itself may crash, and the property needs a running one."
+        ),
+        "rollouts, registries_can_agree": (
+            "A rollout also stops the instance, and the property needs a running one."
+        ),
+        "one_way_partitions, live_instances_stay": (
+            "An instance whose cancellation gets no response counts as running in the model."
+        ),
+        "lost_disks": (
+            "The only durable field stands for the instance's clock, which never goes back."
+        ),
+        "unflushed_writes": (
+            "The only durable field stands for the instance's clock, which never goes back."
+        ),
+    },
+    properties=("heartbeats_bring_newer_data", "registries_converge", "lookups_can_succeed"),
+    bounds={"nodes": (1, 3, 4)},
+)
 @frozen
 class Eureka(Protocol[Instance | Server]):
     """`nodes` servers, and one instance."""

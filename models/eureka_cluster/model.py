@@ -23,7 +23,7 @@ from collections.abc import Mapping
 
 from attrs import evolve, field, frozen
 
-from splitbrain import Count, Id, Outcome, Outcomes, bound, meet, poll
+from splitbrain import Count, Id, Outcome, Outcomes, bound, meet, poll, tolerates
 from splitbrain.models.eureka.model import Eureka
 from splitbrain.models.eureka.state import (
     HEARTBEAT,
@@ -37,6 +37,44 @@ from splitbrain.models.eureka.state import (
 )
 
 
+@tolerates(
+    "partial_partitions",
+    "one_way_partitions",
+    "drops",
+    "failed_disks",
+    "rollouts",
+    limits={
+        "requests>0, one_timestamp_one_entry": (
+            "In Eureka, a replicated status update can overtake a registration, and gives its "
+            "timestamp to the old data."
+        ),
+        "partial_partitions, sticky=true, lookups_can_succeed": (
+            "Replication is not forwarded, so a server misses the instances of a peer that it "
+            "cannot reach."
+        ),
+        "one_way_partitions, sticky=true, lookups_can_succeed": (
+            "Replication is not forwarded, so a server misses the instances of a peer that it "
+            "cannot reach."
+        ),
+        "crashes, registries_can_agree": (
+            "The instance itself may crash, and the property needs a running one."
+        ),
+        "rollouts, registries_can_agree": (
+            "A rollout also stops the instance, and the property needs a running one."
+        ),
+        "one_way_partitions, live_instances_stay": (
+            "An instance whose cancellation gets no response counts as running in the model."
+        ),
+        "lost_disks": (
+            "The only durable field stands for the instance's clock, which never goes back."
+        ),
+        "unflushed_writes": (
+            "The only durable field stands for the instance's clock, which never goes back."
+        ),
+    },
+    properties=("heartbeats_bring_newer_data", "registries_converge", "lookups_can_succeed"),
+    bounds={"nodes": (1, 2, 4, 5)},
+)
 @frozen
 class EurekaCluster(Eureka):
     """`nodes` servers, and one instance."""

@@ -34,6 +34,7 @@ from splitbrain import (
     poll,
     setting,
     timeout,
+    tolerates,
     upon,
 )
 from splitbrain.properties.registration import an_instance_is_lost, lost_instances_can_go
@@ -58,6 +59,12 @@ class Instance:
     registered: bool = False
 
 
+@tolerates(
+    "partial_partitions",
+    "one_way_partitions",
+    "drops",
+    "failed_disks",
+)
 @frozen
 class EurekaPreservation(Protocol[Server | Instance]):
     """`nodes` instances, and one server."""

@@ -50,6 +50,7 @@ from splitbrain import (
     poll,
     request,
     timeout,
+    tolerates,
     upon,
 )
 from splitbrain.models.kafka.partition import Broker, Controller, LeaderAndIsr, common
@@ -82,6 +83,35 @@ def election_note(before: LeaderAndIsr, after: LeaderAndIsr, cause: str) -> str:
     return f"{cause}; elects {after.leader} from outside the ISR (unclean)"
 
 
+@tolerates(
+    "partial_partitions",
+    "one_way_partitions",
+    "drops",
+    limits={
+        "restarts, acknowledged_records_survive, log_flush_interval_messages=0, "
+        "eligible_leader_replicas_version=0": (
+            "A restart is a power loss, and the last in-sync replica leads without its unflushed "
+            "records (KIP-966)."
+        ),
+        "restarts>1, acknowledged_records_survive, log_flush_interval_messages=0": (
+            "Eligible leader replicas tolerate one power loss, not two."
+        ),
+        "restarts, acknowledged_records_survive, log_flush_interval_messages=0, nodes=1": (
+            "A power loss takes the unflushed records of the only replica."
+        ),
+        "nodes=1, acknowledged_records_are_replicated": "A single replica has no copy.",
+        "lost_disks": (
+            "The last in-sync replica leads with an empty log, or the controller, which stands for "
+            "a quorum, forgets its epochs."
+        ),
+        "unflushed_writes": (
+            "The controller stands for a quorum that flushes its writes; the model's restarts "
+            "already lose the brokers' unflushed records."
+        ),
+    },
+    properties=("log_matching",),
+    bounds={"nodes": (1, 2, 4, 5)},
+)
 @frozen
 class Kafka(Rules[State]):
     #: Maximum number of new leader epochs.

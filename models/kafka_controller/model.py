@@ -28,6 +28,7 @@ from splitbrain import (
     shared,
     step,
     timeout,
+    tolerates,
 )
 from splitbrain.models.components.zookeeper import (
     BadVersionError,
@@ -77,6 +78,12 @@ def a_working_leader_is_not_deposed(
     return True
 
 
+@tolerates(
+    "partial_partitions",
+    "one_way_partitions",
+    "expiries",
+    properties=("a_working_leader_is_not_deposed",),
+)
 @frozen
 class KafkaController(Coordinated):
     #: Maximum number of controller elections.

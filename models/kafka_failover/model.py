@@ -39,6 +39,7 @@ from splitbrain import (
     Restart,
     poll,
     timeout,
+    tolerates,
     upon,
 )
 from splitbrain.models.kafka.model import CONTROLLER, NOBODY, Epochs, Kafka, State
@@ -51,6 +52,90 @@ from splitbrain.properties.durability import acknowledged_records_survive
 Heartbeats = Mapping[Id, int]
 
 
+@tolerates(
+    "partial_partitions",
+    "one_way_partitions",
+    "drops",
+    "rollouts",
+    limits={
+        "slow_followers=true, records_can_be_acknowledged, "
+        "records_can_be_acknowledged_after_restart": (
+            "If healthy followers lag, one failure can take the only in-sync replica."
+        ),
+        "pauses, records_can_be_acknowledged, records_can_be_acknowledged_after_restart": (
+            "The controller stands for a quorum, and no ISR changes while it is paused."
+        ),
+        "partitions, nodes=2, records_can_be_acknowledged, "
+        "records_can_be_acknowledged_after_restart": (
+            "One replica is fewer than min.insync.replicas."
+        ),
+        "partitions, nodes=1, records_can_be_acknowledged, "
+        "records_can_be_acknowledged_after_restart": (
+            "No other replica can replace one that loses its session."
+        ),
+        "partial_partitions, records_can_be_acknowledged, "
+        "records_can_be_acknowledged_after_restart": (
+            "A leader that reaches the controller but no follower is not replaced."
+        ),
+        "one_way_partitions, records_can_be_acknowledged, "
+        "records_can_be_acknowledged_after_restart": (
+            "A leader that reaches the controller but no follower is not replaced."
+        ),
+        "partitions, every_replica_rejoins": "A replica cannot rejoin while it is cut off.",
+        "pauses, every_replica_rejoins": (
+            "A replica cannot rejoin while it or the controller is paused."
+        ),
+        "crashes>1, a_running_broker_has_each_record": (
+            "A record may be on only min.insync.replicas brokers."
+        ),
+        "crashes, nodes=1, a_running_broker_has_each_record": "A single replica has no copy.",
+        "crashes, min_insync_replicas=1, a_running_broker_has_each_record": (
+            "A record may be on the leader alone."
+        ),
+        "crashes, acks!=all, a_running_broker_has_each_record": (
+            "A record may be on the leader alone."
+        ),
+        "restarts, power_loss=true, log_flush_interval_messages=0, "
+        "eligible_leader_replicas_version=0, acknowledged_records_survive, "
+        "a_running_broker_has_each_record": (
+            "The last in-sync replica leads without its unflushed records (KIP-966)."
+        ),
+        "restarts>1, power_loss=true, log_flush_interval_messages=0, "
+        "acknowledged_records_survive": (
+            "Eligible leader replicas tolerate one power loss, not two."
+        ),
+        "restarts, power_loss=true, log_flush_interval_messages=0, nodes=1, "
+        "acknowledged_records_survive": (
+            "A power loss takes the unflushed records of the only replica."
+        ),
+        "lost_disks": (
+            "The last in-sync replica leads with an empty log, or the controller, which stands for "
+            "a quorum, forgets its epochs."
+        ),
+        "unflushed_writes": (
+            "The controller stands for a quorum that flushes its writes; power_loss models the "
+            "brokers' unflushed records."
+        ),
+        "crashes, records_can_be_acknowledged, topic_becomes_writable": (
+            "The controller stands for a quorum, and no ISR changes while it is down."
+        ),
+        "rollouts, records_can_be_acknowledged, topic_becomes_writable": (
+            "The controller stands for a quorum, and no ISR changes while it is down."
+        ),
+        "crashes, rollouts, a_running_broker_has_each_record": (
+            "A record may be on only min.insync.replicas brokers."
+        ),
+        "rollouts, nodes=1, a_running_broker_has_each_record": "A single replica has no copy.",
+    },
+    properties=(
+        "a_running_broker_has_each_record",
+        "records_can_be_acknowledged",
+        "records_can_be_acknowledged_after_restart",
+        "topic_becomes_writable",
+        "every_replica_rejoins",
+    ),
+    bounds={"nodes": (1, 2, 4, 5)},
+)
 @frozen
 class KafkaFailover(Kafka):
     #: A healthy follower may lag for replica.lag.time.max.ms and leave the ISR.

@@ -29,6 +29,7 @@ from splitbrain import (
     meet,
     poll,
     timeout,
+    tolerates,
 )
 from splitbrain.properties.in_sync import (
     a_replica_joins,
@@ -76,6 +77,61 @@ class Broker:
         return self.leader == self.id and self.ready
 
 
+@tolerates(
+    "partial_partitions",
+    "one_way_partitions",
+    "drops",
+    limits={
+        "crashes>1, only_registered_replicas_join": (
+            "Unlike Kafka's, the model's controller forgets the ISR and the epoch in a crash."
+        ),
+        "crashes>1, restarts, replicas_can_be_in_sync": (
+            "Unlike Kafka's, the model's controller forgets the ISR and the epoch in a crash."
+        ),
+        "crashes, partitions, only_registered_replicas_join": (
+            "Unlike Kafka's, the model's controller forgets the ISR and the epoch in a crash."
+        ),
+        "crashes, partitions, restarts, replicas_can_be_in_sync": (
+            "Unlike Kafka's, the model's controller forgets the ISR and the epoch in a crash."
+        ),
+        "crashes, pauses, only_registered_replicas_join": (
+            "Unlike Kafka's, the model's controller forgets the ISR and the epoch in a crash."
+        ),
+        "crashes, pauses, restarts, replicas_can_be_in_sync": (
+            "Unlike Kafka's, the model's controller forgets the ISR and the epoch in a crash."
+        ),
+        "crashes, drops, only_registered_replicas_join": (
+            "Unlike Kafka's, the model's controller forgets the ISR and the epoch in a crash."
+        ),
+        "crashes, drops, restarts, replicas_can_be_in_sync": (
+            "Unlike Kafka's, the model's controller forgets the ISR and the epoch in a crash."
+        ),
+        "crashes>1, only_registered_replicas_lead": (
+            "The model may elect a fenced member of an ISR whose members were all fenced at once."
+        ),
+        "partitions>1, only_registered_replicas_lead": (
+            "The model may elect a fenced member of an ISR whose members were all fenced at once."
+        ),
+        "pauses>1, only_registered_replicas_lead": (
+            "The model may elect a fenced member of an ISR whose members were all fenced at once."
+        ),
+        "drops>1, only_registered_replicas_lead": (
+            "The model may elect a fenced member of an ISR whose members were all fenced at once."
+        ),
+        "crashes, partitions, pauses, only_registered_replicas_lead": (
+            "The model may elect a fenced member of an ISR whose members were all fenced at once."
+        ),
+        "crashes, partitions, drops, only_registered_replicas_lead": (
+            "The model may elect a fenced member of an ISR whose members were all fenced at once."
+        ),
+        "crashes, pauses, drops, only_registered_replicas_lead": (
+            "The model may elect a fenced member of an ISR whose members were all fenced at once."
+        ),
+        "partitions, pauses, drops, only_registered_replicas_lead": (
+            "The model may elect a fenced member of an ISR whose members were all fenced at once."
+        ),
+    },
+)
 @frozen
 class KafkaIsr(Protocol[Controller | Broker]):
     environment = Environment(budget=Budget(crashes=1, restarts=1))

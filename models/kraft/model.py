@@ -54,6 +54,7 @@ from splitbrain import (
     request,
     setting,
     to,
+    tolerates,
     upon,
 )
 from splitbrain.models.kraft.guarantees import every_voter_rejoins
@@ -120,6 +121,44 @@ class Voter:
         return (self.log or (0,))[-1], len(self.log)
 
 
+@tolerates(
+    "partial_partitions",
+    "one_way_partitions",
+    "unflushed_writes",
+    "rollouts",
+    limits={
+        "lost_disks, kraft_version=0": (
+            "A reformatted controller votes without its earlier vote and log."
+        ),
+        "lost_disks, every_voter_rejoins, metadata_can_be_committed, "
+        "metadata_can_be_committed_after_restart": (
+            "A controller with a new directory id is no longer a voter, and the model has no "
+            "reconfiguration."
+        ),
+        "partitions, every_voter_rejoins": "A voter cannot follow the leader while it is cut off.",
+        "pauses, every_voter_rejoins": "A voter cannot follow the leader while it is paused.",
+        "partial_partitions, nodes>3, metadata_can_be_committed, "
+        "metadata_can_be_committed_after_restart": (
+            "The only voter that reaches a majority may have an old log."
+        ),
+        "timers=free, a_working_leader_is_not_deposed": (
+            "Premature fetch timeouts let a pre-vote succeed."
+        ),
+        "version!=4.0, a_working_leader_is_not_deposed": (
+            "Without pre-vote, a voter that cannot fetch forces an election."
+        ),
+        "unflushed_writes, terms_never_fall": (
+            "Unlike Kafka, the model does not flush a new epoch when it refuses the vote."
+        ),
+    },
+    properties=(
+        "metadata_can_be_committed",
+        "metadata_can_be_committed_after_restart",
+        "every_voter_rejoins",
+        "a_working_leader_is_not_deposed",
+    ),
+    bounds={"nodes": (1, 2, 4, 5)},
+)
 @frozen
 class Kraft(Protocol[Voter]):
     #: 4.0 adds pre-vote. Since 3.7 a leader without a majority resigns.

@@ -34,6 +34,7 @@ from splitbrain import (
     ids,
     poll,
     timeout,
+    tolerates,
     upon,
 )
 from splitbrain.properties import atomic_commit as promised
@@ -88,6 +89,29 @@ class Participant:
 Process = Coordinator | Participant
 
 
+@tolerates(
+    "duplicates",
+    limits={
+        "restarts, consistent, everybody_decides, never_blocked, everybody_can_decide, "
+        "nobody_stays_blocked": (
+            "The model omits the recovery protocol: a restarted process forgets the decision that "
+            "it was sending."
+        ),
+        "partitions, consistent, everybody_decides, never_blocked, everybody_can_decide, "
+        "nobody_stays_blocked": (
+            "The protocol assumes reliable links, and takes an unreachable process for crashed."
+        ),
+        "drops, consistent, everybody_decides, never_blocked, everybody_can_decide, "
+        "nobody_stays_blocked": "The protocol assumes reliable links, and resends nothing.",
+        "early_timeouts, consistent": "A participant may abort while a commit is still in flight.",
+        "lost_disks": "A participant that loses its disk forgets its vote and its decision.",
+        "unflushed_writes": "Votes and decisions are stable, and the model has no separate flush.",
+        "pauses, consistent, everybody_decides, never_blocked, everybody_can_decide, "
+        "nobody_stays_blocked": (
+            "The protocol assumes synchrony, and takes a paused process for crashed."
+        ),
+    },
+)
 @frozen
 class NonBlockingCommit(Protocol[Process]):
     nodes: int = 2

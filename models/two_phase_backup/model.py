@@ -23,7 +23,18 @@ from enum import Enum
 
 from attrs import evolve, frozen
 
-from splitbrain import Environment, Id, Outcome, Outcomes, Protocol, durable, ids, poll, timeout
+from splitbrain import (
+    Environment,
+    Id,
+    Outcome,
+    Outcomes,
+    Protocol,
+    durable,
+    ids,
+    poll,
+    timeout,
+    tolerates,
+)
 from splitbrain.properties import atomic_commit as promised
 from splitbrain.properties.views.transactions import TransactionView
 
@@ -62,6 +73,29 @@ class Manager:
 Replies = dict[Id, Phase]
 
 
+@tolerates(
+    limits={
+        "crashes, consistent": "The backup aborts if the only committed resource manager is down.",
+        "crashes, never_blocked, everybody_can_decide, nobody_stays_blocked": (
+            "The specification lets the transaction manager fail only after it announces, and "
+            "never the backup."
+        ),
+        "partitions, consistent": (
+            "The backup takes an unreachable, committed resource manager for failed."
+        ),
+        "pauses, consistent": "The backup takes a paused, committed resource manager for failed.",
+        "lost_disks": "A manager that loses its state forgets its vote or the decision.",
+        "unflushed_writes": (
+            "The specification's states are stable, and the model has no separate flush."
+        ),
+        "partitions, never_blocked": (
+            "A resource manager waits while it is cut off from the decision."
+        ),
+        "drops, consistent": (
+            "The backup takes a committed resource manager whose reply is lost for failed."
+        ),
+    },
+)
 @frozen
 class TwoPhaseBackup(Protocol[Manager]):
     environment = Environment()

@@ -46,6 +46,7 @@ from splitbrain import (
     ids,
     timeout,
     to,
+    tolerates,
     upon,
 )
 from splitbrain.properties import atomic_commit as promised
@@ -131,6 +132,17 @@ Process = Coordinator | Participant
 P = TypeVar("P", Coordinator, Participant)
 
 
+@tolerates(
+    "partial_partitions",
+    "one_way_partitions",
+    limits={
+        "lost_disks": "A process that loses its log forgets its vote or the decision.",
+        "unflushed_writes": "The protocol forces its records, and the model has no separate flush.",
+        "partitions, everybody_decides": (
+            "A prepared participant blocks while it is cut off from the coordinator."
+        ),
+    },
+)
 @frozen
 class TwoPhaseCommit(Protocol[Process]):
     #: The outcome that a coordinator presumes for an unknown transaction, which needs no records or
