@@ -37,6 +37,7 @@ from splitbrain import (
     bound,
     poll,
     timeout,
+    tolerates,
     upon,
 )
 from splitbrain.errors import UsageError
@@ -91,6 +92,43 @@ class Leadership:
     version: int
 
 
+@tolerates(
+    "one_way_partitions",
+    "failed_disks",
+    "rollouts",
+    "suspicions",
+    limits={
+        (
+            "no_lasting_split_brain, masters_do_not_diverge, leadership_settles,"
+            " leadership_recovers, all_members_rejoin, replicated_updates_survive, nodes>3,"
+            " minimum_master_nodes<3"
+        ): (
+            "minimum_master_nodes is not a majority of so many nodes, so each side of a partition"
+            " elects a master."
+        ),
+        "replicated_updates_survive, restarts>1, gateway=false": (
+            "Nodes that restart with empty data directories can elect a master without the"
+            " cluster state."
+        ),
+        "replicated_updates_survive, rollouts, gateway=false": (
+            "Nodes that restart with empty data directories can elect a master without the"
+            " cluster state."
+        ),
+        "drops": "The model takes a connection to lose messages only in a partition or a crash.",
+    },
+    properties=(
+        "leadership_settles",
+        "leadership_recovers",
+        "applied_versions_never_fall",
+        "replicated_updates_survive",
+        "masters_do_not_diverge",
+        "a_master_is_available",
+        "a_master_returns",
+        "the_cluster_forms",
+        "all_members_rejoin",
+    ),
+    bounds={"rounds": (), "established": (1, 2)},
+)
 @frozen
 class Elasticsearch(Publisher[N]):
     #: The master of a cluster that has already formed; 0 for nodes that have just started.

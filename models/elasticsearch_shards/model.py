@@ -44,6 +44,7 @@ from splitbrain import (
     shared,
     timeout,
     to,
+    tolerates,
     upon,
 )
 from splitbrain.spec.added_fields import rebuilt
@@ -155,6 +156,27 @@ def _indexes(views: Sequence[Copy], world: Situation) -> bool | str:
     return serves or len(separated) > 1 or "no copy of the shard can be its primary"
 
 
+@tolerates(
+    "partial_partitions",
+    "one_way_partitions",
+    "unflushed_writes",
+    "failed_disks",
+    "rollouts",
+    "expiries",
+    "drops",
+    "duplicates",
+    "reordering",
+    limits={
+        "lost_disks": (
+            "A document is lost with the disks of all in-sync copies, of which there may be only"
+            " one."
+        ),
+        "acknowledged_documents_survive, unflushed_writes, durability=async": (
+            "An asynchronous translog is flushed after the acknowledgement."
+        ),
+    },
+    bounds={"nodes": (1, 3, 4)},
+)
 @frozen
 class ElasticsearchShards(Protocol[Copy]):
     #: Shard copies, including the primary.

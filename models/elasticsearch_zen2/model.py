@@ -46,6 +46,7 @@ from splitbrain import (
     setting,
     timeout,
     to,
+    tolerates,
     upon,
 )
 from splitbrain.errors import UsageError
@@ -85,6 +86,45 @@ from splitbrain.properties.rollouts import all_members_rejoin
 Replies = dict[Id, Peer | None]
 
 
+@tolerates(
+    "one_way_partitions",
+    "failed_disks",
+    "rollouts",
+    "early_timeouts",
+    "reordering",
+    limits={
+        "lost_disks": (
+            "A node that loses its data path and still has cluster.initial_master_nodes can"
+            " bootstrap a second cluster."
+        ),
+        "the_cluster_forms, leadership_recovers, crashes, established=0": (
+            "The first voting configuration may have only a bare majority of the nodes, and then"
+            " needs each of them."
+        ),
+        (
+            "the_cluster_forms, leadership_recovers, all_members_rejoin, failed_disks,"
+            " established=0"
+        ): (
+            "The first voting configuration may have only a bare majority of the nodes, and then"
+            " needs each of them."
+        ),
+        "the_cluster_forms, rollouts, established=0": (
+            "The first voting configuration may have only a bare majority of the nodes, and then"
+            " needs each of them."
+        ),
+        "unflushed_writes": (
+            "The model omits write-back storage, because the server fsyncs every change."
+        ),
+    },
+    properties=(
+        "election_safety",
+        "committed_states_agree",
+        "the_cluster_forms",
+        "leadership_recovers",
+        "all_members_rejoin",
+    ),
+    bounds={"nodes": (1, 2, 4, 5), "rounds": ()},
+)
 @frozen
 class ElasticsearchZen2(Publication):
     #: The bootstrap list: all, self, none, auto (no discovery settings), or node numbers such as "1,2",

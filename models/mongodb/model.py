@@ -39,6 +39,7 @@ from splitbrain import (
     meet,
     poll,
     request,
+    tolerates,
     upon,
 )
 from splitbrain.models.mongodb import guarantees
@@ -105,6 +106,39 @@ def pending(s: Member) -> Log:
     return tuple(e for e in own if e.write and e.term == s.term and e not in s.acknowledged)
 
 
+@tolerates(
+    "partial_partitions",
+    "one_way_partitions",
+    "unflushed_writes",
+    "rollouts",
+    limits={
+        "lost_disks": (
+            "A member that loses its vote and oplog can vote twice, or elect a primary without a"
+            " committed write."
+        ),
+        "a_working_leader_is_not_deposed, partial_partitions": (
+            "A member that cannot reach the primary stands for election: the model omits that its"
+            " sync source postpones this."
+        ),
+        "a_working_leader_is_not_deposed, one_way_partitions": (
+            "A link that fails one way carries nothing, so a member that cannot reach the primary"
+            " stands for election."
+        ),
+        "a_working_leader_is_not_deposed, drops": (
+            "A member that misses the primary's reply stands for election."
+        ),
+        "a_working_leader_is_not_deposed, premature_timeouts=true": (
+            "An early election timeout replaces a healthy primary."
+        ),
+    },
+    properties=(
+        "acknowledged_writes_exist",
+        "writes_resume_after_restart",
+        "every_member_rejoins",
+        "a_working_leader_is_not_deposed",
+    ),
+    bounds={"nodes": (1, 2, 4, 5)},
+)
 @frozen
 class Mongodb(ReplicaSet[Member]):
     #: A new primary always finishes catching up (catchUpTimeoutMillis is -1).

@@ -36,6 +36,7 @@ from splitbrain import (
     poll,
     request,
     shared,
+    tolerates,
     upon,
 )
 from splitbrain.models.mongodb import guarantees
@@ -78,6 +79,34 @@ def pending(s: Member) -> Log:
     return tuple(e for e in s.log if e.term == s.elected and e not in s.acknowledged)
 
 
+@tolerates(
+    "partial_partitions",
+    "one_way_partitions",
+    "unflushed_writes",
+    "rollouts",
+    limits={
+        "lost_disks": (
+            "A member that loses its oplog helps to elect a primary without an acknowledged write."
+        ),
+        "acknowledged_writes_survive, acknowledged_writes_exist, requests>1": (
+            "Without terms, a deposed primary's later write rolls back an acknowledged one."
+        ),
+        "a_working_leader_is_not_deposed, no_lasting_split_brain, partial_partitions": (
+            "The model omits a voter's veto for a primary that the candidate cannot reach."
+        ),
+        "a_working_leader_is_not_deposed, no_lasting_split_brain, one_way_partitions": (
+            "The model omits a voter's veto for a primary that the candidate cannot reach."
+        ),
+    },
+    properties=(
+        "acknowledged_writes_exist",
+        "writes_resume_after_restart",
+        "the_newer_primary_prevails",
+        "every_member_rejoins",
+        "a_working_leader_is_not_deposed",
+    ),
+    bounds={"nodes": (1, 2, 4, 5)},
+)
 @frozen
 class MongodbPv0(ReplicaSet[Member]):
     #: The write concern: majority or a number of members. The servers' own default is 1.

@@ -40,6 +40,7 @@ from splitbrain import (
     poll,
     timeout,
     to,
+    tolerates,
     upon,
 )
 from splitbrain.errors import ParameterError
@@ -64,6 +65,22 @@ from splitbrain.spec.properties import Property
 LATEST_OPTIME = 1
 
 
+@tolerates(
+    "partial_partitions",
+    "one_way_partitions",
+    limits={
+        "one_leader, partitions": (
+            "A primary that is cut off steps down only at its next heartbeat."
+        ),
+        "one_leader, pauses": "A paused primary steps down only after it resumes.",
+        "one_leader, restarts": (
+            "A vote lease is kept in memory, so a restarted member can vote twice."
+        ),
+        "drops": "A call fails only if its peer is unreachable, so the model has no lost messages.",
+    },
+    properties=("one_leader", "the_primary_is_fresh"),
+    bounds={"nodes": (1, 2, 4, 5)},
+)
 @frozen
 class MongodbPv0Election(Protocol[Member]):
     #: The priority of each member, as in 2,1,1. Empty: all have priority 1.

@@ -35,6 +35,7 @@ from splitbrain import (
     poll,
     request,
     timeout,
+    tolerates,
 )
 from splitbrain.models.mongodb.guarantees import (
     MemberView,
@@ -81,6 +82,19 @@ def in_term(s: Member, term: int) -> Member:
     return rebuilt(s, Member(s.id, s.config, term, s.log))
 
 
+@tolerates(
+    "partial_partitions",
+    "one_way_partitions",
+    limits={
+        "lost_disks": (
+            "A member that loses its term, configuration and oplog can vote twice, or elect a"
+            " primary without a committed write."
+        ),
+        "unflushed_writes": (
+            "The model omits the journal, and takes every change of a member to be durable at once."
+        ),
+    },
+)
 @frozen
 class MongodbReconfig(Protocol[Member]):
     #: The number of voters in the first configuration; 0 for every non-empty set of servers.

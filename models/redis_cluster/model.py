@@ -46,6 +46,7 @@ from splitbrain import (
     poll,
     request,
     setting,
+    tolerates,
     upon,
 )
 from splitbrain.models.redis_cluster.failover import Failover
@@ -92,6 +93,43 @@ from splitbrain.properties.writes import (
 )
 
 
+@tolerates(
+    "unflushed_writes",
+    "failed_disks",
+    "rollouts",
+    limits={
+        "lost_disks": (
+            "A node that loses nodes.conf forgets its votes and epochs; a real one would return"
+            " with a new id."
+        ),
+        (
+            "no_lasting_split_brain, no_lasting_second_master, stale_reads_end, restarts,"
+            " partitions"
+        ): (
+            "A replaced master that restarts during a partition can count a majority by its"
+            " outdated table."
+        ),
+        "replicated_updates_survive, restarts, requests>0, appendonly=false": (
+            "A master that restarts from a snapshot has lost its last writes, and its replicas"
+            " copy it."
+        ),
+        "slots_are_served, slots_can_be_served, failed_disks": (
+            "A node that cannot write still answers pings, so no replica replaces it."
+        ),
+    },
+    properties=(
+        "stale_reads_end",
+        "terms_never_fall",
+        "the_last_failover_wins",
+        "only_the_masters_replicas_take_over",
+        "a_majority_has_agreed",
+        "the_elected_master_stays",
+        "no_lasting_second_master",
+        "one_master_after_healing",
+        "the_data_set_survives",
+    ),
+    bounds={"replicas": (0, 1, 3)},
+)
 @frozen
 class RedisCluster(Failover):
     #: Writes are logged to the append-only file.

@@ -42,6 +42,7 @@ from splitbrain import (
     poll,
     request,
     setting,
+    tolerates,
 )
 from splitbrain.models.redis_common import availability
 from splitbrain.models.redis_common.per_node import nth, per_node
@@ -82,6 +83,56 @@ class View(LeaderView, WriteView):
     """The view of a sentinel, which may lead a failover, or of an instance."""
 
 
+@tolerates(
+    "partial_partitions",
+    "one_way_partitions",
+    "failed_disks",
+    "rollouts",
+    limits={
+        "lost_disks": (
+            "A sentinel that loses its file forgets its vote, and an instance its role and data."
+        ),
+        "unflushed_writes": (
+            "The model omits the flushing of files; the parameter power_loss covers lost data."
+        ),
+        "no_lasting_second_master, partitions, min_replicas_to_write=0": (
+            "A master that is cut off keeps accepting writes."
+        ),
+        "election_safety, manual_failover=true": (
+            "SENTINEL FAILOVER starts a failover without an election."
+        ),
+        "election_safety, other_masters=true": (
+            "Votes are counted in the current epoch, which the failover of another master can"
+            " raise."
+        ),
+        "election_safety, discovering=true, nodes>3": (
+            "Sentinels that know only some of the others count a majority of too few."
+        ),
+        "the_data_set_survives, data_set=false": "The instances start without a data set.",
+        "a_master_yields_to_another, rollouts": (
+            "A master stops accepting writes when it shuts down."
+        ),
+        "a_master_yields_to_another, failed_disks": (
+            "A master that cannot write its files rejects writes."
+        ),
+        "one_master_after_healing, no_lasting_second_master, crashes>2": (
+            "If no sentinel is up, nothing demotes a replaced master."
+        ),
+        "one_master_after_healing, no_lasting_second_master, nodes=2": (
+            "Two crashes can leave no sentinel to demote a replaced master."
+        ),
+        "writes_can_resume, nodes=2": "One of two sentinels cannot authorise a failover.",
+    },
+    properties=(
+        "one_vote_per_term",
+        "no_lasting_second_master",
+        "a_master_yields_to_another",
+        "one_master_after_healing",
+        "the_data_set_survives",
+        "writes_resume_after_restart",
+    ),
+    bounds={"candidates": (), "same_master": (), "phantoms": ()},
+)
 @frozen
 class RedisSentinel(Instances):
     """`nodes` counts the sentinels."""
