@@ -51,6 +51,7 @@ from splitbrain import (
     request,
     timeout,
     to,
+    tolerates,
     upon,
 )
 from splitbrain.properties import election as promised
@@ -147,6 +148,16 @@ def at_least(share: Share, count: int, of: int) -> bool:
     return share == "off" or 2 * count > of or (share == "half" and 2 * count == of)
 
 
+@tolerates(
+    "early_timeouts",
+    "suspicions",
+    limits={
+        "lost_disks": "A process that loses its generation and vote can vote twice.",
+        "unflushed_writes": (
+            "The model has no separate flush: a generation and a vote must be durable at once."
+        ),
+    },
+)
 @frozen
 class Bully(Protocol[Process]):
     #: The initial state. "settled": all follow the highest process in generation 1; "cold": no

@@ -33,6 +33,7 @@ from splitbrain import (
     epoch_spread,
     poll,
     to,
+    tolerates,
     upon,
 )
 from splitbrain.properties.election import (
@@ -67,6 +68,27 @@ class Node:
     leader: Id | None = None
 
 
+@tolerates(
+    limits={
+        "lost_disks": "A node that loses its term and its demotion takes over again.",
+        "unflushed_writes": (
+            "The model has no separate flush: a term and a demotion must be durable at once."
+        ),
+        "leadership_stabilises, partitions": (
+            "The model's coordinator does not announce itself again to a node that suspected it."
+        ),
+        "leadership_stabilises, pauses": (
+            "The model's coordinator does not announce itself again to a node that suspected it."
+        ),
+        "leadership_stabilises, nodes=2": (
+            "The model's coordinator does not announce itself again to a node that restarts."
+        ),
+        "leadership_stabilises, crashes>1, restarts, restarts<100": (
+            "A finite budget lets any node restart, and the model's coordinator does not announce "
+            "itself again."
+        ),
+    },
+)
 @frozen
 class BullyElection(Protocol[Node]):
     #: How many terms the nodes and the messages in flight may be apart.

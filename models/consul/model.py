@@ -43,6 +43,7 @@ from splitbrain import (
     request,
     setting,
     timeout,
+    tolerates,
     upon,
 )
 from splitbrain.errors import UsageError
@@ -71,6 +72,64 @@ def writes(entries: Iterable[Entry]) -> frozenset[Entry]:
     return frozenset(entry for entry in entries if isinstance(entry.content, Put))
 
 
+@tolerates(
+    "partial_partitions",
+    "one_way_partitions",
+    "failed_disks",
+    "rollouts",
+    limits={
+        "lost_disks": "A server with an empty log keeps its identity, and votes for any candidate.",
+        "unflushed_writes": "Consul fsyncs every change, so the model has no separate flush.",
+        "writes_can_resume, cluster_forms, leadership_recovers, failed_disks": (
+            "A server whose log store hangs still sends heartbeats, so such a leader stays."
+        ),
+        "writes_resume_after_restart, every_member_can_vote, no_lasting_split_brain, "
+        "failed_disks": ("A server whose log store hangs neither votes nor steps down."),
+        "writes_can_resume, cluster_forms, leadership_recovers, rollouts": (
+            "Autopilot removes a failed voter, so the next fault can cost the quorum."
+        ),
+        "writes_can_resume, cluster_forms, leadership_recovers, crashes>1": (
+            "Autopilot removes a failed voter, so the next fault can cost the quorum."
+        ),
+        "writes_can_resume, cluster_forms, leadership_recovers, crashes, pauses": (
+            "Autopilot removes a failed voter, so the next fault can cost the quorum."
+        ),
+        "writes_can_resume, cluster_forms, leadership_recovers, crashes, partitions": (
+            "Autopilot removes a failed voter, so the next fault can cost the quorum."
+        ),
+        "writes_can_resume, writes_resume_after_restart, partitions>1": (
+            "Autopilot removes a failed voter, so the next fault can cost the quorum."
+        ),
+        "writes_can_resume, writes_resume_after_restart, partitions, pauses": (
+            "Autopilot removes a failed voter, so the next fault can cost the quorum."
+        ),
+        "writes_resume_after_restart, partitions, crashes": (
+            "Autopilot removes a failed voter, so the next fault can cost the quorum."
+        ),
+        "writes_resume_after_restart, partitions, rollouts": (
+            "Autopilot removes a failed voter, so the next fault can cost the quorum."
+        ),
+        "writes_can_resume, cluster_forms, leadership_recovers, established=0, crashes": (
+            "No server bootstraps until it has seen bootstrap_expect servers."
+        ),
+        "writes_can_resume, writes_resume_after_restart, established=0, partitions": (
+            "No server bootstraps until it has seen bootstrap_expect servers."
+        ),
+        "writes_can_resume, writes_resume_after_restart, partial_partitions, nodes>3": (
+            "No leader is elected if the only server that reaches a majority has an old log."
+        ),
+    },
+    properties=(
+        "writes_resume_after_restart",
+        "cluster_forms",
+        "no_lasting_split_brain",
+        "leadership_recovers",
+        "commits_reach_a_majority",
+        "only_voters_campaign",
+        "every_member_can_vote",
+    ),
+    bounds={"nodes": (1, 2, 4, 5), "established": (0,), "leaver": ()},
+)
 @frozen
 class Consul(HashicorpRaft):
     #: `all` for the number of voters, one number, or one per voter, as in `1,0,0`. 1 is bootstrap mode

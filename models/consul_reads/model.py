@@ -28,6 +28,7 @@ from splitbrain import (
     reachable,
     setting,
     step,
+    tolerates,
 )
 from splitbrain.models.consul.guarantees import ServerView
 from splitbrain.models.consul.model import Consul, writes
@@ -66,6 +67,24 @@ def reads_are_current(
     return True
 
 
+@tolerates(
+    "partial_partitions",
+    "one_way_partitions",
+    "failed_disks",
+    "rollouts",
+    limits={
+        "lost_disks": "A server with an empty log keeps its identity, and votes for any candidate.",
+        "unflushed_writes": "Consul fsyncs every change, so the model has no separate flush.",
+    },
+    properties=(
+        "one_leader_can_commit",
+        "acknowledged_writes_survive",
+        "election_safety",
+        "commits_reach_a_majority",
+        "only_voters_campaign",
+    ),
+    bounds={"nodes": (1, 2, 4, 5), "established": (0,), "leaver": ()},
+)
 @frozen
 class ConsulReads(Consul):
     #: The consistency mode. The HTTP API uses `default`, and DNS `stale`, unless asked otherwise.

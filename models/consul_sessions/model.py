@@ -29,6 +29,7 @@ from splitbrain import (
     setting,
     shared,
     timeout,
+    tolerates,
     upon,
 )
 from splitbrain.properties.fencing import fencing
@@ -58,6 +59,7 @@ class Resource:
     lock_index: int | None = None
 
 
+@tolerates("partial_partitions", "one_way_partitions", "expiries")
 @frozen
 class ConsulSessions(Protocol[Client]):
     #: The number of clients.

@@ -34,6 +34,7 @@ from splitbrain import (
     request,
     setting,
     timeout,
+    tolerates,
     upon,
 )
 from splitbrain.models.etcd.member import Member, Members, Put, Replies, fatal
@@ -53,6 +54,28 @@ def _writes(entries: Iterable[Entry]) -> frozenset[Entry]:
     return frozenset(entry for entry in entries if isinstance(entry.content, Put))
 
 
+@tolerates(
+    "partial_partitions",
+    "one_way_partitions",
+    "unflushed_writes",
+    "rollouts",
+    limits={
+        "lost_disks": "A member without its data exits, or votes under its old ID without its log.",
+        "writes_resume_after_restart, cluster_forms, every_member_can_vote, timers=free": (
+            "Availability is promised only if no timeout is premature."
+        ),
+        "writes_can_resume, writes_resume_after_restart, partial_partitions, nodes>3": (
+            "No leader is elected if the only member that reaches a majority has an old log."
+        ),
+    },
+    properties=(
+        "one_leader_per_term",
+        "writes_resume_after_restart",
+        "cluster_forms",
+        "every_member_can_vote",
+    ),
+    bounds={"nodes": (1, 2, 4, 5), "first_leader": ()},
+)
 @frozen
 class Etcd(Members):
     #: A member raises its term only if a majority would vote for it. The default since 3.5.

@@ -27,6 +27,7 @@ from splitbrain import (
     Protocol,
     shared,
     timeout,
+    tolerates,
     upon,
 )
 from splitbrain.spec.properties import invariant, reachable, step
@@ -122,6 +123,7 @@ def one_lock_holder(views: Views) -> bool | str:
     return len(holders) < 2 or f"{holders[0]} and {holders[1]} both hold the lock"
 
 
+@tolerates("partial_partitions", "one_way_partitions", "expiries")
 @frozen
 class EtcdLocks(Protocol[Client]):
     #: The number of clients.

@@ -36,6 +36,7 @@ from splitbrain import (
     meet,
     poll,
     setting,
+    tolerates,
     upon,
 )
 from splitbrain.errors import UsageError
@@ -70,6 +71,23 @@ def changes_in(log: tuple[Entry, ...]) -> list[Change]:
     return [entry.content for entry in log if isinstance(entry.content, Change)]
 
 
+@tolerates(
+    "partial_partitions",
+    "one_way_partitions",
+    "unflushed_writes",
+    "rollouts",
+    limits={
+        "lost_disks": "A member without its data stays down, and its copy of the log is gone.",
+    },
+    properties=("one_leader_per_term",),
+    bounds={
+        "nodes": (),
+        "first_leader": (),
+        "members": (1,),
+        "learners": (),
+        "changes": ("add 3", "add 3, remove 1", "remove 2"),
+    },
+)
 @frozen
 class EtcdMembership(Etcd):
     #: The cluster has a leader in term 1.

@@ -12,11 +12,35 @@ from typing import Literal
 
 from attrs import frozen
 
-from splitbrain import Outcomes, bound, request
+from splitbrain import Outcomes, bound, request, tolerates
 from splitbrain.models.raft.model import Role
 from splitbrain.models.raft_reads.model import RaftReads, Reader
 
 
+@tolerates(
+    "partial_partitions",
+    "one_way_partitions",
+    "unflushed_writes",
+    "suspicions",
+    limits={
+        "lost_disks": "A member that loses its vote and log can help to elect a stale leader.",
+        "terms_never_fall, unflushed_writes": (
+            "The model answers a heartbeat before it syncs the new term."
+        ),
+    },
+    properties=(
+        "election_safety",
+        "leader_append_only",
+        "log_matching",
+        "leader_completeness",
+        "state_machine_safety",
+        "committed_entries_are_durable",
+        "terms_never_fall",
+        "one_vote_per_term",
+        "one_leader_per_term",
+    ),
+    bounds={"start": ("fresh", "settled"), "candidates": ("",), "entries": (), "rounds": ()},
+)
 @frozen
 class EtcdReads(RaftReads):
     #: The consistency that clients request.

@@ -38,6 +38,7 @@ from splitbrain import (
     shared,
     step,
     timeout,
+    tolerates,
     upon,
 )
 from splitbrain.models.components.clock import Clock, Timed
@@ -123,6 +124,22 @@ def the_lease_can_be_acquired(views: Views, world: Any) -> bool | str:
     return held or not connected or "no candidate that reaches the API server holds the Lease"
 
 
+@tolerates(
+    "partial_partitions",
+    "one_way_partitions",
+    limits={
+        "pauses": "A paused leader does not notice that its Lease has expired.",
+        "expiries": "A missed timer stands for a pause, in which the Lease can expire unnoticed.",
+        "one_leader, fencing, drifts": (
+            "A candidate with a fast clock takes a Lease that is still in use."
+        ),
+        "a_working_leader_is_not_deposed, lost_requests>1": (
+            "Two requests that hang can use up the RenewDeadline."
+        ),
+    },
+    properties=("fencing",),
+    bounds={"nodes": (1, 3, 4)},
+)
 @frozen
 class KubernetesLease(Timed):
     #: The number of candidates.

@@ -47,6 +47,7 @@ from splitbrain import (
     shared,
     step,
     timeout,
+    tolerates,
     upon,
 )
 from splitbrain.models.components.clock import Clock, Timed
@@ -198,6 +199,39 @@ def writes_can_resume(views: Views, world: Any) -> bool | str:
     return resumed or not connected or "no node accepts writes"
 
 
+@tolerates(
+    "partial_partitions",
+    "one_way_partitions",
+    "failed_disks",
+    "lost_disks",
+    limits={
+        "one_primary, only_the_leader_acknowledges, pauses": (
+            "A frozen host stays primary after its key has expired, because its watchdog is frozen"
+            " too."
+        ),
+        "one_primary, only_the_leader_acknowledges, expiries": (
+            "A missed timer stands for a frozen host, which stays primary after its key has "
+            "expired."
+        ),
+        "writes_can_resume, failed_disks, primary_start_timeout>0": (
+            "A primary with a full disk keeps the leader key."
+        ),
+        "writes_can_resume, requests>1": (
+            "No replica is promoted if all lag by more than maximum_lag_on_failover."
+        ),
+        "unflushed_writes": (
+            "PostgreSQL fsyncs its WAL at a commit, so the model has no separate flush."
+        ),
+        "writes_can_resume, partial_partitions, crashes": (
+            "The replicas defer to one that is ahead, even if that one cannot reach the DCS."
+        ),
+        "writes_can_resume, one_way_partitions, crashes": (
+            "The replicas defer to one that is ahead, even if that one cannot reach the DCS."
+        ),
+    },
+    properties=("only_the_leader_acknowledges",),
+    bounds={"nodes": (1, 2, 4, 5)},
+)
 @frozen
 class Patroni(Timed):
     #: The lifetime of the leader key.

@@ -20,12 +20,37 @@ from typing import Literal
 
 from attrs import frozen
 
-from splitbrain import Budget, Count, Environment, Id, setting
+from splitbrain import Budget, Count, Environment, Id, setting, tolerates
 from splitbrain.models.rocketmq.releases import CURRENT, QUORUM_ACK, before, validate
 from splitbrain.models.rocketmq.store import Broker, Store
 from splitbrain.properties.election import one_leader
 
 
+@tolerates(
+    "partial_partitions",
+    "one_way_partitions",
+    "failed_disks",
+    "rollouts",
+    limits={
+        "unflushed_writes": "By default a broker acknowledges before it fsyncs; see power_loss.",
+        "lost_disks": "A master that loses its store stays master, and logs are never compared.",
+        "acknowledged_messages_are_online, crashes>1": "Both brokers with a message can be down.",
+        "acknowledged_messages_are_online, crashes, rollouts": (
+            "Both brokers with a message can be down."
+        ),
+        "acknowledged_messages_are_online, broker_role=ASYNC_MASTER": (
+            "The master acknowledges a message that only it has."
+        ),
+        "acknowledged_messages_are_online, in_sync_replicas<2": (
+            "The master acknowledges a message that only it has."
+        ),
+    },
+    properties=(
+        "acknowledged_messages_are_online",
+        "acknowledged_records_are_replicated",
+        "one_leader",
+    ),
+)
 @frozen
 class RocketMQ(Store):
     #: The release. In 4.x a SYNC_MASTER waits for one slave, in 5.x for inSyncReplicas copies.

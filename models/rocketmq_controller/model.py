@@ -39,6 +39,7 @@ from splitbrain import (
     setting,
     shared,
     timeout,
+    tolerates,
     upon,
 )
 from splitbrain.models.rocketmq.releases import CURRENT, PROPOSED_SET, before, validate
@@ -55,6 +56,27 @@ class Controller:
     sync_state_set: frozenset[Id] = NOBODY
 
 
+@tolerates(
+    "partial_partitions",
+    "one_way_partitions",
+    "failed_disks",
+    "rollouts",
+    "expiries",
+    limits={
+        "unflushed_writes": "By default a broker acknowledges before it fsyncs; see power_loss.",
+        "lost_disks": "The SyncStateSet can shrink to the master, which then has the only copy.",
+        "group_becomes_writable, failed_disks": (
+            "Heartbeats do not report the disk, so a master that cannot write is not replaced."
+        ),
+        "group_becomes_writable, crashes": (
+            "No master is elected while the only member of the SyncStateSet is down."
+        ),
+        "group_becomes_writable, rollouts": (
+            "No master is elected while the only member of the SyncStateSet is stopped."
+        ),
+    },
+    properties=("group_becomes_writable", "all_members_rejoin"),
+)
 @frozen
 class RocketMQController(Store):
     #: The release. Before 5.1.1 a master does not wait for a slave that is being added to

@@ -38,6 +38,7 @@ from splitbrain import (
     poll,
     timeout,
     to,
+    tolerates,
     upon,
 )
 from splitbrain.models.raft.model import AppendEntries, Entry, Raft, RequestVote, Role, Server
@@ -59,6 +60,25 @@ class Member(Server):
         return max(self.end_term, self.term_at(len(self.log)))
 
 
+@tolerates(
+    "partial_partitions",
+    "one_way_partitions",
+    "failed_disks",
+    "rollouts",
+    "suspicions",
+    limits={
+        "lost_disks": (
+            "A server that loses its vote and log can vote twice, or elect a stale leader."
+        ),
+        "unflushed_writes": "DLedger fsyncs neither votes nor entries before it responds.",
+        "acknowledged_records_survive, state_machine_safety, leader_completeness, terms>3, "
+        "commit_own_term=false": (
+            "A leader commits entries of earlier terms by counting, as in Raft's figure 8."
+        ),
+    },
+    properties=("leader_completeness",),
+    bounds={"start": ("fresh", "settled"), "entries": ()},
+)
 @frozen
 class RocketMQDLedger(Raft[Member]):
     #: The RocketMQ release. Those before 4.8.0 ship dledger 0.1, in which a follower records its
