@@ -173,7 +173,7 @@ def _print_text(
 
 def _detail(table: Table, row: Row) -> str:
     detail = table.detail(row)
-    if not row.is_claimed and row.grade is not Grade.LIMIT:
+    if not row.is_claimed and row.grade not in (Grade.LIMIT, Grade.BUG):
         detail += "; not claimed"
     return printable(detail)
 

@@ -47,6 +47,8 @@ def short_look(arguments: CheckArguments, selected: Selection, report: Report) -
         else:
             failure = table.failure_text(finding)
         return Look(f"holds {held}, but {failure}", f"To see that, run: {finding.command(space)}")
+    if table.is_interrupted:
+        return Look("", "The look at other faults was interrupted.")
     if table.verdict == "error":
         return Look("", table.conclusion())
     return None

@@ -93,12 +93,14 @@ class Claim:
     def properties(self, plan: Plan) -> list[Property]:
         """The properties that can be violated in a plan's scope, including optional ones."""
         optional = [
-            prop
-            for prop in self._space.optional_properties(plan)
-            # Such a limit says that the property is not meant for the user's parameters.
-            if not any(limit.applies(self._base, prop.name) for limit in self._limits)
+            prop for prop in self._space.optional_properties(plan) if not self.is_left_out(prop)
         ]
         return [prop for prop in (*plan.properties, *optional) if prop.kind != "reachable"]
+
+    def is_left_out(self, prop: Property) -> bool:
+        """Whether a limit says that an optional property is not meant for the user's options."""
+        naming = [limit for limit in self._limits if prop.name in limit.properties]
+        return any(limit.applies(self._base, prop.name) for limit in naming)
 
     def _tolerates(self, fault: Fault, plan: Plan) -> bool:
         base = self._base.environment

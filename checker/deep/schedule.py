@@ -178,6 +178,9 @@ class _Schedule:
                 if self._is_over() or self._has_failure():
                     break
                 self._spend(work)
+                if work >= DEEP_WORK and self._remaining_work == work:
+                    # Every scope is complete.
+                    break
         except KeyboardInterrupt:
             self._runner.is_interrupted = True
         return self._table(base, names, steps)
@@ -213,9 +216,14 @@ class _Schedule:
         if self._excused:
             table.notes.append(
                 f"not counted: {listed([*self._excused])} can fail while no majority of the nodes is"
-                " running and connected"
+                " running and connected, and was not checked further in those scopes"
             )
-        if unvaried := unvaried_bounds(self._space, steps):
+        optional = self._space.optional_properties(base.plan)
+        if omitted := [prop.name for prop in optional if self._claim.is_left_out(prop)]:
+            table.notes.append(f"not claimed with these options, so left out: {', '.join(omitted)}")
+        if table.failures:
+            self._combinations.reason = "skipped after the violation"
+        if steps and (unvaried := unvaried_bounds(self._space, steps)):
             table.notes.append(f"bounds that were not varied: {', '.join(unvaried)}")
         return table
 
@@ -258,12 +266,10 @@ class _Schedule:
     def _climb(self, step: Step, *, is_large: bool) -> _Climb:
         ladder = ladder_of(self._space, step)
         row = Row(step.name, step.title, step.fault.budget if step.fault and step.rules else "")
-        scopes = []
-        for scope in dict.fromkeys(ladder if is_large else ladder[1:]):
-            if reason := self._space.refusal(scope):
-                row.refuse(reason)
-            else:
-                scopes.append(scope)
+        rungs = dict.fromkeys(ladder if is_large else ladder[1:])
+        scopes = [scope for scope in rungs if not self._space.refusal(scope)]
+        if not scopes:
+            row.refuse(self._space.refusal(ladder.alone))
         return _Climb(row, step, ladder, scopes)
 
     def _split(self, scope: Scope) -> tuple[Names, Names]:
@@ -373,11 +379,10 @@ class _Schedule:
         if outcome.lacks_majority and trial.scope != Scope():
             climb.excused.add(outcome.violated)
             self._excused[outcome.violated] = None
-            if row.held is not None:
-                return
+            row.reason = f"{outcome.violated} fails without a majority, which may hide other runs"
+            return
         if self._add_failure(self._combinations if is_combination else row, trial, outcome):
-            if not outcome.lacks_majority:
-                climb.scopes.clear()
+            climb.scopes.clear()
             return
         claimed, others = self._properties_of(climb, trial.scope)
         checked = {*claimed, *others}

@@ -19,6 +19,7 @@ from splitbrain.spec.tolerance import declared_tolerance
 Changes = tuple[tuple[str, Any], ...]
 
 BUDGETS = tuple(field.name for field in attrs.fields(Budget))
+_FAULT_OF_RULE = {"cuts": "partitions", "heal": "partitions", "gate": "rollouts"}
 #: The order of options in a command.
 _OPTIONS = (*BUDGETS, *attrs.fields_dict(Environment))
 
@@ -72,6 +73,22 @@ class Space:
     def environment_of(self, protocol: Protocol) -> Environment:
         """The fault model that the model has with other bounds, before a scope changes it."""
         return environment_with(protocol, self.rules)
+
+    @property
+    def implied_rules(self) -> dict[str, Any]:
+        """For a model that declares no fault model, the rules without which its handlers never run.
+
+        A fault would otherwise seem harmless, because no node notices it or no client has written.
+        """
+        if self.protocol.world() is not None:
+            return {}
+        kinds = {handler.kind for handler in handlers(self.model.protocol)}
+        rules: dict[str, Any] = {}
+        if kinds & {"suspect", "trust"}:
+            rules["detector"] = "perfect"
+        if "request" in kinds:
+            rules["requests"] = 1
+        return rules
 
     def build(self, parameters: Mapping[str, Any]) -> Protocol:
         """The model with other bounds. Unlike `evolve`, this derives dependent defaults again."""
@@ -147,7 +164,11 @@ class Space:
                 words += ["--nodes", str(value)]
             else:
                 words += ["--set", f"{name}={value_text(value)}"]
+        budget = self.plan(scope).environment.budget
         for name, value in {**self.rules, **dict(scope.rules)}.items():
+            # Such a rule would imply a fault that the scope has removed.
+            if name in _FAULT_OF_RULE and not getattr(budget, _FAULT_OF_RULE[name]):
+                continue
             words += [f"--{name.replace('_', '-')}", _option_text(name, value)]
         return shlex.join([*words, *options])
 

@@ -133,7 +133,7 @@ def ladder_of(space: Space, step: Step) -> Ladder:
     """The scopes in which a step is searched."""
     if not (step.parameters or step.rules):
         return Ladder(Scope(), Scope(), Scope())
-    rules = dict.fromkeys(_FAULT_BUDGETS, 0) | {**step.rules}
+    rules = dict.fromkeys(_FAULT_BUDGETS, 0) | space.implied_rules | {**step.rules}
     parameters, requests = _lower_bounds(space)
     lowered = space.scope(parameters | {**step.parameters}, requests | rules)
     alone = space.scope(step.parameters, rules)
@@ -160,7 +160,7 @@ def combined(space: Space, steps: list[Step], *, keeps_faults: bool) -> Scope:
     """
     base = space.environment.budget
     parameters: dict[str, Any] = {}
-    rules: dict[str, Any] = dict.fromkeys(_FAULT_BUDGETS, 0)
+    rules: dict[str, Any] = dict.fromkeys(_FAULT_BUDGETS, 0) | space.implied_rules
     for step in steps:
         for name, value in step.parameters.items():
             is_repeated = step.is_repeatable and name in parameters

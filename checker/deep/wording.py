@@ -43,6 +43,8 @@ def _rule_words(space: Space, plan: Plan) -> Iterator[str]:
     for fault in FAULTS:
         if fault.amount(plan.environment) and not fault.needs_rule(space.environment):
             yield fault.rule_text or fault.title
+    if plan.environment.detector == "perfect" and space.environment.detector == "none":
+        yield "a perfect failure detector"
 
 
 def _bound_words(space: Space, scope: Scope, plan: Plan, *, lower: bool) -> Iterator[str]:

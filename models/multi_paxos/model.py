@@ -154,6 +154,8 @@ class MultiPaxosView(LeaderView, ConsensusView):
 
 @tolerates(
     limits={
+        "partitions, learners_agree": "A replica that stays cut off cannot learn what is chosen.",
+        "partitions, what_is_chosen_is_executed": "A replica that stays cut off cannot learn it.",
         "unflushed_writes": "The model takes each write to be on disk before its reply.",
         "lost_disks": "An acceptor that loses its promises and votes lets a second value be chosen.",
     },

@@ -89,6 +89,7 @@ class ReaderView(MultiPaxosView, ReadView):
 
 @tolerates(
     limits={
+        "reordering": "A late grant could renew a lease that a later Accept has ended.",
         "unflushed_writes": "The model takes each write to be on disk before its reply.",
         "lost_disks": "An acceptor that loses its promises and votes lets a second value be chosen.",
         "pauses": "A paused replica serves reads under a lease that has expired.",

@@ -96,6 +96,15 @@ def _idle(s: Proposer) -> Proposer:
     "partial_partitions",
     "one_way_partitions",
     limits={
+        "crashes, a_value_is_eventually_learned": (
+            "The model does not replace a proposer that has crashed."
+        ),
+        "pauses, a_value_is_eventually_learned": (
+            "The model does not replace a proposer that is paused."
+        ),
+        "partitions, a_value_is_eventually_learned": (
+            "The model does not replace a proposer that is cut off."
+        ),
         "unflushed_writes": "The model takes each write to be on disk before its reply.",
         "lost_disks": "An acceptor that loses its promises and votes lets a second value be chosen.",
     },

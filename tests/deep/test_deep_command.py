@@ -155,3 +155,10 @@ def test_a_bug_that_needs_higher_bounds_is_found(command, variant, full_work):
     result = command.json("check", variant, "--deep")
     assert result["exit_code"] == 12
     assert repeats(command, result["findings"][0]["command"])
+
+
+def test_a_command_omits_the_rule_of_a_fault_that_shrinking_has_removed(command, tmp_path):
+    body = "environment = Environment(budget=Budget(partitions=1))"
+    name = write_variant(tmp_path, body, base=DURABLE.replace("durable(None)", "None"))
+    result = command.json("check", name, "--deep", "--nodes", 3, "--heal", "never")
+    assert repeats(command, result["findings"][0]["command"])

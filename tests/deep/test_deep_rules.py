@@ -178,3 +178,30 @@ def test_an_invalid_declaration_is_an_error_with_its_location(tmp_path, argument
 def test_a_subclass_may_use_the_name_of_the_declaration(tmp_path, command):
     name = write_variant(tmp_path, "tolerates: int = 1\nlimits = ()", base=DURABLE)
     assert command.json("check", name)["verdict"] == "holds"
+
+
+def test_a_limit_that_the_options_meet_does_not_drop_optional_properties(tmp_path):
+    body = "properties = (one_leader, nobody)\ndef promises(self):\n    return (one_leader,)"
+    above = "@invariant()\ndef nobody(nodes):\n    return not any(n.leads for n in nodes)\n"
+    above += SMALL.format('limits={"pauses": "Why."}, properties=("nobody",), ')
+    report = deep_check(build_variant(tmp_path, body, above), **{**ONLY_SIZES, "pauses": 1})
+    assert report.verdict == "violated"
+
+
+def test_a_row_without_a_majority_neither_holds_nor_is_a_limit(tmp_path):
+    above = LEADS_AT_REST.format(1)
+    model = build_variant(tmp_path, "properties = (leads_at_rest,)", above, nodes=2)
+    assert deep_check(model, **DISKS).grades["restarts"] is Grade.UNDETERMINED
+
+
+def test_a_model_without_an_environment_gets_a_detector_and_a_request(tmp_path):
+    body = """\
+@request
+def write(self, s):
+    return Outcome(evolve(s, votes=frozenset(self.processes())))
+@upon(Suspect)
+def take_over(self, s, peer):
+    return Outcome(evolve(s, leads=s.leads or (s.voted is None and len(s.votes) == self.nodes)))"""
+    above = "from splitbrain import Suspect, request\n" + SMALL.format("")
+    report = deep_check(build_variant(tmp_path, body, above), **{**DISKS, "restarts": 0})
+    assert "--requests 1 --detector perfect" in report.violations[0].command
