@@ -68,7 +68,7 @@ def assignments(settings: Mapping[str, Any]) -> list[str]:
 def control_avoids(variant: Variant, command: str) -> bool:
     """Whether the control passes the command of a finding, as far as a short search shows."""
     _, _, _, *words = shlex.split(command)
-    kept = []
+    kept: list[str] = []
     for word in words:
         if word.partition("=")[0] in variant.control_settings and kept[-1:] == ["--set"]:
             kept.pop()

@@ -26,9 +26,9 @@ from splitbrain.cli.table_parts import (
     print_written,
     write_traces,
 )
+from splitbrain.deep.ledger import Effort
 from splitbrain.deep.schedule import (
     MAX_MEMORY_BYTES,
-    Effort,
     deep_table,
     effort_of,
     refuse_unsuitable,

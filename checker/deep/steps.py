@@ -55,7 +55,8 @@ def steps_of(space: Space) -> list[Step]:
 def _fault_steps(space: Space) -> Iterator[Step]:
     kinds = {handler.kind for handler in handlers(space.model.protocol)}
     start = next(space.plan(Scope()).system().initial_states(), None)
-    has_disk = start is not None and any(durable_names(type(local)) for local in start.locals)
+    classes: list[Any] = [type(local) for local in start.locals] if start else []
+    has_disk = any(map(durable_names, classes))
     for fault in FAULTS:
         has_handler = not kinds.isdisjoint(fault.needs_handler)
         needs_nothing = not (fault.needs_handler or fault.affects_disk)

@@ -93,6 +93,11 @@ class Server:
 
 @tolerates(
     limits={
+        "crashes, leadership_stabilises": "The set network repeats a dead leader's heartbeat forever.",
+        "pauses, leadership_stabilises": "The set network repeats a paused leader's heartbeat forever.",
+        "flapping=true, leadership_stabilises": "Without pre-vote, a flapping server deposes leaders.",
+        "one_way_partitions": "Without pre-vote, a server that hears nothing keeps deposing leaders.",
+        "early_timeouts": "If timers may fire at any time, split votes can go on forever.",
         "unflushed_writes": "The model takes each write to be on disk before its reply.",
         "lost_disks": "A server that loses its vote can vote twice.",
     },

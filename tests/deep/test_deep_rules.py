@@ -139,7 +139,7 @@ def test_an_incomplete_base_scope_does_not_pass(tmp_path, monkeypatch):
 
 def test_a_claimed_row_that_was_not_searched_does_not_pass(tmp_path, monkeypatch):
     monkeypatch.setattr("splitbrain.deep.workers.Runner.run", lambda self, trials: {})
-    monkeypatch.setattr("splitbrain.deep.schedule._Schedule._hunt_combinations", lambda self: None)
+    monkeypatch.setattr("splitbrain.deep.combined_steps.CombinedSteps.search", lambda self: None)
     assert deep_check(build_variant(tmp_path), **DISKS).verdict == "undetermined"
 
 

@@ -1,0 +1,115 @@
+"""Searches the scopes with several steps: pairs exhaustively, and larger ones by hunts."""
+
+from itertools import islice
+
+from splitbrain.deep import combinations
+from splitbrain.deep.claim import may_lose_majority, needs_majority
+from splitbrain.deep.ledger import MIN_WORK, Ledger, Names
+from splitbrain.deep.space import Scope, Space
+from splitbrain.deep.steps import Step
+from splitbrain.deep.trials import Trial
+
+#: The share for exhaustive searches of two steps, without and with a property that needs them.
+PAIR_SHARE = 0.15
+PROGRESS_PAIR_SHARE = 0.35
+#: The share for hunts in the widest scopes. The rest is for random combinations.
+WIDE_HUNT_SHARE = 0.35
+#: The work of one hunt in a random combination.
+HUNT_WORK = 45_000
+#: The most draws for one combination that the model accepts and claims.
+MAX_DRAWS = 20
+#: The hunts in one round. A violation ends the check after its round.
+HUNTS_PER_ROUND = 8
+
+
+class CombinedSteps:
+    """Fills the last row of the table."""
+
+    def __init__(self, space: Space, ledger: Ledger, costs: dict[Step, int]) -> None:
+        """costs: see `SingleSteps.usable_steps`."""
+        self._space = space
+        self._ledger = ledger
+        self._costs = costs
+
+    def search(self) -> None:
+        """Spend the remaining work, unless there is a violation."""
+        self._ledger.activity = "pairs of faults and bounds"
+        self._search_pairs()
+        self._ledger.activity = "hunts in combinations"
+        self._hunt_combinations()
+
+    def _claimed(self, scope: Scope) -> Names:
+        return () if self._space.refusal(scope) else self._ledger.split(scope)[0]
+
+    def _search_pairs(self) -> None:
+        if self._ledger.has_failure():
+            return
+        properties = self._ledger.claim.properties(self._space.plan(Scope()))
+        share = PROGRESS_PAIR_SHARE if any(map(needs_majority, properties)) else PAIR_SHARE
+        total = int(share * self._ledger.remaining_work)
+        costs = {step: cost for step, cost in self._costs.items() if cost}
+        trials: dict[Scope, Trial] = {}
+        for estimate, scope in combinations.pairs(self._space, costs):
+            if estimate > total:
+                break
+            names = self._claimed(scope)
+            if names and scope not in trials and (scope, names) not in self._ledger.complete:
+                trials[scope] = Trial(scope, names, 2 * estimate)
+                total -= estimate
+        waiting = [*trials.values()]
+        while waiting and not self._ledger.has_failure():
+            waiting = self._run_combinations(waiting)
+
+    def _hunt_combinations(self) -> None:
+        steps = [*self._costs]
+        scopes = combinations.widest(self._space, steps)
+        work = int(WIDE_HUNT_SHARE * self._ledger.remaining_work) // len(scopes)
+        if work >= MIN_WORK and not self._ledger.has_failure():
+            wide = [self._hunt_in(scope, work, next(self._ledger.seeds)) for scope in scopes]
+            self._run_combinations([trial for trial in wide if trial])
+        while self._ledger.remaining_work >= MIN_WORK and not (
+            self._ledger.has_failure() or self._ledger.is_over()
+        ):
+            work = min(HUNT_WORK, self._ledger.remaining_work)
+            size = min(self._ledger.remaining_work // work, HUNTS_PER_ROUND)
+            trials = [trial for _ in range(size) if (trial := self._drawn_hunt(steps, work))]
+            if not trials:
+                return
+            self._run_combinations(trials)
+
+    def _drawn_hunt(self, steps: list[Step], work: int) -> Trial | None:
+        for seed in islice(self._ledger.seeds, MAX_DRAWS):
+            scope = combinations.drawn(self._space, steps, seed)
+            if trial := self._hunt_in(scope, work, seed):
+                return trial
+        return None
+
+    def _hunt_in(self, scope: Scope, work: int, seed: int) -> Trial | None:
+        """Returns None if the scope has no claimed property that a hunt could still violate."""
+        names = self._claimed(scope)
+        # A hunt ends at its first violation, and would mostly end at such an expected one.
+        if names and may_lose_majority(self._space.plan(scope)):
+            names = tuple(name for name in names if name not in self._ledger.excused)
+        if names:
+            names = self._ledger.huntable(scope, names)
+        if all((scope, name) in self._ledger.shrinker.complete for name in names):
+            return None
+        return Trial(scope, names, work, seed)
+
+    def _run_combinations(self, trials: list[Trial]) -> list[Trial]:
+        """Returns the trials that must be repeated for their other properties."""
+        outcomes = self._ledger.run(trials)
+        again = []
+        for trial in filter(outcomes.__contains__, trials):
+            outcome = outcomes[trial]
+            if outcome.lacks_majority:
+                self._ledger.excused[outcome.violated] = None
+                if names := tuple(name for name in trial.properties if name != outcome.violated):
+                    again.append(trial._replace(properties=names))
+            elif self._ledger.has_failure() or self._ledger.add_failure(
+                self._ledger.combinations, trial, outcome
+            ):
+                continue
+            elif not outcome.refusal:
+                self._ledger.combinations.add_sample(trial, outcome)
+        return again
