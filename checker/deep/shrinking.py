@@ -92,7 +92,7 @@ class Shrinker:
         return self._search(trial, ignores_time=True)
 
     def shrink(self, finding: Finding) -> Finding:
-        """The same violation in a minimal scope. A bug never shrinks to a limit."""
+        """Find a violation again in a minimal scope. A bug never shrinks to a limit."""
         while not self._runner.must_stop():
             smaller = self._smaller(finding)
             if smaller is None:

@@ -57,13 +57,16 @@ def tolerates(
         ```python
         from attrs import frozen
 
-        from splitbrain import tolerates
+        from splitbrain import deep_check, tolerates
         from splitbrain.models.paxos.model import Paxos
 
-        @tolerates("failed_disks", limits={"lost_disks": "An acceptor forgets its promises."})
+        @tolerates("lost_disks", limits={"unflushed_writes": "The model has no flush."})
         @frozen
-        class MyPaxos(Paxos):
+        class Overconfident(Paxos):
             pass
+
+        report = deep_check(Overconfident(ballots=1), partitions=0, pauses=0)
+        assert report.grades["lost_disks"] == "bug"
         ```
     """
     for fault in faults:

@@ -213,6 +213,8 @@ def test_a_first_run_says_that_it_compiles(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     phases = []
+    # A first run has no earlier searches on drafts, whatever this machine has run.
+    monkeypatch.setattr("splitbrain.table.native.cache.earlier_seconds_on_drafts", lambda: 0.0)
     monkeypatch.setattr("splitbrain.table.native.cache.compiled", lambda *_: False)
     monkeypatch.setattr("splitbrain.table.native.cache.Compilation", Compiling(2))
     monkeypatch.setattr("splitbrain.table.search.clock.REPORT_INTERVAL_SECONDS", -1)
