@@ -12,7 +12,7 @@ from splitbrain.spec.shorthands import name_of
 M = TypeVar("M", bound=type[Protocol[Any]])
 
 #: Attribute of a model class: its `Tolerance`. No field or method of an author has this name.
-_ATTRIBUTE = "__splitbrain_tolerance__"
+TOLERANCE = "__splitbrain_tolerance__"
 
 
 @attrs.frozen
@@ -79,9 +79,9 @@ def tolerates(
     def declare(cls: M) -> M:
         if not (isinstance(cls, type) and issubclass(cls, Protocol)):
             raise ModelError(f"@tolerates is above {name_of(cls)}: put it above the model's class")
-        if _ATTRIBUTE in vars(cls):
+        if TOLERANCE in vars(cls):
             raise ModelError(f"{cls.__name__} has @tolerates twice: combine them")
-        setattr(cls, _ATTRIBUTE, tolerance)
+        setattr(cls, TOLERANCE, tolerance)
         return cls
 
     return declare
@@ -122,6 +122,6 @@ def _is_collection(value: Any) -> bool:
 def declared_tolerance(model: type) -> tuple[type, Tolerance]:
     """The class from which a model has its declaration, and that declaration."""
     for cls in model.__mro__:
-        if _ATTRIBUTE in vars(cls):
-            return cls, vars(cls)[_ATTRIBUTE]
+        if TOLERANCE in vars(cls):
+            return cls, vars(cls)[TOLERANCE]
     return model, Tolerance()

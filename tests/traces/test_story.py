@@ -6,7 +6,7 @@ from itertools import permutations
 
 import pytest
 from attrs import evolve
-from hypothesis import given, settings
+from hypothesis import example, given, settings
 from hypothesis import strategies as st
 
 from splitbrain.traces.changes import changes
@@ -169,9 +169,13 @@ PAIRS = [(one, other) for one in "abcd" for other in "abcd" if one != other]
 
 @settings(max_examples=60, deadline=None)
 @given(st.sets(st.sampled_from(PAIRS), min_size=1))
+@example(set(permutations("abc", 2)))
 def test_words_and_walls_say_no_more_than_the_cut(cut: set[tuple[str, str]]) -> None:
     lanes = ("a", "b", "c", "d")
     words = label(lanes, frozenset(cut)).split(" blocked")[0]
+    spokes, is_star, _ = words.partition(" reach only ")
+    if is_star:
+        words = " | ".join(spokes.split())
     said = set()
     for part in words.split(", "):
         sides = [side.split() for side in re.split("[|→↔]", part)]

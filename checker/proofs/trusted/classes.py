@@ -13,6 +13,7 @@ from splitbrain.proofs.trusted.subset import outside_subset
 from splitbrain.spec.components import components
 from splitbrain.spec.protocol import BODY, Protocol
 from splitbrain.spec.subject import subject_class
+from splitbrain.spec.tolerance import TOLERANCE
 
 MISSING: Any = object()
 #: The special methods that attrs writes.
@@ -28,6 +29,7 @@ _BOOKKEEPING = (
     "__annotations__", "__annotate_func__", "__annotations_cache__", "__firstlineno__",
     "__static_attributes__", "__orig_bases__", "__parameters__", "__type_params__", "__match_args__",
     "__attrs_attrs__", "__attrs_props__", "__attrs_own_setattr__", "__attrs_types_resolved__", BODY,
+    TOLERANCE,
 )  # fmt: skip
 #: The members of Protocol that the encoding interprets, or that cannot add a step.
 _COVERED_HOOKS = frozenset(
