@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING, Any
 from splitbrain.errors import UsageError
 from splitbrain.loading.entry_points import find_entry_point, kebab
 from splitbrain.loading.registry import Model, find_installed
+from splitbrain.semantics.environment import FAULT_OF_RULE
 
 if TYPE_CHECKING:
     from splitbrain.catalogue.catalogue import Bug
@@ -38,6 +39,5 @@ def refuse_other_parameters(name: str, config: Sequence[str], trace: str | None 
 
 def rules_of(bug: "Bug", given: Mapping[str, Any]) -> dict[str, Any]:
     """The bug's fault model with these changes. A budget of 0 also ends the rules for that fault."""
-    faults = {"cuts": "partitions", "heal": "partitions", "gate": "rollouts"}
-    ended = {rule for rule, fault in faults.items() if given.get(fault) == 0}
+    ended = {rule for rule, fault in FAULT_OF_RULE.items() if given.get(fault) == 0}
     return {rule: value for rule, value in bug.world.items() if rule not in ended} | dict(given)

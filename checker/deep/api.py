@@ -1,6 +1,5 @@
 """A deep check from Python: `splitbrain.deep_check(MyModel()).assert_passes()`."""
 
-import inspect
 from collections.abc import Sequence
 from time import monotonic
 from typing import Any
@@ -15,7 +14,7 @@ from splitbrain.deep.table import Table
 from splitbrain.errors import UsageError
 from splitbrain.host.processors import cores
 from splitbrain.host.signals import deferring_termination
-from splitbrain.loading.registry import Model
+from splitbrain.loading.registry import model_of
 from splitbrain.runs.recording import record
 from splitbrain.search.api import Limits
 from splitbrain.search.request import REDUCTIONS, SearchRequest
@@ -146,18 +145,13 @@ def deep_check(
         if type(value) is not int or value < 1:
             raise UsageError(f"{name}: {value!r} is not an integer of at least 1")
     request = SearchRequest(workers=workers, limits=Limits(seconds=time_limit, memory=max_memory))
-    plan = requested_plan(_named(type(model)), model, request, world, properties, all_properties)
+    plan = requested_plan(model_of(type(model)), model, request, world, properties, all_properties)
     refuse_unsuitable(plan)
     names = [name_of(each) for each in properties]
     space = Space.around(plan, _chosen(model), world, names, all_properties=all_properties)
     effort = effort_of(request, begun, frozenset(REDUCTIONS))
     with deferring_termination():
         return DeepReport(deep_table(space, effort, lambda activity: None))
-
-
-def _named(cls: type[Protocol]) -> Model:
-    file = getattr(inspect.getmodule(cls), "__file__", cls.__module__)
-    return Model(f"{file}:{cls.__name__}", cls)
 
 
 def _chosen(model: Protocol) -> list[str]:

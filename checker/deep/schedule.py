@@ -157,7 +157,7 @@ class _Schedule:
         elif base.verdict is Verdict.HOLDS:
             row.held = Scope()
             self._ledger.shrinker.complete |= {(Scope(), name) for name in names}
-            violable = tuple(p.name for p in base.plan.properties if p.kind != "reachable")
+            violable = self._ledger.required(Scope())
             self._ledger.complete[Scope(), violable] = outcome._replace(missing=())
         else:
             worst = next(each for each in base.results if each.verdict is base.verdict)

@@ -10,7 +10,7 @@ from splitbrain.checks.plan import Plan, environment_with, select_properties, wi
 from splitbrain.errors import UsageError
 from splitbrain.loading.registry import Model
 from splitbrain.loading.scope import objection, without_effect
-from splitbrain.semantics.environment import Budget, Environment
+from splitbrain.semantics.environment import FAULT_OF_RULE, Budget, Environment
 from splitbrain.spec.knobs import value_text
 from splitbrain.spec.properties import Property
 from splitbrain.spec.protocol import Protocol, handlers
@@ -19,7 +19,6 @@ from splitbrain.spec.tolerance import declared_tolerance
 Changes = tuple[tuple[str, Any], ...]
 
 BUDGETS = tuple(field.name for field in attrs.fields(Budget))
-_FAULT_OF_RULE = {"cuts": "partitions", "heal": "partitions", "gate": "rollouts"}
 #: The order of options in a command.
 _OPTIONS = (*BUDGETS, *attrs.fields_dict(Environment))
 
@@ -167,7 +166,7 @@ class Space:
         budget = self.plan(scope).environment.budget
         for name, value in {**self.rules, **dict(scope.rules)}.items():
             # Such a rule would imply a fault that the scope has removed.
-            if name in _FAULT_OF_RULE and not getattr(budget, _FAULT_OF_RULE[name]):
+            if name in FAULT_OF_RULE and not getattr(budget, FAULT_OF_RULE[name]):
                 continue
             words += [f"--{name.replace('_', '-')}", _option_text(name, value)]
         return shlex.join([*words, *options])

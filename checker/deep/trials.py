@@ -70,9 +70,8 @@ class Outcome(NamedTuple):
     work: int = SETUP_WORK
     states: int = 0
     walks: int = 0
-    #: Whether every state was visited, and whether a signal or a lack of time or memory ended it.
+    #: Whether every state was visited, and whether a signal ended the search.
     is_complete: bool = False
-    is_halted: bool = False
     is_interrupted: bool = False
     #: The property with the shortest counterexample, which may be NO_FAILURE, or "".
     violated: str = ""
@@ -107,7 +106,6 @@ def outcome_of(report: Report) -> Outcome:
         states=exploration.counts.distinct,
         walks=exploration.counts.walks,
         is_complete=exploration.complete,
-        is_halted=exploration.halted,
         is_interrupted=exploration.interrupted,
         violated=result.property.name if result else "",
         lacks_majority=bool(result and lacks_majority(report, result)),

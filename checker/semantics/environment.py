@@ -22,6 +22,8 @@ Cut = Literal["symmetric", "one-way", "intersecting", "into", "out-of", "star"]
 CUTS: tuple[Cut, ...] = get_args(Cut)
 Gate = Literal["started", "rejoined"]
 Heal = Literal["any", "at-rest", "never"]
+#: The rules that apply to one kind of fault, each with its budget.
+FAULT_OF_RULE = {"cuts": "partitions", "heal": "partitions", "gate": "rollouts"}
 
 
 def _known_word(name: str, word: Any, words: tuple[str, ...]) -> None:
