@@ -20,6 +20,7 @@ from splitbrain.semantics.system import System
 from splitbrain.spec.components import parted
 from splitbrain.spec.default_properties import default_properties
 from splitbrain.spec.harness import Harness
+from splitbrain.spec.majority import SUFFIX, asks_for_progress, with_majority
 from splitbrain.spec.properties import Property, bounds_of, folds_of
 from splitbrain.spec.protocol import Protocol, handlers
 from splitbrain.spec.shorthands import name_of
@@ -223,6 +224,9 @@ def select_properties(
     for name in chosen:
         if built_in := subject_of(protocol).built_in(name):
             known.setdefault(name, built_in)
+        strict = known.get(name.removesuffix(SUFFIX))
+        if name not in known and strict and asks_for_progress(strict):
+            known[name] = with_majority(strict, protocol)
         if name not in known:
             raise UsageError(
                 f"{type(protocol).__name__} has no property {name!r}{did_you_mean(name, known)};"

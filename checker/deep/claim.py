@@ -2,20 +2,16 @@
 
 import operator
 import re
-from collections import Counter
 from typing import Any, NamedTuple
 
 from splitbrain.checks.plan import Plan
-from splitbrain.checks.report import Report, Result
-from splitbrain.deep.faults import FAULTS, UNFLUSHED_WRITES, Fault, total
+from splitbrain.deep.faults import FAULTS, UNFLUSHED_WRITES, Fault
 from splitbrain.deep.space import Scope, Space
 from splitbrain.errors import ModelError, SplitbrainError, did_you_mean
 from splitbrain.spec.knobs import parse_value
 from splitbrain.spec.locations import class_location
 from splitbrain.spec.properties import Property
 from splitbrain.spec.tolerance import declared_tolerance
-
-NO_MAJORITY = "No majority of the nodes is running and connected, so progress is not expected."
 
 _FAULTS = {fault.name: fault for fault in FAULTS}
 _COMPARISONS = {"!=": operator.ne, "=": operator.eq, ">": operator.gt, "<": operator.lt}
@@ -175,34 +171,3 @@ class Claim:
                 raise self._error(str(error)) from error
             # The subclass does not have this value.
             return _Condition(name, comparison, text)
-
-
-def needs_majority(prop: Property) -> bool:
-    """Whether a property may ask for progress."""
-    return prop.is_progress or prop.kind == "at_rest"
-
-
-def may_lose_majority(plan: Plan) -> bool:
-    """Whether the faults of a plan are likely to leave no working majority."""
-    budget = plan.environment.budget
-    stopped = total(budget.crashes) + total(budget.pauses) + total(budget.failed_disks)
-    nodes = plan.protocol.nodes
-    if budget.partitions:
-        return bool(stopped) or nodes % 2 == 0 or total(budget.partitions) > 1
-    return 2 * stopped >= nodes
-
-
-def lacks_majority(report: Report, result: Result) -> bool:
-    """Whether a violation is a lack of progress after faults have left no working majority."""
-    if not (result.run and needs_majority(result.property)):
-        return False
-    ids = (result.system or report.system).model_cache.ids
-    # As in a hunt, the most numerous role is taken to form the quorums.
-    role, size = Counter(id.kind for id in ids).most_common(1)[0]
-    world = result.run[-1][1].world
-    running = [id for id in ids if id.kind == role and world.steps(id)]
-    for id in running:
-        group = [peer for peer in running if peer == id or world.answers(id, peer)]
-        if 2 * len(group) > size:
-            return False
-    return True

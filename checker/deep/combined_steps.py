@@ -3,11 +3,11 @@
 from itertools import islice
 
 from splitbrain.deep import combinations
-from splitbrain.deep.claim import may_lose_majority, needs_majority
 from splitbrain.deep.ledger import MIN_WORK, Ledger, Names
 from splitbrain.deep.space import Scope, Space
 from splitbrain.deep.steps import Step
 from splitbrain.deep.trials import Trial
+from splitbrain.spec.majority import asks_for_progress
 
 #: The share for exhaustive searches of two steps, without and with a property that needs them.
 PAIR_SHARE = 0.15
@@ -45,7 +45,7 @@ class CombinedSteps:
         if self._ledger.has_failure():
             return
         properties = self._ledger.claim.properties(self._space.plan(Scope()))
-        share = PROGRESS_PAIR_SHARE if any(map(needs_majority, properties)) else PAIR_SHARE
+        share = PROGRESS_PAIR_SHARE if any(map(asks_for_progress, properties)) else PAIR_SHARE
         total = int(share * self._ledger.remaining_work)
         costs = {step: cost for step, cost in self._costs.items() if cost}
         trials: dict[Scope, Trial] = {}
@@ -56,9 +56,7 @@ class CombinedSteps:
             if names and scope not in trials and (scope, names) not in self._ledger.complete:
                 trials[scope] = Trial(scope, names, 2 * estimate)
                 total -= estimate
-        waiting = [*trials.values()]
-        while waiting and not self._ledger.has_failure():
-            waiting = self._run_combinations(waiting)
+        self._run_combinations([*trials.values()])
 
     def _hunt_combinations(self) -> None:
         steps = [*self._costs]
@@ -87,29 +85,18 @@ class CombinedSteps:
     def _hunt_in(self, scope: Scope, work: int, seed: int) -> Trial | None:
         """Returns None if the scope has no claimed property that a hunt could still violate."""
         names = self._claimed(scope)
-        # A hunt ends at its first violation, and would mostly end at such an expected one.
-        if names and may_lose_majority(self._space.plan(scope)):
-            names = tuple(name for name in names if name not in self._ledger.excused)
         if names:
             names = self._ledger.huntable(scope, names)
         if all((scope, name) in self._ledger.shrinker.complete for name in names):
             return None
         return Trial(scope, names, work, seed)
 
-    def _run_combinations(self, trials: list[Trial]) -> list[Trial]:
-        """Returns the trials that must be repeated for their other properties."""
-        outcomes = self._ledger.run(trials)
-        again = []
+    def _run_combinations(self, trials: list[Trial]) -> None:
+        ledger = self._ledger
+        outcomes = ledger.run(trials)
         for trial in filter(outcomes.__contains__, trials):
+            if ledger.has_failure():
+                return
             outcome = outcomes[trial]
-            if outcome.lacks_majority:
-                self._ledger.excused[outcome.violated] = None
-                if names := tuple(name for name in trial.properties if name != outcome.violated):
-                    again.append(trial._replace(properties=names))
-            elif self._ledger.has_failure() or self._ledger.add_failure(
-                self._ledger.combinations, trial, outcome
-            ):
-                continue
-            elif not outcome.refusal:
-                self._ledger.combinations.add_sample(trial, outcome)
-        return again
+            if not (ledger.add_failure(ledger.combinations, trial, outcome) or outcome.refusal):
+                ledger.combinations.add_sample(trial, outcome)

@@ -52,8 +52,6 @@ class Ledger:
         self.findings: dict[tuple[Scope, bool], Finding] = {}
         #: The complete searches, by their scopes and properties.
         self.complete: dict[tuple[Scope, Names], Outcome] = {}
-        #: The properties that have failed for lack of a majority.
-        self.excused: dict[str, None] = {}
         self.seeds = count()
         self.remaining_work = 0
         self._has_claimed_error = False

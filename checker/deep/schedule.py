@@ -10,19 +10,19 @@ from splitbrain.checks.check import Report, check
 from splitbrain.checks.grades import Grade
 from splitbrain.checks.plan import Plan
 from splitbrain.deep.combined_steps import CombinedSteps
+from splitbrain.deep.excuses import declared_name, majority_note
 from splitbrain.deep.ledger import Effort, Ledger
 from splitbrain.deep.shrinking import Finding
 from splitbrain.deep.single_steps import OPTIONAL, SingleSteps
 from splitbrain.deep.space import Scope, Space
 from splitbrain.deep.steps import Step, steps_of, unvaried_bounds
 from splitbrain.deep.table import BASE, Row, Table
-from splitbrain.deep.trials import Outcome, Resources, Trial, outcome_of, worst_result
+from splitbrain.deep.trials import Outcome, Resources, Trial, outcome_of, violation_in
 from splitbrain.errors import UsageError
 from splitbrain.host.undo import restoring
 from splitbrain.search.api import Limits
 from splitbrain.search.monitor import Verdict
 from splitbrain.search.request import SearchRequest
-from splitbrain.traces.scope import listed
 
 #: The work of a deep check, and of the short look after a plain one; see `search/work.py`.
 DEEP_WORK = 2_000_000
@@ -43,7 +43,12 @@ def deep_table(
 
 
 def refuse_unsuitable(plan: Plan) -> None:
-    """Raise UsageError if the subject of a plan is real code."""
+    """Raise UsageError for real code, and for a property that only a plain check can take."""
+    for prop in plan.properties:
+        if prop.excuse:
+            raise UsageError(
+                f"a deep check decides itself where a majority is needed: name {declared_name(prop)}"
+            )
     if not plan.subject.nodes_are_processes:
         raise UsageError("a deep check is for models: the plain check of a lock tries each fault")
     if not plan.subject.has_plain_states:
@@ -121,11 +126,9 @@ class _Schedule:
         table = Table(
             self._space, base, rows, names, is_interrupted=self._ledger.runner.is_interrupted
         )
-        if self._ledger.excused:
-            table.notes.append(
-                f"not counted: {listed([*self._ledger.excused])} can fail while no majority of the"
-                " nodes is running and connected, and was not checked further in those scopes"
-            )
+        properties = self._ledger.claim.properties(base.plan)
+        if len(rows) > 1 and (note := majority_note(base.plan, properties)):
+            table.notes.append(note)
         optional = self._space.optional_properties(base.plan)
         if omitted := [prop.name for prop in optional if self._ledger.claim.is_left_out(prop)]:
             table.notes.append(f"not claimed with these options, so left out: {', '.join(omitted)}")
@@ -152,7 +155,7 @@ class _Schedule:
         names = tuple(prop.name for prop in base.plan.properties)
         trial = Trial(Scope(), names, outcome.work)
         row = self._base_row
-        if result := worst_result(base):
+        if result := violation_in(base):
             row.findings.append(self._ledger.keep(Finding(trial, base, result)))
         elif base.verdict is Verdict.HOLDS:
             row.held = Scope()

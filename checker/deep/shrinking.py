@@ -10,10 +10,11 @@ from typing import Any
 import attrs
 
 from splitbrain.checks.report import Report, Result
-from splitbrain.deep.claim import NO_MAJORITY, Claim, lacks_majority
+from splitbrain.deep.claim import Claim
+from splitbrain.deep.excuses import declared_name, excusing
 from splitbrain.deep.space import BUDGETS, Scope, Space
 from splitbrain.deep.steps import is_lowered
-from splitbrain.deep.trials import Trial, search, worst_result
+from splitbrain.deep.trials import Trial, search, violation_in
 from splitbrain.deep.workers import Runner
 from splitbrain.errors import CallError, ModelError, UnsoundError, UsageError
 from splitbrain.search.failure import NO_FAILURE
@@ -41,7 +42,7 @@ class Finding:
     @property
     def name(self) -> str:
         """The name of the violated property."""
-        return self.result.property.name
+        return declared_name(self.result.property)
 
     @property
     def is_error(self) -> bool:
@@ -53,9 +54,9 @@ class Finding:
         trial = self.trial
         options = []
         # A walk depends on all properties of its search, and an error may lie in any of them.
-        names = trial.properties if trial.is_hunt or self.is_error else (self.name,)
-        for name in names:
-            options += ["--property", name]
+        needs_all = trial.is_hunt or self.is_error
+        for prop in self.report.plan.properties if needs_all else [self.result.property]:
+            options += ["--property", prop.name]
         if trial.is_hunt:
             options += ["--search", "hunt"]
         if trial.seed:
@@ -83,9 +84,7 @@ class Shrinker:
         """Why a violation does not fail the check; "" if it does."""
         if finding.trial.scope == Scope():
             return ""
-        if limit := self._claim.limit(finding.report.plan, finding.name):
-            return limit
-        return NO_MAJORITY if lacks_majority(finding.report, finding.result) else ""
+        return self._claim.limit(finding.report.plan, finding.name)
 
     def repeat(self, trial: Trial) -> Finding | None:
         """The violation of a trial. Its work is bounded, so the time limit does not apply."""
@@ -127,7 +126,7 @@ class Shrinker:
         if prop.is_progress or finding.is_error or not finding.result.run:
             return False
         try:
-            plan = self._space.plan(scope, [prop.name])
+            plan = excusing(self._space, scope, [finding.name])
             system = plan.system()
             symptom = Symptom(Monitor(system, plan.properties, system.folds))
             return transplanted(system, finding.result.run, symptom) is not None
@@ -217,7 +216,7 @@ class Shrinker:
         with suppress(UsageError, UnsoundError, ModelError):
             report = search(self._space, trial, resources, self._tick)
             self._runner.is_interrupted |= report.exploration.interrupted
-            if result := worst_result(report):
+            if result := violation_in(report):
                 found = Finding(trial, report, result)
             elif report.exploration.complete:
                 self.complete |= {

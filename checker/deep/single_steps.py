@@ -36,13 +36,10 @@ class _Climb:
     failed_work: int = 0
     #: The work that the step alone has needed, once that search is complete.
     cost: int = 0
-    #: The properties that fail in the current scope only for lack of a majority.
-    excused: set[str] = attrs.field(factory=set)
 
     def advance(self) -> None:
         del self.scopes[0]
         self.failed_work = 0
-        self.excused = set()
 
 
 class SingleSteps:
@@ -102,7 +99,7 @@ class SingleSteps:
             # The user should see the violation soon.
             return []
         claimed, others = self._properties_of(climb, climb.scopes[0])
-        groups = [tuple(name for name in claimed if name not in climb.excused)]
+        groups = [claimed]
         # Beyond the claim, a row needs only one result. The work is better spent within it.
         has_result = bool(row.findings) or row.held in (climb.ladder.alone, climb.ladder.added)
         if not (self._ledger.is_short or has_result or row.walks):
@@ -167,11 +164,6 @@ class SingleSteps:
         row = climb.row
         # Once the step holds alone, a violation is due to its combination with the model's faults.
         is_combination = row.held == climb.ladder.alone
-        if outcome.lacks_majority and trial.scope != Scope():
-            climb.excused.add(outcome.violated)
-            self._ledger.excused[outcome.violated] = None
-            row.reason = f"{outcome.violated} fails without a majority, which may hide other runs"
-            return
         if self._ledger.add_failure(
             self._ledger.combinations if is_combination else row, trial, outcome
         ):

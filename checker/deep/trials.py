@@ -6,7 +6,7 @@ from typing import Any, NamedTuple
 from splitbrain.checks.check import check
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.report import Report, Result
-from splitbrain.deep.claim import lacks_majority
+from splitbrain.deep.excuses import declared_name, excusing
 from splitbrain.deep.space import Scope, Space
 from splitbrain.errors import ModelError, UnsoundError, UsageError
 from splitbrain.search.api import DEFAULT_WALKS, ENDLESS, Limits
@@ -47,7 +47,7 @@ class Trial(NamedTuple):
 
     def plan(self, space: Space, resources: Resources) -> Plan:
         """The plan of this search, which has one thread."""
-        plan = space.plan(self.scope, self.properties)
+        plan = excusing(space, self.scope, self.properties)
         seconds = resources.seconds
         if self.seed is not None:
             if seconds is None:
@@ -75,7 +75,6 @@ class Outcome(NamedTuple):
     is_interrupted: bool = False
     #: The property with the shortest counterexample, which may be NO_FAILURE, or "".
     violated: str = ""
-    lacks_majority: bool = False
     #: The properties that neither hold nor are violated, each with its verdict and the reason.
     unshown: tuple[tuple[str, str, str], ...] = ()
     #: The names of the faults that the scope allows but that never occurred.
@@ -86,18 +85,17 @@ class Outcome(NamedTuple):
     error: str = ""
 
 
-def worst_result(report: Report) -> Result | None:
-    """The violation to report. One that is no lack of progress without a majority comes first."""
-    violated = [result for result in report.decisive if result.verdict is Verdict.VIOLATED]
-    return min(violated, key=lambda result: lacks_majority(report, result), default=None)
+def violation_in(report: Report) -> Result | None:
+    """The violation to report."""
+    return next((each for each in report.decisive if each.verdict is Verdict.VIOLATED), None)
 
 
 def outcome_of(report: Report) -> Outcome:
     """Summarise a search."""
     exploration = report.exploration
-    result = worst_result(report)
+    result = violation_in(report)
     unshown = [
-        (each.property.name, str(each.verdict), each.reason)
+        (declared_name(each.property), str(each.verdict), each.reason)
         for each in report.results
         if each.verdict in (Verdict.VACUOUS, Verdict.UNDETERMINED)
     ]
@@ -107,8 +105,7 @@ def outcome_of(report: Report) -> Outcome:
         walks=exploration.counts.walks,
         is_complete=exploration.complete,
         is_interrupted=exploration.interrupted,
-        violated=result.property.name if result else "",
-        lacks_majority=bool(result and lacks_majority(report, result)),
+        violated=declared_name(result.property) if result else "",
         unshown=tuple(unshown),
         missing=tuple(report.missing),
         has_synced=report.system.model_cache.has_synced(),

@@ -76,7 +76,7 @@ class PlainGraph:
                     region.append(after)
         for component in self._fair_components(set(self._edges)):
             self._components |= dict.fromkeys(component, min(component))
-        entry = next((at for at in region if at in self._components and self._lacks[at]), None)
+        entry = next(filter(self._can_enter_cycle, region), None)
         if entry is None:
             if self._prop.kind != "eventually":
                 held += [
@@ -89,6 +89,11 @@ class PlainGraph:
         while (parent := parents[path[0]]) is not None:
             path.insert(0, parent)
         return Recovery(True, True, lasso=fair_lasso(self, self._prop, path))
+
+    def _can_enter_cycle(self, at: int) -> bool:
+        if at not in self._components or not self._lacks[at]:
+            return False
+        return not self._prop.is_excused_in(self.system.situation(self.state(at)))
 
     def _starts(self) -> Iterator[int]:
         prop = self._prop

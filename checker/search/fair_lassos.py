@@ -182,6 +182,8 @@ def objection(
     if met and (prop.kind != "eventually_always" or len(met) == len(checked)):
         return f"its goal is met after step {met[0]}"
     cycle = states[begin:]
+    if all(prop.is_excused_in(system.situation(state)) for state in cycle):
+        return f"it is not required during the faults after step {begin}"
     if not _repeats(system, cycle, shift):
         return f"the state after step {last} does not repeat that after step {begin}"
     fairness = Fairness(system.model_cache, per_message)

@@ -64,7 +64,9 @@ class Goal:
     def is_asked(self, world: World) -> bool:
         """Whether the property applies in this fault state. A pause or partition may end, but no
         step that the analysis follows makes the property stop applying."""
-        return not world.is_transient and not (self.prop.healed and world.blocked)
+        if world.is_transient or (self.prop.healed and world.blocked):
+            return False
+        return not self.prop.is_excused_in(self.system.situation_of(world))
 
     def is_spent(self, world: World) -> bool:
         """Whether a process stays down only because the restart budget is spent."""

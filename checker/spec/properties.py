@@ -124,6 +124,8 @@ class Property:
     vacuous whenever this one is. The implication is trusted, so no decorator offers it.
     decorated: the function and the fields that the decorator made. A copy with others, as from
     `attrs.evolve`, does not inherit `on_change` and `is_shipped`.
+    excuse: whether these faults excuse a lack of progress; see `majority.py`. The function of an
+    at_rest property includes it.
     """
 
     name: str
@@ -143,6 +145,7 @@ class Property:
     is_shipped: bool = False
     implied_by: "Property | None" = None
     decorated: tuple[Any, ...] = attrs.field(default=(), repr=False)
+    excuse: Callable[[Situation], bool] | None = attrs.field(default=None, repr=False)
 
     def __attrs_post_init__(self) -> None:
         if self.decorated != (self.function, self.fields):
@@ -167,6 +170,10 @@ class Property:
     def is_progress(self) -> bool:
         """Whether it has a goal, and is decided on the graph of all states."""
         return self.kind == "recoverable" or self.is_liveness
+
+    def is_excused_in(self, world: Situation) -> bool:
+        """Whether no progress is required for as long as these faults last."""
+        return self.excuse is not None and self.excuse(world)
 
     @property
     def is_local(self) -> bool:

@@ -98,6 +98,8 @@ class CycleSearch(IndexedStates):
         while k.decompose(graph, conditions, stacks, passes):
             self._look()
             passes += 1
+        if self._prop.excuse:
+            self._unmark_excused()
         if self._first_with(k.FAIR | k.LACKS) < 0:
             held = self._first_with(k.HELD | (k.REGION if self._prop.kind == "eventually" else 0))
             return undecided(self.system, None if held < 0 else self.state(held))
@@ -105,6 +107,22 @@ class CycleSearch(IndexedStates):
         while (parent := stacks.frames.flat[3 * path[-1]]) >= 0:
             path.append(parent)
         return Recovery(True, True, lasso=fair_lasso(self, self._prop, path[::-1]))
+
+    def _unmark_excused(self) -> None:
+        """No violation may enter its cycle in a state whose faults excuse the property."""
+        marks = self._graph.marks.flat
+        rows = self._workspace.store.rows
+        tables = self._workspace.tables
+        excused = [
+            self._prop.is_excused_in(self.system.situation_of(world))
+            for world in tables.interners.worlds.items
+        ]
+        for at in range(self._size):
+            if not marks[at] & k.FAIR:
+                continue
+            world = tables.layout.unpack(rows.row(at))[tables.interners.n]
+            if excused[world]:
+                marks[at] &= ~k.FAIR
 
     def _first_with(self, marks: int) -> int:
         """The first state that has these marks, or -1."""
