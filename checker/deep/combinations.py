@@ -3,10 +3,12 @@
 from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
 from itertools import combinations_with_replacement
+from math import prod, sqrt
 from random import Random
 
 from splitbrain.deep.space import Scope, Space
 from splitbrain.deep.steps import Step, combined
+from splitbrain.deep.trials import SETUP_WORK, Outcome
 
 # A value that is repeated in a tuple below is drawn more often.
 #: The kinds of faults in one hunt, and how often each may occur.
@@ -21,25 +23,40 @@ RESIZE_PROBABILITY = 0.35
 SWITCH_PROBABILITY = 0.4
 #: The probability that the faults of the base scope stay.
 KEEP_PROBABILITY = 0.5
-#: The widest scopes have each fault of at least this weight this often.
+#: The wide scopes have each fault of at least this weight this often.
 WIDE_WEIGHT = 3
 WIDE_FAULT_COUNT = 2
 MAX_WIDE_SCOPES = 3
 
 
-def pairs(space: Space, costs: Mapping[Step, int]) -> Iterator[tuple[int, Scope]]:
+def pairs(space: Space, alone: Mapping[Step, Outcome]) -> Iterator[tuple[int, Scope]]:
     """The scopes of two steps, each with the work that it will probably need, the cheapest first.
 
-    costs: the work of the complete search of each step alone.
+    alone: the complete search of each step.
     """
-    least = min(costs.values(), default=1)
-    estimates = [
-        (costs[first] * costs[second] // least, [first, second])
-        for first, second in combinations_with_replacement(costs, 2)
-        if _can_combine(first, second)
+    rising = [step for step in alone if step.parameters and _rises(space, step)]
+    others = [step for step in alone if step not in rising]
+    groups = [
+        [first, second]
+        for first, second in combinations_with_replacement(others, 2)
+        # Without a fault or a request, most bounds are never reached.
+        if _can_combine(first, second) and (first.rules or second.rules)
     ]
+    if rising:
+        # A higher bound only adds runs, and costs nothing unless it is reached. So all rise at once.
+        groups += [[step, *rising] for step in others]
+    fewest = max(min((outcome.states for outcome in alone.values()), default=1), 1)
+    estimates = [(_estimate([alone[step] for step in steps], fewest), steps) for steps in groups]
     for work, steps in sorted(estimates, key=lambda estimate: estimate[0]):
         yield work, combined(space, steps, keeps_faults=False)
+
+
+def _estimate(outcomes: list[Outcome], fewest: int) -> int:
+    """The work of steps together. fewest: the states of a step that changes nothing."""
+    *smaller, largest = sorted(outcomes, key=lambda outcome: outcome.states)
+    growth = prod(max(outcome.states / fewest, 1) for outcome in smaller)
+    # The work grows more slowly than the states, which share their table entries.
+    return SETUP_WORK + int(sqrt(growth) * (largest.work - SETUP_WORK))
 
 
 def _can_combine(first: Step, second: Step) -> bool:
@@ -48,8 +65,8 @@ def _can_combine(first: Step, second: Step) -> bool:
     return first.parameters.keys().isdisjoint(second.parameters)
 
 
-def widest(space: Space, steps: Sequence[Step]) -> list[Scope]:
-    """High bounds and several of the commonest faults, with each value of a bound such as `start`.
+def wide(space: Space, steps: Sequence[Step], rise: int) -> list[Scope]:
+    """Higher bounds and several of the commonest faults, with each value of a bound such as `start`.
 
     A bug that needs many rounds of a protocol is out of reach of most random combinations.
     """
@@ -60,7 +77,7 @@ def widest(space: Space, steps: Sequence[Step]) -> list[Scope]:
             if step.fault.weight >= WIDE_WEIGHT:
                 chosen += [step] * WIDE_FAULT_COUNT
         elif _rises(space, step):
-            chosen += [step] * max(RISES)
+            chosen += [step] * rise
         elif any(isinstance(value, str) for value in step.parameters.values()):
             choices.append([step])
     return [

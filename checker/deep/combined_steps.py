@@ -1,4 +1,4 @@
-"""Searches the scopes with several steps: pairs exhaustively, and larger ones by hunts."""
+"""Searches the scopes with several steps: pairs exhaustively, and larger ones by walks."""
 
 from itertools import islice
 
@@ -6,14 +6,15 @@ from splitbrain.deep import combinations
 from splitbrain.deep.ledger import MIN_WORK, Ledger, Names
 from splitbrain.deep.space import Scope, Space
 from splitbrain.deep.steps import Step
-from splitbrain.deep.trials import Trial
+from splitbrain.deep.trials import Outcome, Search, Trial
 from splitbrain.spec.majority import asks_for_progress
 
 #: The share for exhaustive searches of two steps, without and with a property that needs them.
 PAIR_SHARE = 0.15
 PROGRESS_PAIR_SHARE = 0.35
-#: The share for hunts in the widest scopes. The rest is for random combinations.
-WIDE_HUNT_SHARE = 0.35
+#: The shares for the wide scopes, each with its search and the rise of the bounds. The rest is for
+#: random combinations.
+WIDE_SEARCHES: tuple[tuple[float, Search, int], ...] = ((0.3, "hunt", 2), (0.4, "random", 1))
 #: The work of one hunt in a random combination.
 HUNT_WORK = 45_000
 #: The most draws for one combination that the model accepts and claims.
@@ -25,17 +26,19 @@ HUNTS_PER_ROUND = 8
 class CombinedSteps:
     """Fills the last row of the table."""
 
-    def __init__(self, space: Space, ledger: Ledger, costs: dict[Step, int]) -> None:
-        """costs: see `SingleSteps.usable_steps`."""
+    def __init__(self, space: Space, ledger: Ledger, steps: dict[Step, Outcome | None]) -> None:
+        """steps: see `SingleSteps.usable_steps`."""
         self._space = space
         self._ledger = ledger
-        self._costs = costs
+        self._steps = steps
 
     def search(self) -> None:
         """Spend the remaining work, unless there is a violation."""
         self._ledger.activity = "pairs of faults and bounds"
         self._search_pairs()
         self._ledger.activity = "hunts in combinations"
+        for share, search, rise in WIDE_SEARCHES:
+            self._walk_wide(int(share * self._ledger.remaining_work), search, rise)
         self._hunt_combinations()
 
     def _claimed(self, scope: Scope) -> Names:
@@ -47,9 +50,9 @@ class CombinedSteps:
         properties = self._ledger.claim.properties(self._space.plan(Scope()))
         share = PROGRESS_PAIR_SHARE if any(map(asks_for_progress, properties)) else PAIR_SHARE
         total = int(share * self._ledger.remaining_work)
-        costs = {step: cost for step, cost in self._costs.items() if cost}
+        alone = {step: outcome for step, outcome in self._steps.items() if outcome}
         trials: dict[Scope, Trial] = {}
-        for estimate, scope in combinations.pairs(self._space, costs):
+        for estimate, scope in combinations.pairs(self._space, alone):
             if estimate > total:
                 break
             names = self._claimed(scope)
@@ -58,13 +61,18 @@ class CombinedSteps:
                 total -= estimate
         self._run_combinations([*trials.values()])
 
+    def _walk_wide(self, total: int, search: Search, rise: int) -> None:
+        scopes = combinations.wide(self._space, [*self._steps], rise)
+        work = total // len(scopes)
+        if work < MIN_WORK or self._ledger.has_failure():
+            return
+        candidates = [
+            self._walks(scope, work, search, next(self._ledger.seeds)) for scope in scopes
+        ]
+        self._run_combinations([trial for trial in candidates if trial])
+
     def _hunt_combinations(self) -> None:
-        steps = [*self._costs]
-        scopes = combinations.widest(self._space, steps)
-        work = int(WIDE_HUNT_SHARE * self._ledger.remaining_work) // len(scopes)
-        if work >= MIN_WORK and not self._ledger.has_failure():
-            wide = [self._hunt_in(scope, work, next(self._ledger.seeds)) for scope in scopes]
-            self._run_combinations([trial for trial in wide if trial])
+        steps = [*self._steps]
         while self._ledger.remaining_work >= MIN_WORK and not (
             self._ledger.has_failure() or self._ledger.is_over()
         ):
@@ -78,18 +86,18 @@ class CombinedSteps:
     def _drawn_hunt(self, steps: list[Step], work: int) -> Trial | None:
         for seed in islice(self._ledger.seeds, MAX_DRAWS):
             scope = combinations.drawn(self._space, steps, seed)
-            if trial := self._hunt_in(scope, work, seed):
+            if trial := self._walks(scope, work, "hunt", seed):
                 return trial
         return None
 
-    def _hunt_in(self, scope: Scope, work: int, seed: int) -> Trial | None:
-        """Returns None if the scope has no claimed property that a hunt could still violate."""
+    def _walks(self, scope: Scope, work: int, search: Search, seed: int) -> Trial | None:
+        """Returns None if the scope has no claimed property that a walk could still violate."""
         names = self._claimed(scope)
         if names:
             names = self._ledger.huntable(scope, names)
         if all((scope, name) in self._ledger.shrinker.complete for name in names):
             return None
-        return Trial(scope, names, work, seed)
+        return Trial(scope, names, work, search, seed)
 
     def _run_combinations(self, trials: list[Trial]) -> None:
         ledger = self._ledger

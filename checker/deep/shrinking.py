@@ -54,14 +54,16 @@ class Finding:
         trial = self.trial
         options = []
         # A walk depends on all properties of its search, and an error may lie in any of them.
-        needs_all = trial.is_hunt or self.is_error
+        needs_all = trial.takes_walks or self.is_error
         for prop in self.report.plan.properties if needs_all else [self.result.property]:
             options += ["--property", prop.name]
-        if trial.is_hunt:
-            options += ["--search", "hunt"]
+        if trial.takes_walks:
+            options += ["--search", trial.search]
+        if trial.search == "random":
+            options += ["--walks", str(self.report.exploration.counts.walks)]
         if trial.seed:
             options += ["--seed", str(trial.seed)]
-        if not trial.is_hunt and self.report.reductions:
+        if not trial.takes_walks and self.report.reductions:
             options.append("--reduce")
         return space.command(trial.scope, options)
 
@@ -174,14 +176,16 @@ class Shrinker:
         work = SHRINKING_WORK
         if has_evidence:
             work *= EVIDENCE_FACTOR
-        elif finding.trial.is_hunt and not self.limit_of(finding):
-            # A bug that only a hunt has reached is as deep in the smaller scope.
+        elif finding.trial.takes_walks and not self.limit_of(finding):
+            # A bug that only a walk has reached is as deep in the smaller scope.
             work *= DEEP_BUG_FACTOR
-        trials = [Trial(scope, names, SHRINKING_WORK)]
-        if not finding.trial.is_hunt and (has_evidence or finding.result.property.is_progress):
-            trials.append(Trial(scope, names, max(finding.trial.work, SHRINKING_WORK)))
-        if not finding.result.property.is_progress:
-            trials.append(Trial(scope, names, work, seed=0))
+        trials = [Trial(scope, names, SHRINKING_WORK), Trial(scope, names, work)]
+        is_progress = finding.result.property.is_progress
+        if not is_progress:
+            trials.append(Trial(scope, names, work, "hunt"))
+        if has_evidence or is_progress:
+            # The search that has found it is the likeliest to find it again.
+            trials.append(finding.trial._replace(scope=scope, properties=names))
         for trial in trials:
             if (scope, finding.name) in self.complete:
                 break
@@ -198,8 +202,8 @@ class Shrinker:
     def _simplest_search(self, finding: Finding) -> Finding:
         """Prefer a search that gives a shortest run, or else a hunt for this property alone."""
         trial = finding.trial
-        is_simple = trial.seed == 0 and len(trial.properties) == 1
-        if not trial.is_hunt or is_simple or finding.is_error:
+        is_simple = trial.search == "hunt" and trial.seed == 0 and len(trial.properties) == 1
+        if not trial.takes_walks or is_simple or finding.is_error:
             return finding
         return self._find(finding, trial.scope, has_evidence=True) or finding
 

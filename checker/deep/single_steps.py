@@ -10,15 +10,18 @@ from splitbrain.deep.table import Row
 from splitbrain.deep.trials import SETUP_WORK, Outcome, Trial
 
 #: The shares of the remaining work for each round of exhaustive searches of single steps.
-ROW_SHARES = (0.15, 0.15, 0.1)
+ROW_SHARES = (0.12, 0.15, 0.2)
 #: The share for hunts in the steps that those have not completed.
-ROW_HUNT_SHARE = 0.2
+ROW_HUNT_SHARE = 0.15
 #: The optional properties get work in proportion to that of the base scope, up to this much.
 MAX_OPTIONAL_WORK = 200_000
 #: A search that did not complete is repeated only with this many times its work.
 RETRY_FACTOR = 3
 #: A step is first tried with lower bounds if the base scope needs more states than this.
 STATES_FOR_LOWER_BOUNDS = 10_000
+#: The priority of a higher bound, and that of any other change that is no fault; see `Fault.weight`.
+RISE_WEIGHT = 4
+RESIZE_WEIGHT = 1
 
 OPTIONAL = Step("optional_properties", "optional properties")
 
@@ -34,8 +37,8 @@ class _Climb:
     scopes: list[Scope]
     #: The most work that has not sufficed for the current scope.
     failed_work: int = 0
-    #: The work that the step alone has needed, once that search is complete.
-    cost: int = 0
+    #: The search of the step alone, once that is complete.
+    alone: Outcome | None = None
 
     def advance(self) -> None:
         del self.scopes[0]
@@ -67,11 +70,11 @@ class SingleSteps:
             climb.row.is_claimed = self._is_claimed(climb)
         return [climb.row for climb in self._climbs]
 
-    def usable_steps(self) -> dict[Step, int]:
-        """The steps that may be combined, each with the work of its complete search, or 0."""
+    def usable_steps(self) -> dict[Step, Outcome | None]:
+        """The steps that may be combined, each with its complete search if there was one."""
         climbs = [climb for climb in self._climbs if climb.step.rules or climb.step.parameters]
         return {
-            climb.step: climb.cost
+            climb.step: climb.alone
             for climb in climbs
             if self._is_claimed(climb) and climb.row.grade is not Grade.REFUSED
         }
@@ -79,7 +82,9 @@ class SingleSteps:
     def _climb(self, step: Step, *, is_large: bool) -> _Climb:
         ladder = ladder_of(self._space, step)
         row = Row(step.name, step.title, step.fault.budget if step.fault and step.rules else "")
-        rungs = dict.fromkeys(ladder if is_large else ladder[1:])
+        # To lower one bound would mostly undo the step of raising another.
+        can_lower = is_large and step.parameters.keys() <= {"nodes"}
+        rungs = dict.fromkeys(ladder if can_lower else ladder[1:])
         scopes = [scope for scope in rungs if not self._space.refusal(scope)]
         if not scopes:
             row.refuse(self._space.refusal(ladder.alone))
@@ -123,8 +128,8 @@ class SingleSteps:
             hopeless = [climb for climb in wanted if RETRY_FACTOR * climb.failed_work > work]
             if not hopeless:
                 break
-            # Fewer rows get more work each. The last ones are the larger sizes and bounds.
-            del wanted[hopeless[-1]]
+            # Fewer rows get more work each.
+            del wanted[min(reversed(hopeless), key=self._priority)]
         trials = {}
         for climb, groups in wanted.items():
             least = (
@@ -132,6 +137,14 @@ class SingleSteps:
             )
             trials[climb] = [Trial(climb.scopes[0], names, max(work, least)) for names in groups]
         self._run_rows(trials)
+
+    def _priority(self, climb: _Climb) -> tuple[bool, int]:
+        """Most bugs that a short search misses need another round, or one of the common faults."""
+        step = climb.step
+        weight = step.fault.weight if step.fault else RESIZE_WEIGHT
+        if step.is_repeatable and not step.fault:
+            weight = RISE_WEIGHT
+        return self._is_claimed(climb), weight
 
     def _hunt_rows(self, total: int) -> None:
         wanted = {}
@@ -146,7 +159,7 @@ class SingleSteps:
             return
         seed = next(self._ledger.seeds)
         trials = {
-            climb: [Trial(climb.scopes[0], names, work, seed) for names in groups]
+            climb: [Trial(climb.scopes[0], names, work, "hunt", seed) for names in groups]
             for climb, groups in wanted.items()
         }
         self._run_rows(trials)
@@ -175,7 +188,7 @@ class SingleSteps:
         row.add(trial, outcome, required, checked)
         if outcome.is_complete or outcome.refusal:
             if trial.scope == climb.ladder.alone and outcome.is_complete:
-                climb.cost = outcome.work
+                climb.alone = outcome
             climb.advance()
-        elif not trial.is_hunt:
+        elif not trial.takes_walks:
             climb.failed_work = trial.work

@@ -1,7 +1,9 @@
 """One search of a deep check, and its outcome as plain data."""
 
 from collections.abc import Callable
-from typing import Any, NamedTuple
+from typing import Any, Literal, NamedTuple
+
+import attrs
 
 from splitbrain.checks.check import check
 from splitbrain.checks.plan import Plan
@@ -9,9 +11,18 @@ from splitbrain.checks.report import Report, Result
 from splitbrain.deep.excuses import declared_name, excusing
 from splitbrain.deep.space import Scope, Space
 from splitbrain.errors import ModelError, UnsoundError, UsageError
-from splitbrain.search.api import DEFAULT_WALKS, ENDLESS, Limits
+from splitbrain.search.api import ENDLESS, Limits
 from splitbrain.search.monitor import Verdict
 from splitbrain.search.request import REDUCTIONS, Engine
+from splitbrain.search.work import (
+    RANDOM_STATE_COST,
+    RANDOM_WALK_COST,
+    STATES_PER_UNIT,
+    work_of_random_walks,
+)
+
+#: A hunt steers each of its walks. Uniformly random walks are compiled, and about 30 times as many.
+Search = Literal["bfs", "hunt", "random"]
 
 #: The work of building a system, of starting an engine and of confirming a search.
 SETUP_WORK = 6_000
@@ -34,34 +45,41 @@ class Resources(NamedTuple):
 
 
 class Trial(NamedTuple):
-    """A search of some properties in a scope. seed: that of a hunt; None for an exhaustive search."""
+    """A search of some properties in a scope."""
 
     scope: Scope
     properties: tuple[str, ...]
     work: int
-    seed: int | None = None
+    search: Search = "bfs"
+    seed: int = 0
 
     @property
-    def is_hunt(self) -> bool:
-        return self.seed is not None
+    def takes_walks(self) -> bool:
+        return self.search != "bfs"
 
     def plan(self, space: Space, resources: Resources) -> Plan:
         """The plan of this search, which has one thread."""
         plan = excusing(space, self.scope, self.properties)
-        seconds = resources.seconds
-        if self.seed is not None:
-            if seconds is None:
-                seconds = _NO_TIME_LIMIT_SECONDS
-            limits = Limits(None, None, seconds, resources.memory, ENDLESS, self.work)
+        limits = Limits(seconds=resources.seconds, memory=resources.memory, work=self.work)
+        if self.search == "hunt":
+            seconds = _NO_TIME_LIMIT_SECONDS if limits.seconds is None else limits.seconds
+            limits = attrs.evolve(limits, seconds=seconds, walks=ENDLESS)
             return plan.searched(search="hunt", seed=self.seed, limits=limits)
-        # The work is tested between levels, and a single level may be huge.
-        states = self.work
+        work = self.work
         if plan.environment.budget.partitions:
             cuts = 2 ** (len(plan.protocol.processes()) - 1)
-            states = max(states // max(cuts // CUTS_PER_STATE, 1), 1)
-        limits = Limits(states, None, seconds, resources.memory, DEFAULT_WALKS, self.work)
+            work = max(work // max(cuts // CUTS_PER_STATE, 1), 1)
+        plan = plan.searched(engine=resources.engine)
+        if self.search == "random":
+            # Most of the work is for new states. The walks end the search of a small scope.
+            walks = max(work // (4 * RANDOM_WALK_COST), 1)
+            states = max(work // RANDOM_STATE_COST, 1)
+            limits = attrs.evolve(limits, states=states, walks=walks)
+            return plan.searched(search="random", seed=self.seed, limits=limits)
+        # The work is tested between levels, and a single level may be huge.
+        limits = attrs.evolve(limits, states=STATES_PER_UNIT * work)
         reduce = resources.reductions if self.work >= WORK_FOR_REDUCTIONS else frozenset[str]()
-        return plan.searched(engine=resources.engine, reduce=reduce, limits=limits)
+        return plan.searched(reduce=reduce, limits=limits)
 
 
 class Outcome(NamedTuple):
@@ -99,10 +117,14 @@ def outcome_of(report: Report) -> Outcome:
         for each in report.results
         if each.verdict in (Verdict.VACUOUS, Verdict.UNDETERMINED)
     ]
+    counts = exploration.counts
+    work = report.tally.work
+    if report.plan.request.search == "random":
+        work = work_of_random_walks(counts.walks, counts.distinct)
     return Outcome(
-        work=SETUP_WORK + report.tally.work,
-        states=exploration.counts.distinct,
-        walks=exploration.counts.walks,
+        work=SETUP_WORK + work,
+        states=counts.distinct,
+        walks=counts.walks,
         is_complete=exploration.complete,
         is_interrupted=exploration.interrupted,
         violated=declared_name(result.property) if result else "",
