@@ -78,16 +78,25 @@ def control_avoids(variant: Variant, command: str) -> bool:
     return check(variant.control, *options)["exit_code"] in (0, 20, 21)
 
 
-def measure(variant: Variant) -> tuple[bool, bool]:
-    """Whether the plain check finds the bug, and whether the deep check does."""
+class Score(NamedTuple):
+    """Whether the plain check finds the bug of a variant, and whether the deep check does."""
+
+    is_plain: bool
+    is_found: bool
+    #: Whether the model refuses the settings, or the control fails the plain check too.
+    is_masked: bool
+
+
+def measure(variant: Variant) -> Score:
+    """Run the deep check on a variant."""
     result = check(variant.model, *assignments(variant.settings), "--deep")
     findings = result.get("findings", [])
     counted = [f for f in findings if not f["limit"] and control_avoids(variant, f["command"])]
     # The first row is the plain check.
-    is_plain = bool(counted) and result["rows"][0]["grade"] == "bug"
+    ends_at_once = "rows" not in result or result["rows"][0]["grade"] == "bug"
     how = counted[0]["summary"] if counted else f"missed: {result.get('conclusion', result)}"
     print(f"{variant.name}: {how}", flush=True)
-    return is_plain, bool(counted)
+    return Score(bool(counted) and ends_at_once, bool(counted), not counted and ends_at_once)
 
 
 def alarm(name: str) -> str:
@@ -111,9 +120,9 @@ def main() -> None:
             return
         rows = variants(tuning=args.set == "tuning")
         results = [*pool.map(measure, (v for v in rows if v.name in args.names or not args.names))]
-    plain = sum(is_plain for is_plain, _ in results)
-    deep = sum(is_found for _, is_found in results)
+    plain, deep, masked = map(sum, zip(*results, strict=True))
     print(f"of {len(results)} variants, the plain check finds {plain} and the deep check {deep}")
+    print(f"in {masked} of the others, the settings are refused or fail in the control too")
 
 
 if __name__ == "__main__":

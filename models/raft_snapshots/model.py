@@ -65,6 +65,7 @@ class Compacted(Server):
     "partial_partitions",
     "one_way_partitions",
     "unflushed_writes",
+    "failed_disks",
     "suspicions",
     limits={
         "lost_disks": "A server that loses its vote and log can vote twice, or elect a stale leader.",

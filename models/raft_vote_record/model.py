@@ -31,6 +31,7 @@ class Voter(Server):
     "partial_partitions",
     "one_way_partitions",
     "unflushed_writes",
+    "failed_disks",
     "suspicions",
     limits={
         "lost_disks": "A server that loses its vote and log can vote twice, or elect a stale leader.",

@@ -113,9 +113,10 @@ from splitbrain.properties.writes import (
             "A master that restarts from a snapshot has lost its last writes, and its replicas"
             " copy it."
         ),
-        "slots_are_served, slots_can_be_served, failed_disks": (
+        "slots_are_served, slots_can_be_served, writes_resume_after_restart, failed_disks": (
             "A node that cannot write still answers pings, so no replica replaces it."
         ),
+        "every_node_rejoins, failed_disks": "A node that cannot write does not replicate again.",
     },
     properties=(
         "stale_reads_end",
@@ -127,6 +128,8 @@ from splitbrain.properties.writes import (
         "no_lasting_second_master",
         "one_master_after_healing",
         "the_data_set_survives",
+        "writes_resume_after_restart",
+        "every_node_rejoins",
     ),
     bounds={"replicas": (0, 1, 3)},
 )

@@ -121,6 +121,7 @@ class View(LeaderView, WriteView):
         "one_master_after_healing, no_lasting_second_master, nodes=2": (
             "Two crashes can leave no sentinel to demote a replaced master."
         ),
+        "every_node_rejoins, failed_disks": "A replica that cannot write does not synchronise.",
         "writes_can_resume, nodes=2": "One of two sentinels cannot authorise a failover.",
     },
     properties=(
@@ -130,6 +131,7 @@ class View(LeaderView, WriteView):
         "one_master_after_healing",
         "the_data_set_survives",
         "writes_resume_after_restart",
+        "every_node_rejoins",
     ),
     bounds={"candidates": (), "same_master": (), "phantoms": ()},
 )

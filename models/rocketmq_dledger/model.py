@@ -76,7 +76,12 @@ class Member(Server):
             "A leader commits entries of earlier terms by counting, as in Raft's figure 8."
         ),
     },
-    properties=("leader_completeness",),
+    properties=(
+        "leader_completeness",
+        "leadership_recovers",
+        "sends_resume_after_restart",
+        "all_members_rejoin",
+    ),
     bounds={"start": ("fresh", "settled"), "entries": ()},
 )
 @frozen

@@ -100,7 +100,14 @@ class Inform:
         "drops": "ZAB needs TCP: a gap in a channel goes unnoticed.",
         "reordering": "ZAB needs TCP: its acknowledgements and commits are cumulative.",
     },
-    properties=("one_leader_can_commit", "acknowledged_writes_survive"),
+    properties=(
+        "one_leader_can_commit",
+        "acknowledged_writes_survive",
+        "votes_only_improve",
+        "writes_resume_after_restart",
+        "ensemble_forms",
+        "all_members_rejoin",
+    ),
     bounds={"start": ("looking", "established"), "recovery": ()},
 )
 @frozen
