@@ -108,7 +108,7 @@ Replies = dict[Id, Peer | None]
             "The first voting configuration may have only a bare majority of the nodes, and then"
             " needs each of them."
         ),
-        "the_cluster_forms, rollouts, established=0": (
+        "the_cluster_forms, leadership_recovers, rollouts, established=0": (
             "The first voting configuration may have only a bare majority of the nodes, and then"
             " needs each of them."
         ),
