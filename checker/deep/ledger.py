@@ -52,6 +52,8 @@ class Ledger:
         self.findings: dict[tuple[Scope, bool], Finding] = {}
         #: The complete searches, by their scopes and properties.
         self.complete: dict[tuple[Scope, Names], Outcome] = {}
+        #: The handlers that have run in any search.
+        self.fired: set[str] = set()
         self.seeds = count()
         self.remaining_work = 0
         self._has_claimed_error = False
@@ -104,6 +106,7 @@ class Ledger:
         for trial, outcome in outcomes.items():
             self.remaining_work -= outcome.work
             self.claim.has_synced |= outcome.has_synced
+            self.fired.update(outcome.fired)
             if outcome.violated or outcome.error or outcome.refusal:
                 continue
             if outcome.is_complete:

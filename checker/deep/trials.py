@@ -97,6 +97,8 @@ class Outcome(NamedTuple):
     unshown: tuple[tuple[str, str, str], ...] = ()
     #: The names of the faults that the scope allows but that never occurred.
     missing: tuple[str, ...] = ()
+    #: The handlers that have run, and whether any has flushed its writes.
+    fired: tuple[str, ...] = ()
     has_synced: bool = False
     #: Why the search was not allowed, or how the model has broken the rules without a run.
     refusal: str = ""
@@ -130,6 +132,7 @@ def outcome_of(report: Report) -> Outcome:
         violated=declared_name(result.property) if result else "",
         unshown=tuple(unshown),
         missing=tuple(report.missing),
+        fired=tuple(report.handlers[0]),
         has_synced=report.system.model_cache.has_synced(),
     )
 

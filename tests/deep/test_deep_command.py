@@ -162,3 +162,15 @@ def test_a_command_omits_the_rule_of_a_fault_that_shrinking_has_removed(command,
     name = write_variant(tmp_path, body, base=DURABLE.replace("durable(None)", "None"))
     result = command.json("check", name, "--deep", "--nodes", 3, "--heal", "never")
     assert repeats(command, result["findings"][0]["command"])
+
+
+def test_a_handler_that_runs_in_no_scope_is_named(command, tmp_path):
+    body = """\
+@timeout(when=lambda s: len(s.votes) > 9)
+def resign(self, s):
+    return Outcome(evolve(s, leads=False))
+@timeout(when=lambda s: s.voted == s.id and not s.votes)
+def resume(self, s):
+    return Outcome(evolve(s, votes=frozenset({s.id})))"""
+    notes = command.json("check", write_variant(tmp_path, body), "--deep", *FEW_ROWS)["notes"]
+    assert "never happened in any search: resign" in notes
