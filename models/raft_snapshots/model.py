@@ -69,6 +69,9 @@ class Compacted(Server):
     "suspicions",
     limits={
         "lost_disks": "A server that loses its vote and log can vote twice, or elect a stale leader.",
+        "terms_never_fall, unflushed_writes": (
+            "A follower that already has a snapshot adopts its term without a flush or a reply."
+        ),
     },
     properties=("one_vote_per_term", "one_leader_per_term"),
     bounds={"start": ("fresh", "settled"), "entries": ()},
