@@ -24,22 +24,15 @@ def excusing(space: Space, scope: Scope, names: Sequence[str]) -> Plan:
     return attrs.evolve(plan, properties=tuple(properties))
 
 
-def declared_name(prop: Property) -> str:
-    """The name under which the model lists a property of such a plan."""
-    return prop.name.removesuffix(SUFFIX) if prop.excuse else prop.name
-
-
 def majority_note(plan: Plan, properties: Sequence[Property]) -> str:
     """Tells which of these properties need a majority, and of whom; "" if none does."""
     names = [prop.name for prop in properties if _can_be_excused(plan, prop)]
     if not names:
         return ""
     quorum = Quorum.of(plan.protocol)
-    members = ", ".join(map(str, quorum.members))
-    who = f"one of {members} is running"
-    if quorum.size > 1:
-        who = f"a majority of {members} is running and connected"
-    return f"required only while {who}, except in the base scope: {listed(names)}"
+    share = "a majority" if quorum.size > 1 else "one"
+    groups = " and ".join(f"{share} of {', '.join(map(str, ids))}" for ids in quorum.groups)
+    return f"beyond the base scope, required only with {groups} up and connected: {listed(names)}"
 
 
 def _can_be_excused(plan: Plan, prop: Property) -> bool:
@@ -56,7 +49,7 @@ def _may_lose_majority(plan: Plan) -> bool:
         return True
     quorum = Quorum.of(plan.protocol)
     stopped = total(budget.crashes) + total(budget.pauses) + total(budget.rollouts)
-    largest_group = len(quorum.members) - stopped
+    largest_group = len(quorum.groups[0]) - stopped
     if partitions:
         largest_group = (largest_group + 1) // 2
     return largest_group < quorum.size

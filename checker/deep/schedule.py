@@ -10,7 +10,7 @@ from splitbrain.checks.check import Report, check
 from splitbrain.checks.grades import Grade
 from splitbrain.checks.plan import Plan
 from splitbrain.deep.combined_steps import CombinedSteps
-from splitbrain.deep.excuses import declared_name, majority_note
+from splitbrain.deep.excuses import majority_note
 from splitbrain.deep.ledger import Effort, Ledger
 from splitbrain.deep.shrinking import Finding
 from splitbrain.deep.single_steps import OPTIONAL, SingleSteps
@@ -24,6 +24,7 @@ from splitbrain.search.api import Limits
 from splitbrain.search.monitor import Verdict
 from splitbrain.search.request import SearchRequest
 from splitbrain.semantics.event_names import family_of
+from splitbrain.spec.majority import declared_name
 
 #: The work of a deep check, and of the short look after a plain one; see `search/work.py`.
 DEEP_WORK = 2_000_000

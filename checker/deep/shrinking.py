@@ -11,7 +11,7 @@ import attrs
 
 from splitbrain.checks.report import Report, Result
 from splitbrain.deep.claim import Claim
-from splitbrain.deep.excuses import declared_name, excusing
+from splitbrain.deep.excuses import excusing
 from splitbrain.deep.space import BUDGETS, Scope, Space
 from splitbrain.deep.steps import is_lowered
 from splitbrain.deep.trials import Trial, search, violation_in
@@ -21,6 +21,7 @@ from splitbrain.search.failure import NO_FAILURE
 from splitbrain.search.monitor import Monitor
 from splitbrain.search.shortening import Symptom, transplanted
 from splitbrain.semantics.shares import is_unlimited
+from splitbrain.spec.majority import declared_name
 
 #: The work of each search in a smaller scope, and its factors if the known run fits into that scope,
 #: or else if the violation is a bug that needed a hunt.

@@ -8,7 +8,7 @@ import attrs
 from splitbrain.checks.check import check
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.report import Report, Result
-from splitbrain.deep.excuses import declared_name, excusing
+from splitbrain.deep.excuses import excusing
 from splitbrain.deep.space import Scope, Space
 from splitbrain.errors import ModelError, UnsoundError, UsageError
 from splitbrain.search.api import ENDLESS, Limits
@@ -20,6 +20,7 @@ from splitbrain.search.work import (
     STATES_PER_UNIT,
     work_of_random_walks,
 )
+from splitbrain.spec.majority import declared_name
 
 #: A hunt steers each of its walks. Uniformly random walks are compiled, and about 30 times as many.
 Search = Literal["bfs", "hunt", "random"]

@@ -5,7 +5,7 @@ faults may leave no majority, and the name lets a plain command and a trace repe
 """
 
 from collections import Counter
-from functools import cache
+from functools import cache, wraps
 from typing import Any
 
 import attrs
@@ -19,26 +19,33 @@ SUFFIX = "_with_majority"
 
 @attrs.frozen(cache_hash=True)
 class Quorum:
-    """The processes of which `size` must be running and connected."""
+    """Groups of processes, in each of which `size` members must be running and connected."""
 
-    members: tuple[Id, ...]
+    groups: tuple[tuple[Id, ...], ...]
     size: int
 
     @classmethod
     def of(cls, protocol: Protocol) -> "Quorum":
-        """As in a hunt, the most numerous role is taken to form the quorums."""
+        """The most numerous roles are taken to form the quorums, whatever their order."""
         ids = tuple(protocol.processes())
-        role, count = Counter(id.kind for id in ids).most_common(1)[0]
-        members = tuple(id for id in ids if id.kind == role)
+        counts = Counter(id.kind for id in ids)
+        most = max(counts.values())
+        roles = [role for role in counts if counts[role] == most]
+        groups = tuple(tuple(id for id in ids if id.kind == role) for role in roles)
+        if most == 1:
+            # No role is replicated, so one must take over from another.
+            groups = (ids,)
+        members = len(groups[0])
         # A model that is written for a pair, such as a primary and a backup, must survive the loss
         # of either. That does not apply to a larger model that runs with two nodes.
-        if count == 2 and protocol.nodes == attrs.fields_dict(type(protocol))["nodes"].default:
-            return cls(members, 1)
-        return cls(members, count // 2 + 1)
+        has_usual_size = protocol.nodes == attrs.fields_dict(type(protocol))["nodes"].default
+        if members == 2 and (has_usual_size or most == 1):
+            return cls(groups, 1)
+        return cls(groups, members // 2 + 1)
 
     def is_lost(self, world: Situation) -> bool:
-        """Whether no running member exchanges messages with enough others."""
-        return _largest_group(self.members, world) < self.size
+        """Whether a group has no running member that exchanges messages with enough others."""
+        return any(_largest_group(members, world) < self.size for members in self.groups)
 
 
 @cache
@@ -67,7 +74,13 @@ def with_majority(prop: Property, protocol: Protocol) -> Property:
     position = words.index("world") - len(words)
     count = prop.views + prop.histories + len(prop.words)
 
+    @wraps(prop.function)
     def holds(*arguments: Any) -> bool | str:
         return quorum.is_lost(arguments[position]) or prop.function(*arguments[:count])
 
     return attrs.evolve(excused, function=holds, words=words, over="cluster", fields=None)
+
+
+def declared_name(prop: Property) -> str:
+    """The name under which the model lists a property, which may be in this form."""
+    return prop.name.removesuffix(SUFFIX) if prop.excuse else prop.name

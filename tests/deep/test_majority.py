@@ -83,7 +83,7 @@ def test_a_deep_check_finds_a_bug_behind_an_excused_state(tmp_path, command, kin
 
 def test_a_deep_check_passes_a_model_that_fails_only_without_a_majority(tmp_path, command):
     assert command("check", write(tmp_path), *DEEP) == 0
-    assert "required only while a majority of n1, n2 is running and connected" in command.out
+    assert "required only with a majority of n1, n2 up and connected: two_serve" in command.out
 
 
 def test_a_model_of_a_pair_must_survive_the_loss_of_either(tmp_path, command):
@@ -102,3 +102,24 @@ def test_the_most_numerous_role_must_be_connected_both_ways(tmp_path):
     assert not quorum.is_lost(Situation(down=frozenset({n1, *ids("c", 2)})))
     assert quorum.is_lost(Situation(down=frozenset({n1}), paused=frozenset({n2})))
     assert quorum.is_lost(Situation(down=frozenset({n1}), cut=frozenset({(n2, n3)})))
+
+
+def test_each_of_two_equally_numerous_roles_needs_its_majority(tmp_path):
+    quorum = Quorum.of(find(str(write(tmp_path))).build({"clients": 3}))
+    assert quorum.is_lost(Situation(down=frozenset(ids("n", 2))))
+    assert quorum.is_lost(Situation(down=frozenset(ids("c", 2))))
+    assert not quorum.is_lost(Situation(down=frozenset({*ids("n", 1), *ids("c", 1)})))
+
+
+def test_the_crash_of_a_role_with_one_member_is_not_excused(tmp_path):
+    quorum = Quorum.of(find(str(write(tmp_path))).build({"nodes": 1, "clients": 1}))
+    assert not quorum.is_lost(Situation(down=frozenset(ids("n", 1))))
+    assert not quorum.is_lost(Situation(down=frozenset(ids("c", 1))))
+    assert quorum.is_lost(Situation(down=frozenset({*ids("n", 1), *ids("c", 1)})))
+
+
+@pytest.mark.parametrize("kind", ["at_rest", "recoverable"])
+def test_the_order_of_sets_is_verified_as_for_the_strict_form(tmp_path, command, kind):
+    model = write(tmp_path, kind)
+    assert command("check", model, *RESTART, "--property", "two_serve_with_majority") == 0
+    assert "hash seeds" not in command.out

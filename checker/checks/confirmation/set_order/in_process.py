@@ -11,6 +11,7 @@ from splitbrain.checks.confirmation.set_order.orders import ORDER_COUNT, Order
 from splitbrain.search.monitor import Monitor
 from splitbrain.search.sources import model_files
 from splitbrain.semantics.system import System
+from splitbrain.spec.majority import declared_name, with_majority
 from splitbrain.spec.properties import folds_of
 from splitbrain.spec.protocol import NAMED
 from splitbrain.spec.values import SET_ORDER
@@ -55,6 +56,10 @@ class _Copy:
             counterparts = dict(zip(*listed, strict=True))
             # A shortcut checks a shipped property that the model does not list.
             counterparts = {p: p for p in monitor.properties if p.is_shipped} | counterparts
+            by_name = {prop.name: copy for prop, copy in counterparts.items()}
+            for prop in monitor.properties:
+                if prop.excuse:
+                    counterparts[prop] = with_majority(by_name[declared_name(prop)], new)
             self._properties = [counterparts[prop] for prop in monitor.properties]
             named = dict(zip(folds_of(counterparts), folds_of(counterparts.values()), strict=True))
             folds = tuple(named[fold] for fold in system.folds)
