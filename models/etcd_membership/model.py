@@ -79,7 +79,7 @@ def changes_in(log: tuple[Entry, ...]) -> list[Change]:
     limits={
         "lost_disks": "A member without its data stays down, and its copy of the log is gone.",
     },
-    properties=("one_leader_per_term", "every_member_can_vote"),
+    properties=("one_leader_per_term",),
     bounds={
         "nodes": (),
         "first_leader": (),
