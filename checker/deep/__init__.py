@@ -3,6 +3,7 @@
 In reading order:
 
 1. `faults.py` lists the kinds of faults, and `claim.py` decides under which the model must hold.
+   `excuses.py` exempts progress without a majority.
 2. `space.py` builds the plan of each `Scope` around the one that the user has given. `steps.py` lists
    the single steps away from it, which are the rows of the table. `combinations.py` joins them.
 3. A `Trial` (`trials.py`) is one ordinary check with a limit on its work. `workers.py` runs several.

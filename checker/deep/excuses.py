@@ -1,13 +1,20 @@
 """Beyond the base scope, progress is required only while a majority works."""
 
-from collections.abc import Sequence
+from collections import defaultdict
+from collections.abc import Iterator, Sequence
 
 import attrs
 
 from splitbrain.checks.plan import Plan
 from splitbrain.deep.faults import total
 from splitbrain.deep.space import Scope, Space
-from splitbrain.spec.majority import SUFFIX, Quorum, asks_for_progress, with_majority
+from splitbrain.spec.majority import (
+    SUFFIX,
+    Quorum,
+    asks_for_progress,
+    needs_links,
+    with_majority,
+)
 from splitbrain.spec.properties import Property
 from splitbrain.traces.scope import listed
 
@@ -24,15 +31,17 @@ def excusing(space: Space, scope: Scope, names: Sequence[str]) -> Plan:
     return attrs.evolve(plan, properties=tuple(properties))
 
 
-def majority_note(plan: Plan, properties: Sequence[Property]) -> str:
-    """Tells which of these properties need a majority, and of whom; "" if none does."""
-    names = [prop.name for prop in properties if _can_be_excused(plan, prop)]
-    if not names:
-        return ""
+def majority_notes(plan: Plan, properties: Sequence[Property]) -> Iterator[str]:
+    """Tells which of these properties need a majority, and of whom."""
     quorum = Quorum.of(plan.protocol)
     share = "a majority" if quorum.size > 1 else "one"
     groups = " and ".join(f"{share} of {', '.join(map(str, ids))}" for ids in quorum.groups)
-    return f"beyond the base scope, required only with {groups} up and connected: {listed(names)}"
+    names = defaultdict(list)
+    for prop in properties:
+        if _can_be_excused(plan, prop):
+            names["up and connected" if needs_links(prop) else "up"].append(prop.name)
+    for state, excused in names.items():
+        yield f"beyond the base scope, required only with {groups} {state}: {listed(excused)}"
 
 
 def _can_be_excused(plan: Plan, prop: Property) -> bool:

@@ -10,7 +10,7 @@ from splitbrain.checks.check import Report, check
 from splitbrain.checks.grades import Grade
 from splitbrain.checks.plan import Plan
 from splitbrain.deep.combined_steps import CombinedSteps
-from splitbrain.deep.excuses import majority_note
+from splitbrain.deep.excuses import majority_notes
 from splitbrain.deep.ledger import Effort, Ledger
 from splitbrain.deep.shrinking import Finding
 from splitbrain.deep.single_steps import OPTIONAL, SingleSteps
@@ -129,8 +129,8 @@ class _Schedule:
             self._space, base, rows, names, is_interrupted=self._ledger.runner.is_interrupted
         )
         properties = self._ledger.claim.properties(base.plan)
-        if len(rows) > 1 and (note := majority_note(base.plan, properties)):
-            table.notes.append(note)
+        if len(rows) > 1:
+            table.notes += majority_notes(base.plan, properties)
         optional = self._space.optional_properties(base.plan)
         if omitted := [prop.name for prop in optional if self._ledger.claim.is_left_out(prop)]:
             table.notes.append(f"not claimed with these options, so left out: {', '.join(omitted)}")

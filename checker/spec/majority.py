@@ -47,6 +47,10 @@ class Quorum:
         """Whether a group has no running member that exchanges messages with enough others."""
         return any(_largest_group(members, world) < self.size for members in self.groups)
 
+    def is_stopped(self, world: Situation) -> bool:
+        """Whether a group has too few running members, even if all links work."""
+        return self.is_lost(attrs.evolve(world, cut=frozenset()))
+
 
 @cache
 def _largest_group(members: tuple[Id, ...], world: Situation) -> int:
@@ -63,10 +67,29 @@ def asks_for_progress(prop: Property) -> bool:
     return prop.is_progress or prop.kind == "at_rest"
 
 
+def needs_links(prop: Property) -> bool:
+    """Whether a partition without a majority on any side excuses a property.
+
+    A property of quiescent states may be one of safety, and an even split is where "no two nodes
+    lead" fails. It asks for progress if a cluster without nodes violates it, like "some node leads".
+    """
+    if prop.is_progress:
+        return True
+    views = [()] * prop.views
+    histories = [fold.initial for fold in prop.folds]
+    named = [Situation() if word == "world" else () for word in prop.words]
+    try:
+        return prop.function(*views, *histories, *named) is not True
+    except Exception:
+        # It was not written for this argument. In doubt, a violation is reported.
+        return False
+
+
 def with_majority(prop: Property, protocol: Protocol) -> Property:
     """The form of a property that is not required while no majority works."""
     quorum = Quorum.of(protocol)
-    excused = attrs.evolve(prop, name=prop.name + SUFFIX, excuse=quorum.is_lost, implied_by=None)
+    excuse = quorum.is_lost if needs_links(prop) else quorum.is_stopped
+    excused = attrs.evolve(prop, name=prop.name + SUFFIX, excuse=excuse, implied_by=None)
     if prop.is_progress:
         # A weaker goal would not do: `@eventually` would be met by a majority that is lost briefly.
         return excused
@@ -76,7 +99,7 @@ def with_majority(prop: Property, protocol: Protocol) -> Property:
 
     @wraps(prop.function)
     def holds(*arguments: Any) -> bool | str:
-        return quorum.is_lost(arguments[position]) or prop.function(*arguments[:count])
+        return excuse(arguments[position]) or prop.function(*arguments[:count])
 
     return attrs.evolve(excused, function=holds, words=words, over="cluster", fields=None)
 

@@ -1,12 +1,13 @@
 """Progress is required only while a majority works, and that excuse hides no other violation."""
 
 import shlex
+from itertools import product
 
 import pytest
 
-from splitbrain import ids
+from splitbrain import at_rest, ids
 from splitbrain.loading.registry import find
-from splitbrain.spec.majority import Quorum
+from splitbrain.spec.majority import Quorum, with_majority
 from splitbrain.spec.properties import Situation
 
 MODEL = """
@@ -123,3 +124,25 @@ def test_the_order_of_sets_is_verified_as_for_the_strict_form(tmp_path, command,
     model = write(tmp_path, kind)
     assert command("check", model, *RESTART, "--property", "two_serve_with_majority") == 0
     assert "hash seeds" not in command.out
+
+
+def test_an_even_split_excuses_only_a_property_that_needs_somebody(tmp_path):
+    @at_rest()
+    def somebody_leads(leads):
+        return any(leads)
+
+    @at_rest()
+    def at_most_one_leads(leads):
+        return sum(leads) <= 1
+
+    @at_rest()
+    def first_leads(leads):
+        return leads[0]
+
+    protocol = find(str(write(tmp_path))).build({"nodes": 4})
+    nodes = ids("n", 4)
+    split = Situation(cut=frozenset(product(nodes[:2], nodes[2:])))
+    nobody = (False, False, False, False)
+    assert with_majority(somebody_leads, protocol).function(nobody, split)
+    assert not with_majority(at_most_one_leads, protocol).function((True, False) * 2, split)
+    assert not with_majority(first_leads, protocol).function(nobody, split)
