@@ -112,6 +112,9 @@ Replies = dict[Id, Peer | None]
             "The first voting configuration may have only a bare majority of the nodes, and then"
             " needs each of them."
         ),
+        "the_cluster_forms, leadership_recovers, all_members_rejoin, failed_disks, crashes": (
+            "A node that cannot write does not vote, so a crash beside it can cost the quorum."
+        ),
         "unflushed_writes": (
             "The model omits write-back storage, because the server fsyncs every change."
         ),
