@@ -33,6 +33,17 @@ def test_the_command_of_each_kind_of_search_repeats_its_run(command, kind):
     assert result["properties"][0]["trace_length"] == len(finding.result.run) - 1
 
 
+def test_the_command_of_random_walks_allows_as_many_as_were_needed(command):
+    space = space_of(str(ROOT / "examples/tutorial.py"))
+    scope = space.scope({}, {"crashes": 1, "restarts": 1})
+    trial = Trial(scope, ("one_leader",), 200_000, "random")
+    report = search(space, trial, Resources(), lambda: None)
+    words = shlex.split(Finding(trial, report, violation_in(report)).command(space))[1:]
+    assert command(*words) == 12
+    assert words[-2] == "--walks"
+    assert command(*words[:-1], int(words[-1]) - 1) == 20
+
+
 def test_random_walks_do_the_same_work_on_both_engines():
     space = space_of("paxos")
     trial = Trial(space.scope({}, {"crashes": 1}), ("agreement",), 8_000, "random")

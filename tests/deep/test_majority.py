@@ -7,6 +7,7 @@ import pytest
 
 from splitbrain import at_rest, ids
 from splitbrain.loading.registry import find
+from splitbrain.loading.transfer import MARK
 from splitbrain.spec.majority import Quorum, with_majority
 from splitbrain.spec.properties import Situation
 
@@ -120,7 +121,8 @@ def test_the_crash_of_a_role_with_one_member_is_not_excused(tmp_path):
 
 
 @pytest.mark.parametrize("kind", ["at_rest", "recoverable"])
-def test_the_order_of_sets_is_verified_as_for_the_strict_form(tmp_path, command, kind):
+def test_the_order_of_sets_is_verified_as_for_the_strict_form(tmp_path, command, kind, monkeypatch):
+    monkeypatch.delenv(MARK, raising=False)
     model = write(tmp_path, kind)
     assert command("check", model, *RESTART, "--property", "two_serve_with_majority") == 0
     assert "hash seeds" not in command.out
