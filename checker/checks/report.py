@@ -1,7 +1,7 @@
 """The results of a check."""
 
 from collections import Counter
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 
 import attrs
 
@@ -183,11 +183,15 @@ class Report:
     def missing(self) -> list[str]:
         """The handlers and faults that the scope allows but that never occurred."""
         coverage = self.exploration.counts.coverage
+        idle_faults = [name for name in allowed_faults(self.system) if not coverage[name]]
+        return self.silent_handlers() + idle_faults
+
+    def silent_handlers(self, fired_elsewhere: Iterable[str] = ()) -> list[str]:
+        """The handlers that never fired, neither here nor in other searches of the model."""
         fired, silent = self.handlers
         # An event with an argument, such as `transfer(n1)`, need not occur with every value.
-        families = {family_of(name) for name in fired}
-        silent = [name for name in silent if family_of(name) not in families]
-        return silent + [name for name in allowed_faults(self.system) if not coverage[name]]
+        families = {family_of(name) for name in (*fired, *fired_elsewhere)}
+        return [name for name in silent if family_of(name) not in families]
 
     @property
     def idle_budgets(self) -> dict[str, str]:

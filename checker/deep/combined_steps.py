@@ -6,14 +6,15 @@ from splitbrain.deep import combinations
 from splitbrain.deep.ledger import MIN_WORK, Ledger, Names
 from splitbrain.deep.space import Scope, Space
 from splitbrain.deep.steps import Step
-from splitbrain.deep.trials import Outcome, Search, Trial
+from splitbrain.deep.trials import Outcome, Trial
+from splitbrain.search.api import Search
 from splitbrain.spec.majority import asks_for_progress
 
 #: The share for exhaustive searches of two steps, without and with a property that needs them.
 PAIR_SHARE = 0.15
 PROGRESS_PAIR_SHARE = 0.35
 #: The shares for the wide scopes, each with its search and the rise of the bounds. The rest is for
-#: random combinations.
+#: random combinations. A hunt steers each walk; random walks are compiled, and far more numerous.
 WIDE_SEARCHES: tuple[tuple[float, Search, int], ...] = ((0.3, "hunt", 2), (0.4, "random", 1))
 #: The work of one hunt in a random combination.
 HUNT_WORK = 45_000

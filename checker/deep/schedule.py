@@ -23,7 +23,6 @@ from splitbrain.host.undo import restoring
 from splitbrain.search.api import Limits
 from splitbrain.search.monitor import Verdict
 from splitbrain.search.request import SearchRequest
-from splitbrain.semantics.event_names import family_of
 from splitbrain.spec.majority import declared_name
 
 #: The work of a deep check, and of the short look after a plain one; see `search/work.py`.
@@ -136,17 +135,11 @@ class _Schedule:
             table.notes.append(f"not claimed with these options, so left out: {', '.join(omitted)}")
         if table.failures:
             self._ledger.combinations.reason = "skipped after the violation"
-        elif silent := self._silent_handlers(base):
+        elif silent := base.silent_handlers(self._ledger.fired):
             table.notes.append(f"never happened in any search: {', '.join(silent)}")
         if steps and (unvaried := unvaried_bounds(self._space, steps)):
             table.notes.append(f"bounds that were not varied: {', '.join(unvaried)}")
         return table
-
-    def _silent_handlers(self, base: Report) -> list[str]:
-        """A pass says nothing about these."""
-        fired, silent = base.handlers
-        families = {family_of(name) for name in (*fired, *self._ledger.fired)}
-        return [name for name in silent if family_of(name) not in families]
 
     def _search_base(self, plan: Plan) -> Report:
         """Search as the plain command does. With a time limit, half of it is left for the rest."""

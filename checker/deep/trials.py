@@ -1,7 +1,7 @@
 """One search of a deep check, and its outcome as plain data."""
 
 from collections.abc import Callable
-from typing import Any, Literal, NamedTuple
+from typing import Any, NamedTuple
 
 import attrs
 
@@ -11,7 +11,7 @@ from splitbrain.checks.report import Report, Result
 from splitbrain.deep.excuses import excusing
 from splitbrain.deep.space import Scope, Space
 from splitbrain.errors import ModelError, UnsoundError, UsageError
-from splitbrain.search.api import ENDLESS, Limits
+from splitbrain.search.api import ENDLESS, Limits, Search
 from splitbrain.search.monitor import Verdict
 from splitbrain.search.request import REDUCTIONS, Engine
 from splitbrain.search.work import (
@@ -21,9 +21,6 @@ from splitbrain.search.work import (
     work_of_random_walks,
 )
 from splitbrain.spec.majority import declared_name
-
-#: A hunt steers each of its walks. Uniformly random walks are compiled, and about 30 times as many.
-Search = Literal["bfs", "hunt", "random"]
 
 #: The work of building a system, of starting an engine and of confirming a search.
 SETUP_WORK = 6_000

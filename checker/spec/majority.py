@@ -5,7 +5,7 @@ faults may leave no majority, and the name lets a plain command and a trace repe
 """
 
 from collections import Counter
-from functools import cache, wraps
+from functools import wraps
 from typing import Any
 
 import attrs
@@ -17,7 +17,7 @@ from splitbrain.spec.values import Id
 SUFFIX = "_with_majority"
 
 
-@attrs.frozen(cache_hash=True)
+@attrs.frozen
 class Quorum:
     """Groups of processes, in each of which `size` members must be running and connected."""
 
@@ -52,7 +52,6 @@ class Quorum:
         return self.is_lost(attrs.evolve(world, cut=frozenset()))
 
 
-@cache
 def _largest_group(members: tuple[Id, ...], world: Situation) -> int:
     running = [id for id in members if id not in world.down and id not in world.paused]
     sizes = [

@@ -143,6 +143,21 @@ def test_a_claimed_row_that_was_not_searched_does_not_pass(tmp_path, monkeypatch
     assert deep_check(build_variant(tmp_path), **DISKS).verdict == "undetermined"
 
 
+LEADS_AT_REST = """
+@at_rest()
+def leads_at_rest(nodes, world):
+    return any(node.leads for node in nodes) or len(world.down) < {}
+"""
+
+
+@pytest.mark.parametrize(("down", "verdict"), [(1, "violated"), (2, "passed")])
+def test_progress_is_required_only_while_a_majority_works(tmp_path, down, verdict, monkeypatch):
+    monkeypatch.setattr("splitbrain.deep.schedule.DEEP_WORK", 300_000)
+    above = LEADS_AT_REST.format(down) + SMALL.format("")
+    model = build_variant(tmp_path, "properties = (leads_at_rest,)", above)
+    assert deep_check(model, restarts=0, **DISKS).verdict == verdict
+
+
 @pytest.mark.parametrize(
     ("arguments", "message"),
     [
