@@ -27,7 +27,7 @@ from splitbrain.host.undo import restoring
 from splitbrain.loading.registry import Model, model_of
 from splitbrain.runs.accept_advice import advice_for_call, has_findings
 from splitbrain.runs.comparison import record_compared
-from splitbrain.runs.controls import Controls, control_plan
+from splitbrain.runs.controls import Control, Controls, control_plan
 from splitbrain.runs.saved_findings import hunt_with_findings
 from splitbrain.search.api import DEFAULT_WALKS, ENDLESS, Limits, Search
 from splitbrain.search.monitor import Verdict
@@ -329,7 +329,7 @@ def _control(plan: Plan, fixed: Protocol) -> Controls:
     model = model_of(type(fixed))
     # Report an unsuitable model before the search.
     control_plan(plan, model, fixed)
-    return lambda shown, _: [control_plan(shown, model, fixed)]
+    return lambda shown, _: [Control(control_plan(shown, model, fixed))]
 
 
 def _directory(name: str, value: str | Path | None) -> Path | None:

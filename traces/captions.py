@@ -1,4 +1,4 @@
-"""The head and the foot of a diagram: its claim and scope, the decisive steps and the final table."""
+"""The head and the foot of a diagram: its claim and scope, the legend and the final table."""
 
 from itertools import accumulate
 
@@ -17,7 +17,6 @@ from splitbrain.traces.picture import (
     RED,
     SLATE,
     Label,
-    Line,
     Shape,
 )
 from splitbrain.traces.story import Story
@@ -36,52 +35,49 @@ def head(story: Story, page_width: float) -> tuple[Label, ...]:
     width = page_width - 2 * MARGIN
     claim = summary.headline(story)
     color = _color(story)
-    y = canvas.paragraph("head", claim or story.title, (MARGIN, y, width), 15, color, bold=True)
+    title, *subtitles = summary.titles(story)
+    y = canvas.paragraph("head", title, (MARGIN, y, width), 15, color, bold=True)
+    for line in subtitles:
+        y = canvas.paragraph("head", line, (MARGIN, y, width), 11, bold=True)
+    scope = [*story.settings]
     if claim:
         y = canvas.paragraph("head", summary.expectation(story), (MARGIN, y + 2, width), 11)
         for line in summary.outcome(story)[:1]:
             y = canvas.paragraph("head", f"Found: {line}", (MARGIN, y, width), 11, color)
-        y = canvas.paragraph("head", story.title, (MARGIN, y + 5, width), _SIZE, CODE, bold=True)
-    for line in story.settings:
-        y = canvas.paragraph("head", line, (MARGIN, y, width), _SIZE, CODE)
-    for line in comparison_text.heading(story.explanation.comparison):
-        y = canvas.paragraph("head", line, (MARGIN, y + 2, width), 10, MAGENTA)
+    if claim and not story.bug:
+        scope.insert(0, story.title)
+    y = canvas.paragraph("head", "; ".join(scope), (MARGIN, y + 3, width), _SIZE, CODE)
+    compared = comparison_text.heading(story.explanation.comparison)
+    if story.bug:
+        # The description of the variant would repeat the title.
+        compared = compared[:1]
+    canvas.paragraph("head", ". ".join(compared), (MARGIN, y + 2, width), 10, MAGENTA)
     return tuple(canvas.labels)
 
 
 def draw_foot(canvas: Canvas, story: Story, y: float, page_width: float) -> float:
     """Draw all that follows the lanes, and return its lower edge."""
     width = page_width - 2 * MARGIN
-    y = draw_legend(canvas, story, y + 14, width)
+    y = draw_legend(canvas, story, y + 8, width)
     if not summary.headline(story):
         return y
-    canvas.lines.append(Line("rule", ((MARGIN, y + 2), (MARGIN + width, y + 2)), FAINT))
-    y = canvas.paragraph(
-        "foot", summary.headline(story), (MARGIN, y + 10, width), 12, _color(story), bold=True
-    )
-    for line in map(str.expandtabs, summary.outcome(story)):
+    remarks = f"{summary.idle_lanes(story)} {summary.untested_faults(story)}"
+    y = canvas.paragraph("foot", remarks, (MARGIN, y, width), 9, SLATE)
+    # The head has the first line.
+    for line in map(str.expandtabs, summary.outcome(story)[1:]):
         indent = min(5.0 * (len(line) - len(line.lstrip())), width / 4)
         y = canvas.paragraph("foot", line, (MARGIN + indent, y, width - indent), 11, _color(story))
-    if steps := list(summary.decisive_steps(story)):
-        y = canvas.paragraph("foot", "Decisive steps", (MARGIN, y + 10, width), 11, bold=True)
-    for step, text in steps:
-        canvas.badge("foot", step, MARGIN + 9, y + 10)
-        y = max(y + 17, canvas.paragraph("foot", text, (MARGIN + 28, y + 3, width - 28), 10))
-    y = canvas.paragraph("foot", summary.untested_faults(story), (MARGIN, y + 2, width), 9, SLATE)
-    for line in comparison_text.findings(story.explanation.comparison, story.property):
-        y = canvas.paragraph("foot", line, (MARGIN, y + 3, width), 10, MAGENTA)
+    findings = " ".join(comparison_text.findings(story.explanation.comparison, story.property))
+    y = canvas.paragraph("foot", findings, (MARGIN, y + 2, width), 10, MAGENTA)
     if table := summary.final_table(story):
         title = table.title
         if any(cell.marked for row in table.rows for cell in row.cells):
             title += (
                 " (green: meets the goal)" if story.ends == "reached" else " (red: in conflict)"
             )
-        y = canvas.paragraph("foot", title, (MARGIN, y + 8, width), 11, bold=True)
+        y = canvas.paragraph("foot", title, (MARGIN, y + 5, width), 11, bold=True)
         y = _draw_table(canvas, table, y + 4, width, _color(story))
-        if any(row.is_entry for row in table.rows):
-            remark = "Equal entries have the same background."
-            y = canvas.paragraph("foot", remark, (MARGIN, y + 2, width), 8.5, SLATE)
-    for line in summary.history_lines(story):
+    for line in summary.history_sentences(story):
         y = canvas.paragraph("foot", line, (MARGIN, y + 5, width), _SIZE)
     return y
 
@@ -94,22 +90,21 @@ def _draw_table(
     canvas: Canvas, table: summary.FinalTable, y: float, width: float, color: str
 ) -> float:
     rows = [TableRow("", tuple(map(TableCell, table.columns))), *table.rows]
-    grid = [(TableCell(row.name), *row.cells) for row in rows]
+    grid = [(TableCell(row.name), *map(_as_drawn, row.cells)) for row in rows]
     widths = _column_widths(grid, width)
     lefts = [*accumulate(widths, initial=MARGIN)]
     entries = dict.fromkeys(c.text for row in rows if row.is_entry for c in row.cells if c.text)
     fills = dict(zip(entries, _ENTRY_COLORS, strict=False))
     for row, cells in zip(rows, grid, strict=True):
         is_head = row is rows[0]
-        bottom = y + 16
+        bottom = y + 15
         for cell, x, size in zip(cells, lefts, widths, strict=False):
-            text = cell.text or ("missing" if cell.marked else "")
-            box = (x + _PADDING, y + 4, size - 2 * _PADDING)
+            box = (x + _PADDING, y + 3, size - 2 * _PADDING)
             ink = color if cell.marked else INK
             bold = is_head or cell.marked
-            bottom = max(bottom, canvas.paragraph("table", text, box, _SIZE, ink, bold))
-        height = bottom + 4 - y
-        for cell, x, size in zip(cells[1:], lefts[1:], widths[1:], strict=False):
+            bottom = max(bottom, canvas.paragraph("table", cell.text, box, _SIZE, ink, bold))
+        height = bottom + 3 - y
+        for cell, x, size in zip(row.cells, lefts[1:], widths[1:], strict=False):
             fill = PALE if is_head else PALE_RED if cell.marked and color == RED else ""
             fill = fills.get(cell.text, fill) if row.is_entry else fill
             frame = (x + size / 2, y + height / 2, size - 3, height - 3)
@@ -119,6 +114,13 @@ def _draw_table(
                 canvas.shapes.append(Shape("table", "box", *frame, fill, FAINT, 0.7))
         y += height
     return y
+
+
+def _as_drawn(cell: TableCell) -> TableCell:
+    text = cell.text or ("missing" if cell.marked else "")
+    if cell.step:
+        text += f" (step {cell.step})"
+    return TableCell(text, cell.marked)
 
 
 def _column_widths(grid: list[tuple[TableCell, ...]], total: float) -> list[float]:

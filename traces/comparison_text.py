@@ -1,39 +1,63 @@
-"""The words for the comparison of a counterexample with a fix, for every format."""
+"""The words for the comparison of a counterexample with a control, for every format."""
 
 from collections.abc import Iterator
 from textwrap import shorten
 
-from splitbrain.traces.trace import Comparison, Difference
+from splitbrain.traces.contrast import NOT_SO
+from splitbrain.traces.plain import MODEL_ERROR
+from splitbrain.traces.trace import Comparison, Difference, Trace
 
 #: The most characters that are shown of one outcome.
 LONGEST = 260
 
-_LEAD_INS = {
-    "followed": "with the fix",
-    "adopted": "with the fix, from this state",
-    "view": "with the fix, in the view",
+_QUALIFIERS = {
+    "followed": "",
+    "adopted": ", from this state",
+    "view": ", in the view",
+    "later": ", later",
 }
 
 
+def condition(comparison: Comparison | None) -> str:
+    """The words that introduce what the control does."""
+    return "without the fault" if comparison and not comparison.is_fix else "with the fix"
+
+
 def heading(comparison: Comparison | None) -> list[str]:
-    """The lines that say what the fix changes."""
+    """The lines that say what the control changes."""
     if comparison is None or not comparison.changes:
         return []
-    return [*filter(None, (f"Compared with the fix: {comparison.changes}", comparison.variant))]
+    control = "the fix" if comparison.is_fix else "a run without the fault"
+    return [*filter(None, (f"Compared with {control}: {comparison.changes}", comparison.variant))]
 
 
-def fixed_text(difference: Difference) -> str:
-    """The outcome with the fix, to stand beside the step."""
+def suggestion(trace: Trace) -> str:
+    """How to get a comparison, if this counterexample could have one."""
+    if trace.explanation.comparison or trace.ending != "violated":
+        return ""
+    if trace.timeline or trace.property == MODEL_ERROR:
+        return ""
+    return "to mark the step that a fix changes, add --compare NAME=VALUE or --compare CLASS"
+
+
+def fixed_text(difference: Difference, comparison: Comparison | None) -> str:
+    """The outcome on the control, to stand beside the step."""
+    lead_in = condition(comparison) + _QUALIFIERS[difference.kind]
+    fixed = _cut(difference.fixed)
+    actual = _cut(difference.actual)
     if difference.kind == "later":
-        return f"with the fix, later: {difference.event}: {_cut(difference.fixed)}"
-    return f"{_LEAD_INS[difference.kind]}: {_cut(difference.fixed)}"
+        return f"{lead_in}: {difference.event}: {fixed} — in this run: {actual}"
+    if fixed == NOT_SO:
+        return f"{lead_in}: {fixed} ({actual})"
+    return f"{lead_in}: {fixed}"
 
 
-def both_outcomes(difference: Difference) -> str:
-    """The outcome in the counterexample, and that with the fix."""
-    if difference.kind == "later":
-        return f"{fixed_text(difference)} — without it: {_cut(difference.actual)}"
-    return f"{_cut(difference.actual)} — {fixed_text(difference)}"
+def both_outcomes(difference: Difference, comparison: Comparison | None) -> str:
+    """The outcome in the counterexample, and that on the control."""
+    fixed = fixed_text(difference, comparison)
+    if difference.kind == "later" or difference.fixed == NOT_SO:
+        return fixed
+    return f"{_cut(difference.actual)} — {fixed}"
 
 
 def findings(comparison: Comparison | None, violated: str) -> Iterator[str]:
@@ -41,27 +65,27 @@ def findings(comparison: Comparison | None, violated: str) -> Iterator[str]:
     if comparison is None:
         return
     if comparison.failure:
-        yield f"The comparison with the fix has no result: {comparison.failure}"
+        yield f"The comparison has no result: {comparison.failure}"
         return
-    for difference in comparison.differences:
-        if difference.kind == "later":
-            yield f"After step {difference.step} — {both_outcomes(difference)}"
+    given = condition(comparison)
     if comparison.start:
         actual, fixed = map(_cut, comparison.start)
-        yield f"The initial states differ: {actual} — with the fix: {fixed}"
+        yield f"The initial states differ: {actual} — {given}: {fixed}."
     if comparison.other_faults:
-        yield "The fix has another fault model."
+        yield f"The fault model is different {given}."
     if not comparison.differences:
-        yield "No step of a node has another effect with the fix."
-    events = "these events"
+        yield f"No step of a node has another effect {given}."
+    opening = f"{given.capitalize()},"
+    steps = "the same steps"
     if comparison.skipped:
-        events = f"the events that it can take ({comparison.skipped} left out)"
+        opening += f" {comparison.skipped} of these steps cannot happen, and"
+        steps = "the others"
     if comparison.violates is None:
-        yield f"Not determined whether the fix violates {violated} after {events}."
+        yield f"{opening} it is not known whether {steps} violate {violated}."
     elif comparison.violates:
-        yield f"The fix also violates {violated} after {events}."
+        yield f"{opening} {steps} still violate {violated}."
     else:
-        yield f"The fix avoids this violation on {events}. No other run was compared."
+        yield f"{opening} {steps} do not lead to this violation. Other runs were not compared."
 
 
 def _cut(text: str) -> str:

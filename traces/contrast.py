@@ -8,7 +8,7 @@ from splitbrain.traces.plain import NOTHING, is_record
 from splitbrain.traces.trace import Action, Envelope, State
 
 IMPOSSIBLE = "this step is not possible"
-_NOT_SO = "no such change"
+NOT_SO = "no such change"
 #: The most fields that the description of one outcome names.
 MOST_FIELDS = 4
 
@@ -46,7 +46,7 @@ def contrast(ours: Transition, theirs: Transition) -> tuple[str, str] | None:
     fields = [field for field in unequal if _changes(ours, field) != _changes(theirs, field)]
     if not (fields or _only_sent(ours, theirs) or _only_sent(theirs, ours)):
         return None
-    return _outcome(ours, theirs, fields) or _NOT_SO, _outcome(theirs, ours, fields) or _NOT_SO
+    return _outcome(ours, theirs, fields) or NOT_SO, _outcome(theirs, ours, fields) or NOT_SO
 
 
 def _effect(step: Transition) -> str:

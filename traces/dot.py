@@ -9,27 +9,35 @@ import graphviz
 
 from splitbrain.traces import summary
 from splitbrain.traces.characters import printable
-from splitbrain.traces.comparison_text import heading
+from splitbrain.traces.comparison_text import condition, heading
 from splitbrain.traces.events import Edge, Event, event_graph
 from splitbrain.traces.lines import broken
 from splitbrain.traces.naming import with_roles
-from splitbrain.traces.picture import BLUE, GREEN, GREY, PALE, PALE_AMBER, PURPLE, SLATE, WHITE
+from splitbrain.traces.picture import (
+    BLUE,
+    GREEN,
+    GREY,
+    MAGENTA,
+    PALE,
+    PALE_AMBER,
+    PALE_MAGENTA,
+    PALE_RED,
+    PURPLE,
+    RED,
+    SLATE,
+    WHITE,
+)
 from splitbrain.traces.story import Story, story
 from splitbrain.traces.trace import Trace
 
 _FONT = "Helvetica"
 #: Characters in a line.
 _EVENT_WIDTH = 40
-_CAPTION_WIDTH = 100
+_HEADER_WIDTH = 90
 _EDGE_STYLES = {
     "process": {"color": GREY},
     "message": {"color": BLUE},
     "read": {"color": PURPLE, "style": "dashed"},
-}
-_EDGE_LEGEND = {
-    "process": "grey arrow: order in a process",
-    "message": "blue arrow: message",
-    "read": "dashed arrow: state that a step reads",
 }
 
 
@@ -40,7 +48,8 @@ def to_dot(trace: Trace) -> str:
     graph = graphviz.Digraph(
         "trace",
         graph_attr={
-            "label": _label(_caption(content, edges, trace), _CAPTION_WIDTH),
+            "label": _label(_header(content, events, trace), _HEADER_WIDTH),
+            "comment": _value("; ".join(_details(content))),
             "labelloc": "t",
             "labeljust": "l",
             "fontname": _FONT,
@@ -69,16 +78,34 @@ def quoted(text: str) -> str:
 
 def _event_attributes(event: Event) -> dict[str, str]:
     process = _value(event.lanes[0] if event.lanes else "")
-    background = WHITE if event.number else PALE
+    frame = _frame(event)
     return {
         "label": _label(event.lines, _EVENT_WIDTH),
         "kind": _value(event.kind),
         "process": process,
         "group": process,
-        "fillcolor": PALE_AMBER if event.is_decisive else background,
-        "color": GREEN if event.leads else SLATE,
-        "penwidth": "3" if event.leads else "1",
+        "fillcolor": _background(event),
+        "color": frame,
+        "penwidth": "1" if frame == SLATE else "3",
     }
+
+
+def _background(event: Event) -> str:
+    if event.differs:
+        return PALE_MAGENTA
+    if event.is_violation:
+        return PALE_RED
+    if event.is_decisive:
+        return PALE_AMBER
+    return WHITE if event.number else PALE
+
+
+def _frame(event: Event) -> str:
+    if event.is_violation:
+        return RED
+    if event.differs:
+        return MAGENTA
+    return GREEN if event.leads else SLATE
 
 
 def _edge_attributes(edge: Edge) -> dict[str, str]:
@@ -96,24 +123,27 @@ def _edge_attributes(edge: Edge) -> dict[str, str]:
     }
 
 
-def _caption(content: Story, edges: Iterable[Edge], trace: Trace) -> list[str]:
-    lines = []
-    if claim := summary.headline(content):
-        lines += [claim, summary.expectation(content), *summary.outcome(content)]
+def _header(content: Story, events: Iterable[Event], trace: Trace) -> list[str]:
+    lines = summary.titles(content)
+    if summary.headline(content):
+        lines += summary.outcome(content)[: 2 if content.trap else 1]
+    meanings = {
+        RED: "red: violation",
+        PALE_MAGENTA: f"pink: differs {condition(trace.explanation.comparison)}",
+        PALE_AMBER: "amber: fault" if trace.timeline else "amber: needed write or fault",
+        GREEN: "green: holds the lock" if trace.timeline else "green: leads",
+    }
+    used = {color for event in events for color in (_frame(event), _background(event))}
+    return [*lines, "; ".join(meaning for color, meaning in meanings.items() if color in used)]
+
+
+def _details(content: Story) -> list[str]:
+    """The rest of a diagram's captions, for a reader of the file."""
+    lines = [content.title, *content.settings, *heading(content.explanation.comparison)]
+    if summary.headline(content):
+        lines += [summary.expectation(content), *summary.outcome(content)]
     lines += map(summary.operation_text, content.operations)
-    lines += summary.final_table_lines(content)
-    marks = [*dict.fromkeys(_EDGE_LEGEND[edge.kind] for edge in edges)]
-    if trace.timeline:
-        marks += ["green frame: holds the lock", "shaded: fault"]
-    else:
-        marks += ["green frame: leads", "shaded: decisive step"]
-    return [
-        *lines,
-        content.title,
-        *content.settings,
-        *heading(trace.explanation.comparison),
-        "; ".join(marks),
-    ]
+    return [*lines, *summary.final_table_lines(content)]
 
 
 def _label(paragraphs: Iterable[str], width: int) -> str:

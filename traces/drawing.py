@@ -8,7 +8,7 @@ from attrs import define, evolve
 from splitbrain.traces.canvas import Canvas
 from splitbrain.traces.captions import draw_foot, head
 from splitbrain.traces.characters import printable
-from splitbrain.traces.folding import folded
+from splitbrain.traces.folding import folded, without_idle_lanes
 from splitbrain.traces.layout import (
     GUTTER,
     HEADER,
@@ -56,16 +56,19 @@ from splitbrain.traces.trap import trap_lines
 
 _STUB = 46.0
 _LOST_STUB = 30.0
+_STUB_DROP = 12.0
 _LINK_CROSS = 18.0
 
 
 def draw(trace: Trace, fold: bool = True) -> Picture:
-    """The picture of a trace. fold: as for `story`, and fold long stretches."""
+    """The picture of a trace. fold: as for `story`, and shorten it with `folding`."""
     if trace.timeline:
         return draw_timeline(story(trace), trace.timeline)
     trace = with_roles(trace)
     told = story(trace, fold)
-    diagram = Diagram(folded(told) if fold and not trace.unfolded else told)
+    if fold and not trace.unfolded:
+        told = folded(without_idle_lanes(told))
+    diagram = Diagram(told)
     spans = state_spans(trace, diagram.story.lanes)
     return evolve(diagram.picture(), hovers=tuple(map(diagram.hover, spans)))
 
@@ -285,7 +288,7 @@ class _Artist(Canvas):
             else:
                 # Below the messages that leave the lane there.
                 sends = (read.lane, read.row - 1) in sent
-                y = self.layout.rows[read.row - 1].bottom + (18 if sends else 4)
+                y = self.layout.rows[read.row - 1].bottom + (_STUB_DROP + 3 if sends else 4)
                 points = ((x, y), self._tip(read.reader, read.row, x))
             self.lines.append(Line("read", points, INK, 1.1, "dotted", head=True))
             fill = INK if read.changed else WHITE
@@ -322,10 +325,10 @@ class _Artist(Canvas):
         earlier, so that its cross covers no other message."""
         reach = self.layout.columns[flight.envelope.dst].x - start[0]
         if reach == 0:
-            return start[0] - 12, start[1] + 14
+            return start[0] - 12, start[1] + _STUB_DROP
         length = _STUB if flight.fate == "in flight" else _LOST_STUB
         step = min(length, abs(reach) / 2)
-        return start[0] + (step if reach > 0 else -step), start[1] + 14
+        return start[0] + (step if reach > 0 else -step), start[1] + _STUB_DROP
 
     def _waiting_flight(self, number: int, flight: Flight, start: Point) -> None:
         assert flight.ended is not None
@@ -427,27 +430,20 @@ class _Artist(Canvas):
                 continue
             self._frame_fix(block, x, y)
             for line in block:
-                if line.pill:
-                    middle = (x + line.width / 2, y + line.height / 2)
-                    size = (line.width, line.height - 1.5)
-                    self.shapes.append(Shape("pill", "box", *middle, *size, GREEN))
-                inset = 5.0 if line.pill else 0.0
-                self.labels.append(
-                    Label(
-                        line.role,
-                        line.text,
-                        x + inset,
-                        y,
-                        line.width - inset,
-                        line.height,
-                        line.size,
-                        line.color,
-                        line.bold,
-                        line.italic,
-                        line.mono,
-                    )
-                )
+                self._text_line(line, x, y)
                 y += line.height
+
+    def _text_line(self, line: TextLine, x: float, y: float) -> None:
+        width = line.width - (line.tail.width if line.tail else 0.0)
+        if line.pill:
+            middle = (x + width / 2, y + line.height / 2)
+            self.shapes.append(Shape("pill", "box", *middle, width, line.height - 1.5, GREEN))
+        inset = 5.0 if line.pill else 0.0
+        box = (x + inset, y, width - inset, line.height)
+        font = (line.size, line.color, line.bold, line.italic, line.mono)
+        self.labels.append(Label(line.role, line.text, *box, *font))
+        if line.tail:
+            self._text_line(evolve(line.tail, height=line.height), x + width, y)
 
     def _frame_fix(self, block: tuple[TextLine, ...], x: float, top: float) -> None:
         """The outcome with the fix ends a block. A frame sets it apart from what has happened."""
@@ -455,9 +451,9 @@ class _Artist(Canvas):
             width = max(line.width for line in lines)
             height = sum(line.height for line in lines)
             middle = top + sum(line.height for line in block) - height / 2
-            frame = (x + width / 2, middle + 1, width + 6, height + 2)
+            frame = (x + width / 2, middle, width + 6, height)
             self.shapes.append(Shape("fixed", "box", *frame, PALE_MAGENTA, MAGENTA, 0.8))
 
 
 def _bottom(head: tuple[Label, ...]) -> float:
-    return max((label.y + label.height for label in head), default=MARGIN) + 14
+    return max((label.y + label.height for label in head), default=MARGIN) + 10

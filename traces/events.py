@@ -3,7 +3,7 @@
 from collections.abc import Iterator, Sequence
 from typing import Literal
 
-from attrs import frozen
+from attrs import evolve, frozen
 
 from splitbrain.traces.messages import flights
 from splitbrain.traces.story import Cell, Story
@@ -22,6 +22,7 @@ class Event:
     lanes: the one that acts, then the others that it changes. A fault of a message has none.
     lines: its description, beginning with a title.
     leads: the lane that acts is then a leader, or holds the lock.
+    is_violation: a counterexample ends with it. differs: its lines say what a control does instead.
     """
 
     number: int
@@ -30,6 +31,8 @@ class Event:
     lines: tuple[str, ...]
     leads: bool = False
     is_decisive: bool = False
+    is_violation: bool = False
+    differs: bool = False
 
 
 @frozen
@@ -45,11 +48,18 @@ class Edge:
 def event_graph(trace: Trace, story: Story) -> tuple[list[Event], list[Edge]]:
     """The events in the order of the run, and their edges. Both arguments name the lanes alike."""
     if trace.timeline:
-        events = _timeline_events(trace.timeline)
+        events = _with_violation(_timeline_events(trace.timeline), story)
         return events, [*_process_edges(events)]
-    events = _step_events(trace, story)
+    events = _with_violation(_step_events(trace, story), story)
     edges = [*_process_edges(events), *_message_edges(events, trace), *_read_edges(events, trace)]
     return events, edges
+
+
+def _with_violation(events: list[Event], story: Story) -> list[Event]:
+    *earlier, last = events
+    if story.ends != "violated" or not story.property or not last.number:
+        return events
+    return [*earlier, evolve(last, is_violation=True)]
 
 
 def _step_events(trace: Trace, story: Story) -> list[Event]:
@@ -75,7 +85,8 @@ def _step_events(trace: Trace, story: Story) -> list[Event]:
         borders = [banner.text for banner in trap_border(story) if banner.row == row]
         text = (f"{row}. {title}", *details, *borders)
         leads = action.process in step.state.leads
-        steps.append(Event(row, action.kind, lanes, text, leads, row in decisive))
+        differs = any(cell.fixed for cell in cells[row])
+        steps.append(Event(row, action.kind, lanes, text, leads, row in decisive, differs=differs))
     has_unsent = any(each.src not in trace.lanes for each in trace.steps[0].state.network)
     if has_unsent or _banners(story, 0) or any(NETWORK in event.lanes for event in steps):
         starts.append(Event(0, "start", (NETWORK,), (NETWORK, *_banners(story, 0))))
@@ -103,9 +114,8 @@ def _banners(story: Story, row: int) -> list[str]:
 
 def _details(cell: Cell) -> Iterator[str]:
     sent = (each.text for each in cell.sent)
-    return filter(
-        None, (cell.received, cell.abstract, cell.note, *cell.shown, cell.leads, *sent, cell.fixed)
-    )
+    event = (cell.location, cell.received, cell.abstract, cell.note)
+    return filter(None, (*event, *cell.shown, cell.leads, *sent, cell.fixed))
 
 
 def _timeline_events(timeline: Timeline) -> list[Event]:

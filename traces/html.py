@@ -1,6 +1,7 @@
 """A trace as one self-contained HTML page, and the parts that the explorer shares with it."""
 
 from functools import cache
+from itertools import pairwise
 from typing import TYPE_CHECKING, Any
 
 from splitbrain.traces.changes import value_text
@@ -36,7 +37,12 @@ def to_html(trace: Trace) -> str:
     page = templates().get_template("trace.html")
     fix = heading(trace.explanation.comparison)
     return page.render(
-        story=content, picture=picture, steps=steps, outcome=outcome(content), fix=fix
+        story=content,
+        picture=picture,
+        steps=steps,
+        outcome=outcome(content),
+        fix=fix,
+        changed=changed_fields(trace),
     )
 
 
@@ -67,19 +73,33 @@ def step_details(
     state = trace.steps[row].state
     shown = _delivered_after(trace, row) if fold else state.copies
     processes = [_process(trace, lane, row) for lane in lanes]
+    differences = [each for each in trace.explanation.differences if each.step == row]
     return {
         "number": row,
         "title": action_text(action, lanes, state.blocked) if action else "initial state",
         "lane": action.process if action and action.process else "",
         "note": action.note if action and action.process else "",
         "abstract": action.action if action else "",
-        "differences": [both_outcomes(d) for d in trace.explanation.differences if d.step == row],
+        "differences": [both_outcomes(each, trace.explanation.comparison) for each in differences],
+        "code": trace.code.get(row, ()),
         "partition": label(lanes, frozenset(state.blocked)) if state.blocked else "",
         "processes": processes,
         "roles": _by_role(processes) if len(lanes) >= ONE_TABLE_FROM else [],
         "messages": [envelope_text(each) for each in state.network if each.key in shown],
         "folded": [envelope_text(each) for each in state.network if each.key not in shown],
     }
+
+
+def changed_fields(trace: Trace) -> list[list[str]]:
+    """For the start and each step, the names of the fields that it changes in any process."""
+    changed: list[list[str]] = [[]]
+    for before, after in pairwise(step.state.processes for step in trace.steps):
+        names = set()
+        for lane, fields in after.items():
+            if fields != before[lane]:
+                names |= {name for name in fields if fields[name] != before[lane].get(name)}
+        changed.append(sorted(map(printable, names)))
+    return changed
 
 
 def _delivered_after(trace: Trace, row: int) -> set[str]:

@@ -9,7 +9,7 @@ from collections.abc import Callable, Hashable, Iterable
 from functools import lru_cache
 from itertools import accumulate
 
-from attrs import frozen
+from attrs import evolve, frozen
 
 from splitbrain.traces import lettering
 from splitbrain.traces.characters import printable
@@ -23,7 +23,7 @@ GUTTER = 26.0
 HEADER = 24.0
 TEXT_OFFSET = 15.0
 CHANNEL = 12.0
-TEXT_LIMIT = 190.0
+TEXT_LIMIT = 215.0
 TAG_LIMIT = 190.0
 TAG_LINE = 12.5
 TAG_PADDING = 6.0
@@ -33,9 +33,10 @@ _LINK_LIMIT = 80.0
 _LEAST_PAGE = 500.0
 _LEFT = 16.0
 _WALL = 18.0
-_GAP = 32.0
-_FOLDED_GAP = 20.0
+_GAP = 22.0
 _QUIET_GAP = 12.0
+_FIRST_GAP = 6.0
+_TAIL_GAP = 3.0
 
 
 @frozen
@@ -52,6 +53,8 @@ class TextLine:
     italic: bool = False
     mono: bool = False
     pill: bool = False
+    #: A further text that ends the line. `width` includes it.
+    tail: "TextLine | None" = None
 
 
 @frozen
@@ -129,10 +132,12 @@ def text_block(cell: Cell) -> tuple[TextLine, ...]:
             lines.append(TextLine(role, piece, size, height, room, color, pill=pill, **look))
 
     add("title", cell.title, 11, INK, bold=True)
+    add("location", cell.location, 9, SLATE)
     add("received", cell.received, 9.5, BLUE)
+    lines[:2] = _side_by_side(lines[:2])
     add("abstract", cell.abstract, 9.5, PURPLE, bold=True)
     add("note", cell.note, 9.5, BROWN, italic=True)
-    for change in cell.shown:
+    for change in _packed(cell.shown):
         add("change", change, 9, CODE, mono=True)
     add("leads", cell.leads, 9.5, WHITE, bold=True, pill=True)
     for sent in cell.sent:
@@ -140,6 +145,25 @@ def text_block(cell: Cell) -> tuple[TextLine, ...]:
     add("folded", cell.folded, 9, SLATE, italic=True)
     add("fixed", cell.fixed, 9.5, MAGENTA, bold=True)
     return tuple(lines)
+
+
+def _packed(changes: Iterable[str]) -> list[str]:
+    """The changes, with as many whole ones in each line as it has room for."""
+    lines: list[str] = []
+    for change in changes:
+        if lines and lettering.width(f"{lines[-1]}; {change}", 9, mono=True) <= TEXT_LIMIT:
+            lines[-1] += f"; {change}"
+        else:
+            lines.append(change)
+    return lines
+
+
+def _side_by_side(lines: list[TextLine]) -> list[TextLine]:
+    """Two lines as one, if there is room."""
+    width = sum(line.width for line in lines) + _TAIL_GAP
+    if len(lines) < 2 or width > TEXT_LIMIT:
+        return lines
+    return [evolve(lines[0], width=width, tail=lines[1])]
 
 
 def header_width(lane: str) -> float:
@@ -221,7 +245,7 @@ def lay_out(story: Story, top: Callable[[float], float]) -> Layout:
         right=edge,
         width=width,
         ring=ring,
-        foot=max(rows[-1].bottom, ring) + 22,
+        foot=max(rows[-1].bottom, ring) + 18,
     )
 
 
@@ -291,7 +315,7 @@ def _rows(
         heights[row] = max(heights.get(row, 0.0), sum(line.height for line in block))
     rows = []
     links = []
-    y += _QUIET_GAP
+    y += _QUIET_GAP if story.operations else _FIRST_GAP
     for row in range(story.rows):
         start = y
         dot = y + 5
@@ -312,8 +336,7 @@ def _rows(
             y += max(heights[row], 12.0)
         y = max(y, dot + 2)
         rows.append(Row(start, dot, text, y))
-        gap = _FOLDED_GAP if {row, row + 1} <= story.folded_rows else _GAP
-        y += gap if row in busy else _QUIET_GAP
+        y += _GAP if row in busy else _QUIET_GAP
     return tuple(rows), links
 
 

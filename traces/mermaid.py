@@ -28,7 +28,8 @@ def to_mermaid(trace: Trace) -> str:
     claim = summary.headline(content)
     deciding = content.deciding()
     expected = summary.expectation(content) if claim else ""
-    lines.append(everyone + _text(claim, expected, content.title, *content.settings))
+    titles = summary.titles(content) if claim else []
+    lines.append(everyone + _text(*titles, expected, content.title, *content.settings))
     for row in range(content.rows):
         if row in content.repeated()[:1]:
             lines.append("loop forever")
@@ -69,11 +70,12 @@ def _timeline_lines(content: Story, timeline: Timeline) -> Iterator[str]:
 
 
 def _closing_notes(content: Story) -> Iterator[list[str]]:
-    yield [summary.headline(content), *summary.outcome(content)]
+    if outcome := summary.outcome(content):
+        yield outcome
     if content.operations:
         yield [*map(summary.operation_text, content.operations)]
-    if steps := [f"{row}. {text}" for row, text in summary.decisive_steps(content)]:
-        yield ["Decisive steps (shaded)", *steps, summary.untested_faults(content)]
+    if marks := summary.marks_text(content):
+        yield [f"Shaded: {marks}", summary.untested_faults(content)]
     if comparison := content.explanation.comparison:
         yield [*heading(comparison), *findings(comparison, content.property)]
     if table := summary.final_table_lines(content):
@@ -96,11 +98,13 @@ def _step(content: Story, ids: Mapping[str, str], row: int) -> Iterator[str]:
         if cell.row == row:
             text = _text(
                 f"{row}. {cell.title}",
+                cell.location,
                 cell.abstract,
                 cell.note,
                 *cell.shown,
                 cell.leads,
                 cell.folded,
+                cell.fixed,
             )
             yield f"Note over {ids[cell.lane]}: {text}"
 

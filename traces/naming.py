@@ -44,6 +44,11 @@ def with_roles(trace: Trace) -> Trace:
     return trace if trace.renamed else rename(trace, role_names(trace.lanes))
 
 
+def without_folder(location: str) -> str:
+    """A text that begins with the absolute path of a Python file, with only that file's name."""
+    return re.sub(r"^(?:[A-Za-z]:)?[/\\](?:[^:\n]*[/\\])?(?=[^/\\:]+\.py:)", "", location)
+
+
 def role_names(lanes: Sequence[str]) -> dict[str, str]:
     """Names by role and number for people, `client 1`, where there are processes of several roles.
 

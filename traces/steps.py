@@ -24,7 +24,7 @@ class _Line:
 def steps_list(told: Story, trace: Trace, width: int) -> Text:
     """One numbered item per step: the event, then the fields that changed.
 
-    `>` marks the decisive steps, and `↻` those that repeat forever.
+    `>` marks the steps of `Story.marks`, and `↻` those that repeat forever.
     """
     digits = len(str(told.rows - 1))
     deciding = told.deciding()
@@ -111,7 +111,8 @@ def _title(cell: Cell) -> _Line:
     """The process, its event and the reason: `n1 Join ← n3 (round 1): votes 3 >= 2`."""
     title = f"{cell.lane} {cell.title}"
     note = f": {cell.note}" if cell.note else ""
-    return _Line(f"{title} {received(cell)}".rstrip() + note, bold=len(title))
+    location = f"  [{cell.location}]" if cell.location else ""
+    return _Line(f"{title} {received(cell)}".rstrip() + note + location, bold=len(title))
 
 
 def _details(cell: Cell) -> Iterator[_Line]:

@@ -13,9 +13,9 @@ from attrs import evolve, frozen
 
 from splitbrain.traces.changes import known, value_text
 from splitbrain.traces.characters import printable
-from splitbrain.traces.comparison_text import fixed_text
+from splitbrain.traces.comparison_text import condition, fixed_text
 from splitbrain.traces.messages import Fate, Flight, flights
-from splitbrain.traces.naming import with_roles
+from splitbrain.traces.naming import with_roles, without_folder
 from splitbrain.traces.partitions import Link, Pair, Partition, cut_links, order_lanes, partitions
 from splitbrain.traces.partitions import label as cut_label
 from splitbrain.traces.plain import order, short
@@ -26,6 +26,7 @@ from splitbrain.traces.trace import (
     Ending,
     Envelope,
     Explanation,
+    KnownBug,
     RecoveryPhase,
     State,
     Trace,
@@ -66,6 +67,7 @@ class Cell:
     folded: a summary of the messages that are left out of `sent`.
     abstract: the action of a refined specification, in words.
     fixed: the outcome with the fix, if it differs.
+    location: the file and line of the handler.
     """
 
     lane: str
@@ -82,6 +84,7 @@ class Cell:
     folded: str = ""
     abstract: str = ""
     fixed: str = ""
+    location: str = ""
 
 
 @frozen
@@ -144,28 +147,39 @@ class Story:
     operations: tuple[ClientOperation, ...]
     recovery: RecoveryPhase | None
     folded_rows: frozenset[int] = frozenset()
+    bug: KnownBug | None = None
+    #: The initial cells of the lanes that are not drawn.
+    idle: tuple[Cell, ...] = ()
+
+    def marks(self) -> dict[str, set[int]]:
+        """The marked rows, by what is known about them. None need hold the wrong rule."""
+        if self.ends == "open":
+            return {}
+        found = self.explanation
+        last = self.rows - 1
+        written = {row for row, _, _ in found.changes}
+        values = "the values of the goal" if self.ends == "reached" else "the conflicting values"
+        # A model may lose its state at the restart instead of the crash.
+        restarts = {(span.lane, span.last + 1) for span in self.down if span.first in found.faults}
+        losses = {c.row for c in self.cells if c.changes and (c.lane, c.row) in restarts}
+        differing = {each.step for each in found.differences if each.kind != "later"}
+        marks = {
+            f"where {values} were written": written,
+            "the faults that the run needs": {*found.faults, *losses},
+            f"what differs {condition(found.comparison)}": differing,
+        }
+        if self.trap is not None:
+            marks["from where the goal is missed"] = {self.trap.first}
+        elif self.ends == "violated" and not (self.recovery or (written and found.at_rest)):
+            marks["the last step"] = {last} - written
+            if not found.rows:
+                leading = (b for b in self.bands if b.last == last and b.lane in self.culprits)
+                marks["where the named nodes began to lead"] = {band.first for band in leading}
+        return {meaning: rows - {0} for meaning, rows in marks.items() if rows - {0}}
 
     def deciding(self) -> set[int]:
-        """The decisive rows: those of the explanation, and the step into a trap or else the last."""
-        if self.ends == "open":
-            return set()
-        changed = {row for row, _, _ in self.explanation.changes}
-        if self.trap is not None:
-            changed.add(self.trap.first)
-        elif self.ends == "violated" and not (
-            self.recovery or (changed and self.explanation.at_rest)
-        ):
-            changed.add(last := self.rows - 1)
-            if not self.explanation.rows:
-                # Without the model, the elections of the culprits are the best guess.
-                changed |= {
-                    b.first for b in self.bands if b.last == last and b.lane in self.culprits
-                }
-        # A model may lose its state at the restart instead of the crash.
-        restarts = {(s.lane, s.last + 1) for s in self.down if s.first in self.explanation.faults}
-        changed |= {c.row for c in self.cells if c.changes and (c.lane, c.row) in restarts}
-        changed |= {each.step for each in self.explanation.differences if each.kind != "later"}
-        return {*changed, *self.explanation.faults} - {0}
+        """All marked rows."""
+        return set().union(*self.marks().values())
 
     def repeated(self) -> range:
         """The rows that repeat for ever."""
@@ -207,7 +221,7 @@ def story(trace: Trace, fold: bool = False) -> Story:
     ways = flights(trace.steps)
     drawn = [way for way in ways if not (fold and is_folded(trace, way))]
     return Story(
-        title=trace.model,
+        title=without_folder(trace.model),
         settings=_settings(trace),
         lanes=lanes,
         rows=len(states),
@@ -225,12 +239,13 @@ def story(trace: Trace, fold: bool = False) -> Story:
         culprits=tuple(lane for lane in lanes if lane in trace.culprits),
         property=trace.property,
         sentence=trace.sentence,
-        reason=trace.reason,
+        reason=without_folder(trace.reason),
         trap=trace.trap,
         ends=trace.ending,
         explanation=trace.explanation,
         operations=trace.operations,
         recovery=trace.recovery,
+        bug=trace.bug,
     )
 
 
@@ -378,12 +393,14 @@ def _cell(
         changed = shown = _unlike_others(after, lane)
     else:
         changed = shown = after.changes_since(before).get(lane, ())
-        if len(changed) > MANY_CHANGES:
+        # A wrong rule may show in any field, unless a comparison has found it.
+        may_omit = trace.ending != "violated" or trace.explanation.locates_fix
+        if may_omit and len(changed) > MANY_CHANGES:
             shown = _shown(changed, [name for owner, name in step.unseen if owner == lane])
     folded = [way for way in ways if fold and is_folded(trace, way)]
     lines = _sent([way for way in ways if way not in folded]) if ways else ()
-    differences = trace.explanation.differences
-    fixed = next((fixed_text(d) for d in differences if (d.step, d.lane) == (row, lane)), "")
+    differences = (d for d in trace.explanation.differences if (d.step, d.lane) == (row, lane))
+    fixed = next((fixed_text(d, trace.explanation.comparison) for d in differences), "")
     if not (mark or begins or changed or lines or folded or fixed):
         return None
     if action and arrived:
@@ -408,6 +425,7 @@ def _cell(
         folded=_folded(folded, ways, trace.recovery is not None) if folded else "",
         abstract=_abstract(action) if action else "",
         fixed=fixed,
+        location=trace.code[row][0].location if action and row in trace.code else "",
     )
 
 

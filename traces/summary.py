@@ -1,6 +1,7 @@
 """The words before and after the steps of a diagram, for every format."""
 
-from collections.abc import Iterator
+import re
+from collections.abc import Collection, Iterable, Iterator
 from textwrap import shorten
 
 from attrs import evolve, frozen
@@ -13,6 +14,10 @@ from splitbrain.traces.trace import SURVIVE, ClientOperation, TableCell, TableRo
 
 #: The most characters that are shown of a history.
 LONGEST_HISTORY = 400
+#: A collection inside another, which a reader cannot decode without the model.
+_NESTED = re.compile(r"[({\[][^)}\]]*[({\[]")
+#: A report prints every step of a run that has at most this many.
+SHORT_RUN = 40
 
 
 @frozen
@@ -35,6 +40,13 @@ def headline(story: Story) -> str:
     if story.trap and story.trap.bounds:
         return f"Suspected counterexample: {story.property} may be violated"
     return f"Counterexample: {story.property} is violated"
+
+
+def titles(story: Story) -> list[str]:
+    """The title of a picture. That of a catalogued bug has a second line, with the claim."""
+    if story.bug:
+        return [story.bug.title, f"{story.bug.name}: {story.property} is violated"]
+    return [headline(story) or story.title]
 
 
 def expectation(story: Story) -> str:
@@ -84,10 +96,23 @@ def operation_text(operation: ClientOperation) -> str:
     return f"{operation.node}: {operation.text} (called in step {operation.called}, {end})"
 
 
-def decisive_steps(story: Story, effects: bool = True) -> Iterator[tuple[int, str]]:
-    """Each decisive step. effects: add the reasons why it is decisive."""
+def marks_text(story: Story) -> str:
+    """What the marked steps are; "" if there is none."""
+    return "; ".join(f"{meaning} ({_steps(rows)})" for meaning, rows in story.marks().items())
+
+
+def _steps(rows: Collection[int]) -> str:
+    noun = "step" if len(rows) == 1 else "steps"
+    return f"{noun} {', '.join(map(str, sorted(rows)))}"
+
+
+def step_lines(
+    story: Story, rows: Iterable[int], effects: bool = True
+) -> Iterator[tuple[int, str]]:
+    """Each of these steps in one line. effects: add what it changes, or why it is marked."""
+    comparison = story.explanation.comparison
     differences = {d.step: d for d in story.explanation.differences if d.kind != "later"}
-    for row in sorted(story.deciding()):
+    for row in sorted(rows):
         actor = next((cell for cell in story.cells if cell.row == row and cell.title), None)
         event = "; ".join(banner.text for banner in story.banners if banner.row == row)
         if actor:
@@ -98,6 +123,7 @@ def decisive_steps(story: Story, effects: bool = True) -> Iterator[tuple[int, st
                     if way.sent:
                         event += f", sent in step {way.sent}"
             event += f" ({actor.note})" if actor.note else ""
+            event += f" at {actor.location}" if actor.location else ""
         reasons = [
             text if actor and lane == actor.lane else f"{lane} {text}"
             for step, lane, text in story.explanation.changes
@@ -113,7 +139,9 @@ def decisive_steps(story: Story, effects: bool = True) -> Iterator[tuple[int, st
         if difference := differences.get(row):
             actual = difference.actual.removeprefix(f"({actor.note}) " if actor else "")
             others = [reason for reason in reasons if effects and reason not in actual]
-            parts[1] = "; ".join([*others, both_outcomes(evolve(difference, actual=actual))])
+            parts[1] = "; ".join(
+                [*others, both_outcomes(evolve(difference, actual=actual), comparison)]
+            )
         yield row, " — ".join(filter(None, parts))
 
 
@@ -125,8 +153,31 @@ def history_lines(story: Story) -> list[str]:
     ]
 
 
+def history_sentences(story: Story) -> Iterator[str]:
+    """How the histories changed, for a property that does not put its violation into words."""
+    if story.reason:
+        return
+    histories: dict[str, dict[int, str]] = {}
+    for name, step, text in story.explanation.history_changes:
+        histories.setdefault(name, {})[step] = text
+    for name, changes in histories.items():
+        details = "; ".join(f"{text} in step {step}" for step, text in changes.items())
+        if _NESTED.search(details) or len(details) > LONGEST_HISTORY:
+            details = f"it changed in {_steps(changes)}"
+        yield f"The property reads the history {name}: {details}."
+
+
+def idle_lanes(story: Story) -> str:
+    """A remark on the lanes that are not drawn, with the initial values in which lanes differ."""
+    lanes = [
+        f"{cell.lane} ({', '.join(cell.changes)})" if cell.changes else cell.lane
+        for cell in story.idle
+    ]
+    return f"Idle, and not drawn: {listed(lanes)}." if lanes else ""
+
+
 def untested_faults(story: Story) -> str:
-    """A remark on the faults that may be decisive too."""
+    """A remark on the faults that the run may need too."""
     steps = story.explanation.untested
     if not steps:
         return ""
@@ -147,7 +198,8 @@ def final_table(story: Story) -> FinalTable | None:
     last = story.rows - 1
     if not found.rows:
         return None
-    order = {lane: found.columns.index(lane) for lane in story.lanes if lane in found.columns}
+    lanes = [*story.lanes, *(cell.lane for cell in story.idle)]
+    order = {lane: found.columns.index(lane) for lane in lanes if lane in found.columns}
     order = {
         lane: at
         for lane, at in order.items()

@@ -38,6 +38,8 @@ def _action(told: Story, trace: Trace, row: int) -> Text:
     if cell is not None and action is not None:
         lines.append(Text.assemble(f"{cell.lane} ", (cell.title, "bold")))
         lines += [Text(line) for line in (received(cell), cell.note, cell.abstract) if line]
+        if cell.location:
+            lines.append(Text(cell.location, style="dim"))
     for banner in told.banners:
         if banner.row == row:
             lines.append(Text(banner.text, style="" if banner.kind == "heal" else "red"))

@@ -11,18 +11,20 @@ from rich.padding import Padding
 from rich.table import Table
 from rich.text import Text
 
-from splitbrain.traces.comparison_text import findings, heading
+from splitbrain.traces.comparison_text import findings, fixed_text, heading
 from splitbrain.traces.console import plain_text
 from splitbrain.traces.naming import with_roles
 from splitbrain.traces.plain import MODEL_ERROR
 from splitbrain.traces.steps import steps_list
 from splitbrain.traces.story import Story, story
 from splitbrain.traces.summary import (
-    decisive_steps,
+    SHORT_RUN,
     final_table,
     history_lines,
+    marks_text,
     operation_text,
     recovery_lines,
+    step_lines,
 )
 from splitbrain.traces.table import steps_table
 from splitbrain.traces.timeline_text import timeline_table
@@ -32,8 +34,8 @@ from splitbrain.traces.trace import Trace
 _LEAST_COLUMN = 30
 #: The width of the columns for the step and its action.
 _ACTION = 30
-#: The line below the decisive steps of a run that was also drawn.
-ABRIDGED = "these are the decisive steps; the diagram and --verbose show all"
+#: The line below the marked steps of a long run.
+ABRIDGED = "--verbose shows the other steps"
 
 
 class StepListing:
@@ -41,7 +43,7 @@ class StepListing:
 
     Args:
         trace: The run to print.
-        abridged: Print only the decisive steps. A run that has none is printed in full.
+        abridged: Print only the marked steps of a long run, if it has any.
     """
 
     def __init__(self, trace: Trace, abridged: bool = False) -> None:
@@ -58,14 +60,16 @@ class StepListing:
             return
         comparison = told.explanation.comparison
         yield from (Text(line, style="magenta") for line in heading(comparison))
-        if self._abridged and told.deciding():
-            yield _decisive_list(told)
+        if self._abridged and self._trace.length > SHORT_RUN and told.deciding():
+            yield _marked_steps(told)
             yield Text(f"  {ABRIDGED}", style="dim")
         # The lines of a log need the whole width.
         elif width - _ACTION >= _LEAST_COLUMN * len(told.lanes) and not self._trace.log:
             yield steps_table(told, self._trace)
         else:
             yield steps_list(told, self._trace, width)
+        if marks := marks_text(told):
+            yield Text(f"marked: {marks}", style="dim")
         yield Text()
         yield from _recovery_log(self._trace)
         yield from _operations(told)
@@ -90,12 +94,15 @@ def trace_text(trace: Trace) -> str:
     return plain_text(whole_trace(trace))
 
 
-def _decisive_list(told: Story) -> RenderableType:
+def _marked_steps(told: Story) -> RenderableType:
     table = Table.grid(padding=(0, 1, 0, 0))
     table.add_column(no_wrap=True)
     table.add_column(overflow="fold")
-    for number, text in decisive_steps(told):
+    for number, text in step_lines(told, told.deciding()):
         table.add_row(f"step {number}:", Text(text))
+    for difference in told.explanation.differences:
+        if difference.kind == "later":
+            table.add_row("then:", Text(fixed_text(difference, told.explanation.comparison)))
     return Padding.indent(table, 2)
 
 

@@ -198,11 +198,34 @@ class StepLog:
 
 
 @frozen
+class Listing:
+    """The source of a function that a step has called."""
+
+    #: The name of the file and the line of `def`, such as `election.py:42`.
+    location: str
+    #: The number of the first of `lines`, which are empty if the source cannot be read.
+    first: int = 0
+    lines: tuple[str, ...] = ()
+    #: The numbers of the lines that the step ran.
+    ran: frozenset[int] = frozenset()
+
+
+@frozen
+class KnownBug:
+    """The row of a catalogue of which a run is the counterexample."""
+
+    name: str
+    title: str
+
+
+@frozen
 class TableCell:
     """A value in the final table. marked: it takes part in the violation."""
 
     text: str
     marked: bool = False
+    #: The step that wrote a marked value; 0 if none did.
+    step: int = field(default=0, eq=False)
 
 
 @frozen
@@ -239,7 +262,7 @@ class Comparison:
     start: the values in which the initial states differ, without and with the fix.
     violates: whether the fix violates the property too; None if that is unknown.
     skipped: the number of events that it cannot take. other_faults: its fault model differs.
-    failure: why there is no result.
+    failure: why there is no result. is_fix: false for a control that only removes the fault.
     """
 
     changes: str = ""
@@ -250,6 +273,7 @@ class Comparison:
     skipped: int = 0
     other_faults: bool = False
     failure: str = ""
+    is_fix: bool = True
 
 
 @frozen
@@ -275,6 +299,15 @@ class Explanation:
     histories: tuple[tuple[str, str], ...] = ()
     empty_fields: tuple[tuple[int, str], ...] = ()
     comparison: Comparison | None = None
+    #: (name, step, description) of each change of a history that the property read.
+    history_changes: tuple[tuple[str, int, str], ...] = ()
+
+    @property
+    def locates_fix(self) -> bool:
+        """Whether a step of the run differs with a fix that is not known to fail."""
+        if not self.comparison or not self.comparison.is_fix or self.comparison.violates:
+            return False
+        return any(each.kind != "later" for each in self.differences)
 
     @property
     def differences(self) -> tuple[Difference, ...]:
@@ -349,8 +382,12 @@ class Trace:
     harness: Mapping[str, Any] = field(factory=dict)
     #: For real code, the log that text shows under the steps. No trace file stores it.
     log: tuple[StepLog, ...] = field(default=(), eq=False, repr=False)
-    #: Whether a diagram has the details of long stretches without a decisive step.
+    #: Whether a diagram has its idle lanes, and the details of every step.
     unfolded: bool = field(default=False, eq=False, repr=False)
+    #: For a user's model, the source of each step's handler and of the functions that it called.
+    code: Mapping[int, tuple[Listing, ...]] = field(factory=dict, eq=False, repr=False)
+    #: The catalogued bug that the run shows, which becomes the title of a diagram.
+    bug: KnownBug | None = field(default=None, eq=False, repr=False)
 
     @builtins.property
     def claim(self) -> Claim:

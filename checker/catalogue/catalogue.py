@@ -116,6 +116,8 @@ class Bug:
     fixed_in: tuple[str, ...] = attrs.field(default=(), converter=tuple)
     #: Error messages that it can cause, by which `splitbrain bugs` finds it. `...` is any text.
     messages: tuple[str, ...] = attrs.field(default=(), converter=tuple)
+    #: Whether the control only takes the fault away. A diagram then does not call it the fix.
+    removes_fault: bool = False
 
 
 @attrs.frozen

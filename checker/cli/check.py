@@ -160,7 +160,8 @@ def _choose(arguments: CheckArguments) -> tuple[Selection, Search]:
             selected = choose(**options, request=arguments.request)
             search = check
         if arguments.compare:
-            selected = selected._replace(controls=named_control(selected.plan, arguments.compare))
+            controls = named_control(selected.plan, arguments.compare, selected.controls)
+            selected = selected._replace(controls=controls)
     _refuse_without_properties(selected.plan)
     _refuse_export(selected.plan, arguments.out)
     return selected, search

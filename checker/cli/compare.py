@@ -22,10 +22,13 @@ compare_option = click.option(
 )
 
 
-def named_control(plan: Plan, words: Sequence[str]) -> "Controls":
-    """The control that --compare names. Raises UsageError at once if it does not suit the plan."""
+def named_control(plan: Plan, words: Sequence[str], usual: "Controls | None") -> "Controls":
+    """The control that --compare names. Raises UsageError at once if it does not suit the plan.
+
+    usual: the controls without the option, which may know the bug and this control.
+    """
     # Most checks compare nothing.
-    from splitbrain.runs.controls import changed_plan
+    from splitbrain.runs.controls import Control, changed_plan
 
     names = [word for word in words if "=" not in word]
     if len(names) > 1:
@@ -38,7 +41,14 @@ def named_control(plan: Plan, words: Sequence[str]) -> "Controls":
             raise UsageError(f"--compare gives {knob} twice: give it once")
         changes[knob] = value
     changed_plan(plan, model, changes)
-    return lambda shown, _: [changed_plan(shown, model, changes)]
+
+    def controls(shown: Plan, violated: str) -> list[Control]:
+        named = changed_plan(shown, model, changes)
+        known = [*usual(shown, violated)] if usual else []
+        removes_fault = any(c.removes_fault and c.plan.protocol == named.protocol for c in known)
+        return [Control(named, removes_fault, known[0].bug if known else None)]
+
+    return controls
 
 
 def _model(checked: Model, name: str) -> Model:

@@ -42,6 +42,7 @@ from splitbrain.search.request import REDUCTIONS, SYMMETRY
 from splitbrain.search.sources import is_shipped
 from splitbrain.traces import itf
 from splitbrain.traces.characters import printable
+from splitbrain.traces.comparison_text import suggestion
 from splitbrain.traces.console import open_console
 from splitbrain.traces.naming import rename, role_names
 from splitbrain.traces.text import StepListing
@@ -155,6 +156,8 @@ def _print_text(
             console.print(
                 StepListing(rename(traces[finding], names), abridged=is_drawn and not verbose)
             )
+            if hint := suggestion(traces[finding]):
+                console.print(Text(hint, style="dim"))
     for row in table.rows:
         if row.error:
             console.print(

@@ -69,7 +69,11 @@ def replay(
     stored = read(trace)
     found = find(model) if model else find_named_by_trace(trace, stored.model)
     with_log = not (quiet or as_json)
-    controls = named_control(_plan(stored, found), compare) if compare else catalogued_fixes
+    controls = (
+        named_control(_plan(stored, found), compare, catalogued_fixes)
+        if compare
+        else catalogued_fixes
+    )
     if isinstance(stored, Schedule):
         run, outcome = rerun(stored, found, with_log, controls)
     else:

@@ -10,10 +10,10 @@ from splitbrain.errors import UsageError
 if TYPE_CHECKING:
     from splitbrain.configuration.conclusions import Configuration
     from splitbrain.failures.sweeping import Case, Finding
-    from splitbrain.runs.controls import Controls
+    from splitbrain.runs.controls import Control, Controls
 
 
-def _catalogued_fixes(plan: Plan, violated: str) -> Iterable[Plan]:
+def _catalogued_fixes(plan: Plan, violated: str) -> Iterable["Control"]:
     # Only a counterexample needs the catalogue.
     from splitbrain.catalogue.fixes import catalogued_fixes
 

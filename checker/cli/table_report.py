@@ -22,7 +22,7 @@ from splitbrain.traces.console import open_console
 from splitbrain.traces.naming import rename
 from splitbrain.traces.scope import counted
 from splitbrain.traces.story import story
-from splitbrain.traces.summary import decisive_steps, outcome
+from splitbrain.traces.summary import SHORT_RUN, marks_text, outcome, step_lines
 from splitbrain.traces.text import StepListing
 
 STYLES = {
@@ -279,7 +279,7 @@ class TablePrinter:
             self.line((f"not modelled: {', '.join(ignored)}: {reason}", "dim"))
 
     def counterexample(self, finding: Finding, command: str, whole: bool, is_drawn: bool) -> None:
-        """Print all steps, or the decisive ones unless a diagram has them, and their command."""
+        """Print the steps in full, or in brief unless a diagram has them, and their command."""
         trace = finding.trace
         cell = finding.cells[0]
         assert trace is not None
@@ -292,8 +292,12 @@ class TablePrinter:
             self.console.print(StepListing(trace))
         elif not is_drawn:
             told = story(trace)
-            for number, text in decisive_steps(told, effects=False):
+            is_short = trace.length <= SHORT_RUN
+            rows = range(1, told.rows) if is_short else told.deciding()
+            for number, text in step_lines(told, rows, effects=False):
                 self.line(f"step {number}: {text}")
+            if not is_short:
+                self.line((f"shown: {marks_text(told)}", "dim"))
             self.line(("; ".join(outcome(told)), "red"))
-            self.line(("--verbose prints every step, and --out FILE.svg draws them", "dim"))
+            self.line(("--verbose prints the steps in full, and --out FILE.svg draws them", "dim"))
         self.line(f"rerun: {command}", indent=0, wrap=False)

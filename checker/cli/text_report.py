@@ -186,6 +186,7 @@ def _print_runs(
     for result in whole:
         # Imported lazily, because many checks have no trace.
         from splitbrain.runs.comparison import record_compared
+        from splitbrain.traces.comparison_text import suggestion
         from splitbrain.traces.text import StepListing
 
         console.print(
@@ -195,6 +196,8 @@ def _print_runs(
         trace = rename(record_compared(report, evolve(result, reason=reason), controls), names)
         is_drawn = has_diagram(written.get(result.property.name, ()))
         console.print(StepListing(trace, abridged=is_drawn and not verbose))
+        if controls and result is whole[-1] and (hint := suggestion(trace)):
+            console.print(Text(hint, style="dim"))
         if details:
             # A driver's request must stay on one line, so that it can be copied.
             console.print(escape(rename_text(details, names)), soft_wrap=True)

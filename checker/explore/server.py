@@ -19,7 +19,7 @@ from splitbrain.search.api import Limits
 from splitbrain.traces import schedule
 from splitbrain.traces.drawing import draw
 from splitbrain.traces.errors import TraceError
-from splitbrain.traces.html import step_details, templates, to_html
+from splitbrain.traces.html import changed_fields, step_details, templates, to_html
 from splitbrain.traces.naming import rename_text
 from splitbrain.traces.scope import amount
 from splitbrain.traces.story import with_senders
@@ -135,7 +135,9 @@ class ExplorerApp:
             "title": f"Step {at}: {details['title']}",
             "violated": [status.name for status in statuses if status.text == "violated"],
             "drawn": [rows[0], rows[-1]],
-            "canvas": self._macro("parts.html", "canvas", diagram.picture(rows)),
+            "canvas": self._macro(
+                "parts.html", "canvas", diagram.picture(rows), changed_fields(trace)
+            ),
             "state": self._macro("parts.html", "state", details),
             "messages": self._macro("parts.html", "messages", details),
             "properties": self._macro("panels.html", "properties", statuses),

@@ -9,6 +9,7 @@ from itertools import pairwise
 import attrs
 
 from splitbrain.runs.explanation import explain
+from splitbrain.runs.step_code import code_of
 from splitbrain.search.hunt.recovery.stalls import first_stall
 from splitbrain.search.monitor import Monitor
 from splitbrain.search.runs import Run
@@ -31,6 +32,7 @@ _NUMBER = re.compile(r"(?<![a-z0-9])[0-9]+")
 def annotated(trace: Trace, system: System, prop: Property | None, run: Run) -> Trace:
     """The trace with its explanation, and what its kind of property can say about the steps."""
     trace = attrs.evolve(trace, explanation=explain(system, prop, run, trace.trap))
+    trace = attrs.evolve(trace, code=code_of(system, run))
     if isinstance(prop, Linearizability):
         return _with_operations(trace, system, prop, run)
     if not isinstance(prop, Refinement):

@@ -15,7 +15,7 @@ from splitbrain.checks.check import Report, Result
 from splitbrain.checks.plan import Plan, select_properties
 from splitbrain.errors import CallError
 from splitbrain.host.undo import restoring
-from splitbrain.runs.controls import Controls, changes_text, variant_text
+from splitbrain.runs.controls import Control, Controls, changes_text, variant_text
 from splitbrain.runs.explanation import time_limit
 from splitbrain.runs.following import Follower
 from splitbrain.runs.needed_faults import MOST_FOLLOWING, holds_in
@@ -66,6 +66,7 @@ def compared(
     try:
         with time_limit():
             for control in islice(controls(plan, trace.property), MOST_CONTROLS):
+                trace = evolve(trace, bug=trace.bug or control.bug)
                 found.append(_comparison(trace, plan, system, run, control))
                 if found[-1].violates is False:
                     break
@@ -78,8 +79,11 @@ def compared(
     return evolve(trace, explanation=evolve(trace.explanation, comparison=best))
 
 
-def _comparison(trace: Trace, plan: Plan, system: System, run: Run, control: Plan) -> Comparison:
-    named = Comparison(changes_text(plan, control), variant_text(plan, control))
+def _comparison(trace: Trace, plan: Plan, system: System, run: Run, chosen: Control) -> Comparison:
+    control = chosen.plan
+    named = Comparison(
+        changes_text(plan, control), variant_text(plan, control), is_fix=not chosen.removes_fault
+    )
     if trace.property in (MODEL_ERROR, COMING_TO_REST.name):
         return evolve(named, failure="the run violates no property of the model")
     if not system.subject.merges_states:
@@ -188,6 +192,8 @@ class _Runs:
             shown = (Transition._make(without_fields([*step], hidden)) for step in (ours, theirs))
             texts = contrast(*shown) or texts
         actual, fixed = texts
+        if fixed == IMPOSSIBLE:
+            fixed += f": {follower.obstacle(run[:number])}"
         outcomes = {(action.sends, s.locals) for action, s in follower.outcomes(run[:number])}
         if len(outcomes) > 1:
             fixed += f" (the closest of {len(outcomes)} outcomes)"
@@ -200,7 +206,7 @@ class _Runs:
         if own and self._averts(self._follower.adopted(self._run)):
             # The control recovers even from the last state, so it averts the violation at any step.
             # Prefer a step of its own run, and there one that it refuses.
-            latest.sort(key=lambda pair: (pair[0].kind != "followed", pair[0].fixed != IMPOSSIBLE))
+            latest.sort(key=lambda pair: (pair[0].kind != "followed", not _is_refused(pair[0])))
         last = next((difference for difference, prefix in latest if self._averts(prefix)), None)
         if last is None:
             return []
@@ -226,7 +232,8 @@ class _Runs:
                 found = self._difference(follower, prefix, number)
                 if found is None:
                     continue
-                if found == self._difference(follower, self.followed, number):
+                followed = self._difference(follower, self.followed, number)
+                if found == followed or (followed and _is_refused(found) and _is_refused(followed)):
                     yield found, prefix
                 elif not self.start:
                     yield evolve(found, kind="adopted"), prefix
@@ -299,6 +306,10 @@ class _Runs:
             texts = contrast(*steps)
             if texts and step.action and step.action.process:
                 yield Difference(number, step.action.process, *texts, "view")
+
+
+def _is_refused(difference: Difference) -> bool:
+    return difference.fixed.startswith(IMPOSSIBLE)
 
 
 def _views(system: System, state: ClusterState) -> State:

@@ -2,7 +2,7 @@
 
 import inspect
 from collections.abc import Callable, Iterable, Iterator, Mapping
-from typing import Any
+from typing import Any, NamedTuple
 
 import attrs
 
@@ -11,9 +11,21 @@ from splitbrain.errors import UsageError
 from splitbrain.loading.registry import Model
 from splitbrain.spec.knobs import value_text
 from splitbrain.spec.protocol import Protocol
+from splitbrain.traces.trace import KnownBug
+
+
+class Control(NamedTuple):
+    """A plan on which a counterexample should not fail."""
+
+    plan: Plan
+    #: Whether it only takes the fault away, and so is no fix.
+    removes_fault: bool = False
+    #: The catalogued bug that the counterexample shows, if that is known.
+    bug: KnownBug | None = None
+
 
 #: The controls for a plan and the name of its violated property, the most likely first.
-Controls = Callable[[Plan, str], Iterable[Plan]]
+Controls = Callable[[Plan, str], Iterable[Control]]
 
 
 def changed_plan(plan: Plan, model: Model, changes: Mapping[str, Any]) -> Plan:

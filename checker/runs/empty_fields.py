@@ -4,12 +4,10 @@ from collections.abc import Iterator
 from copy import copy
 from itertools import pairwise
 
+from splitbrain.runs.handler_calls import Call, call_of
 from splitbrain.search.runs import Run
 from splitbrain.semantics.state import Action, ClusterState
-from splitbrain.semantics.storage import memory
 from splitbrain.semantics.system import System
-from splitbrain.spec.signatures import takes_sender
-from splitbrain.spec.values import Id
 from splitbrain.traces.changes import value_text
 from splitbrain.traces.plain import omitted_fields, plain
 
@@ -37,19 +35,12 @@ def _is_read(system: System, state: ClusterState, action: Action, name: str) -> 
     assert action.envelope
     message = copy(action.envelope.message)
     object.__delattr__(message, name)
-    locals_ = dict(zip(system.ids, map(memory, state.locals), strict=True))
-    local = locals_[action.envelope.dst]
-    handler = system.model_cache.handler_of(type(message), local)
-    assert handler
-    method = getattr(system.protocol, handler.name)
-    sender = [action.envelope.src] if takes_sender(method, len(handler.shares)) else []
-    components = (Id(share.name, 0) for share in handler.shares)
-    shared = [locals_[id] if id in action.reads else None for id in components]
+    call = call_of(system, state, action)
+    assert call
+    local, _, *others = call.arguments
     try:
         # The engine's own call would read every field, to detect a mutation.
-        outcomes = method(local, message, *sender, *shared)
-        if isinstance(outcomes, Iterator):
-            list(outcomes)
+        Call(call.method, (local, message, *others)).run()
     except AttributeError:
         return True
     return False

@@ -1,7 +1,8 @@
-"""Derives the final table and the decisive steps of a run, for its diagram."""
+"""Derives the final table and the marked steps of a run, for its diagram."""
 
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
+from itertools import pairwise
 from time import monotonic
 from typing import Any
 
@@ -53,6 +54,7 @@ def explain(system: System, prop: Property | None, run: Run, trap: Trap | None) 
     with suppress(Stopped, Exception), time_limit():
         with suppress(Exception):
             found = evolve(found, histories=tuple(_histories(system, prop, run)))
+            found = evolve(found, history_changes=tuple(_history_changes(system, prop, run)))
             found = evolve(found, empty_fields=tuple(empty_fields(system, run)))
         with suppress(Exception):
             found = _with_conflict(found, Conflict(system, prop, run), system)
@@ -85,6 +87,16 @@ def _histories(system: System, prop: Property, run: Run) -> Iterator[tuple[str, 
     for fold in prop.folds:
         value = seen[-1][1].history[system.folds.index(fold)]
         yield f"{fold.name} after step {len(seen) - 1}", value_text(_plain(value))
+
+
+def _history_changes(system: System, prop: Property, run: Run) -> Iterator[tuple[str, int, str]]:
+    for fold in prop.folds:
+        index = system.folds.index(fold)
+        values = pairwise(state.history[index] for _, state in run)
+        for step, (old, new) in enumerate(values, 1):
+            if old != new:
+                texts = changes({fold.name: _plain(old)}, {fold.name: _plain(new)})
+                yield fold.name, step, ", ".join(t.removeprefix(f"{fold.name}: ") for t in texts)
 
 
 def _with_conflict(found: Explanation, conflict: Conflict, system: System) -> Explanation:
@@ -138,8 +150,16 @@ class _Table:
         if self._is_log(name) and any(self.conflict.value(last, cell) for cell in cells):
             yield from self._entries(name, cells)
         else:
-            texts = (TableCell(self._text(last, cell), cell in self.marked) for cell in cells)
+            texts = (
+                TableCell(self._text(last, cell), cell in self.marked, self._written_in(cell))
+                for cell in cells
+            )
             yield TableRow(name, tuple(texts))
+
+    def _written_in(self, cell: Cell) -> int:
+        if cell not in self.marked:
+            return 0
+        return max((c.step for c in self.conflict.changes if c.cell == cell), default=0)
 
     def _is_log(self, name: str) -> bool:
         """A tuple of fixed length, such as a ballot, is no log."""

@@ -6,7 +6,10 @@ from itertools import takewhile
 from operator import eq
 from typing import Any
 
+from attrs import evolve
+
 from splitbrain.runs.recording import Recorder
+from splitbrain.runs.refusals import refusal
 from splitbrain.search.runs import Run
 from splitbrain.semantics.state import ClusterState, Move
 from splitbrain.semantics.system import System
@@ -14,6 +17,7 @@ from splitbrain.spec.protocol import Envelope
 from splitbrain.traces import trace as plain
 from splitbrain.traces.contrast import Transition, distance, is_same_message
 from splitbrain.traces.messages import flights
+from splitbrain.traces.titles import titled
 
 
 class Follower:
@@ -123,6 +127,25 @@ class Follower:
             return []
         moves = system.moves_of(state, action.kind, action.name, subject)
         return [move for move in moves if move[0].peer == action.peer]
+
+    def obstacle(self, prefix: Run) -> str:
+        """Why the next event of the run has no outcome after this prefix."""
+        action, _ = self.run[len(prefix)]
+        if action.envelope:
+            envelope = self._message(prefix)
+            if envelope is None:
+                return self._missing_message(len(prefix))
+            action = evolve(action, envelope=envelope)
+        return refusal(self.system, prefix[-1][1], action)
+
+    def _missing_message(self, number: int) -> str:
+        action = self.steps[number].action
+        assert action
+        assert action.envelope
+        sending = self.steps[self.sent_in.get(number, 0)].action
+        sender = action.envelope.src or (sending and sending.process)
+        origin = f" from {sender}" if sender else ""
+        return f"no such {titled(action).name}{origin} is ready for delivery"
 
     def _message(self, prefix: Run) -> Envelope | None:
         """The message of the next event, or else the one that was sent in its place."""

@@ -81,7 +81,7 @@ def trace_of(
         trace = with_recovery(trace, system, run, recorder.shown_line, recorder.state)
     if prop is NO_FAILURE and run[-1][0]:
         # The arguments of a failed call may name uninvolved processes.
-        return attrs.evolve(trace, culprits=culprits(str(run[-1][0].process), trace.lanes))
+        trace = attrs.evolve(trace, culprits=culprits(str(run[-1][0].process), trace.lanes))
     return annotated(trace, system, prop, run)
 
 

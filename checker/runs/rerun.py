@@ -90,6 +90,8 @@ def explained(
         auxiliary=again.auxiliary,
         timeline=again.timeline,
         log=again.log,
+        code=again.code,
+        bug=again.bug,
     )
 
 

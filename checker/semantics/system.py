@@ -227,7 +227,7 @@ class System:
             return [move for move in losses if (move[0].kind, move[0].envelope) == (kind, subject)]
         moves: Iterable[Move]
         match kind:
-            case "timeout" | "poll" | "meet" if limited and self._waits(state):
+            case "timeout" | "poll" | "meet" if limited and self.timers_wait(state):
                 moves = ()
             case "timeout":
                 moves = steps.timeouts(state, limited, only)
@@ -263,7 +263,7 @@ class System:
             moves.append(_changed(state, *_action_of(state.world.heal())))
         return moves
 
-    def _waits(self, state: ClusterState) -> bool:
+    def timers_wait(self, state: ClusterState) -> bool:
         """Whether synchronous timing holds the timers back."""
         if self.environment.timing != "synchronous":
             return False

@@ -26,7 +26,7 @@ from splitbrain.failures.gates import parallel_rollout
 from splitbrain.failures.preparation import Check
 from splitbrain.failures.unspecified import Verdicts
 from splitbrain.loading.registry import find
-from splitbrain.runs.controls import changed_plan
+from splitbrain.runs.controls import Control, changed_plan
 from splitbrain.search.monitor import Verdict
 from splitbrain.search.request import SearchRequest
 from splitbrain.traces.trace import Trace
@@ -45,14 +45,14 @@ class Finding:
     #: The first cell with the verified fix applied.
     fixed: Cell | None = None
 
-    def controls(self, plan: Plan, _: str) -> Iterator[Plan]:
+    def controls(self, plan: Plan, _: str) -> Iterator[Control]:
         """Yield the plan of a counterexample with the verified fix, if there is one."""
         if not (self.fixed and self.fixed.job and self.cells[0].job):
             return
         before = self.cells[0].job.plan(SearchRequest()).values()
         after = self.fixed.job.plan(SearchRequest())
         changes = {name: new for name, new in after.values().items() if new != before.get(name)}
-        yield changed_plan(plan, after.model, changes)
+        yield Control(changed_plan(plan, after.model, changes))
 
     def compared(self, trace: Trace) -> Trace:
         """Return a counterexample of this finding, compared with the verified fix."""

@@ -14,8 +14,10 @@ from splitbrain.loading.entry_points import entry_points
 from splitbrain.loading.registry import find
 from splitbrain.runs.rerun import rerun
 from splitbrain.traces import itf, schedule
+from splitbrain.traces.dot import to_dot
 from splitbrain.traces.drawing import draw
 from splitbrain.traces.html import to_html
+from splitbrain.traces.picture import MAGENTA, RED
 from splitbrain.traces.text import trace_text
 from tests.runs.voting import Failing, VotesOnce, Voting
 
@@ -26,6 +28,10 @@ def compared_with(fixed):
 
 def words(trace):
     return " ".join(trace_text(trace).split())
+
+
+def drawn(trace):
+    return " ".join(label.text for label in draw(trace).labels)
 
 
 def stored(name):
@@ -41,24 +47,24 @@ def test_harmless_differences_before_and_after_the_decisive_one_are_not_marked()
     assert difference.actual.startswith("sends Vote to n")
     assert difference.fixed.startswith("(refuses) does not send Vote to n")
     assert "once = true instead of false" in words(trace)
-    assert "The fix avoids this violation" in words(trace)
+    assert "2 of these steps cannot happen, and the others do not lead to" in words(trace)
 
 
 @pytest.mark.parametrize(
     ("fixed", "remark"),
     [
         (Voting(), "No step of a node has another effect"),
-        (Voting(audits=True), "The fix also violates one_winner after these events"),
+        (Voting(audits=True), "With the fix, the same steps still violate one_winner"),
         (Voting(starts_audited=True), "The initial states differ: n1 audited: false"),
-        (Voting(nodes=3), "Not determined whether the fix violates"),
-        (Failing(), "The comparison with the fix has no result"),
+        (Voting(nodes=3), "it is not known whether the same steps violate"),
+        (Failing(), "The comparison has no result"),
     ],
 )
 def test_a_fix_that_does_not_help_is_reported_as_such(fixed, remark):
     text = words(compared_with(fixed))
     assert remark in text
     assert "one_winner is violated" in text
-    assert "avoids" not in text
+    assert "do not lead to" not in text
 
 
 def test_no_file_stores_a_comparison():
@@ -81,8 +87,9 @@ def test_a_class_is_no_fix():
 
 def test_a_history_and_only_the_empty_field_that_is_read_are_shown():
     trace = compared_with(None)
-    for text in (words(trace), " ".join(label.text for label in draw(trace).labels)):
-        assert "history winners after step 6: {n1, n2}" in text
+    assert "history winners after step 6: {n1, n2}" in words(trace)
+    assert "history winners: added n1 in step 5; added n2 in step 6" in drawn(trace)
+    for text in (words(trace), drawn(trace)):
         assert "with objections ()" in text
         assert "padding" not in text
 
@@ -110,7 +117,42 @@ def test_the_wrong_rule_of_a_bug_is_marked(name, step, kind, fixed):
 
 
 def test_another_fault_model_is_named():
-    assert "The fix has another fault model" in words(stored("raft-election/endless-split-votes"))
+    assert "The fault model is different" in words(stored("raft-election/endless-split-votes"))
+
+
+def test_a_picture_names_its_bug_and_states_each_fact_once():
+    trace = stored("raft/late-heartbeat-cuts-log")
+    _, bug = find_bug("raft/late-heartbeat-cuts-log")
+    text = drawn(trace)
+    assert text.startswith(f"{bug.title} raft/{bug.name}")
+    for fact in ("is violated", trace.reason, "Compared with", "commits up to 1"):
+        assert text.count(fact) == 1
+    assert "(1, (1, -), 1)" not in text
+    assert "entries_committed: it changed in step 6" in drawn(evolve(trace, reason=""))
+
+
+def test_another_property_or_scope_is_not_titled_as_the_bug():
+    model, bug = find_bug("raft/vote-without-log")
+    plan = plan_of_bug(model, bug)
+    assert next(catalogued_fixes(plan, bug.property)).bug
+    assert not next(catalogued_fixes(plan, "log_matching")).bug
+    larger = evolve(plan, protocol=evolve(plan.protocol, nodes=4))
+    assert not next(catalogued_fixes(larger, bug.property)).bug
+
+
+def test_a_control_that_removes_the_fault_is_not_called_a_fix():
+    trace = stored("rocketmq-dledger/vote-not-fsynced")
+    for text in (words(trace), drawn(trace), to_html(trace), to_dot(trace)):
+        assert "without the fault: power_loss = false" in text
+        assert "the fix" not in text.lower()
+
+
+def test_the_graph_has_a_short_header_and_colours_the_violation_and_the_fix():
+    source = to_dot(stored("raft/vote-without-log"))
+    lines = {line.split()[0]: line for line in source.splitlines() if " -> " not in line}
+    assert lines["graph"].count("\\l") == 4
+    assert [name for name, line in lines.items() if RED in line] == ["e6"]
+    assert [name for name, line in lines.items() if MAGENTA in line] == ["e5"]
 
 
 def test_a_lost_election_has_a_reason():
@@ -141,7 +183,7 @@ def test_each_bug_has_its_plan_and_control_by_name_and_by_trace(model):
         named = choose(name, (), None, (), (), all_properties=False).plan
         assert evolve(named, request=plan.request) == plan
         control = plan_of_bug(catalogue.model, bug, control=True)
-        found = next(catalogued_fixes(plan, bug.property))
+        found = next(catalogued_fixes(plan, bug.property)).plan
         assert (found.protocol, found.environment) == (control.protocol, control.environment)
         comparison = stored(name).explanation.comparison
         assert not (comparison.failure or comparison.violates), name

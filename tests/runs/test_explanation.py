@@ -14,7 +14,7 @@ from splitbrain.runs.rerun import explained
 from splitbrain.traces.html import to_html
 from splitbrain.traces.render import render
 from splitbrain.traces.story import story
-from splitbrain.traces.summary import decisive_steps
+from splitbrain.traces.summary import step_lines
 from splitbrain.traces.text import trace_text
 from tests.support.counterexamples import stored_trace
 from tests.support.places import ROOT
@@ -95,7 +95,7 @@ def test_an_overwritten_value_and_the_needed_crash_are_shown():
     trace = stored("bully", "vote-forgotten-in-crash")
     assert [table(trace)[row][0] for row in ("voted after step 3", "voted")] == ["*n1", "*n2"]
     assert trace.explanation.faults == (5,)
-    steps = dict(decisive_steps(story(trace)))
+    steps = dict(step_lines(story(trace), story(trace).deciding()))
     assert "voted: n1 → none" in steps[6] and "from n2, sent in step 4" in steps[7]
 
 

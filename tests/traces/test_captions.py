@@ -55,22 +55,14 @@ def test_annotations_are_renamed_and_do_not_overlap():
 
 
 @pytest.mark.parametrize("sample", [*SAMPLES.values(), annotated])
-def test_the_legend_explains_every_mark(sample):
-    picture, explained = draw(sample()), set(used_marks(story(sample(), fold=True)))
-    roles = {part.role for part in (*picture.lines, *picture.shapes)}
-    # These carry their own text, or are a part of another mark.
-    assert roles - explained <= {
-        "lane",
-        "lifeline",
-        "stem",
-        "cut",
-        "tag",
-        "pill",
-        "table",
-        "rule",
-        "legend",
-    }
-    assert sum(label.role == "legend" for label in picture.labels) == len(explained)
+def test_the_legend_explains_the_marks_without_a_label(sample):
+    picture = draw(sample())
+    entries = used_marks(story(sample(), fold=True))
+    drawn = {part.role for part in (*picture.lines, *picture.shapes)}
+    one_way = {line.role for line in picture.lines if line.dash == "dashed"} & {"wall", "link"}
+    assert entries.keys() == drawn & {"read", "operation", "decisive", "ring"} | one_way
+    legend = " ".join(label.text for label in picture.labels if label.role == "legend")
+    assert legend == " ".join(entries.values())
 
 
 @pytest.mark.parametrize(

@@ -7,7 +7,8 @@ function show(step) {
   const section = sections[current];
   showRow(current, section.dataset.lane, section.querySelector("h2").textContent);
   section.parentElement.scrollTop = 0;
-  section.querySelector(".changed")?.scrollIntoView({ block: "nearest" });
+  // The source of the handler must stay in view.
+  section.querySelector(".source, .changed")?.scrollIntoView({ block: "nearest" });
 }
 
 // Without a fragment, the page opens at the last step, which has the violation.

@@ -10,8 +10,11 @@ const LANE = { left: 20, right: 280 };
 let zoom = null;
 // Fitting stops at this factor, until the user asks for it.
 let leastFit = 0;
+// The name of the field whose changes are highlighted.
+let chosenField = null;
 
 const rows = () => diagram.querySelectorAll(".row");
+const fields = () => [...document.querySelectorAll("section:not([hidden]) .field")];
 const naturalWidth = () => element("canvas").dataset.width * PIXELS_PER_POINT;
 const scale = () => element("canvas").getBoundingClientRect().width / naturalWidth();
 
@@ -60,6 +63,30 @@ function showRow(step, lane, title) {
   const inView = x >= left + LANE.left && x + LANE.right * scale() <= left + diagram.clientWidth;
   diagram.scrollLeft = header && !inView ? x - diagram.clientWidth / 3 : left;
   showLanes();
+  showWrites();
+}
+
+// Highlight the steps that changed the chosen field, and offer a button for each.
+function showWrites() {
+  // The fields are one stop for the Tab key, and the arrow keys move among them.
+  fields().forEach((button, index) => {
+    button.setAttribute("aria-pressed", button.textContent === chosenField);
+    button.tabIndex = index ? -1 : 0;
+  });
+  const buttons = [];
+  rows().forEach((row, step) => {
+    const writes = chosenField !== null && JSON.parse(row.dataset.fields).includes(chosenField);
+    row.classList.toggle("writes", writes);
+    if (!writes) return;
+    const button = document.createElement("button");
+    button.textContent = step;
+    button.addEventListener("click", () => row.click());
+    buttons.push(button);
+  });
+  let words = "Choose a field to see the steps that changed it.";
+  if (chosenField !== null) words = buttons.length ? `Steps that changed ${chosenField}: ` : `No step changed ${chosenField}.`;
+  element("writes").replaceChildren(words, ...buttons);
+  element("writes").hidden = false;
 }
 
 function togglePanel() {
@@ -104,5 +131,16 @@ addEventListener("keydown", (event) => {
 for (const [id, key] of Object.entries({ "zoom-in": "+", "zoom-out": "-", fit: "0", panel: "s" })) {
   element(id).addEventListener("click", shortcuts[key]);
 }
+element("state").addEventListener("click", ({ target }) => {
+  if (!target.matches(".field")) return;
+  chosenField = chosenField === target.textContent ? null : target.textContent;
+  showWrites();
+});
+element("state").addEventListener("keydown", (event) => {
+  const by = { ArrowDown: 1, ArrowUp: -1 }[event.key];
+  if (!by || !event.target.matches(".field")) return;
+  event.preventDefault();
+  fields()[fields().indexOf(event.target) + by]?.focus();
+});
 diagram.addEventListener("scroll", showLanes);
 addEventListener("resize", applyZoom);

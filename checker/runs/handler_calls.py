@@ -1,0 +1,171 @@
+"""Repeats the call of a handler that a step has made, and records the lines that it runs."""
+
+import dis
+import sys
+from collections import defaultdict
+from collections.abc import Callable, Iterator
+from contextlib import suppress
+from functools import lru_cache
+from io import StringIO
+from types import CodeType, FrameType
+from typing import Any, NamedTuple
+
+from attrs import define, field
+
+from splitbrain.host.undo import on_exit, restoring, set_attribute
+from splitbrain.search.sources import is_users_module
+from splitbrain.semantics.links import unanswered_meetings
+from splitbrain.semantics.state import Action, ClusterState
+from splitbrain.semantics.storage import FLUSH, memory
+from splitbrain.semantics.system import System
+from splitbrain.spec.protocol import NAMED, Handler
+from splitbrain.spec.signatures import takes_sender
+from splitbrain.spec.values import Id
+
+#: The line and column at which a piece of source begins, and those at which it ends.
+Span = tuple[tuple[int, int], tuple[int, int]]
+
+
+class Call(NamedTuple):
+    """A method of the model with its arguments."""
+
+    method: Callable[..., Any]
+    arguments: tuple[Any, ...]
+
+    def run(self) -> Any:
+        """The result, with a generator exhausted."""
+        result = self.method(*self.arguments)
+        return tuple(result) if isinstance(result, Iterator) else result
+
+
+@define
+class Execution:
+    """What one call has run of the model's own code."""
+
+    #: The module of each function, in the order of their first calls.
+    modules: dict[CodeType, str] = field(factory=dict)
+    #: By file, the lines that ran.
+    lines: dict[str, set[int]] = field(factory=lambda: defaultdict(set))
+    #: By file, the source of the instructions in the order in which they ran, if that was asked for.
+    spans: dict[str, list[Span]] = field(factory=lambda: defaultdict(list))
+    #: The functions in the order in which they returned.
+    returns: list[CodeType] = field(factory=list)
+    #: None if the call has raised.
+    result: Any = None
+
+
+def handler_of(system: System, state: ClusterState, action: Action) -> Handler | None:
+    """The handler that takes an event in a state; None if the model has none, as for a crash."""
+    if action.process not in system.ids:
+        return None
+    cache = system.model_cache
+    if action.kind in NAMED:
+        declared = [each for each in cache.table if each is not FLUSH and each.link != "unanswered"]
+        by_name = {each.name: each for each in declared if each.kind == action.kind}
+        for variant, complete in unanswered_meetings(declared).items():
+            by_name[variant.name] = complete
+        return by_name.get(action.name)
+    event = type(action.envelope.message) if action.envelope else action.kind
+    return cache.handler_of(event, state.locals[system.ids.index(action.process)])
+
+
+def call_of(system: System, state: ClusterState, action: Action) -> Call | None:
+    """The call with which an event is handled in a state, if there is one."""
+    handler = handler_of(system, state, action)
+    if handler is None:
+        return None
+    assert action.process
+    locals_ = dict(zip(system.ids, state.locals, strict=True))
+    method = getattr(system.protocol, handler.name)
+    arguments = [memory(locals_[action.process])]
+    if action.envelope:
+        arguments.append(action.envelope.message)
+        if takes_sender(method, len(handler.shares)):
+            arguments.append(action.envelope.src)
+    elif action.kind == "poll":
+        arguments.append(_replies(system, handler, locals_, action))
+    elif action.peer and action.kind == "meet":
+        peer = locals_[action.peer]
+        if handler.reply:
+            peer = system.model_cache.reply(handler, peer)
+        arguments.append(memory(peer))
+    elif action.peer:
+        arguments.append(action.peer)
+    for share in handler.shares:
+        component = Id(share.name, 0)
+        arguments.append(memory(locals_[component]) if component in action.reads else None)
+    return Call(method, tuple(arguments))
+
+
+def _replies(
+    system: System, handler: Handler, locals_: dict[Id, Any], action: Action
+) -> dict[Id, Any]:
+    assert action.process
+    cache = system.model_cache
+    replies = {}
+    for peer in action.reads:
+        if peer in cache.components:
+            continue
+        reply = cache.reply(handler, locals_[peer])
+        if handler.select and reply is not None:
+            reply = cache.select(handler, locals_[action.process], peer, reply)
+        if reply is not None:
+            replies[peer] = memory(reply)
+    return replies
+
+
+@restoring
+def execute(system: System, call: Call, *, with_spans: bool = False) -> Execution:
+    """Make a call of a system's model under a tracer."""
+    execution = Execution()
+    # A user's model may be installed like a library.
+    packages = {cls.__module__.partition(".")[0] for cls in type(system.protocol).__mro__}
+    packages -= {"splitbrain", *sys.stdlib_module_names}
+
+    def is_of_model(module: str) -> bool:
+        if module.startswith("splitbrain.models."):
+            return True
+        return module.partition(".")[0] in packages or is_users_module(module)
+
+    def on_event(frame: FrameType, event: str, argument: object) -> Any:
+        code = frame.f_code
+        if event == "call":
+            module = str(frame.f_globals.get("__name__"))
+            # attrs and dataclasses generate special methods in the module of their class.
+            if code.co_name.endswith("__") or not is_of_model(module):
+                return None
+            execution.modules[code] = module
+            # From Python 3.13 on, the next line takes effect only in a frame that has its tracer.
+            frame.f_trace = on_event
+            frame.f_trace_opcodes = with_spans
+        elif event == "opcode" and (span := _spans(code).get(frame.f_lasti)):
+            execution.spans[code.co_filename].append(span)
+        elif event == "line":
+            execution.lines[code.co_filename].add(frame.f_lineno)
+        elif event == "return":
+            execution.returns.append(code)
+        return on_event
+
+    # The report is being written, and the model may print.
+    set_attribute(sys, "stdout", StringIO())
+    on_exit(sys.settrace, sys.gettrace())
+    # Python 3.12 reports instructions only if some frame has asked for them before tracing starts.
+    sys._getframe().f_trace_opcodes = with_spans
+    sys.settrace(on_event)
+    # A run may end in the step on which the model fails.
+    with suppress(Exception, SystemExit):
+        execution.result = call.run()
+    return execution
+
+
+@lru_cache(maxsize=256)
+def _spans(code: CodeType) -> dict[int, Span]:
+    """By offset, the instructions that move values. A jump may have the position of other code."""
+    spans = {}
+    for each in dis.get_instructions(code):
+        if not each.opname.startswith(("LOAD_", "STORE_", "RETURN_CONST", "BUILD_")):
+            continue
+        match each.positions:
+            case (int(line), int(end_line), int(column), int(end_column)):
+                spans[each.offset] = (line, column), (end_line, end_column)
+    return spans
