@@ -1,6 +1,8 @@
 """Collects the distinct findings of a hunt, and divides the time for shortening among them."""
 
-from collections.abc import Callable, Iterator
+import re
+from collections.abc import Callable, Hashable, Iterator, Mapping
+from enum import IntEnum
 from itertools import count
 from math import inf
 from time import monotonic
@@ -12,7 +14,7 @@ from splitbrain.search.hunt.trial import Finding
 from splitbrain.search.hunt_outcome import Unrepeated
 from splitbrain.search.repeating import panic_in, step_text
 from splitbrain.semantics.watchdog import Watchdog
-from splitbrain.spec.panics import NO_PANIC, is_panic_group, no_panic
+from splitbrain.spec.panics import NO_PANIC, is_panic_group, no_panic, panic_group
 from splitbrain.spec.properties import Property
 from splitbrain.spec.recovery import RECOVERS, is_stall_group, recovers, stall_group
 from splitbrain.spec.stored_values import stored_value
@@ -22,8 +24,18 @@ MAX_PANIC_GROUPS = 10
 #: The share of the remaining time for shortening that a new finding gets at once. An interrupted hunt
 #: then has readable traces, and time is left for later findings.
 FIRST_PASS_SHARE = 0.2
+#: The same for the violation of a safety property.
+SAFETY_FIRST_PASS_SHARE = 0.5
 #: The most findings that are shortened only to see whether they need more faults than an accepted one.
 MAX_DOUBTFUL_FINDINGS = 30
+
+
+class Severity(IntEnum):
+    """The order in which findings are reported."""
+
+    SAFETY = 0
+    PANIC = 1
+    STALL = 2
 
 
 class Findings:
@@ -32,6 +44,8 @@ class Findings:
     def __init__(self, watchdog: Watchdog, shortening_seconds: float) -> None:
         self._watchdog = watchdog
         self._seconds_left = shortening_seconds
+        #: Panics and stalls are found more often, and must not use up the time of a later violation.
+        self._safety_seconds_left = shortening_seconds
         self._investigations: list[Investigation] = []
         self._causes: dict[str, Causes] = {}
         self._doubtful_findings = 0
@@ -63,7 +77,10 @@ class Findings:
         if not is_doubtful:
             # It is reported even if the hunt is interrupted now.
             self._investigations.append(investigation)
-        self._spend(investigation.shorten, FIRST_PASS_SHARE)
+        # A finding that is probably accepted must not use up that time either.
+        is_safety = _is_safety(investigation) and not is_doubtful
+        share = SAFETY_FIRST_PASS_SHARE if is_safety else FIRST_PASS_SHARE
+        self._spend(investigation.shorten, share, is_safety=is_safety)
         if is_doubtful:
             self._investigations.append(investigation)
         if hunter.is_accepted(name, investigation.result, strictly=investigation.is_shortened):
@@ -86,6 +103,8 @@ class Findings:
         )
         if is_finished or self._seconds_left == inf:
             return 0
+        if any(_is_safety(each) and not each.is_shortened for each in self._investigations):
+            return max(self._safety_seconds_left, 0)
         return max(self._seconds_left, 0)
 
     @property
@@ -94,24 +113,46 @@ class Findings:
         return not all(each.is_shortened for each in self._investigations)
 
     def finish_shortening(self) -> None:
-        """Divide the remaining time equally."""
-        investigations = self._investigations
-        self._spend_equally([each.shorten for each in investigations if not each.is_shortened])
-        self._spend_equally([e.try_other_walks for e in investigations if e.wants_other_walks])
+        """Spend the remaining time, first on the violations of safety properties."""
+        self._remove_steps()
+        worst_first = sorted(self._investigations, key=_is_safety, reverse=True)
+        self._spend_equally(
+            [each.try_other_walks for each in worst_first if each.wants_other_walks]
+        )
 
-    def _spend_equally(self, tasks: list[Callable[[StopTest], None]]) -> None:
+    def continue_shortening(self) -> None:
+        """Give saved runs the rest of the time limit, because no walk follows them."""
+        self._seconds_left = self._watchdog.seconds_left()
+        self._safety_seconds_left = self._seconds_left
+        self._remove_steps()
+
+    def _remove_steps(self) -> None:
+        unfinished = [each for each in self._investigations if not each.is_shortened]
+        # A short run needs little time, and leaves the rest of its share to the others.
+        unfinished.sort(key=lambda each: len(each.result.run))
+        self._spend_equally(
+            [each.shorten for each in unfinished if _is_safety(each)], is_safety=True
+        )
+        self._spend_equally([each.shorten for each in unfinished if not _is_safety(each)])
+
+    def _spend_equally(
+        self, tasks: list[Callable[[StopTest], None]], *, is_safety: bool = False
+    ) -> None:
         for done, task in enumerate(tasks):
-            self._spend(task, 1 / (len(tasks) - done))
+            self._spend(task, 1 / (len(tasks) - done), is_safety=is_safety)
 
-    def _spend(self, task: Callable[[StopTest], None], share: float) -> None:
+    def _spend(self, task: Callable[[StopTest], None], share: float, *, is_safety: bool) -> None:
         begun = monotonic()
-        deadline = begun + share * self._seconds_left
+        deadline = begun + share * (self._safety_seconds_left if is_safety else self._seconds_left)
 
         def must_stop() -> bool:
             return self._watchdog.is_aborted() or monotonic() >= deadline
 
         task(must_stop)
-        self._seconds_left -= monotonic() - begun
+        spent = monotonic() - begun
+        self._seconds_left -= spent
+        if is_safety:
+            self._safety_seconds_left -= spent
 
     def for_report(
         self, properties: tuple[Property, ...], taken_names: set[str]
@@ -145,6 +186,51 @@ class Findings:
                 distinct = [old for old in distinct if not _explains(new, old)]
                 distinct.append(new)
         return distinct
+
+
+def grouped(findings: Mapping[str, Finding]) -> tuple[tuple[str, ...], ...]:
+    """The names of findings, the worst and shortest first, with those that look alike together.
+
+    Only the text of a report uses the groups. Each finding is saved and accepted by itself.
+    """
+
+    def rank(name: str) -> tuple[int, bool, int]:
+        finding = findings[name]
+        # A trace lacks the steps of its recovery phase, so a panic in a walk is easier to read.
+        return _severity(finding), finding.stall is not None, len(finding.run)
+
+    groups: dict[Hashable, list[str]] = {}
+    for name in sorted(findings, key=rank):
+        groups.setdefault(_appearance(findings[name]), []).append(name)
+    return tuple(map(tuple, groups.values()))
+
+
+def _appearance(finding: Finding) -> Hashable:
+    """The exception, the stage that a cluster misses, or else the steps of the run."""
+    if panic := _panic_of(finding):
+        # The message of a Python exception often has data, but its class and line do not.
+        raised = re.match(r".+?\.py:\d+: \w+", panic)
+        return raised[0] if raised else panic_group(panic)
+    if finding.stall:
+        return finding.stall.stage
+    return tuple(step_text(finding.run, step) for step in range(1, len(finding.run)))
+
+
+def _panic_of(finding: Finding) -> str:
+    if finding.failure:
+        return ""
+    _, state = (finding.stall.run if finding.stall else finding.run)[-1]
+    return panic_in(finding.system or finding.testbed.system, state)
+
+
+def _severity(finding: Finding) -> Severity:
+    if _panic_of(finding):
+        return Severity.PANIC
+    return Severity.STALL if finding.stall else Severity.SAFETY
+
+
+def _is_safety(investigation: Investigation) -> bool:
+    return not (is_panic_group(investigation.name) or is_stall_group(investigation.name))
 
 
 def _explains(simpler: Investigation, other: Investigation) -> bool:

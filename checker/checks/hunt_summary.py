@@ -8,11 +8,13 @@ from splitbrain.checks.plan import Plan
 from splitbrain.checks.vacuity import why_infallible
 from splitbrain.search.api import ENDLESS
 from splitbrain.search.hunt.modes import Mode
+from splitbrain.search.hunt.recovery.failover import obstacle
 from splitbrain.search.hunt.sampling.suspicions import needs_every_step
 from splitbrain.search.hunt.self_test import SelfTest
 from splitbrain.search.hunt.statistics import (
     ACCEPTED,
     DISMISSED,
+    FAILOVERS,
     OPERATIONS,
     PHASES,
     RECOVERED,
@@ -28,6 +30,7 @@ from splitbrain.search.hunt_outcome import HuntOutcome, Unrepeated
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.system import System
 from splitbrain.spec.knobs import value_text
+from splitbrain.spec.recovery import needs_leader
 from splitbrain.traces.scope import amount, listed
 
 #: The note that follows the count of findings that did not repeat.
@@ -35,6 +38,8 @@ CAUSES = (
     "the usual causes are garbage collection, global state, uncontrolled clocks and random numbers,"
     " and threads"
 )
+#: The one reason for an untested failover against which further walks may help.
+NO_FAILOVER = "no recovery phase replaced a leader that the other nodes followed"
 
 
 @attrs.frozen(kw_only=True)
@@ -68,7 +73,21 @@ class HuntSummary:
         """The facts for a gate. unevaluated: a note for each property that never applied."""
         unrepeated = [each for each in self.unrepeated if each.name not in self.confirmed_names]
         gaps = (*self.missing_evidence(), *self.lasting_gaps(), *unevaluated, *self.unfollowed)
-        return HuntOutcome(tuple(unrepeated), gaps, self.accepted, self._shortfall())
+        return HuntOutcome(
+            tuple(unrepeated), gaps, self.accepted, self._shortfall(), self.untested_failover()
+        )
+
+    def untested_failover(self) -> str:
+        """Why no recovery phase has replaced a leader; "" if one has, or if nobody ever leads."""
+        statistics = self.statistics
+        if not self.mode.tests_adapter or statistics.tallies[FAILOVERS]:
+            return ""
+        recovery = self.plan.subject.recovery
+        if not (statistics.has_seen_leader or (recovery and needs_leader(recovery))):
+            return ""
+        if recovery and all(prop.kind != "recovery" for prop in self.plan.properties):
+            return "the property recovers was not selected"
+        return obstacle(self.system) or NO_FAILOVER
 
     def _shortfall(self) -> str:
         requested = self.plan.request.limits.walks
@@ -153,13 +172,18 @@ class HuntSummary:
         if any(finding.system and not finding.failure for finding in findings.values()):
             yield "traces were confirmed on long-lived nodes"
         if self.lacked_time:
-            yield "shortening ended early: it gets a fifth of --time-limit"
+            yield (
+                "shortening ended early: to continue it, save the runs with --findings DIR and repeat"
+                " that command, which then spends its whole --time-limit on them"
+            )
         if self.mode.varies_scope:
             yield from self._notes_on_settings(findings)
         if tallies[SAMPLED]:
             yield from self._notes_on_samples()
         if tallies[PHASES]:
             note = f"recovery: {tallies[RECOVERED]:,} of {tallies[PHASES]:,} phases made progress"
+            if tallies[FAILOVERS]:
+                note += f", {tallies[FAILOVERS]:,} of them by a failover"
             if tallies[SAMPLED]:
                 note += f"; with those in the driver, phases took {tallies[RECOVERY_STEPS]:,} steps"
             yield note

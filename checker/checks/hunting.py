@@ -17,8 +17,8 @@ from typing import Any
 import attrs
 
 from splitbrain.checks.engines import SearchResult
-from splitbrain.checks.hunt_findings import Findings, unrepeated_finding
-from splitbrain.checks.hunt_summary import HuntSummary
+from splitbrain.checks.hunt_findings import Findings, grouped, unrepeated_finding
+from splitbrain.checks.hunt_summary import NO_FAILOVER, HuntSummary
 from splitbrain.checks.hunt_workers import REPORT_INTERVAL_SECONDS, SILENT_SECONDS, Job, Worker
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.task import Task
@@ -80,13 +80,16 @@ def hunt(
     monitor = task._replace(properties=properties).monitor()
     monitor.non_vacuous |= coordinator.statistics.evaluated
     summary = coordinator.summary(stopped)
+    outcome = summary.outcome(list(unevaluated(monitor)))
+    if mode.has_live_nodes:
+        outcome = outcome._replace(groups=grouped(findings))
     exploration = Exploration(
         coordinator.counts(),
         stopped,
         seconds=monotonic() - begun,
         runs={},
         notes=tuple(summary.notes(findings)),
-        hunt=summary.outcome(list(unevaluated(monitor))),
+        hunt=outcome,
     )
     exploration = with_findings(exploration, monitor, findings)
     return SearchResult(exploration, monitor, "reference", 1 + len(coordinator.workers))
@@ -166,6 +169,7 @@ class _Coordinator:
         for saved in others:
             self._replay(saved)
         if self.findings:
+            self.findings.continue_shortening()
             return StopReason("violated")
         with ExitStack() as stack:
             stopped = self._walk_until_stopped(stack)
@@ -221,6 +225,7 @@ class _Coordinator:
         monitor.non_vacuous |= self.statistics.evaluated
         summary = self.summary(None)
         lacks_evidence = any(summary.missing_evidence()) or any(unevaluated(monitor))
+        lacks_evidence |= summary.untested_failover() == NO_FAILOVER
         if not lacks_evidence or any(summary.lasting_gaps()):
             return False
         self._max_walks += FURTHER_WALKS_AT_ONCE

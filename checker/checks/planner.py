@@ -71,7 +71,10 @@ def requested_plan(
     wanted = select_properties(protocol, names, "all" if all_properties else "promised")
     plan = Plan(model, protocol, Environment(), wanted, request)
     given = [*given, "properties"] if names else given
-    return kind_of(plan).scoped(plan, with_implied_faults(protocol, rules), given)
+    plan = kind_of(plan).scoped(plan, with_implied_faults(protocol, rules), given)
+    budget = plan.environment.budget
+    checked = (plan.subject.checked_property(prop, budget) for prop in plan.properties)
+    return attrs.evolve(plan, properties=tuple(checked))
 
 
 def kind_of(plan: Plan) -> SearchKind:

@@ -202,14 +202,16 @@ class Report:
 
     @property
     def decisive(self) -> list[Result]:
-        """The results whose traces are shown, shortest first.
+        """The results whose traces are shown: the worst first in real code, and else the shortest.
 
         These are the violations, or the witnesses if only reachability properties were checked.
         """
         found = [r for r in self.results if r.verdict is Verdict.VIOLATED]
         if all(r.property.kind == "reachable" for r in self.results):
             found = [r for r in self.results if r.run is not None]
-        return sorted(found, key=lambda r: len(r.run or ()))
+        names = (name for group in self.exploration.hunt.groups for name in group)
+        ranks = {name: rank for rank, name in enumerate(names)}
+        return sorted(found, key=lambda r: (ranks.get(r.property.name, 0), len(r.run or ())))
 
     @property
     def shown(self) -> list[Result]:

@@ -151,6 +151,9 @@ def caveats(report: Report) -> Iterator[str]:
         yield "No client acted, because --requests is 0."
     if report.verdict is Verdict.HOLDS and report.exploration.complete and not report.handlers[0]:
         yield "No handler of the model ever took a step, so this says nothing about them."
+    why = report.exploration.hunt.untested_failover
+    if why and report.verdict is not Verdict.VIOLATED:
+        yield f"Failover was not tested: {why}."
     if report.limits:
         events = listed(report.limits)
         yield f"The model limits how often {events} may happen; longer runs were not checked."

@@ -138,7 +138,16 @@ def _print_verdicts(console: Console, report: Report, names: Mapping[str, str]) 
     table = Table.grid(padding=(0, 2, 0, 0))
     for _ in range(3):
         table.add_column(overflow="fold")
-    for result in (r for r in report.results if r not in still_open):
+    results = [result for result in report.results if result not in still_open]
+    if report.exploration.hunt.groups:
+        results = [*report.decisive, *(each for each in results if each not in report.decisive)]
+    similar = _similar_findings(report)
+    for result in results:
+        name = result.property.name
+        if name in similar and (result.property.kind == "recovery" or is_panic_name(name)):
+            kind = "exception" if " panics" in result.reason else "kind of stall"
+            table.add_row("[bold red]violated[/]", name, f"The same {kind} as {similar[name]}.")
+            continue
         table.add_row(
             f"[bold {COLOURS[result.verdict]}]{result.verdict}[/]",
             f"[bold]{result.property.name}[/]",
@@ -173,16 +182,13 @@ def _print_runs(
     verbose: bool,
     controls: "Controls | None",
 ) -> None:
-    """Print the first trace, and how to get the others."""
+    """Print the first trace or that of each group of findings, and how to get the others."""
     runs = report.shown
-    # --property cannot select a failure or a group of findings, so their traces are always shown.
-    whole = [
-        run
-        for run in runs
-        if run is runs[0]
-        or run.property.kind in ("error", "recovery")
-        or is_panic_name(run.property.name)
-    ]
+    similar = {} if verbose else _similar_findings(report)
+    # --property cannot select a failure, and another hunt may not find the same run.
+    whole = [run for run in runs if run is runs[0] or run.property.kind == "error"]
+    if report.exploration.hunt.groups:
+        whole = [run for run in runs if run.property.name not in similar]
     for result in whole:
         # Imported lazily, because many checks have no trace.
         from splitbrain.runs.comparison import record_compared
@@ -205,8 +211,19 @@ def _print_runs(
         console.print()
     for result in [run for run in runs if run not in whole]:
         name = result.property.name
-        where = f"--property {name} shows them" if name not in written else written[name][0]
+        option = "--verbose" if name in similar else f"--property {name}"
+        where = written[name][0] if name in written else f"{option} shows them"
         console.print(f"{name}: {_steps(result)}; {escape(where)}", soft_wrap=True)
+
+
+def _similar_findings(report: Report) -> dict[str, str]:
+    """For each finding of a hunt that looks like an earlier one, the name of that one."""
+    shown = {result.property.name for result in report.shown}
+    similar: dict[str, str] = {}
+    for group in report.exploration.hunt.groups:
+        names = [name for name in group if name in shown]
+        similar |= dict.fromkeys(names[1:], names[0])
+    return similar
 
 
 def _parts(result: Result) -> tuple[str, str]:

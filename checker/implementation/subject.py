@@ -7,6 +7,11 @@ from typing import Any
 import attrs
 
 from splitbrain.errors import UnsoundError
+from splitbrain.implementation.adjusted_properties import (
+    adjusted,
+    current_wording,
+    with_advice_on_terms,
+)
 from splitbrain.implementation.cluster import ClusterSetup
 from splitbrain.implementation.declarations import Declarations
 from splitbrain.implementation.driver_runtime import DriverRuntime
@@ -156,10 +161,16 @@ class RealCode(Subject):
             return no_panic(name)
         return None
 
+    def checked_property(self, prop: Property, budget: Any) -> Property:
+        return adjusted(prop, budget)
+
+    def current_wording(self, reason: str) -> str:
+        return current_wording(reason)
+
     def stored_property(self, prop: Property, reason: str) -> Property:
         if isinstance(prop, VoterDurability):
             return prop.as_stored(reason)
-        return prop
+        return with_advice_on_terms(prop)
 
     @contextmanager
     def requiring_keys(self) -> Iterator[None]:

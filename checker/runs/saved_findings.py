@@ -144,6 +144,8 @@ def _save(report: Report, result: Result, folder: Path) -> Path:
 def _read_all(folder: Path, plan: Plan) -> tuple[SavedRun, ...]:
     accepted = [_read(path, plan, is_accepted=True) for path in _traces_in(folder / ACCEPTED)]
     others = [_read(path, plan, is_accepted=False) for path in _traces_in(folder)]
+    # The first run of a finding is shortened further, and an earlier hunt may have begun that.
+    others.sort(key=lambda saved: saved.length)
     return (*accepted, *others)
 
 
@@ -163,11 +165,12 @@ def _read(path: Path, plan: Plan, is_accepted: bool) -> SavedRun:
     return SavedRun(
         str(path),
         schedule.property,
-        schedule.reason,
+        plan.subject.current_wording(schedule.reason),
         schedule.symptom,
         settings,
         follow,
         is_accepted,
+        schedule.length,
     )
 
 

@@ -5,7 +5,7 @@ from typing import Any, Literal
 import attrs
 
 #: The version of the recovery phase that new hunts use.
-NEWEST_RECOVERY = 2
+NEWEST_RECOVERY = 3
 #: The version of the rules under which new checks run a lock.
 NEWEST_LOCKS = 3
 

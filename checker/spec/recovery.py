@@ -40,7 +40,7 @@ class Recovery:
         learners: A function from the leader's view to the members that do not vote.
         waive: The stages that the library does not promise: `"catch_up"`, `"write"`, `"answer"` or
             `"read"`.
-        needs_all: Whether progress needs every node. This is assumed if there is no election timer.
+        needs_all: Whether progress needs every node. No failover is then tried.
         rounds: The number of rounds that recovery may take.
     """
 
@@ -54,6 +54,11 @@ class Recovery:
     waive: tuple[str, ...] = attrs.field(default=(), converter=_names)
     needs_all: bool = False
     rounds: int = DEFAULT_ROUNDS
+
+
+def needs_leader(recovery: Recovery) -> bool:
+    """False for a protocol that declares only periodic timers and a goal."""
+    return bool(recovery.election or recovery.write or not recovery.goal)
 
 
 @cache

@@ -98,6 +98,14 @@ class Subject:
         """The property of this name that the subject has without listing it."""
         return None
 
+    def checked_property(self, prop: Property, budget: Any) -> Property:
+        """The form in which a property is checked under a `Budget` of faults."""
+        return prop
+
+    def current_wording(self, reason: str) -> str:
+        """The explanation of a stored trace, as a check would word it now."""
+        return reason
+
     def stored_property(self, prop: Property, reason: str) -> Property:
         """A property as it was defined when a trace with this reason was stored."""
         return prop

@@ -10,17 +10,22 @@ from splitbrain.errors import CallError, ModelError
 from splitbrain.search.hunt.recovery import progress
 from splitbrain.search.hunt.recovery.endings import Ending
 from splitbrain.search.hunt.recovery.phase import Phase
+from splitbrain.search.hunt.view_fields import leads, reported
 from splitbrain.search.hunt.view_types import view_mistakes
 from splitbrain.search.repeating import divergence, repeated
 from splitbrain.search.runs import Run
 from splitbrain.semantics.system import System
 from splitbrain.traces.characters import printable
+from splitbrain.traces.scope import listed
 
 #: The number of walks that are examined, and the most steps that are repeated of each.
 EXAMINED_WALKS = 5
 MAX_REPEATED_STEPS = 60
 #: No further walk is examined once the self-test has taken this long.
 MAX_SECONDS = 2.0
+
+#: The shipped properties of elections that ignore a view without a term.
+_NEED_TERMS = ("one_leader_per_term", "one_vote_per_term", "terms_never_fall")
 
 #: The likely mistake if a cluster without faults misses a stage.
 _ADVICE = {
@@ -104,6 +109,17 @@ class SelfTest:
         for node, view in distinct.values():
             for field, mistake in view_mistakes(view, node, system.ids):
                 self.warn(f"field {field}", mistake)
+            if leads(view) and reported(view, "term") is None:
+                self._check_without_terms(system)
+
+    def _check_without_terms(self, system: System) -> None:
+        shipped = (prop.name for prop in system.protocol.promises() if prop.is_shipped)
+        if names := [name for name in shipped if name in _NEED_TERMS]:
+            self.warn(
+                "terms",
+                f"a leader reports no term, so {listed(names)} cannot fail. Without terms, check"
+                " one_leader if two leaders must never overlap, and otherwise only recovers",
+            )
 
     def warn(self, topic: str, text: str) -> None:
         """Print a warning, and keep it for the report, unless its topic has one."""

@@ -11,6 +11,7 @@ from splitbrain.spec.objects import SequentialObject
 # The keys of `Statistics.tallies`, which are also keys of the JSON output.
 PHASES = "recovery_phases"
 RECOVERED = "recovered"
+FAILOVERS = "failovers"
 RECOVERY_STEPS = "recovery_steps"
 UNREPEATED = "unrepeated_findings"
 ACCEPTED = "accepted_findings"

@@ -10,10 +10,12 @@ from splitbrain.errors import CallError
 from splitbrain.search.failure import NO_FAILURE, Failure, failed_action
 from splitbrain.search.hunt.baseline import Baseline, Signature
 from splitbrain.search.hunt.recovery.endings import Ending, choose_ending, endings
+from splitbrain.search.hunt.recovery.failover import is_failover
 from splitbrain.search.hunt.recovery.phase import Phase, Stall
 from splitbrain.search.hunt.recovery.stalls import first_stall
 from splitbrain.search.hunt.settings import Settings
 from splitbrain.search.hunt.statistics import (
+    FAILOVERS,
     PHASES,
     RECOVERED,
     RECOVERY_STEPS,
@@ -217,6 +219,8 @@ class Trial:
             statistics.evaluated.update(names)
         if phase.has_recovered:
             statistics.tallies[RECOVERED] += 1
+        if phase.has_recovered and is_failover(self._system, self.walk.state, ending.core):
+            statistics.tallies[FAILOVERS] += 1
 
     def _count(self) -> None:
         walk = self.walk

@@ -4,6 +4,7 @@ from collections.abc import Iterable, Sequence
 from random import Random
 from typing import Any, NamedTuple
 
+from splitbrain.search.hunt.recovery.failover import needs_every_node
 from splitbrain.search.hunt.view_fields import last_entry, leads, version
 from splitbrain.semantics.network import Flight
 from splitbrain.semantics.state import ClusterState
@@ -43,17 +44,16 @@ def possible_cores(
     system: System, state: ClusterState, available: Sequence[int]
 ) -> list[tuple[int, ...]]:
     """Those of `majorities` that are connected."""
-    cores = majorities(system, available)
+    cores = majorities(system, available, system.views(state))
     return [core for core in cores if not _stays_partitioned(system, state, core)]
 
 
-def majorities(system: System, available: Sequence[int]) -> list[tuple[int, ...]]:
+def majorities(
+    system: System, available: Sequence[int], views: Sequence[Any]
+) -> list[tuple[int, ...]]:
     """All available nodes, and each bare majority of neighbouring ones."""
-    recovery = system.subject.recovery
-    assert recovery
     needed = len(system.ids) // 2 + 1
-    # Without elections, the leader must be in the core.
-    if recovery.needs_all or not recovery.election:
+    if needs_every_node(system, views):
         needed = len(system.ids)
     if len(available) < needed:
         return []

@@ -9,6 +9,7 @@ from splitbrain.search.hunt.recovery.requests import RETRY_ROUNDS, RetriedReques
 from splitbrain.search.hunt.recovery.rounds import Rounds
 from splitbrain.search.hunt.view_fields import is_member, reported
 from splitbrain.semantics.invoke import call, place
+from splitbrain.spec.recovery import needs_leader
 
 # Each stage completes the sentence "n1 and n2 did not ...".
 LEADER = "agree on a leader"
@@ -48,7 +49,7 @@ class Progress:
         """The first stage that is not reached, or "". Submits the requests that are due."""
         self._round = round
         self.lagging = []
-        if not self.needs_leader():
+        if not needs_leader(self.recovery):
             return self._check_goal()
         leader = self.agreed_leader()
         if leader is None:
@@ -63,10 +64,6 @@ class Progress:
             or self._check_goal()
             or self._check_reads(leader, members)
         )
-
-    def needs_leader(self) -> bool:
-        """False for a protocol that declares only periodic timers and a goal."""
-        return bool(self.recovery.election or self.recovery.write or not self.recovery.goal)
 
     def agreed_leader(self) -> int | None:
         """The leader that all voters of the core follow, if there is one."""

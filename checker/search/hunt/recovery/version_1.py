@@ -23,6 +23,7 @@ from splitbrain.semantics.network import Flight
 from splitbrain.semantics.shares import process_share
 from splitbrain.semantics.state import ClusterState
 from splitbrain.semantics.system import System
+from splitbrain.spec.recovery import needs_leader
 
 
 def endings_v1(system: System, state: ClusterState) -> list[Ending]:
@@ -48,7 +49,7 @@ class _ProgressV1(Progress):
         self._retry_round = 0
 
     def missing_stage(self, round: int) -> str:
-        if self.needs_leader():
+        if needs_leader(self.recovery):
             leader = self.agreed_leader()
             if leader is None:
                 return LEADER

@@ -24,6 +24,7 @@ from splitbrain.search.hunt.view_fields import (
     version,
 )
 from splitbrain.semantics.invoke import call
+from splitbrain.spec.recovery import needs_leader
 
 #: The rounds before each reading of the views. After the last, the cluster is suspect.
 ROUNDS_BEFORE_LOOKS = (1, 1, 1, 1, 1, 2, 2, 3, 4, 6, 8, 12, 16)
@@ -37,7 +38,11 @@ def draw_ending(walk: SampledWalk, roles: EventRoles, random: Random) -> Ending:
     nodes = range(len(system.ids))
     crashes: Any = system.environment.budget.crashes
     crashes_left = crashes - len(rebooted_nodes(walk.trail))
-    cores = [core for core in majorities(system, nodes) if len(nodes) - len(core) <= crashes_left]
+    cores = [
+        core
+        for core in majorities(system, nodes, walk.views)
+        if len(nodes) - len(core) <= crashes_left
+    ]
     losses = (False, True) if budgets_of(system)["drops"] else (False,)
     possible = [Ending(core, loses_messages) for core in cores for loses_messages in losses]
     return choose_ending(possible, walk.views, random)
@@ -109,7 +114,7 @@ class QuickRecovery:
     def _advance(self) -> str:
         """Return the first stage that is not reached, and add the ops that may reach it."""
         recovery = self._recovery
-        if recovery.goal and not (recovery.election or recovery.write):
+        if not needs_leader(recovery):
             return self._check_goal()
         leader = self._agreed_leader()
         if leader is None:

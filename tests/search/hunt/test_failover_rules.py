@@ -1,0 +1,160 @@
+"""A hunt tries a failover, or its verdict says that it has not."""
+
+import pytest
+
+from splitbrain import Implementation, Recovery, Simulation, check, request, timeout
+from splitbrain.checks.summary import conclusion
+from splitbrain.properties.election import election_safety, terms_never_fall
+from splitbrain.properties.standard import ELECTION
+from splitbrain.properties.views.leaders import LeaderView
+from splitbrain.search.hunt.recovery.endings import endings
+from splitbrain.search.hunt.recovery.failover import is_failover
+from splitbrain.search.hunt.recovery.stalls import first_stall
+from splitbrain.spec.harness import NEWEST_RECOVERY, Harness
+from splitbrain.spec.subject import subject_of
+
+
+class Highest(Implementation):
+    """The highest node that was heard from recently leads."""
+
+    patience: int = 2
+    recovery = Recovery(periodic="tick", rounds=20)
+
+    def __init__(self, id, peers, disk, send):
+        self.send = send
+        self.silence = dict.fromkeys(peers, 0)
+
+    @timeout(times=3)
+    def tick(self):
+        for peer in self.silence:
+            self.silence[peer] += 1
+            self.send(peer, "alive")
+
+    @request()
+    def put(self):
+        pass
+
+    def receive(self, src, message):
+        self.silence[src] = 0
+
+    def view(self):
+        leader = max([self.id, *(p for p, ticks in self.silence.items() if ticks < self.patience)])
+        return LeaderView(id=self.id, leads=leader == self.id, follows=leader)
+
+
+def declaring(**members):
+    return type("Declaring", (Highest,), members)
+
+
+def simulation(model, version=NEWEST_RECOVERY):
+    live = subject_of(model).for_single_runs()
+    return Simulation(subject_of(live).with_harness(Harness("varied", version)), crashes=1)
+
+
+def hunt(model, **options):
+    return check(model, search="hunt", workers=1, **{"walks": 3} | options)
+
+
+def test_periodic_timers_must_replace_a_dead_leader():
+    stuck = simulation(Highest.model(patience=10_000))
+    assert "n3 stayed down" in first_stall(stuck.system, stuck.state).text
+    correct = simulation(Highest.model())
+    assert first_stall(correct.system, correct.state) is None
+
+
+@pytest.mark.parametrize("version", [1, 2])
+def test_a_stored_phase_keeps_all_its_nodes(version):
+    stuck = simulation(Highest.model(patience=10_000), version)
+    assert first_stall(stuck.system, stuck.state) is None
+
+
+def test_a_configured_primary_is_stopped_only_if_another_node_has_led():
+    run = simulation(declaring(recovery=Recovery(periodic="tick", write="put")).model(patience=1))
+    assert {len(ending.core) for ending in endings(run.system, run.state)} == {3}
+    run.step(*run.enabled("timeout", "n1"))
+    assert {len(ending.core) for ending in endings(run.system, run.state)} == {2, 3}
+
+
+def test_a_failover_begins_with_the_followers_of_a_stopped_leader():
+    run = simulation(Highest.model())
+    assert is_failover(run.system, run.state, (0, 1))
+    assert not is_failover(run.system, run.state, (0, 2))
+    for kind, node in [("timeout", "n1"), ("timeout", "n2"), ("deliver", "n1"), ("timeout", "n1")]:
+        run.step(*run.enabled(kind, node))
+    # n1 has given up on n3 already.
+    assert not is_failover(run.system, run.state, (0, 1))
+
+
+@pytest.mark.parametrize(
+    ("recovery", "options", "why"),
+    [
+        (None, {}, "declares no `recovery`"),
+        (Recovery(periodic="tick", needs_all=True), {}, "needs_all"),
+        (Recovery(periodic="tick", goal=bool), {}, "only a goal"),
+        (Highest.recovery, {"crashes": 0}, "--restarts 0"),
+        (Highest.recovery, {"properties": ["terms_never_fall"]}, "not selected"),
+    ],
+)
+def test_the_verdict_says_why_failover_was_not_tested(recovery, options, why):
+    model = declaring(recovery=recovery, properties=(terms_never_fall,)).model()
+    _, _, reason = conclusion(hunt(model, **options).report).partition("Failover was not tested")
+    assert why in reason
+
+
+def test_a_gate_walks_on_until_a_leader_was_replaced(command):
+    options = ("--search", "hunt", "--workers", "1", "--walks", "1", "--ci")
+    assert command("check", f"{__file__}:Highest", *options) == 0
+    assert "of them by a failover" in command.out
+    assert "Failover was not tested" not in command.out
+
+
+class InMemory(Implementation):
+    nodes: int = 2
+    step: int = 1
+    properties = (terms_never_fall,)
+
+    def __init__(self, id, peers, disk, send):
+        self.term = 0
+
+    @timeout(times=1)
+    def campaign(self):
+        self.term += self.step
+
+    def receive(self, src, message):
+        pass
+
+    def view(self):
+        return LeaderView(id=self.id, leads=bool(self.term), term=self.term)
+
+
+@pytest.mark.parametrize(
+    ("step", "faults", "verdict"),
+    [
+        (1, {"crashes": 1}, "holds"),
+        (1, {"crashes": 1, "restarts": "n2=1"}, "violated"),
+        (1, {"crashes": 1, "restarts": 1}, "violated"),
+        (1, {"crashes": 1, "rollouts": 1}, "violated"),
+        (-1, {"crashes": 1}, "violated"),
+    ],
+)
+def test_only_a_node_that_never_returns_may_lose_its_term(step, faults, verdict):
+    assert check(InMemory.model(step=step), **faults).verdict == verdict
+
+
+def test_an_election_without_terms_is_told_which_properties_apply(capsys):
+    hunt(declaring(properties=ELECTION).model(), walks=1)
+    assert "one_leader if" in capsys.readouterr().err
+    report = check(declaring(properties=ELECTION).model(), properties=[election_safety])
+    assert "check one_leader" in report.traces["election_safety"].reason
+
+
+def test_a_finding_that_was_accepted_with_the_earlier_wording_stays_accepted(tmp_path):
+    model = declaring(properties=(election_safety,), recovery=None).model(patience=1)
+    reason = hunt(model, walks=20, crashes=0, findings=tmp_path).traces["election_safety"].reason
+    [saved] = tmp_path.glob("*.trace")
+    earlier = saved.read_text().replace(reason, "n1 and n3 both lead in term None")
+    assert "term None" in earlier
+    saved.unlink()
+    (tmp_path / "accepted").mkdir()
+    (tmp_path / "accepted" / saved.name).write_text(earlier)
+    assert hunt(model, crashes=0, findings=tmp_path).report.exploration.hunt.accepted == 1
