@@ -1,29 +1,109 @@
-"""Writes the folder of `regress --out`: a diagram of each counterexample, and an index page."""
+"""Writes the folder of `regress --out`: a diagram of each counterexample, and a report on all rows."""
 
+import os
+import re
 from collections.abc import Sequence
 from pathlib import Path
 
-from splitbrain.catalogue.catalogue import Row
+from attrs import evolve, field, frozen
+
+from splitbrain.catalogue.catalogue import Bug, Catalogue, Row
 from splitbrain.catalogue.regression import RowResult
+from splitbrain.traces.drawing import draw
 from splitbrain.traces.files import write_whole
 from splitbrain.traces.html import templates
 from splitbrain.traces.render import render
+from splitbrain.traces.scope import counted
+from splitbrain.traces.svg import to_svg
+from splitbrain.traces.trace import Trace
 
 INDEX = "index.html"
+#: A longer report on several systems starts with them collapsed, as its table of contents.
+MAX_EXPANDED_ROWS = 20
+_PIXELS_PER_POINT = 4 / 3
+#: A web address, without the punctuation that follows it in a sentence.
+_URL = re.compile(r"(https?://(?:[^\s<>\"()]|\([\w-]*\))+(?<![.,;:!?']))")
+#: The folders in the absolute path of a Python file. Other paths may be data, such as znodes.
+_SOURCE_FOLDERS = re.compile(r"(?<![^\s\"'(])(?:/|[A-Z]:\\)(?:[^\s/\\]+[/\\])+(?=[\w.-]+\.py\b)")
 
 
-def write_diagrams(folder: Path, results: Sequence[RowResult], unfinished: Sequence[Row]) -> None:
-    """The index lists every row, and links only to the files of this run. Raises TraceError.
+@frozen
+class _Diagram:
+    """The files of a counterexample. The page needs the size to load the picture lazily."""
 
-    unfinished: the rows that have no result, because the run was interrupted.
+    stem: str
+    width_pixels: int
+    height_pixels: int
+
+
+@frozen
+class _Entry:
+    """A finished row, as the report shows it."""
+
+    result: RowResult
+    problems: list[str]
+    diagram: _Diagram | None
+
+
+@frozen
+class _System:
+    """The finished rows of one catalogue."""
+
+    bugs: list[_Entry] = field(factory=list)
+    scopes: list[_Entry] = field(factory=list)
+
+    @property
+    def unexpected(self) -> list[_Entry]:
+        return [entry for entry in (*self.bugs, *self.scopes) if entry.problems]
+
+
+def write_diagrams(folder: Path, rows: Sequence[Row], results: Sequence[RowResult]) -> None:
+    """The report lists every row, and links only to the files of this run. Raises TraceError.
+
+    Args:
+        folder: An existing folder.
+        rows: All rows that were to be run.
+        results: Their results, in the same order. An interrupted run has fewer results than rows.
     """
-    stems = {}
-    for result in results:
+    systems: dict[str, _System] = {}
+    for (catalogue, row), result in zip(rows, results, strict=False):
+        diagram = None
         if result.counterexample:
-            stems[result.name] = result.name.replace("/", ".")
-            for suffix in (".svg", ".html"):
-                render(result.counterexample, folder / f"{stems[result.name]}{suffix}")
-    page = templates("splitbrain.catalogue").get_template(INDEX)
-    write_whole(
-        folder / INDEX, page.render(results=results, stems=stems, unfinished=unfinished).encode()
+            diagram = _write_diagram(folder, result.name, result.counterexample)
+        problems = [_without_folders(problem, catalogue) for problem in result.problems]
+        system = systems.setdefault(catalogue.system, _System())
+        entries = system.bugs if isinstance(row, Bug) else system.scopes
+        entries.append(_Entry(result, problems, diagram))
+    environment = templates("splitbrain.catalogue")
+    environment.filters["counted"] = counted
+    environment.filters["split_at_urls"] = _URL.split
+    page = environment.get_template(INDEX).render(
+        total=len(rows),
+        results=results,
+        systems=systems,
+        unexpected=[entry for system in systems.values() for entry in system.unexpected],
+        unfinished=rows[len(results) :],
+        expanded=len(systems) == 1 or len(results) <= MAX_EXPANDED_ROWS,
     )
+    write_whole(folder / INDEX, page.encode())
+
+
+def _write_diagram(folder: Path, name: str, trace: Trace) -> _Diagram:
+    stem = name.replace("/", ".")
+    # The name of a user's model starts with the path of its file.
+    trace = evolve(trace, model=Path(trace.model).name)
+    picture = draw(trace)
+    write_whole(folder / f"{stem}.svg", to_svg(picture).encode())
+    render(trace, folder / f"{stem}.html")
+    return _Diagram(
+        stem,
+        width_pixels=round(picture.width * _PIXELS_PER_POINT),
+        height_pixels=round(picture.height * _PIXELS_PER_POINT),
+    )
+
+
+def _without_folders(problem: str, catalogue: Catalogue) -> str:
+    """Shorten the paths in a message, because the report is read on other machines."""
+    folder = re.escape(os.path.join(catalogue.path.parent, ""))
+    problem = re.sub(rf"(?<![\w.]){folder}", "", problem)
+    return _SOURCE_FOLDERS.sub("", problem)

@@ -119,7 +119,7 @@ def regress(
         if junit:
             unwritten = attempt(lambda: write_whole(junit, _junit(results, unfinished)))
         if out:
-            unwritten = attempt(lambda: _draw(console, out, results, unfinished)) or unwritten
+            unwritten = attempt(lambda: _draw(console, out, rows, results)) or unwritten
         if unfinished:
             missing = f"no result for {len(unfinished)} of {counted(len(rows), 'rows')}"
             console.print(f"\n[bold yellow]The run was interrupted:[/] {missing}")
@@ -150,13 +150,13 @@ def _outdate_reports(junit: str | None, out: Path | None, rows: Sequence[Row]) -
             write_whole(junit, _junit([], rows))
     if out and os.path.isfile(out / INDEX):
         with suppress(TraceError):
-            write_diagrams(out, [], rows)
+            write_diagrams(out, rows, [])
 
 
 def _draw(
-    console: Console, folder: Path, results: Sequence[RowResult], unfinished: Sequence[Row]
+    console: Console, folder: Path, rows: Sequence[Row], results: Sequence[RowResult]
 ) -> None:
-    write_diagrams(folder, results, unfinished)
+    write_diagrams(folder, rows, results)
     console.print(f"written: {escape(str(folder / INDEX))}", soft_wrap=True)
 
 
