@@ -47,7 +47,8 @@ def thumbnail(trace: Trace) -> str:
 def write_gallery(folder: Path) -> None:
     """Replay the stored counterexample of each linked catalogue row. Exits if one does not replay."""
     page = (PAGES / "gallery.md").read_text(encoding="utf-8")
-    for model, name in re.findall(r"\(traces/([\w-]+)/([\w-]+)\.html\)", page):
+    thumbnails = set(re.findall(r"\(traces/([\w-]+)/([\w-]+)\.svg\)", page))
+    for model, name in sorted(thumbnails):
         rows = read(find(model))
         bug = {bug.name: bug for bug in rows.bugs}[name]
         stored = schedule.read(bug_facts(rows, bug)["counterexample"])
@@ -55,7 +56,8 @@ def write_gallery(folder: Path) -> None:
         if not outcome.ok:
             sys.exit(f"{model}/{name} departs at step {outcome.departs}: {outcome.why}")
         (folder / model).mkdir(parents=True, exist_ok=True)
-        render(trace, folder / model / f"{name}.html")
+        if f"(traces/{model}/{name}.html)" in page:
+            render(trace, folder / model / f"{name}.html")
         (folder / model / f"{name}.svg").write_bytes(thumbnail(trace).encode())
 
 

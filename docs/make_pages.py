@@ -56,6 +56,7 @@ TRACKERS = {
 }
 #: The fewest adjacent options that the command reference names as a range.
 MIN_RANGE = 10
+OVERVIEW_COLUMNS = 4
 #: A part of a page that this program writes.
 PART = re.compile(r"(<!-- made from data: (\S+) ([^\n]+) -->\n).*?(<!-- end -->)", re.DOTALL)
 
@@ -276,9 +277,32 @@ def _diagram(name: str) -> str:
 
 
 def claim(name: str) -> str:
-    """Write the diagram of a catalogue row for the gallery, and the command that describes it."""
-    picture = f"![Counterexample to {_bug(name)['property']}]({_diagram(name)})"
-    return f"`splitbrain bugs show {name}`\n\n{picture}\n"
+    """Write a catalogue row for the gallery: a thumbnail that links to its diagram, and its command."""
+    bug = _bug(name)
+    thumbnail = f"![Counterexample to {bug['property']}](traces/{name}.svg)"
+    return (
+        f"[{thumbnail}]({_diagram(name)})\n\n"
+        f"This run violates `{bug['property']}`.\n\n"
+        f"`splitbrain bugs show {name}`\n"
+    )
+
+
+def overview(path: str) -> str:
+    """Write a thumbnail for each entry of the gallery, as a link to that entry."""
+    page = (PAGES / path).read_text(encoding="utf-8")
+    cells = []
+    for entry in page.split("\n### ")[1:]:
+        heading = entry.partition("\n")[0]
+        anchor = re.sub(r"[^\w -]", "", heading).lower().replace(" ", "-")
+        # A new claim has only its marker so far.
+        name = re.findall(r"(?:data: claim|bugs show) ([\w/-]+)", entry)[0]
+        cells.append(f"[![](traces/{name}.svg) {heading}](#{anchor})")
+    cells += [""] * (-len(cells) % OVERVIEW_COLUMNS)
+    starts = range(0, len(cells), OVERVIEW_COLUMNS)
+    rows = (cells[start : start + OVERVIEW_COLUMNS] for start in starts)
+    # A table keeps the thumbnails small where the page is shown without site.css.
+    grid = table([""] * OVERVIEW_COLUMNS, rows)
+    return f'<div class="overview" markdown>\n\n{grid}\n</div>\n'
 
 
 def counterexample(name: str) -> str:
@@ -405,7 +429,7 @@ PARTS = {
     for part in (
         settings, rules, totals, claim, commands, output,
         counterexample, diagram, ordinary, guesses, causes, denials, exceptions,
-        messages, combinations, source, start, survival,
+        messages, combinations, source, start, survival, overview,
     )
 }  # fmt: skip
 

@@ -35,6 +35,17 @@ def test_each_fix_belongs_to_a_rule() -> None:
     assert fixes and set(fixes) - rules == set()
 
 
+def test_the_overview_has_a_thumbnail_for_each_entry_of_the_gallery() -> None:
+    overview = runpy.run_path(str(DOCS / "make_pages.py"))["overview"]("gallery.md")
+    page = (DOCS / "gallery.md").read_text(encoding="utf-8")
+    entries = re.findall(r"(?s)\n### (.*?)\n.*?\((traces/\S+?\.svg)\)", page)
+    assert len(entries) == overview.count("![]")
+    for heading, thumbnail in entries:
+        assert f"[![]({thumbnail}) {heading}]" in overview
+        assert (DOCS / thumbnail).is_file(), "run python docs/make_gallery.py"
+    assert "(#acksall-means-that-a-record-is-replicated)" in overview
+
+
 @pytest.mark.slow
 def test_the_fix_of_the_example_cluster_works(command: Command, tmp_path: Path) -> None:
     page = (DOCS / "operators/check-my-cluster.md").read_text(encoding="utf-8")

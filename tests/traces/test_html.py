@@ -78,12 +78,11 @@ def gallery(tmp_path_factory):
 
 @pytest.mark.extended
 def test_the_stored_gallery_is_current(gallery):
-    for model, html in gallery.items():
-        for file in (html, html.with_suffix(".svg")):
-            is_current = (
-                file.read_bytes() == (ROOT / "docs/traces" / model / file.name).read_bytes()
-            )
-            assert is_current, f"{file.name}: run python docs/make_gallery.py"
+    folder = gallery["raft"].parent.parent
+    for file in folder.glob("*/*"):
+        stored = ROOT / "docs/traces" / file.relative_to(folder)
+        is_current = file.read_bytes() == stored.read_bytes()
+        assert is_current, f"{file.name}: run python docs/make_gallery.py"
 
 
 def test_a_thumbnail_begins_and_ends_with_the_names_of_the_lanes():
