@@ -4,6 +4,7 @@ from collections.abc import Iterator
 from textwrap import shorten
 
 from splitbrain.traces.contrast import NOT_SO
+from splitbrain.traces.naming import without_folder
 from splitbrain.traces.plain import MODEL_ERROR
 from splitbrain.traces.trace import Comparison, Difference, Trace
 
@@ -65,7 +66,7 @@ def findings(comparison: Comparison | None, violated: str) -> Iterator[str]:
     if comparison is None:
         return
     if comparison.failure:
-        yield f"The comparison has no result: {comparison.failure}"
+        yield f"The comparison has no result: {without_folder(comparison.failure)}"
         return
     given = condition(comparison)
     if comparison.start:

@@ -11,6 +11,10 @@ from splitbrain.traces.trace import Trace
 
 T = TypeVar("T")
 
+#: Only a location at the start of a text can be told from the words around it if it has spaces.
+_LEADING_FOLDER = re.compile(r"^(?:[A-Za-z]:)?[/\\](?:[^:\n]*[/\\])?(?=[^/\\:]+\.py:)")
+_FOLDER_IN_TEXT = re.compile(r"(?<![^\s\"'(])(?:/|[A-Z]:\\)(?:[^\s/\\]+[/\\])+(?=[\w.-]+\.py\b)")
+
 
 def rename(trace: Trace, names: Mapping[str, str]) -> Trace:
     """The trace with other names for its lanes, for people to read.
@@ -44,9 +48,12 @@ def with_roles(trace: Trace) -> Trace:
     return trace if trace.renamed else rename(trace, role_names(trace.lanes))
 
 
-def without_folder(location: str) -> str:
-    """A text that begins with the absolute path of a Python file, with only that file's name."""
-    return re.sub(r"^(?:[A-Za-z]:)?[/\\](?:[^:\n]*[/\\])?(?=[^/\\:]+\.py:)", "", location)
+def without_folder(text: str) -> str:
+    """A text in which each absolute path of a Python file is reduced to the file's name.
+
+    Other paths stay, because they may be data, such as znodes.
+    """
+    return _FOLDER_IN_TEXT.sub("", _LEADING_FOLDER.sub("", text))
 
 
 def role_names(lanes: Sequence[str]) -> dict[str, str]:

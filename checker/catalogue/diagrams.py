@@ -5,13 +5,14 @@ import re
 from collections.abc import Sequence
 from pathlib import Path
 
-from attrs import evolve, field, frozen
+from attrs import field, frozen
 
 from splitbrain.catalogue.catalogue import Bug, Catalogue, Row
 from splitbrain.catalogue.regression import RowResult
 from splitbrain.traces.drawing import draw
 from splitbrain.traces.files import write_whole
 from splitbrain.traces.html import templates
+from splitbrain.traces.naming import without_folder
 from splitbrain.traces.render import render
 from splitbrain.traces.scope import counted
 from splitbrain.traces.svg import to_svg
@@ -23,8 +24,6 @@ MAX_EXPANDED_ROWS = 20
 _PIXELS_PER_POINT = 4 / 3
 #: A web address, without the punctuation that follows it in a sentence.
 _URL = re.compile(r"(https?://(?:[^\s<>\"()]|\([\w-]*\))+(?<![.,;:!?']))")
-#: The folders in the absolute path of a Python file. Other paths may be data, such as znodes.
-_SOURCE_FOLDERS = re.compile(r"(?<![^\s\"'(])(?:/|[A-Z]:\\)(?:[^\s/\\]+[/\\])+(?=[\w.-]+\.py\b)")
 
 
 @frozen
@@ -90,8 +89,6 @@ def write_diagrams(folder: Path, rows: Sequence[Row], results: Sequence[RowResul
 
 def _write_diagram(folder: Path, name: str, trace: Trace) -> _Diagram:
     stem = name.replace("/", ".")
-    # The name of a user's model starts with the path of its file.
-    trace = evolve(trace, model=Path(trace.model).name)
     picture = draw(trace)
     write_whole(folder / f"{stem}.svg", to_svg(picture).encode())
     render(trace, folder / f"{stem}.html")
@@ -106,4 +103,4 @@ def _without_folders(problem: str, catalogue: Catalogue) -> str:
     """Shorten the paths in a message, because the report is read on other machines."""
     folder = re.escape(os.path.join(catalogue.path.parent, ""))
     problem = re.sub(rf"(?<![\w.]){folder}", "", problem)
-    return _SOURCE_FOLDERS.sub("", problem)
+    return without_folder(problem)
