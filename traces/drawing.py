@@ -440,8 +440,11 @@ class _Artist(Canvas):
             self.shapes.append(Shape("pill", "box", *middle, width, line.height - 1.5, GREEN))
         inset = 5.0 if line.pill else 0.0
         box = (x + inset, y, width - inset, line.height)
-        font = (line.size, line.color, line.bold, line.italic, line.mono)
-        self.labels.append(Label(line.role, line.text, *box, *font))
+        self.labels.append(
+            Label(
+                line.role, line.text, *box, line.size, line.color, line.bold, line.italic, line.mono
+            )
+        )
         if line.tail:
             self._text_line(evolve(line.tail, height=line.height), x + width, y)
 

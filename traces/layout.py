@@ -129,7 +129,9 @@ def text_block(cell: Cell) -> tuple[TextLine, ...]:
         for piece in lettering.wrapped(text, TEXT_LIMIT, size, **letters):
             room = lettering.width(piece, size, **letters) + (12.0 if pill else 0.0)
             height = round(size * 1.3 + (3.0 if pill else 0.0), 1)
-            lines.append(TextLine(role, piece, size, height, room, color, pill=pill, **look))
+            lines.append(
+                TextLine(role, piece, size, height, room, color, pill=pill, tail=None, **look)
+            )
 
     add("title", cell.title, 11, INK, bold=True)
     add("location", cell.location, 9, SLATE)
