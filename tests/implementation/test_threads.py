@@ -19,7 +19,7 @@ from splitbrain.loading.transfer import MARK
 from splitbrain.search.repeating import FRESH_NODE_TRIES
 from tests.support.places import ROOT
 from tests.support.processes import HUNG, assert_ended
-from tests.support.toolchains import ENVIRONMENT, require, run
+from tests.support.toolchains import ENVIRONMENT, copy_example, require, run
 
 EXAMPLES = ROOT / "examples/implementations"
 STARTER = EXAMPLES / "starters/go_threads"
@@ -312,9 +312,56 @@ def hashicorp(starter, tmp_path):
     return folder
 
 
+def build_as_declared(folder):
+    adapter = runpy.run_path(str(folder / "hashicorp_raft.py"))["Hashicorp"]
+    result = run(adapter.build_command, folder)
+    assert result.returncode == 0, result.stderr
+    return result.stdout
+
+
+@pytest.mark.parametrize(
+    ("version", "overlay_exit_code", "has_overlay"),
+    [("go1.26.1", 0, True), ("go1.26.1", 1, False), ("go1.27.0", 0, False)],
+    ids=["known", "refused", "unknown"],
+)
+def test_hashicorp_raft_is_built_with_the_overlay_or_a_warning(
+    version, overlay_exit_code, has_overlay, tmp_path, monkeypatch
+):
+    runtime = tmp_path / "src/runtime"
+    runtime.mkdir(parents=True)
+    for name, (original, _) in runpy.run_path(str(STARTER / "overlay.py"))["EDITS"].items():
+        (runtime / name).write_text(original)
+    (tmp_path / "go").write_text(f"""#!/bin/sh
+        case "$*" in
+        env*) echo {version}; echo "{tmp_path}";;
+        *-overlay=*) echo overlaid > driver; exit {overlay_exit_code};;
+        *) echo plain > driver;;
+        esac""")
+    (tmp_path / "go").chmod(0o755)
+    monkeypatch.setitem(ENVIRONMENT, "PATH", str(tmp_path))
+    folder = copy_example("hashicorp_raft", tmp_path)
+    output = build_as_declared(folder)
+    assert (folder / "driver").read_text() == ("overlaid\n" if has_overlay else "plain\n")
+    assert ("will not repeat" in output) != has_overlay
+
+
+@pytest.mark.slow
+def test_a_hunt_in_hashicorp_raft_repeats(hashicorp, command):
+    require([sys.executable, STARTER / "overlay.py"], hashicorp)
+    build_as_declared(hashicorp)
+    options = "--walks=100", "--property=terms_never_fall", "--set=monotonic=false", "--json"
+
+    def hunt():
+        assert command("check", hashicorp / "hashicorp_raft.py", *HUNT, *options) == 20
+        assert "not deterministic" not in command.err
+        return json.loads(command.out)["coverage"]
+
+    assert hunt() == hunt()
+
+
 @pytest.mark.slow
 def test_hashicorp_raft_serves_clients_and_recovers(hashicorp, command):
-    build(hashicorp)
+    build_as_declared(hashicorp)
     options = "--walks=30", "--set=changes=0", "--set=trailing=10240", "--json"
     options += ("--set=restores_committed=false",)
     assert command("check", hashicorp / "hashicorp_raft.py", *HUNT, *options) == 20
@@ -325,7 +372,7 @@ def test_hashicorp_raft_serves_clients_and_recovers(hashicorp, command):
 @pytest.mark.slow
 def test_a_hunt_finds_a_forgotten_vote_in_hashicorp_raft(hashicorp, command, monkeypatch):
     monkeypatch.setattr("splitbrain.search.hunt.findings.EXTRA_WALKS", 0)
-    build(hashicorp)
+    build_as_declared(hashicorp)
     options = "--walks=1000", "--set=stores_vote=false", "--property=election_safety"
     assert command("check", hashicorp / "hashicorp_raft.py", *HUNT, *options) == 12
     assert " restart" in command.out

@@ -5,6 +5,8 @@ Each node is a key-value store with the library's default timeouts, under the ha
 transport, failing stores, `Restore`, old protocol versions, and servers that join with an empty disk.
 """
 
+import sys
+
 from attrs import frozen
 
 from splitbrain import Id, Recovery, Subprocess, bound, history, invariant, option, request, timeout
@@ -96,7 +98,7 @@ class Hashicorp(Subprocess):
     #: Seeds the library's timeouts and, with the overlay, the choices of `select`.
     schedule: int = 0
 
-    build_command = ("go", "build", "-o", "driver", ".")
+    build_command = (sys.executable, "build.py")
     command = ("./driver",)
     panic_pattern = "^(panic|fatal error): "
     view_class = ServerView
