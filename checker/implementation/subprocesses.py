@@ -13,7 +13,7 @@ from splitbrain.implementation.node_processes import NodeProcessRuntime
 from splitbrain.implementation.parameters import is_command, is_own_member
 from splitbrain.implementation.runtime import Runtime
 from splitbrain.spec.protocol import Protocol
-from splitbrain.spec.values import is_record
+from splitbrain.spec.values import is_dataclass, is_record, remedy
 
 
 class Subprocess(Adapter):
@@ -99,11 +99,7 @@ def _check_members(adapter: Any, location: str) -> None:
         raise ModelError(
             f'{location}: command is {adapter.command!r}: write command = ["./driver"]'
         )
-    if not (isinstance(adapter.view_class, type) and is_record(adapter.view_class)):
-        raise ModelError(
-            f"{location}: view_class is {adapter.view_class!r}: name the class of the views, as in"
-            " view_class = LeaderView"
-        )
+    _check_view_class(adapter.view_class, location)
     if not (isinstance(adapter.reply_timeout, int | float) and adapter.reply_timeout > 0):
         raise ModelError(
             f"{location}: reply_timeout is {adapter.reply_timeout!r}: give a positive number of"
@@ -113,3 +109,21 @@ def _check_members(adapter: Any, location: str) -> None:
         re.search(adapter.panic_pattern, "", re.MULTILINE)
     except (re.error, TypeError, ValueError) as error:
         raise ModelError(f"{location}: panic_pattern is invalid: {error}") from error
+
+
+def _check_view_class(view_class: Any, location: str) -> None:
+    if not isinstance(view_class, type) or view_class.__module__ == "builtins":
+        raise ModelError(
+            f"{location}: view_class is {view_class!r}: name the class of the views, as in"
+            " view_class = LeaderView"
+        )
+    if is_record(view_class):
+        return
+    if is_dataclass(view_class):
+        fix = remedy(view_class)
+    else:
+        fix = "decorate it with @attrs.frozen, without eq=False; a subclass needs its own decorator"
+    raise ModelError(
+        f"{location}: view_class {view_class.__name__} is not a frozen record, so views cannot be"
+        f" built or compared: {fix}"
+    )

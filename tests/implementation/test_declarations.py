@@ -1,12 +1,24 @@
 """The guards of an adapter, and the location in the errors for its mistakes."""
 
+from dataclasses import dataclass
+
 import pytest
 
 from splitbrain import Recovery, Simulation, request, timeout
 from splitbrain.errors import ModelError
 from splitbrain.properties.objects import KeyValue
+from splitbrain.properties.views.leaders import LeaderView
 from tests.implementation.echoes import Echo
 from tests.implementation.voters import Voter
+
+
+class UndecoratedView(LeaderView):
+    votes: int = 0
+
+
+@dataclass
+class MutableView:
+    votes: int = 0
 
 
 def subclass(base, **members):
@@ -56,6 +68,8 @@ def test_a_guard_receives_the_target_only_if_it_declares_one(guard, targets):
         (Voter, {"receive": None}, "write a method"),
         (Echo, {"command": "./driver"}, "write command"),
         (Echo, {"view_class": dict}, "name the class"),
+        (Echo, {"view_class": UndecoratedView}, "UndecoratedView .* with @attrs.frozen"),
+        (Echo, {"view_class": MutableView}, "MutableView .*frozen=True"),
         (Echo, {"reply_timeout": None}, "positive number"),
         (Echo, {"move": targeted(when=lambda self: self.view.term)}, "guard .* AttributeError"),
     ],
