@@ -8,6 +8,7 @@ import shlex
 import shutil
 import sys
 from pathlib import Path
+from unittest.mock import patch
 
 import pytest
 import yaml
@@ -116,6 +117,46 @@ def test_the_base_class_for_asyncio_runs_timers_and_raises_errors():
     assert not Simulation(Sleeper.model()).views["n1"].leads
     assert hunt()["one_leader"] == "violated"
     assert hunt(fails=True)["no_panic"] == "violated"
+
+
+@pytest.fixture
+def async_node():
+    page = (ROOT / "docs/authors/implementations.md").read_text(encoding="utf-8")
+    names = {}
+    exec(blocks(page, "python")[0], names)
+    node = names["AsyncAdapter"]("n1", peers=(), disk={}, send=None)
+    yield node
+    node.loop.close()
+
+
+@pytest.mark.parametrize("has_timer", [False, True])
+def test_an_idle_asyncio_loop_stops_at_once(async_node, has_timer):
+    if has_timer:
+        async_node.loop.call_later(3600, print)
+    with patch.object(async_node.loop, "_run_once", wraps=async_node.loop._run_once) as turn:
+        async_node.run(lambda: None)
+    assert turn.call_count == 2
+
+
+def test_an_asyncio_loop_with_a_due_timer_is_not_idle(async_node):
+    loop = async_node.loop
+    result = loop.create_future()
+    async_node.run(loop.call_later, 0, loop.call_soon, result.set_result, None)
+    assert result.done()
+
+
+def test_a_polling_asyncio_task_continues_in_the_next_event(async_node):
+    result = async_node.loop.create_future()
+
+    async def poll():
+        for _ in range(150):
+            await asyncio.sleep(0)
+        result.set_result(None)
+
+    async_node.run(poll)
+    assert not result.done()
+    async_node.run(lambda: None)
+    assert result.done()
 
 
 def test_an_asyncio_request_is_answered_later_or_garbage_collected() -> None:
