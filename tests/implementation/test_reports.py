@@ -75,7 +75,9 @@ def test_a_panic_in_a_recovery_phase_that_does_not_repeat_is_named() -> None:
                 raise KeyError("once")
             super().receive(src, message)
 
-    notes = check(Lapsing.model(resends=0), search="hunt", walks=2, requests=0).report.notes
+    # The self-test meets the panic. Only a walk without steps is sure to share its memoised phase.
+    model = Lapsing.model(resends=0)
+    notes = check(model, search="hunt", walks=2, requests=0, crashes=0).report.notes
     (note,) = (note for note in notes if "did not repeat" in note)
     assert "such as recovers (" in note and "KeyError: 'once'" in note
 

@@ -174,6 +174,8 @@ def test_a_mistake_of_the_adapter_is_not_a_panic():
 
 def test_event_loops_are_not_read_and_are_closed(caplog):
     loops = []
+    # The latest node of each id stays alive, and keeps one loop for each of its starts.
+    live_loops = {}
 
     class Waiting(Voter):
         def __init__(self, *args):
@@ -182,9 +184,15 @@ def test_event_loops_are_not_read_and_are_closed(caplog):
             self.task = self.loop.create_task(asyncio.Event().wait())
             self.loop.run_until_complete(asyncio.sleep(0))
             loops.append(self.loop)
+            if "started" not in self.disk:
+                self.disk["started"] = True
+                live_loops[self.id] = []
+            live_loops[self.id].append(self.loop)
 
     assert check(Waiting.model(), search="hunt", walks=20).verdict == "undetermined"
-    assert len(loops) > 20 and sum(not loop.is_closed() for loop in loops) <= 9
+    discarded_loops = set(loops).difference(*live_loops.values())
+    assert len(discarded_loops) > 20
+    assert all(loop.is_closed() for loop in discarded_loops)
     assert Simulation(Waiting.model()).timeout("n1")
     with pytest.raises(ModelError, match=r"cannot be read.*--search hunt"):
         check(Waiting.model())

@@ -142,6 +142,32 @@ def test_a_saved_run_is_replayed_before_any_walk(hunt):
     assert "still fails" in hunt.text
     assert " 0 walks" in hunt.text
     assert len(list(Path("found").iterdir())) == 1
+
+
+#: A fix is recognised only if the voter has sent a vote before. In a hunt's run, it may be a candidate.
+SECOND_VOTE = """version = 1
+model = "ballots.py:Ballot"
+set = {nodes = 3, hasty = true}
+default = {colour = "red", fixed = 0}
+world = {crashes = 12, restarts = 12, drops = 1000}
+harness = {random = "varied", recovery = 2}
+property = "election_safety"
+reason = "n1 and n3 both lead in term 1"
+
+ 1  n1 campaign
+ 2  n2 Message ← n1 (ask, '')
+ 3  n1 Message ← n2 vote
+ 4  n3 campaign
+ 5  n2 Message ← n3 (ask, '')
+ 6  n3 Message ← n2 vote
+"""
+
+
+def test_a_saved_run_passes_after_a_fix_unless_it_cannot_be_followed(hunt):
+    Path("found").mkdir()
+    Path("found/second-vote.trace").write_text(SECOND_VOTE, encoding="utf-8")
+    assert hunt("hasty", "--findings=found") == 12
+    assert "still fails" in hunt.text
     assert hunt("", "--findings=found", "--ci", walks=10) == 0
     assert hunt("never", "--findings=found", "--ci", walks=10) == 21
     assert "cannot be followed (step " in hunt.text

@@ -15,7 +15,7 @@ from splitbrain.search.hunt.plans import ops
 from splitbrain.search.hunt.plans.builder import PlanBuilder
 from splitbrain.search.hunt.recovery import progress
 from splitbrain.search.hunt.recovery.endings import Ending
-from splitbrain.search.hunt.sampling import shares, suspicions
+from splitbrain.search.hunt.sampling import sampler, shares, suspicions
 from splitbrain.search.hunt.sampling.examination import Case, Examination
 from splitbrain.search.hunt.sampling.quick_recovery import QuickRecovery, draw_ending
 from splitbrain.search.hunt.sampling.sampled_walk import can_sample
@@ -23,6 +23,7 @@ from splitbrain.search.hunt.sampling.sampler import Sampler
 from splitbrain.search.hunt.sampling.suspicions import Screening, Suspicion
 from splitbrain.search.hunt.sampling.triage import MAX_NEW_SUSPICIONS, Triage
 from splitbrain.search.hunt.strategies import mix
+from splitbrain.search.hunt.strategies.base import PlanStrategy
 from splitbrain.search.hunt.strategies.clients import Clients
 from splitbrain.search.hunt.walk import WalkEndedError
 from tests.support.plans import InterpretedWalk, beds_of, sample_python_adapters
@@ -94,7 +95,23 @@ def notes_of(report):
     return "\n".join((*report.notes, *report.exploration.notes))
 
 
-def test_a_suspicion_becomes_a_short_run_of_the_checker():
+class TicksInTurn(PlanStrategy):
+    def run(self):
+        ticks = self.roles.indexes(e for e in self.roles.table.events if e.family == "tick")
+        for node in [0, 1, 2] * 4:
+            self.plan.fire(ticks, node)
+            self.plan.exchange([0, 1, 2])
+
+
+@pytest.fixture
+def ticks_in_turn(monkeypatch):
+    """With any seed, all nodes use up their ticks between two samples."""
+    monkeypatch.setattr(mix, "HUNT_STRATEGIES", (TicksInTurn,))
+    monkeypatch.setattr(sampler, "LOOK_PERIODS", (200,))
+    monkeypatch.setattr(sampler, "LOOK_PERIOD_WEIGHTS", (1,))
+
+
+def test_a_suspicion_becomes_a_short_run_of_the_checker(ticks_in_turn):
     report = hunt(Counting.model())
     (result,) = report.decisive
     assert [action.name for action, _ in result.run[1:]] == ["tick"] * 3
@@ -107,7 +124,7 @@ def test_the_bounds_of_the_user_hold(ticks, options):
     assert not hunt(Counting.model(ticks=ticks), **options).decisive
 
 
-def test_a_misleading_sample_is_dismissed():
+def test_a_misleading_sample_is_dismissed(ticks_in_turn):
     report = hunt(Gradual.model())
     assert gate(report).exit_code == 0
     assert report.exploration.counts.tallies["dismissed_suspicions"] > 0
