@@ -8,7 +8,7 @@ from rich.text import Text
 
 from splitbrain.traces.changes import value_text
 from splitbrain.traces.lines import broken
-from splitbrain.traces.story import MARKS, Cell, Story, received
+from splitbrain.traces.story import MARKS, Cell, Story, in_row, received
 from splitbrain.traces.trace import State, Trace
 
 
@@ -97,10 +97,9 @@ def _fields(name: str, values: Mapping[str, str]) -> Iterator[_Line]:
 
 def _step(told: Story, row: int) -> Iterator[_Line]:
     """The event, then the changes of each process, starting with the one that acted."""
-    for banner in told.banners:
-        if banner.row == row:
-            yield _Line(banner.text, "" if banner.kind == "heal" else "red")
-    cells = [cell for cell in told.cells if cell.row == row]
+    for banner in in_row(told.banners, row):
+        yield _Line(banner.text, "" if banner.kind == "heal" else "red")
+    cells = in_row(told.cells, row)
     for cell in sorted(cells, key=lambda cell: not cell.title):
         if cell.title:
             yield _title(cell)

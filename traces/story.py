@@ -5,9 +5,11 @@ layout, the table and any other renderer only decide how they look.
 """
 
 import re
+from bisect import bisect_left, bisect_right
 from collections.abc import Callable, Mapping, Sized
 from itertools import groupby
-from typing import Literal
+from operator import attrgetter
+from typing import Literal, TypeVar
 
 from attrs import evolve, frozen
 
@@ -247,6 +249,15 @@ def story(trace: Trace, fold: bool = False) -> Story:
         recovery=trace.recovery,
         bug=trace.bug,
     )
+
+
+_InRow = TypeVar("_InRow", Cell, Banner)
+
+
+def in_row(items: tuple[_InRow, ...], row: int) -> tuple[_InRow, ...]:
+    """The cells or banners of one row. A story has them in the order of their rows."""
+    row_of = attrgetter("row")
+    return items[bisect_left(items, row, key=row_of) : bisect_right(items, row, key=row_of)]
 
 
 def is_folded(trace: Trace, way: Flight) -> bool:

@@ -5,7 +5,7 @@ from rich.table import Table
 from rich.text import Text
 
 from splitbrain.traces.changes import value_text
-from splitbrain.traces.story import MARKS, Cell, Story, received
+from splitbrain.traces.story import MARKS, Cell, Story, in_row, received
 from splitbrain.traces.trace import Trace
 
 
@@ -32,7 +32,7 @@ def steps_table(told: Story, trace: Trace) -> Table:
 def _action(told: Story, trace: Trace, row: int) -> Text:
     lines = []
     action = trace.steps[row].action
-    cell = next((c for c in told.cells if c.row == row and c.title), None)
+    cell = next((c for c in in_row(told.cells, row) if c.title), None)
     if row == 0:
         lines.append(Text("start", style="dim"))
     if cell is not None and action is not None:
@@ -40,9 +40,8 @@ def _action(told: Story, trace: Trace, row: int) -> Text:
         lines += [Text(line) for line in (received(cell), cell.note, cell.abstract) if line]
         if cell.location:
             lines.append(Text(cell.location, style="dim"))
-    for banner in told.banners:
-        if banner.row == row:
-            lines.append(Text(banner.text, style="" if banner.kind == "heal" else "red"))
+    for banner in in_row(told.banners, row):
+        lines.append(Text(banner.text, style="" if banner.kind == "heal" else "red"))
     return Text("\n").join(lines)
 
 
