@@ -1,7 +1,7 @@
 """Run a stored trace again on the system that it came from, and see whether it shows what it claims."""
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from typing import Any, Protocol, TypeVar
+from typing import Any, Generic, Protocol, TypeVar
 
 from attrs import frozen
 
@@ -17,8 +17,8 @@ class Replayable(Protocol[S]):
     def starts(self) -> Iterable[S]:
         """The initial states."""
 
-    def moves(self, state: S) -> Iterable[tuple[Action, S]]:
-        """The transitions from a state."""
+    def moves(self, state: S, like: Action | None = None) -> Iterable[tuple[Action, S]]:
+        """The transitions from a state. like: those of any other event may be left out."""
 
     def state(self, state: S) -> State:
         """The state as a trace writes it."""
@@ -51,41 +51,57 @@ class Replay:
         return self.departs is None
 
 
+@frozen(eq=False)
+class _Run(Generic[S]):
+    """A linked list of states, so that a step does not copy the run."""
+
+    last: S
+    earlier: "_Run[S] | None" = None
+
+    def states(self) -> tuple[S, ...]:
+        states = []
+        run: _Run[S] | None = self
+        while run:
+            states.append(run.last)
+            run = run.earlier
+        return tuple(reversed(states))
+
+
 def replay(trace: Trace, system: Replayable[S], objection: Objection[S]) -> Replay:
     """Follow the steps of `trace` from the initial states of `system`, and check its claim."""
     stored = trace.steps[0].state
     starts = [(state, system.state(state)) for state in system.starts()]
-    runs: list[tuple[S, ...]] = [
-        (state,) for state, written in starts if not differences(stored, written)
-    ]
+    runs = [_Run(state) for state, written in starts if not differences(stored, written)]
     if not runs:
         return Replay(0, _no_start(stored, [written for _, written in starts]))
     for index, step in enumerate(trace.steps[1:], start=1):
-        moves = [(run, *move) for run in _distinct(runs) for move in system.moves(run[-1])]
+        origins = _distinct(runs)
+        moves = [(run, *move) for run in origins for move in system.moves(run.last, step.action)]
         same = [
             (run, after, system.state(after))
             for run, action, after in moves
             if step.action and same_action(step.action, action)
         ]
         runs = [
-            (*run, after) for run, after, written in same if not differences(step.state, written)
+            _Run(after, run) for run, after, written in same if not differences(step.state, written)
         ]
         if runs:
             continue
         if same:
             found = min((differences(step.state, written) for _, _, written in same), key=len)
             return Replay(index, f"the action leads to another state: {'; '.join(found)}")
-        return Replay(index, _not_enabled(step.action, [action for _, action, _ in moves]))
+        enabled = [action for run in origins for action, _ in system.moves(run.last)]
+        return Replay(index, _not_enabled(step.action, enabled))
     # States that are stored alike may differ in unrecorded fields, so one match is enough.
-    objections = [objection(trace.claim, run) for run in runs]
+    objections = [objection(trace.claim, run.states()) for run in runs]
     return Replay() if "" in objections else Replay(trace.length, objections[0])
 
 
-def _distinct(runs: Iterable[tuple[S, ...]]) -> list[tuple[S, ...]]:
+def _distinct(runs: Iterable[_Run[S]]) -> list[_Run[S]]:
     """One run to each of their last states, which need not be hashable."""
-    kept: list[tuple[S, ...]] = []
+    kept: list[_Run[S]] = []
     for run in runs:
-        if all(run[-1] != other[-1] for other in kept):
+        if all(run.last != other.last for other in kept):
             kept.append(run)
     return kept
 
@@ -100,7 +116,7 @@ def _no_start(stored: State, written: list[State]) -> str:
 def _not_enabled(wanted: Action | None, enabled: list[Action]) -> str:
     if wanted is None:
         return "the step has no action"
-    alike = [action for action in enabled if _same_event(wanted, action)]
+    alike = [action for action in enabled if same_event(wanted, action)]
     if alike:
         found = "; ".join(_action_differences(wanted, alike[0]))
         return f"the action is enabled, but differs: {found}"
@@ -154,10 +170,11 @@ def differences(stored: State, now: State) -> list[str]:
 
 def same_action(stored: Action, now: Action) -> bool:
     """Whether two actions are equal apart from their annotations, which include `reads`."""
-    return _same_event(stored, now) and not _action_differences(stored, now)
+    return same_event(stored, now) and not _action_differences(stored, now)
 
 
-def _same_event(stored: Action, now: Action) -> bool:
+def same_event(stored: Action, now: Action) -> bool:
+    """Whether two actions have the same name, process and message."""
     return (stored.name, stored.process) == (now.name, now.process) and _same_messages(
         filter(None, [stored.envelope]), filter(None, [now.envelope])
     )

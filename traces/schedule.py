@@ -246,7 +246,7 @@ def _steps(body: str, name: str, first: int) -> dict[int, str]:
     steps: dict[int, str] = {}
     for number, line in enumerate(body.splitlines(), first):
         match = re.fullmatch(r" *([0-9]{1,9}) +(\S.*)", line)
-        expected = max(steps, default=0) + 1
+        expected = next(reversed(steps), 0) + 1
         if match is None or (int(match[1]) != expected and (steps or match[1] != "0")):
             raise TraceError(
                 f"{name}:{number}: must be step {expected}, as in '{expected}  n1 crash'"

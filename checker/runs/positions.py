@@ -1,14 +1,15 @@
 """The immutable tree of runs under a `Simulation`: positions, and the steps that leave them."""
 
 from collections.abc import Iterable, Iterator
-from functools import cached_property
+from functools import cached_property, partial
 from typing import Any
 
 import attrs
 
+from splitbrain.runs.events import EventTest, event_of
 from splitbrain.runs.recording import Recorder
 from splitbrain.search.runs import Run
-from splitbrain.semantics.state import Action, ClusterState
+from splitbrain.semantics.state import Action, ClusterState, Move
 from splitbrain.semantics.world import Pair
 from splitbrain.spec.protocol import Envelope
 from splitbrain.spec.values import Id, same
@@ -94,6 +95,7 @@ class Position:
         self.length: int = last.origin.length + 1 if last else 0
         #: The results of the properties, which `Simulation` fills in.
         self.decided: dict[str, str] | None = None
+        self._steps_by_line: dict[str, tuple[Step, ...]] = {}
 
     @classmethod
     def initial(cls, recorder: Recorder) -> Iterator["Position"]:
@@ -118,9 +120,16 @@ class Position:
     @cached_property
     def steps(self) -> tuple[Step, ...]:
         """The enabled steps except partitions, of which there can be millions."""
+        return self._distinct(self.recorder.system.successors(self.state, ()))
+
+    def steps_where(self, is_wanted: EventTest) -> tuple[Step, ...]:
+        """The `steps` of some events. The model is not called for any other."""
+        return self._distinct(self.recorder.events.moves(self.state, is_wanted))
+
+    def _distinct(self, moves: Iterable[Move]) -> tuple[Step, ...]:
         found: list[Step] = []
         outcomes: dict[Action, list[ClusterState]] = {}
-        for action, state in self.recorder.system.successors(self.state, ()):
+        for action, state in moves:
             known = outcomes.setdefault(action, [])
             if state not in known:
                 known.append(state)
@@ -129,12 +138,10 @@ class Position:
 
     def cuts(self, only: frozenset[Pair] | None = None) -> Iterator[Step]:
         """The enabled partitions. only: one of `System.cuts`, to skip the others."""
-        if not self.state.world.budget.partitions:
-            return
         seen = set()
         selection = [only] if only else None
-        for action, state in self.recorder.system.successors(self.state, selection):
-            if action.kind == "cut" and state.world not in seen:
+        for action, state in self.recorder.system.cut_moves(self.state, selection):
+            if state.world not in seen:
                 # After an earlier partition, two can block the same additional links.
                 if self.state.world.blocked:
                     seen.add(state.world)
@@ -143,19 +150,24 @@ class Position:
     def choice(self, step: Step) -> str:
         """Distinguish a step from the other outcomes of its event; "" if there are none."""
         action = step.action
+        if action.kind == "cut":
+            return ""
         line = self.recorder.line
-        alike = self._events.get(_event(action), ())
+        alike = self._with_line_of(event_of(action))
         if len(alike) < 2:
             return ""
         moves = [(s.action, s.state) for s in alike if line(s.action) == line(action)]
         return next(text for text, m in self.recorder.outcomes(moves) if m == (action, step.state))
 
-    @cached_property
-    def _events(self) -> dict[tuple[Any, ...], list[Step]]:
-        events: dict[tuple[Any, ...], list[Step]] = {}
-        for step in self.steps:
-            events.setdefault(_event(step.action), []).append(step)
-        return events
+    def _with_line_of(self, event: Action) -> tuple[Step, ...]:
+        """The steps of an event, and of all others that have the same line."""
+        line_of = self.recorder.event_line
+        line = line_of(event)
+        if line not in self._steps_by_line:
+            self._steps_by_line[line] = self.steps_where(
+                lambda other: other.name == event.name and line_of(other) == line
+            )
+        return self._steps_by_line[line]
 
     @cached_property
     def recorded(self) -> plain.Step:
@@ -168,11 +180,6 @@ class Position:
         )
 
 
-def _event(action: Action) -> tuple[Any, ...]:
-    """Actions that differ in this have different lines."""
-    return action.name, action.process, action.envelope and action.envelope.channel
-
-
 def retrace(starts: Iterable[Position], run: Run) -> Position | None:
     """Follow a run of the same model under other reductions. None if they hide one of its steps."""
     (_, first), *rest = run
@@ -181,9 +188,13 @@ def retrace(starts: Iterable[Position], run: Run) -> Position | None:
     for action, state in rest:
         if position is None:
             break
-        steps = position.cuts() if action.kind == "cut" else position.steps
+        steps: Iterable[Step]
+        if action.kind == "cut":
+            steps = position.cuts()
+        else:
+            steps = position.steps_where(partial(_same_event, action))
         step = next(
-            (s for s in steps if _same_event(s.action, action) and _agree(s.state, state)), None
+            (s for s in steps if _same_action(s.action, action) and _agree(s.state, state)), None
         )
         position = position.after(step) if step else None
     return position
@@ -194,10 +205,13 @@ def _agree(one: ClusterState, other: ClusterState) -> bool:
 
 
 def _same_event(one: Action, other: Action) -> bool:
-    ours, theirs = ((a.kind, a.name, a.process, a.peer, a.reads) for a in (one, other))
-    if ours != theirs:
+    if (one.kind, one.name, one.process) != (other.kind, other.name, other.process):
         return False
-    if one.envelope and other.envelope and not _alike([one.envelope], [other.envelope]):
+    return not (one.envelope and other.envelope) or _alike([one.envelope], [other.envelope])
+
+
+def _same_action(one: Action, other: Action) -> bool:
+    if not _same_event(one, other) or (one.peer, one.reads) != (other.peer, other.reads):
         return False
     return _alike(one.sends, other.sends)
 

@@ -3,7 +3,7 @@
 import json
 from collections.abc import Iterable, Iterator, Sequence, Sized
 from functools import cache
-from itertools import product, zip_longest
+from itertools import zip_longest
 from typing import Any
 
 import attrs
@@ -20,6 +20,7 @@ from splitbrain.runs.claims import (
     next_failure,
     supported_claim,
 )
+from splitbrain.runs.events import Events, event_of
 from splitbrain.runs.unseen import unseen_fields
 from splitbrain.search.failure import NO_FAILURE
 from splitbrain.search.livelock import COMING_TO_REST
@@ -36,7 +37,7 @@ from splitbrain.traces import trace as plain_trace
 from splitbrain.traces.changes import STILL_ON_DISK
 from splitbrain.traces.matching import IN_FLIGHT
 from splitbrain.traces.plain import MODEL_ERROR, NOTHING, plain
-from splitbrain.traces.replay import Replay, replay, same_action
+from splitbrain.traces.replay import Replay, replay, same_action, same_event
 from splitbrain.traces.schedule import choices, differences, event_line
 from splitbrain.traces.story import envelope_text
 from splitbrain.traces.titles import titled
@@ -189,7 +190,7 @@ def replayed(trace: Trace, model: Model) -> Replay:
         today = json.dumps(now[name], sort_keys=True) if name in now else "nothing"
         if then != today:
             return Replay(0, f"{name}: stored {then}, now {today}")
-    outcome = max((_replay_on(system, trace, plan) for system in systems), key=progress)
+    outcome = _best_replay(systems, trace, plan)
     prop = NO_FAILURE if trace.property == MODEL_ERROR else claimed(plan)
     ending = _ending(prop if trace.property else None)
     if outcome.ok and trace.ending != ending:
@@ -200,6 +201,16 @@ def replayed(trace: Trace, model: Model) -> Replay:
 def progress(outcome: Replay) -> tuple[bool, int]:
     """A sort key: a replay that gets further is greater."""
     return outcome.ok, outcome.departs or 0
+
+
+def _best_replay(systems: Iterable[System], trace: Trace, plan: Plan) -> Replay:
+    departures = []
+    for system in systems:
+        outcome = _replay_on(system, trace, plan)
+        if outcome.ok:
+            return outcome
+        departures.append(outcome)
+    return max(departures, key=progress)
 
 
 def _replay_on(system: System, trace: Trace, plan: Plan) -> Replay:
@@ -250,20 +261,37 @@ class Recorder:
         self.lanes = tuple(map(str, system.ids))
         #: An envelope as plain data. It recurs in every state until it is delivered.
         self.envelope = cache(_envelope)
+        self.events = Events(system)
+        #: The `line` of one of the `events`. Other actions can be equal although their notes differ.
+        self.event_line = cache(self.line)
+        #: By the `id()` of each view, which is retained to keep that id in use.
+        self._plain_views: dict[int, tuple[Any, Any]] = {}
 
     def starts(self) -> Iterator[ClusterState]:
         return self.system.initial_states()
 
-    def moves(self, state: ClusterState) -> Iterator[tuple[plain_trace.Action, ClusterState]]:
-        """The transitions from a state, their actions as plain data."""
-        for action, after in self.system.successors(state):
+    def moves(
+        self, state: ClusterState, like: plain_trace.Action | None = None
+    ) -> Iterator[tuple[plain_trace.Action, ClusterState]]:
+        """The transitions from a state, their actions as plain data. like: see `Replayable`."""
+        moves = self._moves_like(state, like) if like else self.system.successors(state)
+        for action, after in moves:
             yield self.action(action), after
+
+    def _moves_like(self, state: ClusterState, stored: plain_trace.Action) -> Iterator[Move]:
+        if stored.kind == "cut":
+            return self.system.cut_moves(state)
+
+        def is_wanted(event: Action) -> bool:
+            return event.name == stored.name and same_event(stored, self.action(event))
+
+        return self.events.moves(state, is_wanted)
 
     def find_actions(
         self, stored: plain_trace.Action, before: ClusterState, after: ClusterState
     ) -> list[Action]:
         """The actions between two states that match a stored one."""
-        moves = self.system.successors(before)
+        moves = self._moves_like(before, stored)
         return [a for a, end in moves if end == after and same_action(stored, self.action(a))]
 
     def steps(self, run: Run) -> Iterator[plain_trace.Step]:
@@ -338,22 +366,12 @@ class Recorder:
         if action.kind in ("cut", "heal", "heartbeats"):
             return "", attrs.evolve(before, world=after.world)
         # No other event is tried, because the model may fail on one that a walk has not taken.
-        system = self.system
+        event_text = self.event_line(event_of(action))
+        moves = self.events.moves(
+            before, lambda event: event.name == action.name and self.event_line(event) == event_text
+        )
         line = self.line(action)
-        subjects: list[Any] = [action.process]
-        if action.envelope:
-            deliverable = system.network.deliverable(before.flight)
-            waiting = (e for e in deliverable if action.process in (e.dst, None))
-            subjects = [e for e in waiting if self.line(attrs.evolve(action, envelope=e)) == line]
-        kinds: Iterable[str] = system.event_names.shared.get(action.name, (action.kind,))
-        if action.envelope or not action.process:
-            kinds = tuple(kind for kind in kinds if kind == action.kind)
-        same_line = []
-        for subject, kind in product(subjects, kinds):
-            for other_action, successor in system.moves_of(before, kind, action.name, subject):
-                is_skipped = system.reductions.skips_no_ops and successor == before
-                if not is_skipped and self.line(other_action) == line:
-                    same_line.append((other_action, successor))
+        same_line = [move for move in moves if self.line(move[0]) == line]
         return next(
             (choice, successor)
             for choice, (other_action, successor) in self.outcomes(same_line)
@@ -389,7 +407,7 @@ class Recorder:
         views = views[: len(self.system.model_cache.ids)]
         for id, local, view in zip_longest(ids, state.locals, views):
             if not self.system.subject.has_plain_states:
-                shown = plain(view) if view else {}
+                shown = self._plain_view(view) if view else {}
                 fields = {
                     name: shown[name]
                     for name in shown
@@ -420,6 +438,12 @@ class Recorder:
             leads=leads,
             extra=extra,
         )
+
+    def _plain_view(self, view: Any) -> Any:
+        """A view can hold a long log, and a step changes at most one view."""
+        if id(view) not in self._plain_views:
+            self._plain_views[id(view)] = (view, plain(view))
+        return self._plain_views[id(view)][1]
 
 
 def _name(id: Any) -> str | None:

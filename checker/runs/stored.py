@@ -11,6 +11,7 @@ from splitbrain.loading.registry import Model
 from splitbrain.runs.positions import Position, Step
 from splitbrain.search.livelock import COMING_TO_REST
 from splitbrain.semantics.environment import Budget
+from splitbrain.semantics.state import Action
 from splitbrain.spec.harness import Harness
 from splitbrain.spec.panics import is_panic_name
 from splitbrain.spec.properties import Property
@@ -53,15 +54,40 @@ def _claimed(protocol: Protocol, schedule: Schedule) -> tuple[Property, ...]:
 
 def named_steps(position: Position, line: str) -> list[Step]:
     """The step with exactly this line, or else those that differ in annotations or new fields."""
+    return _exact_steps(position, line) or _reworded_steps(position, line)
+
+
+def _exact_steps(position: Position, line: str) -> list[Step]:
     recorder = position.recorder
-    for step in _candidates(position, line):
-        if line.startswith(f"{step.process} " if step.process else "") and step.label == line:
-            return [step]
-        # Earlier releases described every cut as if it were the first.
-        if step.kind == "cut" and recorder.line(step.action) == line:
-            return [step]
-    # The model has changed its wording, or has added fields, since the line was stored.
-    recorded = [(recorder.action(step.action), step) for step in position.steps]
+    if line.startswith(CUT):
+        for step in position.cuts():
+            # Earlier releases described every cut as if it were the first.
+            if line in (step.label, recorder.line(step.action)):
+                return [step]
+    steps = position.steps_where(lambda event: _may_name(line, recorder.event_line(event), event))
+    return [step for step in steps if step.label == line][:1]
+
+
+def _may_name(line: str, event_line: str, event: Action) -> bool:
+    """Whether the line can be that of an outcome of the event."""
+    if line.startswith(event_line):
+        return line.removeprefix(event_line)[:1] in ("", " ", ":")
+    # The label of an outcome precedes the message.
+    return "[" in line and line.startswith(f"{event.process} {event.name} [")
+
+
+def _reworded_steps(position: Position, line: str) -> list[Step]:
+    """The steps of a line in a model that has changed its wording, or has added fields, since."""
+    recorder = position.recorder
+
+    def is_wanted(event: Action) -> bool:
+        if _may_name(line, recorder.event_line(event), event):
+            return True
+        if event.process and not line.startswith(f"{event.process} "):
+            return False
+        return is_event(line, recorder.action(event), recorder.lanes, new_fields=True)
+
+    recorded = [(recorder.action(step.action), step) for step in position.steps_where(is_wanted)]
     for allows_new_fields in (False, True):
         same_event = [
             (action, step)

@@ -272,8 +272,13 @@ class Steps:
                 action = _action(kind, kind, id, effect)
                 yield action, self._after(state, id, effect, state.flight, after)
 
-    def losses(self, state: ClusterState, spends_drops: bool) -> Iterator[Move]:
-        """Messages that are lost or duplicated. spends_drops: whether a loss is a step of its own."""
+    def losses(
+        self, state: ClusterState, spends_drops: bool, only: Envelope | None = None
+    ) -> Iterator[Move]:
+        """Messages that are lost or duplicated.
+
+        spends_drops: whether a loss is a step of its own. only: restricts them to one message.
+        """
         world = state.world
         budget = state.world.budget
         befalling: list[tuple[str, World, Callable[[Flight, Envelope], Flight]]] = []
@@ -285,6 +290,8 @@ class Steps:
         if not befalling:
             return
         for envelope in self._network.deliverable(state.flight):
+            if only and envelope != only:
+                continue
             for kind, left, befall in befalling:
                 flight = befall(state.flight, envelope)
                 action = Action(kind, kind, envelope=envelope, by_world=True)

@@ -223,8 +223,8 @@ class System:
         if isinstance(subject, Envelope):
             if kind == "deliver":
                 return [*steps.deliveries(state, subject)]
-            losses = steps.losses(state, self.spends_drops)
-            return [move for move in losses if (move[0].kind, move[0].envelope) == (kind, subject)]
+            losses = steps.losses(state, self.spends_drops, subject)
+            return [move for move in losses if move[0].kind == kind]
         moves: Iterable[Move]
         match kind:
             case "timeout" | "poll" | "meet" if limited and self.timers_wait(state):
@@ -275,6 +275,14 @@ class System:
         if isinstance(known, Partitions):
             return self.cuts(world, [known[at] for at in known.within(blocked)])
         return self.cuts(world, [pairs for pairs in known if pairs <= blocked])
+
+    def cut_moves(
+        self, state: ClusterState, partitions: Sequence[frozenset[Pair]] | None = None
+    ) -> Iterator[Move]:
+        """The cuts among the `successors`, without calling a handler."""
+        if state.world.budget.partitions and self.is_within(state):
+            for pairs in self.cuts(state.world, partitions):
+                yield self.cut(state, pairs)
 
     @staticmethod
     def cut(state: ClusterState, pairs: frozenset[Pair]) -> Move:

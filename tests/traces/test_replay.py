@@ -23,7 +23,9 @@ class Played:
         number, index = state
         return self.traces[number].steps[index].state
 
-    def moves(self, state: tuple[int, int]) -> Iterable[tuple[Action, tuple[int, int]]]:
+    def moves(
+        self, state: tuple[int, int], like: Action | None = None
+    ) -> Iterable[tuple[Action, tuple[int, int]]]:
         number, index = state
         following = self.traces[number].steps[index + 1 : index + 2]
         return [(step.action, (number, index + 1)) for step in following if step.action is not None]
