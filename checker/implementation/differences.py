@@ -32,7 +32,7 @@ def difference(first: Observation, second: Observation) -> str:
 
 
 def _sends_text(observation: Observation) -> str:
-    return ", ".join(f"{sent.message.label} to {sent.dst}" for sent in observation.sends)
+    return ", ".join(f"{sent.message.text} to {sent.dst}" for sent in observation.sends)
 
 
 def _state_difference(first: str, second: str) -> str:

@@ -24,13 +24,20 @@ MAX_PANIC_LINE_CHARACTERS = 300
 class Message:
     """A message as the engine sees it. The real one, its *payload*, is not part of any state."""
 
-    #: Its text in traces.
+    #: Its text in the traces of earlier releases. Stored runs depend on the order that it gives.
     label: str
     #: Identifies its content.
     digest: str = attrs.field(repr=False)
+    #: The default label with the fields of any JSON text; "" if the adapter has its own label.
+    expanded_label: str = attrs.field(default="", repr=False)
+
+    @property
+    def text(self) -> str:
+        """Its text in traces."""
+        return self.expanded_label or self.label
 
     def __trace__(self) -> str:
-        return self.label
+        return self.text
 
 
 @attrs.frozen(cache_hash=True, slots=False)
@@ -66,7 +73,7 @@ class Input:
 
     def __str__(self) -> str:
         if self.message:
-            return f"{self.message.label} from {self.name}"
+            return f"{self.message.text} from {self.name}"
         return f"{self.name or self.kind} {self.argument}".rstrip()
 
 

@@ -22,7 +22,7 @@ from splitbrain.implementation.event_loops import EventLoops
 from splitbrain.implementation.fingerprint import Fingerprint, OpaqueError
 from splitbrain.implementation.guards import evaluate_guards
 from splitbrain.implementation.isolation import Isolation
-from splitbrain.implementation.labels import label_of
+from splitbrain.implementation.labels import label_of, labelled_message
 from splitbrain.implementation.locations import raise_site
 from splitbrain.implementation.log_capture import LogBuffer, capturing_python_log
 from splitbrain.implementation.node import (
@@ -136,8 +136,8 @@ class ObjectRuntime(Runtime):
         key = (setup.cache_key, digest)
         if known := self._messages.get(key):
             return known
-        label = " ".join(str(sender.label(payload.restore())).split())
-        return self._messages.store(key, Message(label, digest), len(label))
+        message = labelled_message(sender.label(payload.restore()), digest)
+        return self._messages.store(key, message, len(message.text))
 
     def view_of(self, setup: ClusterSetup, instance: Any) -> Any:
         """An immutable copy of a node's view."""

@@ -8,7 +8,7 @@ from splitbrain.errors import ModelError
 from splitbrain.implementation.adapter import Adapter
 from splitbrain.implementation.declarations import Declarations
 from splitbrain.implementation.isolation import Clock
-from splitbrain.implementation.labels import label_of
+from splitbrain.implementation.labels import default_label
 from splitbrain.implementation.locations import definition_site
 from splitbrain.implementation.object_runtime import ObjectRuntime
 from splitbrain.implementation.runtime import Runtime
@@ -102,7 +102,7 @@ class Implementation(Adapter):
         Returns:
             Its text in traces.
         """
-        return label_of(message)
+        return default_label(message)
 
     @classmethod
     def __incomplete__(cls) -> bool:

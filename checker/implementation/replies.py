@@ -10,12 +10,11 @@ from splitbrain.implementation.caches import BoundedCache
 from splitbrain.implementation.cluster import ClusterSetup
 from splitbrain.implementation.declarations import Declarations
 from splitbrain.implementation.guards import evaluate_guards
-from splitbrain.implementation.labels import label_of
+from splitbrain.implementation.labels import default_label, labelled_message
 from splitbrain.implementation.locations import raise_site
 from splitbrain.implementation.node import (
     Answer,
     EventStatus,
-    Message,
     Observation,
     Sent,
     by_destination,
@@ -170,8 +169,8 @@ class ReplyDecoder:
             return known
         _validate(send, _SEND)
         payload = json.dumps(send["message"], sort_keys=True)
-        label = send.get("label") or label_of(send["message"])
-        message = Message(" ".join(label.split()), digest=payload)
+        label = send.get("label") or default_label(send["message"])
+        message = labelled_message(label, digest=payload)
         sent = Sent(setup.destination(send["to"]), message, payload)
         return self._sends.store(key, sent, len(serialised))
 

@@ -52,6 +52,7 @@ class RealCode(Subject):
     has_plain_states = False
     is_pure = False
     can_export = True
+    has_earlier_labels = True
     supplied_faults = ("restart", "disk-lost")
     failure = "a failure in the code"
     model: Any
@@ -196,6 +197,9 @@ class RealCode(Subject):
     def raising_line(self, panic: str) -> str:
         steps = self._steps
         return steps.raising_lines.get(panic, "") if isinstance(steps, LiveNodes) else ""
+
+    def with_earlier_label(self, message: Any) -> Any:
+        return attrs.evolve(message, expanded_label="")
 
     def library_log(self, run: Any) -> Mapping[int, Sequence[str]]:
         return collect_log(self._steps, run)

@@ -2,7 +2,7 @@
 
 import json
 from collections.abc import Iterable, Iterator, Sequence, Sized
-from functools import cache
+from functools import cache, cached_property
 from itertools import zip_longest
 from typing import Any
 
@@ -206,15 +206,16 @@ def progress(outcome: Replay) -> tuple[bool, int]:
 def _best_replay(systems: Iterable[System], trace: Trace, plan: Plan) -> Replay:
     departures = []
     for system in systems:
-        outcome = _replay_on(system, trace, plan)
-        if outcome.ok:
-            return outcome
-        departures.append(outcome)
+        for recorder in Recorder(system, ()).versions:
+            outcome = _replay_on(recorder, trace, plan)
+            if outcome.ok:
+                return outcome
+            departures.append(outcome)
     return max(departures, key=progress)
 
 
-def _replay_on(system: System, trace: Trace, plan: Plan) -> Replay:
-    recorder = Recorder(system, ())
+def _replay_on(recorder: "Recorder", trace: Trace, plan: Plan) -> Replay:
+    system = recorder.system
     last = trace.steps[-1].action
     fails = trace.property == MODEL_ERROR
     claims: list[Claim] = []
@@ -260,12 +261,24 @@ class Recorder:
         self._folds = [(fold.name, system.folds.index(fold)) for fold in folds]
         self.lanes = tuple(map(str, system.ids))
         #: An envelope as plain data. It recurs in every state until it is delivered.
-        self.envelope = cache(_envelope)
+        self.envelope = cache(self._envelope)
         self.events = Events(system)
         #: The `line` of one of the `events`. Other actions can be equal although their notes differ.
         self.event_line = cache(self.line)
         #: By the `id()` of each view, which is retained to keep that id in use.
         self._plain_views: dict[int, tuple[Any, Any]] = {}
+
+    @cached_property
+    def versions(self) -> tuple["Recorder", ...]:
+        """The recorders that may have written a stored trace, this one first."""
+        if self.system.subject.has_earlier_labels:
+            return self, _EarlierRecorder(self.system, ())
+        return (self,)
+
+    def _envelope(self, envelope: Envelope) -> plain_trace.Envelope:
+        return plain_trace.Envelope(
+            _name(envelope.src) or "", str(envelope.dst), plain(envelope.message)
+        )
 
     def starts(self) -> Iterator[ClusterState]:
         return self.system.initial_states()
@@ -446,11 +459,13 @@ class Recorder:
         return self._plain_views[id(view)][1]
 
 
+class _EarlierRecorder(Recorder):
+    """Writes messages with the labels of earlier releases."""
+
+    def _envelope(self, envelope: Envelope) -> plain_trace.Envelope:
+        message = self.system.subject.with_earlier_label(envelope.message)
+        return super()._envelope(attrs.evolve(envelope, message=message))
+
+
 def _name(id: Any) -> str | None:
     return None if id is None else str(id)
-
-
-def _envelope(envelope: Envelope) -> plain_trace.Envelope:
-    return plain_trace.Envelope(
-        _name(envelope.src) or "", str(envelope.dst), plain(envelope.message)
-    )

@@ -11,6 +11,7 @@ from splitbrain.loading.registry import Model
 from splitbrain.runs.claims import failure_claim, next_failure, supported_claim
 from splitbrain.runs.comparison import compared
 from splitbrain.runs.controls import Controls
+from splitbrain.runs.events import event_of
 from splitbrain.runs.library_log import log_of
 from splitbrain.runs.recording import Recorder, claimed, for_replay, progress, trace_of
 from splitbrain.runs.simulation import Simulation
@@ -19,6 +20,7 @@ from splitbrain.search.failure import NO_FAILURE
 from splitbrain.search.repeating import FRESH_NODE_TRIES
 from splitbrain.search.runs import Run
 from splitbrain.semantics.environment import Environment
+from splitbrain.semantics.state import Action
 from splitbrain.semantics.system import System
 from splitbrain.spec.properties import Property
 from splitbrain.traces.matching import is_event
@@ -141,10 +143,17 @@ def _assumed(schedule: Schedule, plan: Plan) -> tuple[str, ...]:
 def _first_change(recorder: Recorder, run: Run, lines: Sequence[str]) -> str:
     """Point out the first step that reads differently: a changed rule often shows there first."""
     for number, ((action, state), line) in enumerate(zip(run[1:], lines, strict=False), 1):
-        now = recorder.line(action, state.world.blocked)
-        if line != now and not line.startswith((f"{now} [", f"{now}; ")):
-            return f" (step {number} now reads: {now})"
+        texts = [version.line(action, state.world.blocked) for version in recorder.versions]
+        if not any(line == text or line.startswith((f"{text} [", f"{text}; ")) for text in texts):
+            return f" (step {number} now reads: {texts[0]})"
     return ""
+
+
+def _names_failure(line: str, action: Action, recorder: Recorder) -> bool:
+    # A label can contain a colon, and the line of a failing property has none before its note.
+    if line.startswith((f"{recorder.event_line(event_of(action))}: ", f"{action.name} ")):
+        return True
+    return is_event(line, recorder.action(action), recorder.lanes, new_fields=True)
 
 
 def _fail(
@@ -155,10 +164,6 @@ def _fail(
     if failure is None:
         return run, "the model does not fail at this step"
     event = failure.run[-1]
-    action = recorder.action(event[0])
-    # The line of a failing property has no colon before its note.
-    if is_event(line, action, recorder.lanes, new_fields=True) or line.startswith(
-        f"{action.name} "
-    ):
+    if any(_names_failure(line, event[0], version) for version in recorder.versions):
         return (*run, event), failure_claim(recorder.system, failure)
     return run, f"the model fails here, but differently: {recorder.line(event[0])}"

@@ -209,7 +209,8 @@ def _is_withheld(system: System, run: Run, line: str) -> bool:
     def is_named(envelope: Envelope) -> bool:
         name = type(envelope.message).__name__
         delivery = Action("deliver", name, envelope.dst, envelope=envelope)
-        return is_event(line, recorder.action(delivery), recorder.lanes)
+        actions = (version.action(delivery) for version in recorder.versions)
+        return any(is_event(line, action, recorder.lanes) for action in actions)
 
     sent = [envelope for action, _ in run[1:] for envelope in action.sends]
     readdressed = (attrs.evolve(envelope, dst=id) for envelope in sent for id in system.ids)

@@ -54,7 +54,13 @@ def _claimed(protocol: Protocol, schedule: Schedule) -> tuple[Property, ...]:
 
 def named_steps(position: Position, line: str) -> list[Step]:
     """The step with exactly this line, or else those that differ in annotations or new fields."""
-    return _exact_steps(position, line) or _reworded_steps(position, line)
+    _, *earlier_recorders = position.recorder.versions
+    versions = [position, *(Position(recorder, position.state) for recorder in earlier_recorders)]
+    for find_steps in (_exact_steps, _reworded_steps):
+        for version in versions:
+            if steps := find_steps(version, line):
+                return [Step(step.action, step.state, position) for step in steps]
+    return []
 
 
 def _exact_steps(position: Position, line: str) -> list[Step]:

@@ -42,6 +42,8 @@ class Subject:
     clients: SequentialObject | None = None
     #: The rules under which real code runs. `attrs.evolve` on a model resets them.
     harness = Harness()
+    #: Whether `with_earlier_label` can change a message.
+    has_earlier_labels = False
 
     def __init__(self, model: Protocol[Any]) -> None:
         self.model = model
@@ -133,6 +135,10 @@ class Subject:
     def raising_line(self, panic: str) -> str:
         """The source line that identifies a panic without a message, such as a bare `assert`."""
         return ""
+
+    def with_earlier_label(self, message: Any) -> Any:
+        """A message as the traces of earlier releases have it."""
+        return message
 
     def library_log(self, run: Any) -> Mapping[int, Sequence[str]]:
         """The printable lines that the code logs when a run is repeated, by step."""
