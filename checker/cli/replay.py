@@ -1,5 +1,7 @@
 """`splitbrain replay`: run a stored trace again, step by step."""
 
+import sys
+from contextlib import redirect_stdout
 from functools import partial
 
 import click
@@ -67,7 +69,8 @@ def replay(
         writable(name)
         writable_place(name)
     stored = read(trace)
-    found = find(model) if model else find_named_by_trace(trace, stored.model)
+    with redirect_stdout(sys.stderr):
+        found = find(model) if model else find_named_by_trace(trace, stored.model)
     with_log = not (quiet or as_json)
     controls = (
         named_control(_plan(stored, found), compare, catalogued_fixes)

@@ -7,6 +7,7 @@ from functools import cache
 from typing import Any
 
 from splitbrain.host.undo import UndoScope, catch_warnings, pause_garbage_collection
+from splitbrain.implementation.log_capture import suspend_diversion
 
 
 class NeverRunError(Exception):
@@ -37,4 +38,6 @@ def refusing_dropped_coroutines() -> Iterator[None]:
 
 @cache
 def _show_once(message: str, category: type[Warning], filename: str, lineno: int) -> None:
-    warnings.showwarning(message, category, filename, lineno)
+    with UndoScope():
+        suspend_diversion()
+        warnings.showwarning(message, category, filename, lineno)

@@ -1,11 +1,15 @@
-"""Captures the log that a library writes during one input."""
+"""Captures or discards the output of a library during one input."""
 
 import io
 import logging
 import sys
+import threading
+import traceback
 from collections import deque
-from collections.abc import Iterator
+from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager
+from functools import partial
+from typing import Any
 
 from splitbrain.host.undo import (
     UndoScope,
@@ -19,6 +23,8 @@ EDGE_LINES = 50
 #: A longer line is cut.
 MAX_LINE_CHARACTERS = 1_000
 
+#: Output is not diverted while one of these modules is running.
+_DEBUGGERS = frozenset({"bdb", "pdb"})
 _FORMATTER = logging.Formatter("%(levelname)s %(name)s: %(message)s")
 
 
@@ -45,6 +51,10 @@ class LogBuffer(io.RawIOBase):
             if piece.endswith(b"\n"):
                 self._finish_line()
         return len(data)
+
+    def write_text(self, text: str) -> None:
+        """Like `write`, for text that need not be valid Unicode."""
+        self.write(text.encode(errors="backslashreplace"))
 
     def _finish_line(self) -> None:
         line = self._unfinished.rstrip()
@@ -76,9 +86,66 @@ def _line_text(line: bytes) -> str:
     return text
 
 
+class _Diversion(threading.local):
+    """Other threads, such as that of the progress line, still reach the standard streams."""
+
+    receiver: Callable[[str], None] | None = None
+
+
+_diversion = _Diversion()
+
+
+def discard(text: str) -> None:
+    """The receiver of output during a search."""
+
+
+def divert_output(receiver: Callable[[str], None]) -> None:
+    """Take this thread's text from stdout and stderr, until the enclosing `UndoScope` ends.
+
+    The streams themselves are patched, because a library can have saved them, as a log handler does.
+    """
+    set_attribute(_diversion, "receiver", receiver)
+    for stream in _standard_streams():
+        attributes = getattr(stream, "__dict__", None)
+        if attributes is None:
+            continue
+        if "write" in attributes:
+            on_exit(setattr, stream, "write", stream.write)
+        else:
+            on_exit(attributes.pop, "write", None)
+        attributes["write"] = partial(_write, stream.write)
+
+
+def suspend_diversion() -> None:
+    """Let output through, until the enclosing `UndoScope` ends."""
+    set_attribute(_diversion, "receiver", None)
+
+
+def _standard_streams() -> Iterable[Any]:
+    streams = [sys.stdout, sys.stderr, sys.__stdout__, sys.__stderr__]
+    # On a terminal, the progress line has wrapped the stream that the library saw at its import.
+    streams.append(getattr(sys.stderr, "rich_proxied_file", None))
+    return {id(stream): stream for stream in streams}.values()
+
+
+def _write(real_write: Callable[[str], int], text: Any) -> int:
+    # A stream must still reject bytes: click, for example, recognises a text stream by that error.
+    if _diversion.receiver is None or not isinstance(text, str) or _is_in_debugger():
+        return real_write(text)
+    _diversion.receiver(text)
+    return len(text)
+
+
+def _is_in_debugger() -> bool:
+    if "bdb" not in sys.modules:
+        return False
+    frames = traceback.walk_stack(sys._getframe())
+    return any(frame.f_globals.get("__name__") in _DEBUGGERS for frame, _ in frames)
+
+
 @contextmanager
 def capturing_python_log(log: LogBuffer) -> Iterator[None]:
-    """Divert `sys.stderr` and the records of `logging`. A logger without a level uses DEBUG."""
+    """Divert stdout, stderr and the records of `logging`. A logger without a level uses DEBUG."""
     stream = io.TextIOWrapper(log, "utf-8", "backslashreplace", write_through=True)  # type: ignore[type-var]
     handler = logging.StreamHandler(stream)
     handler.setFormatter(_FORMATTER)
@@ -88,5 +155,5 @@ def capturing_python_log(log: LogBuffer) -> Iterator[None]:
         set_attribute(logging.Logger, "callHandlers", handler.emit)
         on_exit(logging.root.setLevel, logging.root.level)
         logging.root.setLevel(logging.DEBUG)
-        set_attribute(sys, "stderr", stream)
+        divert_output(log.write_text)
         yield

@@ -5,7 +5,7 @@ import os
 import pickle
 import traceback
 from base64 import b64encode
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from contextlib import suppress
 from inspect import isasyncgen, iscoroutine, isgenerator
 from typing import Any
@@ -24,7 +24,12 @@ from splitbrain.implementation.guards import evaluate_guards
 from splitbrain.implementation.isolation import Isolation
 from splitbrain.implementation.labels import label_of, labelled_message
 from splitbrain.implementation.locations import raise_site
-from splitbrain.implementation.log_capture import LogBuffer, capturing_python_log
+from splitbrain.implementation.log_capture import (
+    LogBuffer,
+    capturing_python_log,
+    discard,
+    divert_output,
+)
 from splitbrain.implementation.node import (
     Input,
     InputHistory,
@@ -185,10 +190,28 @@ class _ObjectNode:
 
     @restoring
     def run(self, inputs: Sequence[Input]) -> Observation:
+        if self.instance is not None or len(inputs) > 1:
+            return self._run(inputs, discard)
+        # A node that cannot start has no trace, and may have printed the reason.
+        log = LogBuffer()
+        try:
+            return self._run(inputs, log.write_text)
+        except ModelError as error:
+            output = "".join(f"\n  output: {line}" for line in log.lines())
+            error.args = (f"{error}{output}",)
+            raise
+
+    @restoring
+    def run_logged(self, input: Input, log: LogBuffer) -> Observation:
+        with capturing_python_log(log):
+            return self._run((input,), log.write_text)
+
+    def _run(self, inputs: Sequence[Input], on_output: Callable[[str], None]) -> Observation:
         is_in_event = True
         try:
             with UndoScope():
                 self._isolation.activate()
+                divert_output(on_output)
                 self._loops.collect()
                 for lifetime in _split_at_restarts(inputs):
                     self._apply_all(lifetime)
@@ -203,11 +226,6 @@ class _ObjectNode:
         if self._isolation.has_drawn:
             self._runtime.has_drawn = True
         return observation
-
-    @restoring
-    def run_logged(self, input: Input, log: LogBuffer) -> Observation:
-        with capturing_python_log(log):
-            return self.run((input,))
 
     def _apply_all(self, inputs: Sequence[Input]) -> None:
         """Apply the inputs of one instance. Watching each for coroutines would slow down replay."""

@@ -5,6 +5,7 @@ import sys
 from bisect import bisect_right
 from contextlib import suppress
 from pathlib import Path
+from weakref import WeakKeyDictionary
 
 from splitbrain.checks.check import Report, Result
 from splitbrain.runs.recording import Recorder
@@ -20,6 +21,11 @@ from splitbrain.traces.trace import StepLog
 HEADER = "# splitbrain: the library's log of a run\n"
 #: The log covers this many steps of a recovery phase, which can have thousands.
 RECOVERY_STEPS = 200
+#: A report shows this many lines from the end of a log.
+EXCERPT_LINES = 15
+
+#: The report and the saved file share one repetition of a run.
+_LOGS = WeakKeyDictionary[System, dict[tuple[Run, bool], tuple[StepLog, ...]]]()
 
 
 def log_of(system: System, run: Run, with_recovery: bool) -> tuple[StepLog, ...]:
@@ -45,13 +51,37 @@ def log_of(system: System, run: Run, with_recovery: bool) -> tuple[StepLog, ...]
     return tuple(log)
 
 
+def _log_of_result(report: Report, result: Result) -> tuple[StepLog, ...]:
+    assert result.run is not None
+    system = result.system or report.system
+    if system.subject.has_plain_states:
+        return ()
+    with_recovery = result.property.kind == "recovery"
+    known = _LOGS.setdefault(system, {})
+    key = (result.run, with_recovery)
+    if key not in known:
+        known[key] = log_of(system, result.run, with_recovery)
+    return known[key]
+
+
+def log_excerpt(report: Report, result: Result) -> list[str]:
+    """A heading and the end of a finding's log; nothing if the library has logged nothing."""
+    log = _log_of_result(report, result)
+    lines = [f"  step {entry.step}: {line}" for entry in log for line in entry.lines]
+    if not lines:
+        return []
+    heading = "the library's log"
+    if len(lines) > EXCERPT_LINES:
+        heading += f" (the last {EXCERPT_LINES} of {len(lines):,} lines; --out run.trace saves it)"
+    return [f"{heading}:", *lines[-EXCERPT_LINES:]]
+
+
 def save_log(report: Report, result: Result, trace_path: Path | str) -> Path | None:
     """Write the log of a finding beside its trace, as `run.log` for `run.trace`.
 
     Returns None if nothing was logged, or after a warning on stderr if it cannot be written.
     """
-    assert result.run is not None
-    log = log_of(result.system or report.system, result.run, result.property.kind == "recovery")
+    log = _log_of_result(report, result)
     if not log:
         remove_log(trace_path)
         return None

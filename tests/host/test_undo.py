@@ -49,6 +49,7 @@ def whole_state():
     state["guard"] = _current.origin
     state["unraisable hook"] = sys.unraisablehook
     state["level"] = logging.root.level
+    state["writers"] = [vars(stream).get("write") for stream in (sys.stdout, sys.stderr)]
     state["loop"] = (asyncio._get_running_loop(), sys.get_asyncgen_hooks())
     state["SIGINT"] = signal.getsignal(signal.SIGINT)
     state["is locked"] = isolation._NODE_PATCHES._lock._is_owned()
