@@ -192,6 +192,7 @@ def _print_runs(
     for result in whole:
         # Imported lazily, because many checks have no trace.
         from splitbrain.runs.comparison import record_compared
+        from splitbrain.runs.library_log import log_excerpt
         from splitbrain.traces.comparison_text import suggestion
         from splitbrain.traces.text import StepListing
 
@@ -207,6 +208,8 @@ def _print_runs(
         if details:
             # A driver's request must stay on one line, so that it can be copied.
             console.print(escape(rename_text(details, names)), soft_wrap=True)
+        for line in log_excerpt(report, result):
+            console.print(Text(line, style="dim"), soft_wrap=True)
     if len(runs) > len(whole):
         console.print()
     for result in [run for run in runs if run not in whole]:
