@@ -26,6 +26,10 @@ def deciding_condition(execution: Execution, tree: ast.AST | None) -> str:
     if isinstance(tree, ast.Lambda):
         return _Trail(execution, execution.returns[-1].co_filename).operand(tree.body, truth=False)
     callers = [code for code in reversed(execution.returns) if code.co_name.isidentifier()]
+    # The wrapper of a decorator returns after the function.
+    definitions = [definition_of(execution.modules[code], code) for code in callers]
+    if isinstance(tree, ast.FunctionDef) and tree in definitions:
+        callers = callers[definitions.index(tree) :]
     for code, callee in zip(callers, [*callers[1:], None], strict=False):
         function = definition_of(execution.modules[code], code)
         if function is None:
@@ -37,7 +41,7 @@ def deciding_condition(execution: Execution, tree: ast.AST | None) -> str:
         called = ast.unparse(value.func).rpartition(".")[2] if isinstance(value, ast.Call) else ""
         # A function that only passes on the result of another has not decided.
         if callee is None or called != callee.co_name:
-            last = max(trail.decisions(function), default=_Decision(-1, ""))
+            last = max(trail.decisions(function, value), default=_Decision(-1, ""))
             return last.text if last.time >= 0 else ""
     return ""
 
@@ -64,13 +68,18 @@ class _Trail:
             value = max(value.body, value.orelse, key=self.time)
         return value
 
-    def decisions(self, function: ast.FunctionDef) -> Iterator[_Decision]:
-        """The tests and loops of a function."""
-        for node in own_nodes(function):
+    def decisions(self, function: ast.FunctionDef, value: ast.expr | None) -> Iterator[_Decision]:
+        """The tests and loops of a function that bear on its returning this expression."""
+        for node in _bearing_on(function, value):
             if isinstance(node, ast.If):
                 yield self._test(node.test, node.body[0])
             elif isinstance(node, ast.IfExp):
                 yield self._test(node.test, node.body)
+            elif isinstance(node, ast.Match):
+                yield self._match(node)
+            elif isinstance(node, ast.While | ast.Try | ast.With):
+                # An exception or a later round may have decided, and neither is quoted.
+                yield _Decision(self.time(node), "")
             elif isinstance(node, ast.For):
                 yield self._loop(node)
             elif isinstance(node, ast.GeneratorExp | ast.ListComp):
@@ -88,6 +97,15 @@ class _Trail:
             return _Decision(time, "")
         return _Decision(time, self.operand(test, truth=truth))
 
+    def _match(self, node: ast.Match) -> _Decision:
+        time = self.time(node.subject)
+        for case in node.cases:
+            if self.time(case.body[0]) > time:
+                return _Decision(
+                    time, f"{_quoted(node.subject)} selects `case {ast.unparse(case.pattern)}`"
+                )
+        return _Decision(time, "")
+
     def _loop(self, loop: ast.For | ast.comprehension) -> _Decision:
         if (time := self.time(loop.target)) >= 0:
             return _Decision(time, "")
@@ -102,6 +120,25 @@ class _Trail:
             if self.time(last) >= 0:
                 return self.operand(last, truth=truth)
         return f"{_quoted(test)} is {'true' if truth else 'false'}"
+
+
+def _bearing_on(function: ast.FunctionDef, value: ast.expr | None) -> Iterator[ast.AST]:
+    """The statements that leave a function or build this result, and the expressions in them."""
+    parameters = {parameter.arg for parameter in function.args.args}
+    names = {node.id for node in ast.walk(value) if isinstance(node, ast.Name)} if value else set()
+
+    def bears(node: ast.AST) -> bool:
+        if isinstance(node, ast.Name):
+            return isinstance(node.ctx, ast.Store) and node.id in names
+        if isinstance(node, ast.Call) and isinstance(node.func, ast.Attribute):
+            return ast.unparse(node.func.value) in names - parameters
+        return isinstance(node, ast.Return | ast.Yield | ast.YieldFrom | ast.Continue | ast.Break)
+
+    for statement in own_nodes(function):
+        if isinstance(statement, ast.stmt) and any(map(bears, ast.walk(statement))):
+            yield statement
+            if not hasattr(statement, "body") and not isinstance(statement, ast.Match):
+                yield from own_nodes(statement)
 
 
 def _quoted(node: ast.expr) -> str:

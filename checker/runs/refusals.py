@@ -1,6 +1,7 @@
 """Says why a model cannot take an event: the message that is missing, or the guard that is false."""
 
 from collections.abc import Callable
+from inspect import unwrap
 from typing import Any
 
 from attrs import evolve
@@ -68,7 +69,7 @@ def _by_handler(system: System, state: ClusterState, action: Action, handler: Ha
     execution = execute(system, call, with_spans=True)
     if execution.result in ((), []):
         return (
-            deciding_condition(execution, tree_of(call.method))
+            deciding_condition(execution, tree_of(unwrap(call.method)))
             or f"{handler.name} returns no outcome"
         )
     if action.kind in ("timeout", "poll", "meet") and system.timers_wait(state):

@@ -1,5 +1,7 @@
 """A step that a fix refuses names the condition or the message that it lacks."""
 
+from functools import wraps
+
 import pytest
 from attrs import evolve, frozen
 
@@ -21,6 +23,14 @@ def nobody_leads(nodes):
     return not nodes[0].leads
 
 
+def wrapped(handler):
+    @wraps(handler)
+    def wrapper(self, s):
+        return handler(self, s)
+
+    return wrapper
+
+
 @frozen
 class Claiming(Protocol):
     nodes: int = 1
@@ -34,10 +44,24 @@ class Claiming(Protocol):
         when=lambda self, s: not s.leads and self.fix != "guard" and s.votes > 0,
         limit=lambda self, s: self.fix != "limit",
     )
+    @wrapped
     def claim(self, s):
         if s.votes < 0 or self.fix == "early" or s.leads:
             return ()
+        match self.fix:
+            case "match":
+                return ()
+            case "append":
+                return self.collect(s)
         return () if self.fix == "choice" else self.win(s)
+
+    def collect(self, s):
+        outcomes = []
+        if s.votes > 1:
+            outcomes.append(Outcome(s))
+        if s.leads:
+            print("unrelated")
+        return outcomes
 
     def win(self, s):
         quorums = [] if self.fix == "loop" else [1]
@@ -51,6 +75,8 @@ class Claiming(Protocol):
         ("limit", "in its limit, `self.fix != 'limit'` is false"),
         ("early", "`self.fix == 'early'` is true"),
         ("choice", "`self.fix == 'choice'` is true"),
+        ("match", "`self.fix` selects `case 'match'`"),
+        ("append", "`s.votes > 1` is false"),
         ("loop", "`quorums` is empty"),
         ("filter", "`self.fix != 'filter'` is false"),
     ],
