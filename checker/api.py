@@ -138,7 +138,8 @@ class CheckReport:
         """Assert that a hunt exercised the code and found nothing new, as `--ci` does.
 
         A hunt only samples runs, so its verdict stays "undetermined". `Implementation` has an
-        example. If the time limit allowed fewer walks than requested, this issues a warning.
+        example. This issues a warning if the time limit allowed fewer walks than requested, or if
+        a `Recovery` without `needs_all` has tested no failover.
 
         Raises:
             AssertionError: The hunt has a finding that is not accepted, did not exercise the code,
@@ -153,6 +154,10 @@ class CheckReport:
         _, reasons, shortfall = gate(self.report)
         if shortfall:
             warnings.warn(f"the hunt is incomplete: {shortfall}", stacklevel=2)
+        recovery = self.report.plan.subject.recovery
+        why = self.report.exploration.hunt.untested_failover
+        if why and recovery and not (recovery.needs_all or reasons):
+            warnings.warn(f"failover was not tested: {why}", stacklevel=2)
         if reasons:
             traces = map(trace_text, self.traces.values())
             notes = [note for note in self.report.notes if note not in reasons]

@@ -8,7 +8,8 @@ from splitbrain.checks.plan import Plan
 from splitbrain.checks.vacuity import why_infallible
 from splitbrain.search.api import ENDLESS
 from splitbrain.search.hunt.modes import Mode
-from splitbrain.search.hunt.recovery.failover import obstacle
+from splitbrain.search.hunt.recovery.failover_scope import obstacle
+from splitbrain.search.hunt.recovery.progress import LEADER
 from splitbrain.search.hunt.sampling.suspicions import needs_every_step
 from splitbrain.search.hunt.self_test import SelfTest
 from splitbrain.search.hunt.statistics import (
@@ -39,7 +40,7 @@ CAUSES = (
     " and threads"
 )
 #: The one reason for an untested failover against which further walks may help.
-NO_FAILOVER = "no recovery phase replaced a leader that the other nodes followed"
+NO_FAILOVER = "no recovery phase replaced its leader; try more walks or crashes"
 
 
 @attrs.frozen(kw_only=True)
@@ -176,6 +177,7 @@ class HuntSummary:
                 "shortening ended early: to continue it, save the runs with --findings DIR and repeat"
                 " that command, which then spends its whole --time-limit on them"
             )
+        yield from self._notes_on_periodic_elections(findings)
         if self.mode.varies_scope:
             yield from self._notes_on_settings(findings)
         if tallies[SAMPLED]:
@@ -183,7 +185,7 @@ class HuntSummary:
         if tallies[PHASES]:
             note = f"recovery: {tallies[RECOVERED]:,} of {tallies[PHASES]:,} phases made progress"
             if tallies[FAILOVERS]:
-                note += f", {tallies[FAILOVERS]:,} of them by a failover"
+                note += f", {tallies[FAILOVERS]:,} of them also after a failover"
             if tallies[SAMPLED]:
                 note += f"; with those in the driver, phases took {tallies[RECOVERY_STEPS]:,} steps"
             yield note
@@ -201,6 +203,15 @@ class HuntSummary:
             note = f"{amount(tallies[UNREPEATED], 'findings')} did not repeat on fresh nodes"
             yield f"{note}, such as {self.unrepeated[0].description}"
             yield CAUSES
+
+    def _notes_on_periodic_elections(self, findings: Mapping[str, Finding]) -> Iterator[str]:
+        recovery = self.plan.subject.recovery
+        stages = [finding.stall.stage for finding in findings.values() if finding.stall]
+        if recovery and not recovery.election and LEADER in stages:
+            yield (
+                f"if a failover takes more than {recovery.rounds} ticks, raise `rounds` in Recovery; if"
+                " the code promises none, set needs_all=True"
+            )
 
     def _notes_on_samples(self) -> Iterator[str]:
         statistics = self.statistics

@@ -72,6 +72,7 @@ def summary(report: Report, selected: Selection, pictures: Pictures) -> dict[str
         "stored_bytes": exploration.stored,
         "coverage": counts.coverage,
         "tallies": counts.tallies,
+        "untested_failover": exploration.hunt.untested_failover,
         "handlers_covered": {"fired": len(fired), "all": len(fired) + len(silent)},
         "never_reached": report.missing,
         "never_acted": inactivity(report)._asdict(),

@@ -77,13 +77,14 @@ def with_recovery(
     """The trace with the phase that fails after it. line, recorded: those of a `Recorder`."""
     if not (stall := first_stall(system, run[-1][1])):
         return trace
-    core = [str(system.ids[node]) for node in stall.ending.core]
+    core = [str(system.ids[node]) for node in stall.core]
     fields = recorded(stall.run[-1][1]).processes
     used = [name for name in fields[core[0]] if any(fields[n].get(name) != NOTHING for n in core)]
     views = tuple(
         (n, tuple((k, _cut(short(fields[n].get(k, NOTHING)))) for k in used)) for n in core
     )
-    second_half = stall.run[len(stall.run) // 2 + 1 :]
+    first = stall.round_starts[0] if stall.is_in_failover and stall.round_starts else 0
+    second_half = stall.run[(first + len(stall.run)) // 2 + 1 :]
     repeating = repeating_steps([line(action) for action, _ in second_half])
     inputs = [*system.subject.exported_inputs((*run, *stall.run[1:]))]
     for each in inputs:

@@ -47,6 +47,10 @@ class Signature(NamedTuple):
         features = frozenset((*admin_families, *settings))
         return cls(name, without_numbers(reason), faults - _INTERCHANGEABLE_FAULTS, features)
 
+    def with_outage(self) -> "Signature":
+        """The signature of a stall for which some node stays down, which its run does not show."""
+        return self._replace(faults=self.faults | {"outage"})
+
     @property
     def ingredients(self) -> frozenset[str]:
         """The faults and the features."""

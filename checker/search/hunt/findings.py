@@ -12,6 +12,7 @@ from splitbrain.search.failure import find_failure
 from splitbrain.search.hunt.baseline import Signature
 from splitbrain.search.hunt.hunter import Hunter, anomaly_in
 from splitbrain.search.hunt.recovery.endings import endings
+from splitbrain.search.hunt.recovery.failover import FailoverPhase
 from splitbrain.search.hunt.recovery.phase import Phase, Stall
 from splitbrain.search.hunt.recovery.stalls import first_stall
 from splitbrain.search.hunt.scale import Scale
@@ -285,11 +286,12 @@ def _size(finding: Finding) -> tuple[int, int]:
 def _stalls_alike(system: System, state: ClusterState, stall: Stall) -> bool:
     """Whether a brief phase after a state has the symptom of a stall."""
     core = tuple(node for node in stall.ending.core if node < len(system.ids))
+    phase_class = FailoverPhase if stall.is_in_failover else Phase
     for ending in endings(system, state):
         if ending.core != core:
             continue
         with suppress(CallError):
-            other = Phase(system, state, ending).run(is_brief=True)
+            other = phase_class(system, state, ending).run(is_brief=True)
             if other and other.group == stall.group:
                 return True
     return False

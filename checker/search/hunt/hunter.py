@@ -10,6 +10,7 @@ from random import Random
 from splitbrain.search.hunt.baseline import Baseline, Signature
 from splitbrain.search.hunt.causes import Sighting
 from splitbrain.search.hunt.modes import HUNT_IN_MODEL, Mode
+from splitbrain.search.hunt.recovery.progress import LEADER
 from splitbrain.search.hunt.sampling import shares
 from splitbrain.search.hunt.sampling.sampler import Sampler
 from splitbrain.search.hunt.scale import Scale
@@ -136,7 +137,12 @@ class Hunter:
                 # The explanation of a history lists its operations, which differ in every run.
                 reason = anomaly_in(testbed.system, prop, finding.run) or self.reason(prop, finding)
         group = finding.stall.group if finding.stall else name
-        return Signature.of(group, reason, finding.run, finding.settings, testbed.table)
+        signature = Signature.of(group, reason, finding.run, finding.settings, testbed.table)
+        stall = finding.stall
+        # A failed failover needs no other ingredient, and would explain every failed election.
+        if stall and stall.stage == LEADER and len(stall.core) < len(testbed.system.ids):
+            return signature.with_outage()
+        return signature
 
     def reason(self, prop: Property, finding: Finding) -> str:
         """The explanation of a violation, as a trace stores it."""

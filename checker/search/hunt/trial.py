@@ -10,8 +10,8 @@ from splitbrain.errors import CallError
 from splitbrain.search.failure import NO_FAILURE, Failure, failed_action
 from splitbrain.search.hunt.baseline import Baseline, Signature
 from splitbrain.search.hunt.recovery.endings import Ending, choose_ending, endings
-from splitbrain.search.hunt.recovery.failover import is_failover
-from splitbrain.search.hunt.recovery.phase import Phase, Stall
+from splitbrain.search.hunt.recovery.failover import FailoverPhase
+from splitbrain.search.hunt.recovery.phase import Stall
 from splitbrain.search.hunt.recovery.stalls import first_stall
 from splitbrain.search.hunt.settings import Settings
 from splitbrain.search.hunt.statistics import (
@@ -100,7 +100,7 @@ class Trial:
             self._check_start()
             with suppress(WalkEndedError):
                 drive(self.walk)
-            self._check_recovery({*known, *self._accepted_groups(baseline)}, is_brief, ending)
+            self._check_recovery(known, baseline, is_brief, ending)
         except _NodePanickedError:
             pass
         except CallError as error:
@@ -121,12 +121,14 @@ class Trial:
                 self.found[stall.group] = self.finding()._replace(stall=stall)
         return self.found
 
-    def _accepted_groups(self, baseline: Baseline) -> list[str]:
+    def _accepted_groups(self, baseline: Baseline, ending: Ending) -> list[str]:
         """The symptoms that would be accepted after this walk, and so need no long phase."""
         if not baseline.signatures:
             return []
         testbed = self._testbed
         own = Signature.of("", "", tuple(self.walk.run), testbed.settings, testbed.table)
+        if len(ending.core) < len(self._system.ids):
+            own = own.with_outage()
         names = [accepted.name for accepted in baseline.signatures]
         return [name for name in names if baseline.may_explain(own._replace(name=name))]
 
@@ -189,7 +191,7 @@ class Trial:
         return self._has_unchecked_history
 
     def _check_recovery(
-        self, known: Collection[str], is_brief: bool, wanted: Ending | None
+        self, known: Collection[str], baseline: Baseline, is_brief: bool, wanted: Ending | None
     ) -> None:
         names = [prop.name for prop in self._properties if prop.kind == RECOVERS.kind]
         if not names:
@@ -201,9 +203,9 @@ class Trial:
             ending = max(possible, key=lambda each: (each == wanted, each.core == wanted.core))
         else:
             ending = choose_ending(possible, self._system.views(self.walk.state), self.walk.random)
-        phase = Phase(self._system, self.walk.state, ending)
+        phase = FailoverPhase(self._system, self.walk.state, ending)
         try:
-            stall = phase.run(known, is_brief)
+            stall = phase.run({*known, *self._accepted_groups(baseline, ending)}, is_brief)
         except CallError:
             # No trace has the steps of a phase. Confirming this finding raises the error again.
             self.found[stall_group("error")] = self.finding()
@@ -219,7 +221,7 @@ class Trial:
             statistics.evaluated.update(names)
         if phase.has_recovered:
             statistics.tallies[RECOVERED] += 1
-        if phase.has_recovered and is_failover(self._system, self.walk.state, ending.core):
+        if phase.has_replaced_leader:
             statistics.tallies[FAILOVERS] += 1
 
     def _count(self) -> None:

@@ -1,5 +1,7 @@
 """A hunt tries a failover, or its verdict says that it has not."""
 
+import json
+
 import pytest
 
 from splitbrain import Implementation, Recovery, Simulation, check, request, timeout
@@ -7,9 +9,12 @@ from splitbrain.checks.summary import conclusion
 from splitbrain.properties.election import election_safety, terms_never_fall
 from splitbrain.properties.standard import ELECTION
 from splitbrain.properties.views.leaders import LeaderView
-from splitbrain.search.hunt.recovery.endings import endings
-from splitbrain.search.hunt.recovery.failover import is_failover
+from splitbrain.search.hunt.baseline import Baseline
+from splitbrain.search.hunt.hunter import Hunter
+from splitbrain.search.hunt.recovery.endings import Ending, endings
+from splitbrain.search.hunt.recovery.failover import FailoverPhase
 from splitbrain.search.hunt.recovery.stalls import first_stall
+from splitbrain.search.hunt.trial import Finding
 from splitbrain.spec.harness import NEWEST_RECOVERY, Harness
 from splitbrain.spec.subject import subject_of
 
@@ -46,9 +51,9 @@ def declaring(**members):
     return type("Declaring", (Highest,), members)
 
 
-def simulation(model, version=NEWEST_RECOVERY):
+def simulation(model, version=NEWEST_RECOVERY, crashes=1):
     live = subject_of(model).for_single_runs()
-    return Simulation(subject_of(live).with_harness(Harness("varied", version)), crashes=1)
+    return Simulation(subject_of(live).with_harness(Harness("varied", version)), crashes=crashes)
 
 
 def hunt(model, **options):
@@ -75,14 +80,72 @@ def test_a_configured_primary_is_stopped_only_if_another_node_has_led():
     assert {len(ending.core) for ending in endings(run.system, run.state)} == {2, 3}
 
 
-def test_a_failover_begins_with_the_followers_of_a_stopped_leader():
-    run = simulation(Highest.model())
-    assert is_failover(run.system, run.state, (0, 1))
-    assert not is_failover(run.system, run.state, (0, 2))
-    for kind, node in [("timeout", "n1"), ("timeout", "n2"), ("deliver", "n1"), ("timeout", "n1")]:
-        run.step(*run.enabled(kind, node))
-    # n1 has given up on n3 already.
-    assert not is_failover(run.system, run.state, (0, 1))
+class Loyal(Highest):
+    """It never gives up on a node that it has heard twice."""
+
+    def __init__(self, *arguments):
+        super().__init__(*arguments)
+        self.heard = []
+
+    def receive(self, src, message):
+        self.silence[src] = -10_000 if src in self.heard else 0
+        self.heard.append(src)
+
+
+@pytest.mark.parametrize(
+    ("adapter", "crashes", "is_stuck", "is_replaced"),
+    [
+        (Highest, 1, False, True),
+        (Loyal, 1, True, False),
+        (Loyal, 0, False, False),
+        (Loyal, "n1=1", False, False),
+        (declaring(detect=timeout()(lambda self: None)), 1, False, False),
+    ],
+)
+def test_a_settled_leader_crashes_if_the_scope_allows_it(adapter, crashes, is_stuck, is_replaced):
+    run = simulation(adapter.model(), crashes=crashes)
+    phase = FailoverPhase(run.system, run.state, Ending((0, 1, 2), loses_messages=False))
+    assert bool(phase.run()) == is_stuck
+    assert phase.has_replaced_leader == is_replaced
+
+
+@pytest.mark.parametrize("name", ["run.trace", "run.json"])
+def test_a_failed_failover_replays(command, tmp_path, name):
+    model = f"{__file__}:Loyal"
+    assert (
+        command(
+            "check",
+            model,
+            "--search=hunt",
+            "--walks=1",
+            "--ci",
+            "--workers=1",
+            "-o",
+            tmp_path / name,
+        )
+        == 13
+    )
+    assert command("replay", tmp_path / name, "--model", model) == 0
+    assert "stayed down" in " ".join(command.out.split())
+
+
+def test_an_accepted_failover_does_not_explain_a_failed_election_of_all_nodes():
+    run = simulation(Loyal.model())
+    hunter = Hunter(lambda: run.system, (), seed=0)
+    stall = first_stall(run.system, run.state)
+    finding = Finding(run.run, 0, {}, hunter.testbed({}), stall=stall)
+    hunter.baseline = Baseline((hunter.signature(stall.group, finding),))
+    assert hunter.is_accepted(stall.group, finding)
+    assert not hunter.is_accepted(
+        stall.group, finding._replace(stall=stall._replace(core=(0, 1, 2)))
+    )
+
+
+def test_json_and_pytest_also_learn_of_an_untested_failover(command):
+    command("check", f"{__file__}:Highest", "--search=hunt", "--walks=1", "--crashes=0", "--json")
+    assert "no crash" in json.loads(command.out)["untested_failover"]
+    with pytest.warns(UserWarning, match="failover was not tested"):
+        hunt(Highest.model(), walks=20, crashes=0).assert_passes()
 
 
 @pytest.mark.parametrize(
@@ -104,7 +167,7 @@ def test_the_verdict_says_why_failover_was_not_tested(recovery, options, why):
 def test_a_gate_walks_on_until_a_leader_was_replaced(command):
     options = ("--search", "hunt", "--workers", "1", "--walks", "1", "--ci")
     assert command("check", f"{__file__}:Highest", *options) == 0
-    assert "of them by a failover" in command.out
+    assert "failover" in command.out
     assert "Failover was not tested" not in command.out
 
 

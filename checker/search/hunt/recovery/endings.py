@@ -4,7 +4,9 @@ from collections.abc import Iterable, Sequence
 from random import Random
 from typing import Any, NamedTuple
 
-from splitbrain.search.hunt.recovery.failover import needs_every_node
+import attrs
+
+from splitbrain.search.hunt.recovery.failover_scope import needs_every_node
 from splitbrain.search.hunt.view_fields import last_entry, leads, version
 from splitbrain.semantics.network import Flight
 from splitbrain.semantics.state import ClusterState
@@ -105,6 +107,15 @@ def _available_nodes(system: System, state: ClusterState) -> list[int]:
     while restart := next(world.restarts(system.ids), None):
         _, world = restart
     return [node for node, id in enumerate(system.ids) if id not in world.down]
+
+
+def can_stop_leader(system: System, state: ClusterState, ending: Ending, leader: int) -> bool:
+    """Whether the budget of a state has a crash for a node of the core, besides those of an ending."""
+    crash = next(state.world.befalling("crashes", [system.ids[leader]]), None)
+    if crash is None:
+        return False
+    _, world = crash
+    return _can_stop_other_nodes(system, attrs.evolve(state, world=world), ending.core)
 
 
 def _can_stop_other_nodes(system: System, state: ClusterState, core: Sequence[int]) -> bool:

@@ -1,80 +1,77 @@
-"""Decides whether a recovery phase may run without the leader, and whether one has done so."""
+"""Continues a recovery phase without the leader that it has established.
 
-from collections.abc import Collection, Sequence
-from typing import Any
+Few walks end with a leader that all nodes follow, and none does if an election needs many ticks.
+"""
 
-from splitbrain.search.hunt.view_fields import leads, reported
+from collections.abc import Container
+
+from splitbrain.search.hunt.recovery.endings import Ending, can_stop_leader
+from splitbrain.search.hunt.recovery.failover_scope import FAILOVER_VERSION, needs_every_node
+from splitbrain.search.hunt.recovery.phase import Phase, Stall
+from splitbrain.search.hunt.walk import WalkEndedError
 from splitbrain.semantics.state import ClusterState
 from splitbrain.semantics.system import System
-from splitbrain.spec.recovery import needs_leader
 
-#: From this version of the phase on, periodic timers alone may have to replace a leader.
-PERIODIC_ELECTIONS_VERSION = 3
-
-
-def needs_every_node(system: System, views: Sequence[Any]) -> bool:
-    """Whether only the whole cluster owes progress after a state with these views."""
-    recovery = system.subject.recovery
-    assert recovery
-    if recovery.needs_all or not needs_leader(recovery):
-        return True
-    if recovery.election:
-        return False
-    if system.subject.harness.recovery < PERIODIC_ELECTIONS_VERSION:
-        return True
-    # A primary that is configured need not be replaced. Another leader shows that the code elects.
-    primary = _configured_primary(system)
-    return primary is not None and _leaders(views) <= {primary}
+#: The rounds of heartbeats before the leader stops. A node that has never heard of it could elect
+#: another without noticing any failure.
+SETTLING_ROUNDS = 3
 
 
-def is_failover(system: System, state: ClusterState, core: Collection[int]) -> bool:
-    """Whether a core has no leader of its own, and all its nodes may follow one that stays down."""
-    views = system.views(state)
-    running = {node for node, id in enumerate(system.ids) if id not in state.world.down}
-    leaders = _leaders(views) & running
-    if not leaders.isdisjoint(core) or not running.issuperset(core):
-        return False
-    # A node that has never heard of the leader could elect another without noticing any failure.
-    return any(all(_follows(views[node], views[leader]) for node in core) for leader in leaders)
+class _PhaseWithoutLeader(Phase):
+    def describe_stopped(self) -> str:
+        return f"the cluster had recovered, but its leader crashed and {super().describe_stopped()}"
 
 
-def obstacle(system: System) -> str:
-    """Why the adapter or the scope may allow no failover, with the remedy; "" if they do."""
-    recovery = system.subject.recovery
-    if recovery is None:
-        return "the adapter declares no `recovery`"
-    if recovery.needs_all:
-        return "Recovery has needs_all=True"
-    if not needs_leader(recovery):
-        return "Recovery has only a goal; name the timer that replaces a leader as `election`"
-    if not system.environment.budget.crashes:
-        return (
-            "the scope has no crash; for code without a disk, allow crashes and pass --restarts 0"
+class FailoverPhase(Phase):
+    """A phase whose core, once it has recovered, must do so again without its leader."""
+
+    def __init__(self, system: System, state: ClusterState, ending: Ending) -> None:
+        super().__init__(system, state, ending)
+        self._end_of_walk = state
+        self.has_replaced_leader = False
+
+    def run(self, known_groups: Container[str] = (), is_brief: bool = False) -> Stall | None:
+        stall = super().run(known_groups, is_brief)
+        if stall is None and self.has_recovered and self._is_failover_due():
+            stall = self._fail_over(known_groups, is_brief)
+            self.has_recovered = stall is None
+        return stall
+
+    def _is_failover_due(self) -> bool:
+        system = self.system
+        # A failover doubles the cost of a phase, so only one ending of each core has it.
+        if system.subject.harness.recovery < FAILOVER_VERSION or self.ending.loses_messages:
+            return False
+        has_spare_node = 2 * (len(self.ending.core) - 1) > len(system.ids)
+        return has_spare_node and not needs_every_node(system, system.views(self._end_of_walk))
+
+    def _fail_over(self, known_groups: Container[str], is_brief: bool) -> Stall | None:
+        try:
+            for _ in range(SETTLING_ROUNDS):
+                self._begin_round()
+                self._rounds.tick()
+        except WalkEndedError:
+            if self._panicked is None:
+                return None
+            return self._panic_stall(self._panicked)._replace(is_in_failover=True)
+        leader = self._progress.agreed_leader()
+        if leader is None or not can_stop_leader(
+            self.system, self._end_of_walk, self.ending, leader
+        ):
+            return None
+        survivors = tuple(node for node in self.ending.core if node != leader)
+        ending = Ending(survivors, loses_messages=False)
+        second = _PhaseWithoutLeader(self.system, self.walk.state, ending)
+        stall = second.run(known_groups, is_brief)
+        self.walk.steps_taken += second.walk.steps_taken
+        self.has_replaced_leader = second.has_recovered
+        if stall is None:
+            return None
+        # The first recovery precedes round 1, as the restarts of any phase do.
+        earlier_steps = len(self.walk.run) - 1
+        return stall._replace(
+            ending=self.ending,
+            run=(*self.walk.run, *stall.run[1:]),
+            round_starts=[earlier_steps + step for step in stall.round_starts],
+            is_in_failover=True,
         )
-    if len(system.ids) < 3:
-        return "no majority remains without the leader"
-    if not recovery.election and _configured_primary(system) is not None:
-        return "one node leads from the start; if a timer replaces it, name that as `election` too"
-    return ""
-
-
-def _follows(view: Any, leader: Any) -> bool:
-    if reported(view, "term") != reported(leader, "term"):
-        return False
-    # Some views do not say whom their node follows.
-    return reported(leader, "follows") is None or reported(view, "follows") == leader.id
-
-
-def _configured_primary(system: System) -> int | None:
-    """The node that alone leads before any step, in code that does more than elect."""
-    assert system.subject.recovery
-    if not system.subject.recovery.write:
-        return None
-    start = ((None, next(system.initial_states())),)
-    _, first = system.from_start(start)[0]
-    leaders = _leaders(system.views(first))
-    return leaders.pop() if len(leaders) == 1 else None
-
-
-def _leaders(views: Sequence[Any]) -> set[int]:
-    return {node for node, view in enumerate(views) if leads(view)}

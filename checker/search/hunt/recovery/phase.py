@@ -50,6 +50,10 @@ class Stall(NamedTuple):
     group: str
     #: Why the adapter's goal is not reached, if that is the stage and the goal says so.
     goal_reason: str = ""
+    #: The nodes that run at its end.
+    core: tuple[int, ...] = ()
+    #: Whether the core of `ending` had recovered first; see `FailoverPhase`.
+    is_in_failover: bool = False
 
 
 class Phase:
@@ -143,6 +147,10 @@ class Phase:
             # Neither a panic nor a storm of messages is a recovery.
             return False
 
+    def describe_stopped(self) -> str:
+        """The clause of a stall's text about the nodes outside the core."""
+        return f"{self._names(self._stopped)} stayed down"
+
     def describe_losses(self) -> str:
         """The clause of a stall's text about lost messages."""
         return f"{amount(self._lost_messages, 'messages')} in flight got lost"
@@ -228,7 +236,7 @@ class Phase:
         if self._progress.lagging and stage == self._stages[-1]:
             facts.append(f"the cluster waits for {self._names(self._progress.lagging)}")
         if self._stopped:
-            facts.append(f"{self._names(self._stopped)} stayed down")
+            facts.append(self.describe_stopped())
         if self.ending.loses_messages:
             facts.append(self.describe_losses())
         timers = {family_of(handler.name) for handler in self.system.model_cache.of("timeout")}
@@ -245,7 +253,16 @@ class Phase:
     def _result(self, stage: str, text: str, group: str) -> Stall:
         goal_reason = self._progress.goal_reason if stage == GOAL else ""
         run = tuple(self.walk.run)
-        return Stall(self.ending, stage, run, [*self._round_starts], text, group, goal_reason)
+        return Stall(
+            self.ending,
+            stage,
+            run,
+            [*self._round_starts],
+            text,
+            group,
+            goal_reason,
+            self.ending.core,
+        )
 
     def _names(self, nodes: list[int]) -> str:
         return listed([str(self.system.ids[node]) for node in nodes])

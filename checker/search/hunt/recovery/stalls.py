@@ -6,6 +6,7 @@ from weakref import WeakKeyDictionary
 
 from splitbrain.errors import CallError, ModelError
 from splitbrain.search.hunt.recovery.endings import endings
+from splitbrain.search.hunt.recovery.failover import FailoverPhase
 from splitbrain.search.hunt.recovery.phase import Phase, Stall
 from splitbrain.search.hunt.recovery.version_1 import PhaseV1, endings_v1
 from splitbrain.semantics.state import ClusterState
@@ -51,11 +52,11 @@ def _phases(system: System, state: ClusterState, is_preferred: StallTest | None)
         return
     others = []
     for ending in endings(system, state):
-        brief = Phase(system, state, ending).run(is_brief=True)
+        brief = FailoverPhase(system, state, ending).run(is_brief=True)
         if brief is None:
             continue
         if is_preferred is None or is_preferred(brief):
-            yield Phase(system, state, ending)
+            yield FailoverPhase(system, state, ending)
         else:
             others.append(ending)
-    yield from (Phase(system, state, ending) for ending in others)
+    yield from (FailoverPhase(system, state, ending) for ending in others)
