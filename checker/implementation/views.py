@@ -9,9 +9,11 @@ from typing import Any
 
 import attrs
 
+from splitbrain.host.undo import UndoScope
 from splitbrain.implementation.caches import BoundedCache
 from splitbrain.implementation.conversion import UNCHANGED_TYPES, Converter
 from splitbrain.implementation.earlier_conversion import reading_of
+from splitbrain.implementation.log_capture import suspend_diversion
 from splitbrain.implementation.shapes import UNDECLARED, FieldType, Shape, field_types
 from splitbrain.implementation.view_values import Number
 from splitbrain.loading.unlisted import users_modules
@@ -112,7 +114,7 @@ def _types_in(adapter: type, cls: type) -> dict[str, FieldType]:
     for name, field_type in types.items():
         reading = reading_of(modules, cls, name, field_type.shape)
         if reading.warning:
-            print(f"warning: {reading.warning}", file=sys.stderr)
+            _warn(reading.warning)
         if reading.needs_earlier_form:
             types[name] = field_type._replace(shape=UNDECLARED)
     return types
@@ -129,11 +131,17 @@ def _has_names(value: Any, shape: Shape, ids: Mapping[str, Id]) -> bool:
 @cache
 def _warn_of_names(cls: type, name: str) -> None:
     if any(field_type.has_ids for field_type in field_types(cls).values()):
-        print(
-            f"warning: {class_location(cls, name)}: {cls.__name__}.{name} has the name of a node as"
-            " text, which a set or dict of ids does not contain: annotate it with Id instead of str",
-            file=sys.stderr,
+        _warn(
+            f"{class_location(cls, name)}: {cls.__name__}.{name} has the name of a node as"
+            " text, which a set or dict of ids does not contain: annotate it with Id instead of str"
         )
+
+
+def _warn(text: str) -> None:
+    """A view is converted while its node runs, whose own output is discarded."""
+    with UndoScope():
+        suspend_diversion()
+        print(f"warning: {text}", file=sys.stderr)
 
 
 def _check_scalar(name: str, data: Any, declared: str) -> None:

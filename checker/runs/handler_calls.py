@@ -12,8 +12,10 @@ from typing import Any, NamedTuple
 
 from attrs import define, field
 
+from splitbrain.errors import ModelError
 from splitbrain.host.undo import on_exit, restoring, set_attribute
 from splitbrain.search.sources import is_users_module
+from splitbrain.semantics import invoke
 from splitbrain.semantics.links import unanswered_meetings
 from splitbrain.semantics.state import Action, ClusterState
 from splitbrain.semantics.storage import FLUSH, memory
@@ -153,8 +155,8 @@ def execute(system: System, call: Call, *, with_spans: bool = False) -> Executio
     sys._getframe().f_trace_opcodes = with_spans
     sys.settrace(on_event)
     # A run may end in the step on which the model fails.
-    with suppress(Exception, SystemExit):
-        execution.result = call.run()
+    with suppress(ModelError):
+        execution.result = invoke.call(call.run)
     return execution
 
 

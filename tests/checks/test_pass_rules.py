@@ -210,7 +210,7 @@ def outcome(report, statistics=(), properties=(low,), **changes):
     exercised = Statistics(
         walks=1,
         coverage=Counter(Message=1),
-        tallies=Counter(answered=1),
+        tallies=Counter(answered=1, failovers=1),
         shows_leaders=True,
         has_seen_leader=True,
         has_seen_change=True,
