@@ -119,6 +119,9 @@ class _Trail:
             last = max(test.values, key=self.time)
             if self.time(last) >= 0:
                 return self.operand(last, truth=truth)
+        elif isinstance(test, ast.BoolOp):
+            parts = (part for part in test.values if not isinstance(part, ast.Tuple))
+            return ", and ".join(self.operand(part, truth=truth) for part in parts)
         return f"{_quoted(test)} is {'true' if truth else 'false'}"
 
 

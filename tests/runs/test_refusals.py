@@ -46,7 +46,7 @@ class Claiming(Protocol):
     )
     @wrapped
     def claim(self, s):
-        if s.votes < 0 or self.fix == "early" or s.leads:
+        if s.votes < 0 or (self.fix == "early" and not s.leads) or s.leads:
             return ()
         match self.fix:
             case "match":
@@ -73,7 +73,7 @@ class Claiming(Protocol):
     [
         ("guard", "in its guard, `self.fix != 'guard'` is false"),
         ("limit", "in its limit, `self.fix != 'limit'` is false"),
-        ("early", "`self.fix == 'early'` is true"),
+        ("early", "`self.fix == 'early'` is true, and `s.leads` is false"),
         ("choice", "`self.fix == 'choice'` is true"),
         ("match", "`self.fix` selects `case 'match'`"),
         ("append", "`s.votes > 1` is false"),
