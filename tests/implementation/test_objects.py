@@ -403,7 +403,7 @@ def test_a_crashed_node_is_seen_as_its_disk_has_it():
     run.crash("n1")
     n1 = run.processes[0]
     assert run.views["n1"] == LeaderView(id=n1, up=False, leads=False, term=1, voted=n1)
-    assert check(Forgets, crashes=1).traces["terms_never_fall"].length == 2
+    assert check(Forgets, crashes=1, restarts=1).traces["terms_never_fall"].length == 2
 
 
 @pytest.mark.extended
