@@ -1,8 +1,6 @@
 """Collects the distinct findings of a hunt, and divides the time for shortening among them."""
 
-import re
-from collections.abc import Callable, Hashable, Iterator, Mapping
-from enum import IntEnum
+from collections.abc import Callable, Iterator
 from itertools import count
 from math import inf
 from time import monotonic
@@ -14,7 +12,7 @@ from splitbrain.search.hunt.trial import Finding
 from splitbrain.search.hunt_outcome import Unrepeated
 from splitbrain.search.repeating import panic_in, step_text
 from splitbrain.semantics.watchdog import Watchdog
-from splitbrain.spec.panics import NO_PANIC, is_panic_group, no_panic, panic_group
+from splitbrain.spec.panics import NO_PANIC, is_panic_group, no_panic
 from splitbrain.spec.properties import Property
 from splitbrain.spec.recovery import RECOVERS, is_stall_group, recovers, stall_group
 from splitbrain.spec.stored_values import stored_value
@@ -28,14 +26,6 @@ FIRST_PASS_SHARE = 0.2
 SAFETY_FIRST_PASS_SHARE = 0.5
 #: The most findings that are shortened only to see whether they need more faults than an accepted one.
 MAX_DOUBTFUL_FINDINGS = 30
-
-
-class Severity(IntEnum):
-    """The order in which findings are reported."""
-
-    SAFETY = 0
-    PANIC = 1
-    STALL = 2
 
 
 class Findings:
@@ -186,47 +176,6 @@ class Findings:
                 distinct = [old for old in distinct if not _explains(new, old)]
                 distinct.append(new)
         return distinct
-
-
-def grouped(findings: Mapping[str, Finding]) -> tuple[tuple[str, ...], ...]:
-    """The names of findings, the worst and shortest first, with those that look alike together.
-
-    Only the text of a report uses the groups. Each finding is saved and accepted by itself.
-    """
-
-    def rank(name: str) -> tuple[int, bool, int]:
-        finding = findings[name]
-        # A trace lacks the steps of its recovery phase, so a panic in a walk is easier to read.
-        return _severity(finding), finding.stall is not None, len(finding.run)
-
-    groups: dict[Hashable, list[str]] = {}
-    for name in sorted(findings, key=rank):
-        groups.setdefault(_appearance(findings[name]), []).append(name)
-    return tuple(map(tuple, groups.values()))
-
-
-def _appearance(finding: Finding) -> Hashable:
-    """The exception, the stage that a cluster misses, or else the steps of the run."""
-    if panic := _panic_of(finding):
-        # The message of a Python exception often has data, but its class and line do not.
-        raised = re.match(r".+?\.py:\d+: \w+", panic)
-        return raised[0] if raised else panic_group(panic)
-    if finding.stall:
-        return finding.stall.stage
-    return tuple(step_text(finding.run, step) for step in range(1, len(finding.run)))
-
-
-def _panic_of(finding: Finding) -> str:
-    if finding.failure:
-        return ""
-    _, state = (finding.stall.run if finding.stall else finding.run)[-1]
-    return panic_in(finding.system or finding.testbed.system, state)
-
-
-def _severity(finding: Finding) -> Severity:
-    if _panic_of(finding):
-        return Severity.PANIC
-    return Severity.STALL if finding.stall else Severity.SAFETY
 
 
 def _is_safety(investigation: Investigation) -> bool:

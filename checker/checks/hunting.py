@@ -17,7 +17,8 @@ from typing import Any
 import attrs
 
 from splitbrain.checks.engines import SearchResult
-from splitbrain.checks.hunt_findings import Findings, grouped, unrepeated_finding
+from splitbrain.checks.hunt_findings import Findings, unrepeated_finding
+from splitbrain.checks.hunt_groups import grouped
 from splitbrain.checks.hunt_summary import NO_FAILOVER, HuntSummary
 from splitbrain.checks.hunt_workers import REPORT_INTERVAL_SECONDS, SILENT_SECONDS, Job, Worker
 from splitbrain.checks.plan import Plan

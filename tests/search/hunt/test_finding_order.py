@@ -4,8 +4,9 @@ import re
 from types import SimpleNamespace
 
 from splitbrain import Implementation, Recovery, check, invariant, timeout
-from splitbrain.checks import hunt_findings
-from splitbrain.checks.hunt_findings import Findings, grouped
+from splitbrain.checks import hunt_findings, hunt_groups
+from splitbrain.checks.hunt_findings import Findings
+from splitbrain.checks.hunt_groups import grouped
 from splitbrain.properties.views.leaders import LeaderView
 from splitbrain.search.hunt.findings import Investigation
 
@@ -68,7 +69,7 @@ def test_accepting_one_finding_of_a_group_does_not_hide_another(command, tmp_pat
 
 
 def test_stalls_are_grouped_by_their_stage(monkeypatch):
-    monkeypatch.setattr(hunt_findings, "_panic_of", lambda finding: "")
+    monkeypatch.setattr(hunt_groups, "_panic_of", lambda finding: "")
     stalls = {"long": ("commit", 9), "other": ("elect", 5), "short": ("commit", 2)}
     findings = {
         name: SimpleNamespace(stall=SimpleNamespace(stage=stage), run=range(length))
