@@ -40,7 +40,7 @@ CAUSES = (
     " and threads"
 )
 #: The one reason for an untested failover against which further walks may help.
-NO_FAILOVER = "no recovery phase replaced its leader; try more walks or crashes"
+NO_FAILOVER = "no recovery phase could crash its leader; try more walks or crashes"
 
 
 @attrs.frozen(kw_only=True)
@@ -79,7 +79,7 @@ class HuntSummary:
         )
 
     def untested_failover(self) -> str:
-        """Why no recovery phase has replaced a leader; "" if one has, or if nobody ever leads."""
+        """Why no recovery phase has crashed a leader; "" if one has, or if nobody ever leads."""
         statistics = self.statistics
         if not self.mode.tests_adapter or statistics.tallies[FAILOVERS]:
             return ""
@@ -185,7 +185,7 @@ class HuntSummary:
         if tallies[PHASES]:
             note = f"recovery: {tallies[RECOVERED]:,} of {tallies[PHASES]:,} phases made progress"
             if tallies[FAILOVERS]:
-                note += f", {tallies[FAILOVERS]:,} of them also after a failover"
+                note += f"; {tallies[FAILOVERS]:,} tested a failover"
             if tallies[SAMPLED]:
                 note += f"; with those in the driver, phases took {tallies[RECOVERY_STEPS]:,} steps"
             yield note

@@ -260,7 +260,9 @@ class _Coordinator:
         result = replay(hunter, saved)
         if result.outcome is not ReplayOutcome.SAME_FAILURE:
             return False
-        signatures = [hunter.signature(name, finding) for name, finding in result.findings.items()]
+        signatures = [
+            hunter.accepted_signature(name, finding) for name, finding in result.findings.items()
+        ]
         hunter.baseline = Baseline((*hunter.baseline.signatures, *signatures))
         return True
 

@@ -50,7 +50,7 @@ class HuntOutcome(NamedTuple):
     accepted: int = 0
     #: Says so if the time limit has ended the hunt before the requested number of walks.
     shortfall: str = ""
-    #: Why no recovery phase has replaced a leader; "" if one has, or if the code has no leaders.
+    #: Why no recovery phase has crashed a leader; "" if one has, or if the code has no leaders.
     untested_failover: str = ""
     #: For real code, the names of the findings, the worst first. Those that look alike share a group.
     groups: tuple[tuple[str, ...], ...] = ()

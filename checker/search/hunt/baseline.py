@@ -13,6 +13,8 @@ from splitbrain.search.runs import Run
 from splitbrain.spec.panics import is_panic_group
 from splitbrain.spec.recovery import stall_group
 
+#: The fault of a node that stays down in a recovery phase.
+OUTAGE = "outage"
 #: Faults that a delay can replace, or that only end another fault.
 _INTERCHANGEABLE_FAULTS = frozenset({"drop", "cut", "heal", "pause", "resume", "restart"})
 
@@ -49,7 +51,7 @@ class Signature(NamedTuple):
 
     def with_outage(self) -> "Signature":
         """The signature of a stall for which some node stays down, which its run does not show."""
-        return self._replace(faults=self.faults | {"outage"})
+        return self._replace(faults=self.faults | {OUTAGE})
 
     @property
     def ingredients(self) -> frozenset[str]:

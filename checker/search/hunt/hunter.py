@@ -7,7 +7,7 @@ from collections.abc import Callable, Collection, Sequence
 from functools import cached_property, partial
 from random import Random
 
-from splitbrain.search.hunt.baseline import Baseline, Signature
+from splitbrain.search.hunt.baseline import OUTAGE, Baseline, Signature
 from splitbrain.search.hunt.causes import Sighting
 from splitbrain.search.hunt.modes import HUNT_IN_MODEL, Mode
 from splitbrain.search.hunt.recovery.progress import LEADER
@@ -139,10 +139,18 @@ class Hunter:
         group = finding.stall.group if finding.stall else name
         signature = Signature.of(group, reason, finding.run, finding.settings, testbed.table)
         stall = finding.stall
-        # A failed failover needs no other ingredient, and would explain every failed election.
-        if stall and stall.stage == LEADER and len(stall.core) < len(testbed.system.ids):
+        if stall and len(stall.core) < len(testbed.system.ids):
             return signature.with_outage()
         return signature
+
+    def accepted_signature(self, name: str, finding: Finding) -> Signature:
+        """The signature with which a finding enters the baseline."""
+        signature = self.signature(name, finding)
+        stall = finding.stall
+        # A failed failover needs no other ingredient, and would explain every stall with its symptom.
+        if stall and (stall.is_in_failover or stall.stage == LEADER):
+            return signature
+        return signature._replace(faults=signature.faults - {OUTAGE})
 
     def reason(self, prop: Property, finding: Finding) -> str:
         """The explanation of a violation, as a trace stores it."""

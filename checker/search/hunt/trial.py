@@ -121,13 +121,13 @@ class Trial:
                 self.found[stall.group] = self.finding()._replace(stall=stall)
         return self.found
 
-    def _accepted_groups(self, baseline: Baseline, ending: Ending) -> list[str]:
+    def _accepted_groups(self, baseline: Baseline, *, has_outage: bool) -> list[str]:
         """The symptoms that would be accepted after this walk, and so need no long phase."""
         if not baseline.signatures:
             return []
         testbed = self._testbed
         own = Signature.of("", "", tuple(self.walk.run), testbed.settings, testbed.table)
-        if len(ending.core) < len(self._system.ids):
+        if has_outage:
             own = own.with_outage()
         names = [accepted.name for accepted in baseline.signatures]
         return [name for name in names if baseline.may_explain(own._replace(name=name))]
@@ -203,9 +203,12 @@ class Trial:
             ending = max(possible, key=lambda each: (each == wanted, each.core == wanted.core))
         else:
             ending = choose_ending(possible, self._system.views(self.walk.state), self.walk.random)
-        phase = FailoverPhase(self._system, self.walk.state, ending)
+        has_outage = len(ending.core) < len(self._system.ids)
+        known_groups = {*known, *self._accepted_groups(baseline, has_outage=has_outage)}
+        known_failures = {*known, *self._accepted_groups(baseline, has_outage=True)}
+        phase = FailoverPhase(self._system, self.walk.state, ending, known_failures)
         try:
-            stall = phase.run({*known, *self._accepted_groups(baseline, ending)}, is_brief)
+            stall = phase.run(known_groups, is_brief)
         except CallError:
             # No trace has the steps of a phase. Confirming this finding raises the error again.
             self.found[stall_group("error")] = self.finding()
@@ -221,7 +224,7 @@ class Trial:
             statistics.evaluated.update(names)
         if phase.has_recovered:
             statistics.tallies[RECOVERED] += 1
-        if phase.has_replaced_leader:
+        if phase.has_tested_failover:
             statistics.tallies[FAILOVERS] += 1
 
     def _count(self) -> None:

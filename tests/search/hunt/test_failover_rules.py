@@ -93,20 +93,20 @@ class Loyal(Highest):
 
 
 @pytest.mark.parametrize(
-    ("adapter", "crashes", "is_stuck", "is_replaced"),
+    ("adapter", "crashes", "is_stuck", "is_tested"),
     [
         (Highest, 1, False, True),
-        (Loyal, 1, True, False),
+        (Loyal, 1, True, True),
         (Loyal, 0, False, False),
         (Loyal, "n1=1", False, False),
         (declaring(detect=timeout()(lambda self: None)), 1, False, False),
     ],
 )
-def test_a_settled_leader_crashes_if_the_scope_allows_it(adapter, crashes, is_stuck, is_replaced):
+def test_a_settled_leader_crashes_if_the_scope_allows_it(adapter, crashes, is_stuck, is_tested):
     run = simulation(adapter.model(), crashes=crashes)
     phase = FailoverPhase(run.system, run.state, Ending((0, 1, 2), loses_messages=False))
     assert bool(phase.run()) == is_stuck
-    assert phase.has_replaced_leader == is_replaced
+    assert phase.has_tested_failover == is_tested
 
 
 @pytest.mark.parametrize("name", ["run.trace", "run.json"])
@@ -129,12 +129,27 @@ def test_a_failed_failover_replays(command, tmp_path, name):
     assert "stayed down" in " ".join(command.out.split())
 
 
-def test_an_accepted_failover_does_not_explain_a_failed_election_of_all_nodes():
+def test_a_panic_in_a_failover_names_the_crash():
+    class Panicking(Highest):
+        @timeout()
+        def tick(self):
+            super().tick()
+            assert self.silence.get(max(self.silence)) < 2
+
+    run = simulation(Panicking.model())
+    assert (
+        "panics during recovery from a crash of the leader"
+        in first_stall(run.system, run.state).text
+    )
+
+
+@pytest.mark.parametrize("changes", [{"is_in_failover": False}, {"stage": "commit a new write"}])
+def test_an_accepted_failover_does_not_explain_a_stall_of_all_nodes(changes):
     run = simulation(Loyal.model())
     hunter = Hunter(lambda: run.system, (), seed=0)
-    stall = first_stall(run.system, run.state)
+    stall = first_stall(run.system, run.state)._replace(**changes)
     finding = Finding(run.run, 0, {}, hunter.testbed({}), stall=stall)
-    hunter.baseline = Baseline((hunter.signature(stall.group, finding),))
+    hunter.baseline = Baseline((hunter.accepted_signature(stall.group, finding),))
     assert hunter.is_accepted(stall.group, finding)
     assert not hunter.is_accepted(
         stall.group, finding._replace(stall=stall._replace(core=(0, 1, 2)))
@@ -164,7 +179,7 @@ def test_the_verdict_says_why_failover_was_not_tested(recovery, options, why):
     assert why in reason
 
 
-def test_a_gate_walks_on_until_a_leader_was_replaced(command):
+def test_a_gate_walks_on_until_a_failover_was_tested(command):
     options = ("--search", "hunt", "--workers", "1", "--walks", "1", "--ci")
     assert command("check", f"{__file__}:Highest", *options) == 0
     assert "failover" in command.out

@@ -18,6 +18,8 @@ SETTLING_ROUNDS = 3
 
 
 class _PhaseWithoutLeader(Phase):
+    title = "recovery from a crash of the leader"
+
     def describe_stopped(self) -> str:
         return f"the cluster had recovered, but its leader crashed and {super().describe_stopped()}"
 
@@ -25,15 +27,24 @@ class _PhaseWithoutLeader(Phase):
 class FailoverPhase(Phase):
     """A phase whose core, once it has recovered, must do so again without its leader."""
 
-    def __init__(self, system: System, state: ClusterState, ending: Ending) -> None:
+    def __init__(
+        self,
+        system: System,
+        state: ClusterState,
+        ending: Ending,
+        known_failures: Container[str] = (),
+    ) -> None:
+        """known_failures: the `known_groups` of the phase without the leader."""
         super().__init__(system, state, ending)
         self._end_of_walk = state
-        self.has_replaced_leader = False
+        self._known_failures = known_failures
+        #: Whether a phase without the leader has had a result.
+        self.has_tested_failover = False
 
     def run(self, known_groups: Container[str] = (), is_brief: bool = False) -> Stall | None:
         stall = super().run(known_groups, is_brief)
         if stall is None and self.has_recovered and self._is_failover_due():
-            stall = self._fail_over(known_groups, is_brief)
+            stall = self._fail_over(is_brief)
             self.has_recovered = stall is None
         return stall
 
@@ -45,7 +56,7 @@ class FailoverPhase(Phase):
         has_spare_node = 2 * (len(self.ending.core) - 1) > len(system.ids)
         return has_spare_node and not needs_every_node(system, system.views(self._end_of_walk))
 
-    def _fail_over(self, known_groups: Container[str], is_brief: bool) -> Stall | None:
+    def _fail_over(self, is_brief: bool) -> Stall | None:
         try:
             for _ in range(SETTLING_ROUNDS):
                 self._begin_round()
@@ -62,9 +73,9 @@ class FailoverPhase(Phase):
         survivors = tuple(node for node in self.ending.core if node != leader)
         ending = Ending(survivors, loses_messages=False)
         second = _PhaseWithoutLeader(self.system, self.walk.state, ending)
-        stall = second.run(known_groups, is_brief)
+        stall = second.run(self._known_failures, is_brief)
         self.walk.steps_taken += second.walk.steps_taken
-        self.has_replaced_leader = second.has_recovered
+        self.has_tested_failover = second.has_recovered or stall is not None
         if stall is None:
             return None
         # The first recovery precedes round 1, as the restarts of any phase do.

@@ -60,6 +60,8 @@ class Phase:
     """One recovery phase. Limits on timeouts and requests, and other properties, do not apply in it."""
 
     progress_class = Progress
+    #: The name of the phase in the text of a panic.
+    title = "recovery"
     #: The average number of steps for each node and round at which a storm of messages ends the phase.
     max_steps_per_node_round = 10
 
@@ -247,7 +249,7 @@ class Phase:
 
     def _panic_stall(self, view: Panicked) -> Stall:
         node = self._names([self.walk.last_actor])
-        text = f"{node} panics during recovery: {view.panic}{view.panic_details}"
+        text = f"{node} panics during {self.title}: {view.panic}{view.panic_details}"
         return self._result(SURVIVE, text, stall_group(panic_group(view.panic)))
 
     def _result(self, stage: str, text: str, group: str) -> Stall:
