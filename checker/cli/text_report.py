@@ -225,7 +225,8 @@ def _similar_findings(report: Report) -> dict[str, str]:
     similar: dict[str, str] = {}
     for group in report.exploration.hunt.groups:
         names = [name for name in group if name in shown]
-        similar |= dict.fromkeys(names[1:], names[0])
+        for name in names[1:]:
+            similar[name] = names[0]
     return similar
 
 

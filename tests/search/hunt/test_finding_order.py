@@ -7,8 +7,10 @@ from splitbrain import Implementation, Recovery, check, invariant, timeout
 from splitbrain.checks import hunt_findings, hunt_groups
 from splitbrain.checks.hunt_findings import Findings
 from splitbrain.checks.hunt_groups import grouped
+from splitbrain.cli.text_report import _similar_findings
 from splitbrain.properties.views.leaders import LeaderView
 from splitbrain.search.hunt.findings import Investigation
+from splitbrain.search.hunt_outcome import HuntOutcome
 
 
 @invariant
@@ -66,6 +68,12 @@ def test_accepting_one_finding_of_a_group_does_not_hide_another(command, tmp_pat
     assert command(*HUNT, "--findings", tmp_path, "--ci") == 12
     assert "'pear'" in command.out
     assert "'apple'" not in command.out
+
+
+def test_a_group_without_a_shown_result_is_skipped():
+    hunt = HuntOutcome(groups=(("a_witness",),))
+    report = SimpleNamespace(shown=[], exploration=SimpleNamespace(hunt=hunt))
+    assert _similar_findings(report) == {}
 
 
 def test_stalls_are_grouped_by_their_stage(monkeypatch):
