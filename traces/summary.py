@@ -9,7 +9,7 @@ from attrs import evolve, frozen
 from splitbrain.traces.comparison_text import both_outcomes
 from splitbrain.traces.plain import MODEL_ERROR
 from splitbrain.traces.scope import amount, listed
-from splitbrain.traces.story import Banner, Story
+from splitbrain.traces.story import Banner, Story, in_row
 from splitbrain.traces.trace import SURVIVE, ClientOperation, TableCell, TableRow
 
 #: The most characters that are shown of a history.
@@ -113,8 +113,8 @@ def step_lines(
     comparison = story.explanation.comparison
     differences = {d.step: d for d in story.explanation.differences if d.kind != "later"}
     for row in sorted(rows):
-        actor = next((cell for cell in story.cells if cell.row == row and cell.title), None)
-        event = "; ".join(banner.text for banner in story.banners if banner.row == row)
+        actor = next((cell for cell in in_row(story.cells, row) if cell.title), None)
+        event = "; ".join(banner.text for banner in in_row(story.banners, row))
         if actor:
             event = f"{actor.lane} {actor.title}"
             for way in story.flights:

@@ -14,7 +14,7 @@ from attrs import define, field
 
 from splitbrain.errors import ModelError
 from splitbrain.host.undo import on_exit, restoring, set_attribute
-from splitbrain.search.sources import is_users_module
+from splitbrain.search.sources import is_users_module, own_packages
 from splitbrain.semantics import invoke
 from splitbrain.semantics.links import unanswered_meetings
 from splitbrain.semantics.state import Action, ClusterState
@@ -121,8 +121,7 @@ def execute(system: System, call: Call, *, with_spans: bool = False) -> Executio
     """Make a call of a system's model under a tracer."""
     execution = Execution()
     # A user's model may be installed like a library.
-    packages = {cls.__module__.partition(".")[0] for cls in type(system.protocol).__mro__}
-    packages -= {"splitbrain", *sys.stdlib_module_names}
+    packages = own_packages(type(system.protocol))
 
     def is_of_model(module: str) -> bool:
         if module.startswith("splitbrain.models."):

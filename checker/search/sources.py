@@ -18,13 +18,18 @@ _MODELS = ("splitbrain.models", "splitbrain.properties")
 def model_files(model: type) -> dict[str, str]:
     """The files that a model may depend on, by module name: all loaded modules except the engine,
     the standard library and other libraries. Its own package counts wherever it is installed."""
-    packages = {cls.__module__.partition(".")[0] for cls in model.__mro__}
-    packages -= {"splitbrain", *sys.stdlib_module_names}
+    packages = own_packages(model)
     return {
         module: file
         for module, file in _loaded_files()
         if module.partition(".")[0] in packages or is_model_module(module, file)
     }
+
+
+def own_packages(model: type) -> set[str]:
+    """The packages of a model and its base classes, except splitbrain and the standard library."""
+    packages = {cls.__module__.partition(".")[0] for cls in model.__mro__}
+    return packages - {"splitbrain", *sys.stdlib_module_names}
 
 
 def is_model_module(module: str, file: str) -> bool:
