@@ -1,4 +1,4 @@
-"""A contract for import-linter, which is configured in setup.cfg."""
+"""A contract for import-linter, which is configured in .importlinter."""
 
 from graphlib import CycleError, TopologicalSorter
 
