@@ -19,16 +19,16 @@ if TYPE_CHECKING:
 
 #: Seconds between plain lines.
 PLAIN = 30.0
-#: Refreshes per second of the live line.
-LIVE = 10.0
+#: How often the live line is drawn.
+REFRESHES_PER_SECOND = 10.0
 #: Seconds of searching after which a hint is printed.
 HINT = 5.0
 #: The window over which the rate is measured.
 RATE_WINDOW_SECONDS = 10.0
-#: The sampling interval of the rate, in seconds.
-APART = 1.0
+#: The sampling interval of the rate.
+RATE_SAMPLE_SECONDS = 1.0
 #: A search alternates rapidly between these phases, so a change between them is not announced.
-SWIFT = ("searching", "filling tables")
+SEARCH_PHASES = ("searching", "filling tables")
 SPINNER_WIDTH = 2
 
 
@@ -65,7 +65,7 @@ class Ticker:
         #: A new installation compiles first, which says nothing about the size of the search.
         self._search_begun = self._begun
         self._counts = Counts()
-        self._phase = SWIFT[0]
+        self._phase = SEARCH_PHASES[0]
         self._depth = 0
         self._moments: deque[Moment] = deque()
 
@@ -83,7 +83,7 @@ class Ticker:
             self._live = Live(
                 console=self._console,
                 get_renderable=render,
-                refresh_per_second=LIVE,
+                refresh_per_second=REFRESHES_PER_SECOND,
                 transient=True,
             )
             self._live.start()
@@ -105,7 +105,7 @@ class Ticker:
         if changed and self._phase == COMPILING:
             self._search_begun += now - self._phase_begun
         self._phase = counts.phase
-        lasts = changed and counts.phase not in SWIFT
+        lasts = changed and counts.phase not in SEARCH_PHASES
         if changed:
             self._phase_begun = now
         if counts.depth != self._depth:
@@ -115,7 +115,7 @@ class Ticker:
         self._counts = counts
         if self._watch:
             self._watch(counts)
-        is_long = now - self._search_begun >= HINT and counts.phase in SWIFT
+        is_long = now - self._search_begun >= HINT and counts.phase in SEARCH_PHASES
         if self._hint and is_long:
             advice = self._hint()
             self._hint = None
@@ -142,7 +142,7 @@ class Ticker:
         # The search has restarted on the table engine.
         if moments and counts.transitions < moments[-1].transitions:
             moments.clear()
-        if not moments or now - moments[-1].time >= APART:
+        if not moments or now - moments[-1].time >= RATE_SAMPLE_SECONDS:
             moments.append(Moment(now, counts.distinct, counts.transitions))
         while len(moments) > 1 and now - moments[1].time >= RATE_WINDOW_SECONDS:
             moments.popleft()
@@ -152,7 +152,7 @@ class Ticker:
         now = self._clock()
         counts = self._counts
         phase = self._phase
-        if phase not in SWIFT:
+        if phase not in SEARCH_PHASES:
             phase += _lasting(now - self._phase_begun)
         if self._phase == HUNTING:
             return [

@@ -8,7 +8,7 @@ from time import monotonic
 import click
 from attrs import define, field
 
-from splitbrain.cli.progress import LIVE, PLAIN
+from splitbrain.cli.progress import PLAIN, REFRESHES_PER_SECOND
 from splitbrain.traces.characters import printable
 
 
@@ -45,7 +45,7 @@ class Status:
         """Print the line if it is due."""
         now = monotonic()
         live = sys.stderr.isatty()
-        if now - self._last >= (1 / LIVE if live else PLAIN):
+        if now - self._last >= (1 / REFRESHES_PER_SECOND if live else PLAIN):
             self._last = now
             line = printable(f"{now - self._begun:.0f} s: {self.text}")
             width = get_terminal_size().columns - 1
