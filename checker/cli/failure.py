@@ -14,6 +14,7 @@ import click
 from splitbrain.errors import ModelError, SplitbrainError, UsageError
 from splitbrain.host.files import portable
 from splitbrain.loading.registry import blamed
+from splitbrain.spec.missing_imports import import_advice
 from splitbrain.traces.errors import TraceError
 
 INTERRUPTED = 130
@@ -108,7 +109,9 @@ def failure_of(error: BaseException) -> Failure:
         return Failure(OUT_OF_MEMORY, message, "check ulimit -v and other running processes")
     what = ": ".join(filter(None, [type(error).__name__, str(error)]))
     if place := blamed(error):
-        return Failure(ModelError.exit_code, f"{place}: the model raised {what}")
+        return Failure(
+            ModelError.exit_code, f"{place}: the model raised {what}{import_advice(error)}"
+        )
     hint = "run the command again with --debug, and report the output"
     return Failure(SplitbrainError.exit_code, what, hint)
 

@@ -42,6 +42,7 @@ from splitbrain.implementation.node import (
 from splitbrain.implementation.outbox import Outbox, Snapshot
 from splitbrain.implementation.runtime import Runtime
 from splitbrain.implementation.views import NEW_FIELD_ADVICE, ViewBuilder, json_fields, view_fields
+from splitbrain.spec.missing_imports import import_advice
 from splitbrain.spec.values import Id, is_record
 
 #: How many levels of attributes are searched for the one that is not deterministic.
@@ -82,7 +83,7 @@ class ObjectRuntime(Runtime):
         return CallError(
             self.declarations.location,
             f"{self.missing_key_reason}. Replace it, list it in `ignore` if it is not state, or use"
-            " --search hunt, which reads no attributes",
+            " check --search hunt, which reads no attributes",
         )
 
     def nondeterminism_advice(self, setup: ClusterSetup, id: Id, history: InputHistory) -> str:
@@ -327,7 +328,7 @@ class _ObjectNode:
             return PanicError(location, problem, f"{os.path.basename(location)}: {exception}")
         if isinstance(error, TypeError) and "View.__init__() got an unexpected" in exception:
             problem += f": {NEW_FIELD_ADVICE}"
-        return CallError(location, problem)
+        return CallError(location, problem + import_advice(error))
 
 
 def _split_at_restarts(inputs: Sequence[Input]) -> list[list[Input]]:

@@ -8,6 +8,7 @@ import attrs
 
 from splitbrain.errors import ModelError, UsageError
 from splitbrain.spec.knobs import check_value, knobs_of
+from splitbrain.spec.missing_imports import import_advice
 from splitbrain.spec.options import MODEL_OPTION, Option, option_of
 from splitbrain.spec.protocol import BOUND, Protocol
 
@@ -36,7 +37,9 @@ def parameter_types(adapter: type, error_prefix: str) -> dict[str, Any]:
     try:
         hints = get_type_hints(adapter, include_extras=True)
     except (NameError, AttributeError, SyntaxError, TypeError) as error:
-        raise ModelError(f"{error_prefix}: cannot resolve an annotation: {error}") from error
+        raise ModelError(
+            f"{error_prefix}: cannot resolve an annotation: {error}{import_advice(error)}"
+        ) from error
     # An adapter may annotate a member of our base classes, such as `reply_timeout`.
     base_members: set[str] = set()
     for cls in adapter.__mro__:

@@ -30,6 +30,7 @@ from splitbrain.loading.scope import has_fixed_processes
 from splitbrain.loading.source_import import OLD_PACKAGES, install_finder
 from splitbrain.spec.knobs import Knob, check_value, knobs_of, parse_value
 from splitbrain.spec.locations import class_location, has_location
+from splitbrain.spec.missing_imports import import_advice
 from splitbrain.spec.options import options_of
 from splitbrain.spec.protocol import LATER_METHODS, Protocol, declared_handlers, handlers
 from splitbrain.spec.signatures import check_signatures
@@ -161,7 +162,7 @@ def _load(entry: EntryPoint) -> Model:
     except Exception as error:
         raise ModelError(
             f"the installed model {entry.name} ({entry.value}) cannot be loaded:"
-            f" {type(error).__name__}: {error}"
+            f" {type(error).__name__}: {error}{import_advice(error)}"
         ) from error
 
 
@@ -437,7 +438,7 @@ def _module(path: Path) -> ModuleType:
         placed = has_location(str(error))
         raise ModelError(str(error) if placed else f"{_place_in(path, error)}: {error}") from error
     except (Exception, SystemExit) as error:
-        what = f"{type(error).__name__}: {error}"
+        what = f"{type(error).__name__}: {error}{import_advice(error)}"
         raise ModelError(f"{_place_in(path, error)}: the file cannot be loaded: {what}") from error
     if old := re.search(rf"^(?:from|import) ({'|'.join(OLD_PACKAGES)})\b".encode(), text, re.M):
         from splitbrain.compat.modules import print_import_notice

@@ -20,6 +20,7 @@ from splitbrain.loading import registry
 from splitbrain.loading.lock_files import guarding
 from splitbrain.loading.offline import Refused
 from splitbrain.spec.locations import has_location
+from splitbrain.spec.missing_imports import import_advice
 from splitbrain.spec.values import field_problem
 
 
@@ -119,7 +120,9 @@ class Resumed:
             return f"{error.filename}:{error.lineno or 1}: {error.msg}"
         text = str(error)
         if not isinstance(error, ModelError):
-            text = f"the file cannot be loaded: {type(error).__name__}: {text}"
+            text = (
+                f"the file cannot be loaded: {type(error).__name__}: {text}{import_advice(error)}"
+            )
         return text if has_location(text) else f"{self._path}:{line}: {text}"
 
 

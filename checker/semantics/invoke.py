@@ -16,6 +16,7 @@ from splitbrain.errors import CallError, ModelError, is_engine
 from splitbrain.semantics.storage import memory, stuck, written
 from splitbrain.semantics.watchdog import calls_model
 from splitbrain.spec.added_fields import extended
+from splitbrain.spec.missing_imports import import_advice
 from splitbrain.spec.protocol import Envelope, Handler, Outcome, Protocol, Send
 from splitbrain.spec.signatures import takes_sender
 from splitbrain.spec.values import Id, Interned, Parts, held, order_key, same
@@ -127,6 +128,8 @@ def raised(
 
 
 def _fix_for(error: BaseException) -> str:
+    if advice := import_advice(error):
+        return advice
     if isinstance(error, AttributeError) and isinstance(error.obj, Protocol):
         return ": a model has its parameters, self.nodes, self.processes() and self.others(s)"
     return next((f": {fix}" for text, fix in _FIXES.items() if text in repr(error)), "")

@@ -13,6 +13,7 @@ import attrs
 
 from splitbrain.errors import ModelError, UsageError, did_you_mean
 from splitbrain.spec.locations import class_location
+from splitbrain.spec.missing_imports import import_advice
 from splitbrain.spec.protocol import BODY, BOUND, SETTING, AtLeast, Protocol
 
 
@@ -83,6 +84,7 @@ def _knobs_of(protocol: type[Protocol]) -> tuple[Knob, ...]:
     except NameError as error:
         raise ModelError(
             f"{class_location(protocol)}: cannot resolve the type of a parameter: {error}"
+            + import_advice(error)
         ) from error
     # A model that overrides `nodes` usually omits `AtLeast`.
     least = {"nodes": 1}
