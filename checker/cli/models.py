@@ -1,5 +1,6 @@
 """`splitbrain models` and `splitbrain show`: list and describe models."""
 
+import shlex
 from typing import Any
 
 import attrs
@@ -23,11 +24,12 @@ from splitbrain.loading.events import describe_events
 from splitbrain.loading.registry import Model, find, installed
 from splitbrain.loading.scope import has_fixed_processes
 from splitbrain.spec.default_properties import default_properties
-from splitbrain.spec.knobs import value_text
+from splitbrain.spec.knobs import Knob, value_text
 from splitbrain.spec.properties import Property, bounds_of
 from splitbrain.spec.protocol import Protocol
 from splitbrain.spec.subject import subject_of
 from splitbrain.traces.console import open_console
+from splitbrain.traces.scope import counted
 
 #: The heading for each role of a parameter.
 ROLES = {
@@ -37,6 +39,8 @@ ROLES = {
 }
 #: The least width of a column of descriptions.
 _NARROWEST = 40
+#: The most names in a row of the summary.
+_SUMMARY_NAMES = 5
 
 
 @attrs.define
@@ -105,7 +109,12 @@ def show(model: str, as_json: bool) -> int:
     properties = select_properties(protocol, (), "all")
     console = open_console()
     console.print(f"[bold]{escape(found.name)}[/]\n")
-    console.print(Markdown(found.story))
+    first_paragraph, _, description = found.story.partition("\n\n")
+    console.print(Markdown(first_paragraph))
+    _summary(console, found, protocol, properties)
+    if description:
+        console.print("\n[bold]Description[/]")
+        console.print(Markdown(description))
     _knobs(console, found, protocol)
     environment = change_environment(found.protocol.environment, {})
     console.print("\n[bold]Default scope[/]")
@@ -171,14 +180,43 @@ def _described(model: Model) -> dict[str, Any]:
     }
 
 
+def _summary(
+    console: Console, model: Model, protocol: Protocol, properties: tuple[Property, ...]
+) -> None:
+    defaults = default_properties(protocol)
+    table = _Definitions()
+    table.add_row("  checks", _first_names([prop.name for prop in defaults]))
+    if optional := [prop.name for prop in properties if prop not in defaults]:
+        table.add_row("  can also check", _first_names(optional))
+    knobs = _settable_knobs(model, protocol)
+    table.add_row("  parameters", _first_names([knob.setting or knob.name for knob in knobs]))
+    if model.catalogue is not None:
+        catalogue = read(model)
+        bugs = counted(len(catalogue.bugs), "bugs")
+        scopes = counted(len(catalogue.scopes), "scopes")
+        table.add_row("  catalogue", f"{bugs}, {scopes}")
+    console.print("\n[bold]Summary[/]")
+    console.print(table)
+    console.print(f"  try: splitbrain check {escape(shlex.quote(model.name))}", soft_wrap=True)
+
+
+def _first_names(names: list[str]) -> str:
+    text = escape(", ".join(names[:_SUMMARY_NAMES]))
+    if len(names) > _SUMMARY_NAMES:
+        text += f" and {len(names) - _SUMMARY_NAMES} more"
+    return text or "none"
+
+
+def _settable_knobs(model: Model, protocol: Protocol) -> list[Knob]:
+    if has_fixed_processes(protocol):
+        return [knob for knob in model.knobs() if knob.name != "nodes"]
+    return list(model.knobs())
+
+
 def _knobs(console: Console, model: Model, protocol: Protocol) -> None:
     options = subject_of(protocol).hunt_options(())
     for role, heading in ROLES.items():
-        knobs = [
-            knob
-            for knob in model.knobs()
-            if knob.role == role and not (knob.name == "nodes" and has_fixed_processes(protocol))
-        ]
+        knobs = [knob for knob in _settable_knobs(model, protocol) if knob.role == role]
         if not knobs:
             continue
         console.print(f"\n[bold]{heading}[/]  (--set NAME=VALUE; the default is in bold)")

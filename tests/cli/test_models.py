@@ -91,3 +91,17 @@ def test_a_long_property_name_is_shown_whole(command: Command, monkeypatch) -> N
     monkeypatch.setenv("COLUMNS", "80")
     assert command("show", "raft") == 0
     assert "  a_working_leader_is_not_deposed  " in command.out
+
+
+def test_show_begins_with_a_summary(command: Command, tmp_path: Path) -> None:
+    ring = write_model(tmp_path)
+    write_catalogue(tmp_path)
+    assert command("show", ring) == 0
+    lines = [" ".join(line.split()) for line in command.out.splitlines()]
+    assert lines[4:9] == [
+        "Summary",
+        "checks one_leader",
+        "can also check terms_never_fall, a_leader_is_elected",
+        "parameters nodes, keep, start, rounds",
+        "catalogue 1 bug, 1 scope",
+    ]
