@@ -100,7 +100,11 @@ def _large_search(task: Task, begun: float, either: bool) -> SearchResult:
         found, waited = search_and_optimise(task, _tables)
         spent -= waited
         compiling += waited
-    except TableLimitError:
+    except TableLimitError as error:
+        if task.request.checkpoints:
+            raise TableLimitError(
+                f"{error}. The reference engine has no checkpoints: omit --checkpoint and --resume"
+            ) from error
         if not either:
             raise
         found = _reference(task)

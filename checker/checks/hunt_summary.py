@@ -172,11 +172,13 @@ class HuntSummary:
             )
         if any(finding.system and not finding.failure for finding in findings.values()):
             yield "traces were confirmed on long-lived nodes"
-        if self.lacked_time:
+        if self.lacked_time and self.plan.subject.can_export:
             yield (
                 "shortening ended early: to continue it, save the runs with --findings DIR and repeat"
                 " that command, which then spends its whole --time-limit on them"
             )
+        elif self.lacked_time:
+            yield "shortening ended early: for shorter traces, raise --time-limit"
         yield from self._notes_on_periodic_elections(findings)
         if self.mode.varies_scope:
             yield from self._notes_on_settings(findings)

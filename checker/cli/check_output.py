@@ -17,6 +17,7 @@ from splitbrain.cli.json_report import summary
 from splitbrain.cli.long_check import LongCheck
 from splitbrain.cli.output import print_json
 from splitbrain.cli.pictures import Pictures
+from splitbrain.cli.search_options import single_search_options
 from splitbrain.cli.selection import Selection
 from splitbrain.search.monitor import Verdict
 from splitbrain.search.sources import is_shipped
@@ -83,8 +84,18 @@ def _print_text(outcome: CheckOutcome, arguments: CheckArguments) -> None:
         print_verdict(report, selected, outcome.sweep)
         return
     look = _look(outcome, arguments)
-    click.echo("to search for the faults, sizes and bounds that break the model, add --deep")
+    _suggest_deep(outcome.plan)
     print_verdict(report, selected, outcome.sweep, look)
+
+
+def _suggest_deep(plan: Plan) -> None:
+    # A deep check refuses a property with an assumption, because it chooses those itself.
+    if any(prop.excuse for prop in plan.properties):
+        return
+    advice = "to search for the faults, sizes and bounds that break the model, add --deep"
+    if conflicts := single_search_options():
+        advice += f" and omit {', '.join(conflicts)}"
+    click.echo(advice)
 
 
 def _may_go_deeper(outcome: CheckOutcome) -> bool:
@@ -141,6 +152,8 @@ def _suggest_spill(plan: Plan, named: set[str], report: Report) -> None:
     stopped = report.exploration.stopped
     if not stopped or stopped.kind != "memory":
         return
+    # --spill turns the default reductions off.
+    plan = plan.searched(reduce_when_large=frozenset())
     if request.sharding and request.sharding.spill:
         click.echo("the model's tables cannot move to disk: raise --max-memory", err=True)
     elif not request.sharding and report.engine == "table" and is_allowed(plan, {*named, SPILL}):

@@ -16,6 +16,7 @@ from splitbrain.checks.summary import scope_line, unlisted_text
 from splitbrain.cli.check_arguments import CheckArguments
 from splitbrain.cli.output import print_json
 from splitbrain.cli.pictures import Pictures, has_diagram
+from splitbrain.cli.search_options import is_given, single_search_options
 from splitbrain.cli.selection import Selection
 from splitbrain.cli.status import Status
 from splitbrain.cli.table_parts import (
@@ -50,11 +51,6 @@ from splitbrain.traces.trace import Trace
 
 _CELLS = CELLS | {Grade.HOLDS: Text("holds", "green"), Grade.BUG: Text("violated", "bold red")}
 _COLOURS = {"passed": "green", "violated": "red", "error": "red"}
-#: The options that choose a single search, by the names of their parameters.
-_SINGLE_SEARCH_OPTIONS = (
-    "start", "search", "until", "seed", "walks", "states", "depth", "checkpoint", "checkpoint_every",
-    "resume", "spill", "cluster", "quiescent_faults", "require",
-)  # fmt: skip
 
 
 def check_deeply(arguments: CheckArguments, selected: Selection) -> int:
@@ -80,18 +76,10 @@ def check_deeply(arguments: CheckArguments, selected: Selection) -> int:
 
 def refuse_single_search() -> None:
     """Raise UsageError for an option of the current command that a deep check cannot follow."""
-    context = click.get_current_context()
-    for parameter in context.command.params:
-        if parameter.name in _SINGLE_SEARCH_OPTIONS and _is_given(parameter.name):
-            option = parameter.opts[0]
-            raise UsageError(
-                f"{option} cannot be combined with --deep, which chooses its own searches: omit one"
-            )
-
-
-def _is_given(name: str) -> bool:
-    source = click.get_current_context().get_parameter_source(name)
-    return source is not click.core.ParameterSource.DEFAULT
+    if options := single_search_options():
+        raise UsageError(
+            f"{options[0]} cannot be combined with --deep, which chooses its own searches: omit one"
+        )
 
 
 def space_of(arguments: CheckArguments, selected: Selection) -> Space:
@@ -113,7 +101,7 @@ def effort_for(arguments: CheckArguments) -> Effort:
     reductions = frozenset(() if given["reduce"] is False else REDUCTIONS)
     if given["symmetry"] is False:
         reductions -= {SYMMETRY}
-    if not _is_given("memory"):
+    if not is_given("memory"):
         memory = min(request.limits.memory or MAX_MEMORY_BYTES, MAX_MEMORY_BYTES)
         request = attrs.evolve(request, limits=attrs.evolve(request.limits, memory=memory))
     return effort_of(request, arguments.begun or monotonic(), reductions)

@@ -69,9 +69,12 @@ class LongCheck:
         if advice := self._model_advice():
             yield advice
         limits = attrs.evolve(self._plan.request.limits, states=None)
-        hunt = self._plan.searched(search="hunt", limits=limits)
+        hunt = self._plan.searched(search="hunt", limits=limits, reduce_when_large=frozenset())
         if report.kind.is_exhaustive and is_allowed(hunt, self._named):
-            yield "to search deeper: --search hunt (finds counterexamples, and never reports holds)"
+            option = "--search hunt"
+            if self._plan.request.limits.states is not None:
+                option += " without --max-states"
+            yield f"to search deeper: {option} (finds counterexamples, and never reports holds)"
 
     def _diagnosis(self, report: Report) -> Iterator[str]:
         # Only an incomplete search needs these imports.

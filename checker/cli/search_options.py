@@ -68,6 +68,11 @@ SEARCH_GROUPS = {
     ),
     "Limits": ("depth", "states", "seconds", "memory"),
 }
+#: The options that choose a single search, by the names of their parameters.
+_SINGLE_SEARCH_OPTIONS = (
+    "start", "search", "until", "seed", "walks", "states", "depth", "checkpoint", "checkpoint_every",
+    "resume", "spill", "cluster", "quiescent_faults", "require",
+)  # fmt: skip
 
 _OPTIONS = [
     click.option(
@@ -185,6 +190,9 @@ def take_request(options: dict[str, Any]) -> tuple[SearchRequest, set[str]]:
     excluded = {SYMMETRY} if given.get("symmetry") is False else set()
     if given.get("reduce") is False:
         named.add("--no-reduce")
+    # The text report also turns this on, and then it excludes no other option.
+    if given.get("reduce_when_large"):
+        named.add("--auto-reduce")
     for name in ("reduce", "reduce_when_large"):
         given[name] = frozenset(REDUCTIONS if given.get(name) else ()) - excluded
     limits.setdefault("walks", ENDLESS if given["search"] == "hunt" else DEFAULT_WALKS)
@@ -197,11 +205,20 @@ def take_request(options: dict[str, Any]) -> tuple[SearchRequest, set[str]]:
 
 def leaves_search_open() -> bool:
     """Whether the current command has no option that chooses the search, or that counts states."""
-    context = click.get_current_context()
-    return all(
-        context.get_parameter_source(name) is click.core.ParameterSource.DEFAULT
-        for name in ("search", "engine", "symmetry", "reduce", "depth", "states")
-    )
+    return not any(map(is_given, ("search", "engine", "symmetry", "reduce", "depth", "states")))
+
+
+def single_search_options() -> list[str]:
+    """The given options of the current command that a deep check cannot follow."""
+    parameters = click.get_current_context().command.params
+    flags = {parameter.name or "": parameter.opts[0] for parameter in parameters}
+    return [flags[name] for name in flags if name in _SINGLE_SEARCH_OPTIONS and is_given(name)]
+
+
+def is_given(name: str) -> bool:
+    """Whether the user has set this parameter of the current command."""
+    source = click.get_current_context().get_parameter_source(name)
+    return source is not click.core.ParameterSource.DEFAULT
 
 
 def _take(record: type[Any], options: dict[str, Any]) -> dict[str, Any]:

@@ -109,8 +109,8 @@ class DriverRuntime(Runtime):
         self.close()
         return _MissingKeyError(
             f"{self.declarations.location}: the driver's reply lacks `key`, so an exhaustive search"
-            " cannot recognise a state that it has visited: use --search hunt or --search random,"
-            " or add the key"
+            " cannot recognise a state that it has visited: use check --search hunt or"
+            " --search random, or add the key"
         )
 
     def nondeterminism_advice(self, setup: ClusterSetup, id: Id, history: InputHistory) -> str:

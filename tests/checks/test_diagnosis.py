@@ -149,6 +149,15 @@ def test_the_sample_names_the_varied_field_and_the_spent_budget():
     assert variety.costly_budgets() == ["crashes"]
 
 
+@pytest.mark.parametrize(("drops", "is_advised"), [(0, True), (1, False)])
+def test_a_set_network_is_advised_only_without_drops(drops, is_advised):
+    plan = plan_of(Election, drops=drops)
+    variety = Variety(plan)
+    variety.add(next(plan.system().initial_states()))
+    variety._with_copies = 1
+    assert ("--network set" in variety.describe()) == is_advised
+
+
 @pytest.mark.parametrize(("states", "hints"), [(100_000, 1), (1_000_000, 2)])
 def test_a_bounded_model_is_first_told_of_its_symmetry(monkeypatch, states, hints):
     monkeypatch.setattr(advisor, "TIME_SHARE", 1e9)

@@ -53,7 +53,9 @@ class Variety:
                 f"{self._spent[name] / self.states:.0%} have spent all of"
                 f" --{name.replace('_', '-')} {self._budgets[name]}, so a smaller budget helps."
             )
-        if self._with_copies >= _MIN_SHARE * self.states:
+        # A set network has no budgets for these.
+        may_use_set = self._budgets.keys().isdisjoint({"drops", "duplicates"})
+        if may_use_set and self._with_copies >= _MIN_SHARE * self.states:
             sentences.append("Most have copies of a message, of which --network set keeps one.")
         if len(sentences) == 1:
             sentences.append(_REMEDIES[ranked[0][0].kind])

@@ -96,6 +96,20 @@ def test_shortening_gets_a_fifth_of_the_time(monkeypatch):
     report = check(ballots.Ballot.model(), search="hunt", time_limit=100)
     assert clock.now - begun == 20
     assert any("shortening ended early" in note for note in report.report.notes)
+    assert any("--findings" in note for note in report.report.notes)
+
+
+def test_a_model_is_not_advised_to_save_findings(command, monkeypatch):
+    clock = Clock(monkeypatch)
+
+    def shorten_forever(investigation, must_stop):
+        while not must_stop():
+            clock.now += 1
+
+    monkeypatch.setattr(hunt_findings.Investigation, "shorten", shorten_forever)
+    command("check", "bully/leader-on-each-side", "--search=hunt", "--workers=1")
+    assert "shortening ended early" in command.out
+    assert "--findings" not in command.out
 
 
 def test_a_clean_hunt_passes_only_with_the_option(hunt, command):
