@@ -18,6 +18,7 @@ from splitbrain.audit.output_folder import OutputFolder
 from splitbrain.audit.projects import Project, Request, read_projects, summary
 from splitbrain.cli.audit_messages import with_known_messages
 from splitbrain.cli.audit_report import REPORTS, print_audit, print_list
+from splitbrain.cli.commands import Command
 from splitbrain.cli.failure import Failure
 from splitbrain.cli.options import table_options
 from splitbrain.cli.output import mask_errors
@@ -50,7 +51,16 @@ FAIL_ON = {
 }
 
 
-@click.command()
+@click.command(
+    cls=Command,
+    groups={
+        "Input": ("exclude", "render", "values", "settings", "isolated"),
+        "Search": ("list_only", "deep", "time_limit", "jobs", "no_cache"),
+        "Exit code": ("require", "fail_on", "baseline"),
+        "Output": ("form", "out", "verbose"),
+    },
+    common="--list --exclude --render --set --format --out --fail-on --verbose",
+)
 @click.argument("paths", nargs=-1, metavar="[PATH]...")
 @click.option(
     "--exclude",

@@ -44,7 +44,13 @@ if TYPE_CHECKING:
 Search = Callable[..., Report]
 
 
-@click.command("check", cls=Command, groups=GROUPS)
+@click.command(
+    "check",
+    cls=Command,
+    groups=GROUPS,
+    common="--nodes --set --config --deep --crashes --restarts --partitions --drops --property"
+    " --search --continue --time-limit --out --json --verbose",
+)
 @model_options
 @click.option(
     "--from",

@@ -34,7 +34,11 @@ from splitbrain.traces.schedule import Schedule, dump, load, read
 LOOPBACK = "127.0.0.1"
 
 
-@click.command(cls=Command, groups=GROUPS | {"Server": ("port", "no_browser")})
+@click.command(
+    cls=Command,
+    groups=GROUPS | {"Server": ("port", "no_browser")},
+    common="--nodes --set --crashes --restarts --partitions --port --no-browser",
+)
 @model_options
 @click.option(
     "--model",

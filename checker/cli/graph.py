@@ -23,6 +23,7 @@ from splitbrain.errors import UsageError
 from splitbrain.search.api import Limits
 from splitbrain.search.request import Engine
 from splitbrain.search.symmetry import Symmetry
+from splitbrain.semantics.system import System
 from splitbrain.semantics.watchdog import Watchdog
 from splitbrain.traces.files import write_whole
 from splitbrain.traces.scope import counted
@@ -35,7 +36,11 @@ LARGEST_PICTURE = 200
 LARGEST = 10_000
 
 
-@click.command(cls=Command, groups=GROUPS)
+@click.command(
+    cls=Command,
+    groups=GROUPS,
+    common="--out --nodes --set --crashes --partitions --depth --merge-by --max-states",
+)
 @model_options
 @click.option(
     "--out",
@@ -82,7 +87,9 @@ def graph(
     writable_place(out)
     plan = single_plan(choose(**options)).searched(symmetry=symmetry, limits=Limits(depth=depth))
     largest = max_states or (LARGEST_PICTURE if ending in PICTURES else LARGEST)
-    _refuse_larger(plan, largest if merge_by is None else max_states or LARGEST)
+    _refuse_larger(
+        plan, largest if merge_by is None else max_states or LARGEST, merges=merge_by is not None
+    )
     # Imported after the size check, because networkx is slow to load.
     from splitbrain.runs.graph_files import MOST_DETAILED, WRITERS
     from splitbrain.runs.merged_graph import merged_graph
@@ -110,7 +117,7 @@ def graph(
     return 0
 
 
-def _refuse_larger(plan: Plan, largest: int) -> None:
+def _refuse_larger(plan: Plan, largest: int, *, merges: bool) -> None:
     """Raise UsageError above `largest` states. Counting is much faster than building the graph."""
     system = plan.system()
     request = plan.request
@@ -126,13 +133,29 @@ def _refuse_larger(plan: Plan, largest: int) -> None:
             break
     if found.interrupted:
         raise KeyboardInterrupt
-    if found.counts.distinct > largest:
-        # Breadth-first search has completed all shallower levels.
-        fits = found.counts.depth - 1
-        less = f" limit the depth (--depth {fits} fits)," if fits > 0 else ""
+    if found.counts.distinct <= largest:
+        return
+    remedies = ["make the scope smaller"]
+    # Breadth-first search has completed all shallower levels.
+    fits = found.counts.depth - 1
+    if fits > 0:
+        remedies.append(f"limit the depth (--depth {fits} fits)")
+    # These two options exclude each other.
+    if not (merges or request.symmetry):
         if largest == LARGEST_PICTURE:
-            less += " merge states (--merge-by leads),"
-        raise UsageError(
-            f"the graph has more than {largest:,} states: make the scope smaller,{less} enable"
-            " symmetry reduction (--symmetry), or raise --max-states"
-        )
+            remedies.append("merge states (--merge-by leads)")
+        if _has_symmetry(system):
+            remedies.append("enable symmetry reduction (--symmetry)")
+    raise UsageError(
+        f"the graph has more than {largest:,} states: {', '.join(remedies)}, or raise --max-states"
+    )
+
+
+def _has_symmetry(system: System) -> bool:
+    """Whether --symmetry would be accepted, and has nodes to permute."""
+    try:
+        Symmetry(system)
+    except Exception:
+        # A plain graph does not need a valid `symmetric()`.
+        return False
+    return any(len(group) > 1 for group in system.protocol.symmetric())

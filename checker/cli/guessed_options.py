@@ -1,5 +1,6 @@
-"""Recognises an unknown option that is a parameter of the model, or a value of another option."""
+"""Recognises an unknown option that is a parameter, a value of an option, or from another tool."""
 
+import re
 import shlex
 import sys
 from collections.abc import Sequence
@@ -10,10 +11,22 @@ from typing import get_args
 import attrs
 import click
 
+from splitbrain.cli.foreign_options import EQUIVALENTS, Equivalent
 from splitbrain.errors import SplitbrainError
 from splitbrain.loading.registry import find
 from splitbrain.semantics.environment import CUTS, Environment
 from splitbrain.spec.knobs import Knob
+
+
+def typed_option(ctx: click.Context, reported: str, args: Sequence[str]) -> str:
+    """Return the unknown option as typed. Of TLC's `-workers`, Click reports only `-w`."""
+    if reported.startswith("--"):
+        return reported
+    known_letters = "".join(flag[1] for flag in _flags(ctx) if len(flag) == 2)
+    for arg in args:
+        if arg.startswith("-") and arg[1:].lstrip(known_letters).startswith(reported[1:]):
+            return arg.partition("=")[0]
+    return reported
 
 
 def intended_option(ctx: click.Context, unknown: str, args: Sequence[str]) -> str:
@@ -22,9 +35,31 @@ def intended_option(ctx: click.Context, unknown: str, args: Sequence[str]) -> st
     options = {option.name: option for option in ctx.command.params}
     if "settings" in options and (knob := _parameter(ctx, name, args)):
         return f"--set {knob.name}={_value(knob, unknown, args)}"
-    return " or ".join(
-        f"{option.opts[0]} {name}" for option in options.values() if name in _choices(option)
-    )
+    flag = "--" + name.lower().replace("_", "-")
+    if flag in _flags(ctx):
+        return flag
+    forms = [f"{option.opts[0]} {name}" for option in options.values() if name in _choices(option)]
+    return " or ".join(forms or _equivalents(ctx, name))
+
+
+def _flags(ctx: click.Context) -> set[str]:
+    options = [p for p in ctx.command.get_params(ctx) if isinstance(p, click.Option)]
+    return {flag for option in options for flag in (*option.opts, *option.secondary_opts)}
+
+
+def _equivalents(ctx: click.Context, name: str) -> list[str]:
+    # SPIN has compiler switches such as -DBITSTATE. A value may be attached, as in -m100 or -Xmx4g.
+    bare_name = re.sub(r"^D(?=[A-Z])|\d+[a-zA-Z]?$", "", name)
+    guess = bare_name.lower().replace("_", "-")
+    matches = [each for each in EQUIVALENTS if guess in each.guesses.split()]
+    return [each.form for each in matches if _applies(ctx, each)]
+
+
+def _applies(ctx: click.Context, equivalent: Equivalent) -> bool:
+    if equivalent.commands and ctx.command.name not in equivalent.commands:
+        return False
+    first_word = equivalent.form.split()[0]
+    return not first_word.startswith("--") or first_word in _flags(ctx)
 
 
 def _choices(option: click.Parameter) -> Sequence[str]:

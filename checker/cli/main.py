@@ -49,33 +49,50 @@ def cli(debug: bool) -> None:
 
 
 # The summaries are repeated here, so that `--help` imports no command.
-for name, place, summary in (
-    ("check", "check:check_command", "Check MODEL: every interleaving within the scope."),
-    ("audit", "audit:audit", "Find the clusters in files or folders, and check each."),
-    ("init", "init:init", "Write a commented splitbrain.toml from the files of FOLDER."),
-    ("sweep", "sweep:sweep", "Check MODEL over a grid of settings and sizes."),
-    ("prove", "prove:prove_command", "Prove an invariant for any number of nodes (experimental)."),
-    ("models", "models:models", "List the installed models."),
-    ("show", "models:show", "Describe MODEL: parameters, properties and bugs."),
-    ("bugs", "bugs:bugs", "List the catalogued bugs; `bugs show NAME` describes one."),
-    ("regress", "regress:regress", "Run catalogue rows, each with its control."),
-    ("explore", "explore:explore", "Step through MODEL, or a stored trace, in the browser."),
-    ("simulate", "simulate:simulate", "Print or draw one random run of MODEL."),
-    ("replay", "replay:replay", "Replay a stored TRACE and check its claim."),
-    ("validate", "validate:validate_command", "Decide whether recorded events are a run of MODEL."),
-    ("reproduce", "reproduce:reproduce", "Reproduce a counterexample on real servers."),
-    ("graph", "graph:graph", "Draw the state graph of MODEL, or write it for other tools."),
-    ("new", "new:new", "Write a small model or adapter, and its test."),
-    ("lint", "lint:lint", "Report likely mistakes in the models in FILE."),
-    ("warmup", "warmup:warmup", "Compile the search kernels and print their location."),
-):
-    cli.add_later(name, f"splitbrain.cli.{place}", summary)
-cli.add_later(
-    "bless",
-    "splitbrain.cli.regress:bless",
-    "Rewrite the catalogue's numbers and stored traces.",
-    apart="For authors of catalogues",
-)
+_COMMANDS = {
+    "Check a model or code": (
+        ("check", "check:check_command", "Check MODEL: every interleaving within the scope."),
+        ("sweep", "sweep:sweep", "Check MODEL over a grid of settings and sizes."),
+        (
+            "prove",
+            "prove:prove_command",
+            "Prove an invariant for any number of nodes (experimental).",
+        ),
+        (
+            "validate",
+            "validate:validate_command",
+            "Decide whether recorded events are a run of MODEL.",
+        ),
+    ),
+    "Check a cluster": (
+        ("audit", "audit:audit", "Find the clusters in files or folders, and check each."),
+        ("init", "init:init", "Write a commented splitbrain.toml from the files of FOLDER."),
+        ("reproduce", "reproduce:reproduce", "Reproduce a counterexample on real servers."),
+    ),
+    "Look up models and bugs": (
+        ("models", "models:models", "List the installed models."),
+        ("show", "models:show", "Describe MODEL: parameters, properties and bugs."),
+        ("bugs", "bugs:bugs", "List the catalogued bugs; `bugs show NAME` describes one."),
+    ),
+    "Examine runs": (
+        ("explore", "explore:explore", "Step through MODEL, or a stored trace, in the browser."),
+        ("simulate", "simulate:simulate", "Print or draw one random run of MODEL."),
+        ("replay", "replay:replay", "Replay a stored TRACE and check its claim."),
+        ("graph", "graph:graph", "Draw the state graph of MODEL, or write it for other tools."),
+    ),
+    "Write a model": (
+        ("new", "new:new", "Write a small model or adapter, and its test."),
+        ("lint", "lint:lint", "Report likely mistakes in the models in FILE."),
+    ),
+    "Maintain catalogues and caches": (
+        ("regress", "regress:regress", "Run catalogue rows, each with its control."),
+        ("bless", "regress:bless", "Rewrite the catalogue's numbers and stored traces."),
+        ("warmup", "warmup:warmup", "Compile the search kernels and print their location."),
+    ),
+}
+for heading, commands in _COMMANDS.items():
+    for name, place, summary in commands:
+        cli.add_later(name, f"splitbrain.cli.{place}", summary, heading)
 
 
 def main() -> None:

@@ -42,6 +42,7 @@ def _budget_options(function: F) -> F:
 @click.command(
     "prove",
     cls=Command,
+    common="--property --set --proof --time-limit --out --json",
     groups={
         "Claim": ("name", "settings", "storage"),
         "Proof": ("proof", "infer", "seed", "seconds"),

@@ -23,7 +23,11 @@ from splitbrain.traces.scope import counted
 from splitbrain.traces.text import whole_trace
 
 
-@click.command(cls=Command, groups=GROUPS | {"Run": ("steps",)})
+@click.command(
+    cls=Command,
+    groups=GROUPS | {"Run": ("steps",)},
+    common="--nodes --set --crashes --restarts --partitions --seed --steps --out --json",
+)
 @model_options
 @click.option("--seed", type=int, default=0, metavar="N", help="Selects the run.  [default: 0]")
 @click.option(

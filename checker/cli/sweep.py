@@ -57,7 +57,11 @@ _WRITERS: dict[str, Callable[[int, Grid], str]] = {
 }
 
 
-@click.command(cls=Command, groups={"Grid": ("over",), **GROUPS})
+@click.command(
+    cls=Command,
+    groups={"Grid": ("over",), **GROUPS},
+    common="--over --nodes --set --crashes --restarts --partitions --property --time-limit --out",
+)
 @click.option(
     "--over",
     multiple=True,

@@ -32,7 +32,12 @@ MOST_LISTED = 20
 _UNUSED: dict[str, Any] = {"config": (), "properties": (), "all_properties": False}
 
 
-@click.command("validate", cls=Command, groups=GROUPS)
+@click.command(
+    "validate",
+    cls=Command,
+    groups=GROUPS,
+    common="--nodes --set --crashes --restarts --partitions --gaps --time-limit --out --json",
+)
 @model_options
 @click.argument("logs", metavar="LOG...", nargs=-1, required=True, type=click.Path())
 @click.option("--gaps", is_flag=True, help="Allow unobserved steps to change what the log records.")

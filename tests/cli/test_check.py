@@ -503,32 +503,17 @@ def test_version_and_help(command: Command) -> None:
     assert command("--version") == 0
     assert version("splitbrain") in command.out
     assert command("--help") == 0
-    commands, rest = command.out.split("Commands:")[1].split("For authors of catalogues:")
-    listed = [line.split()[0] for line in commands.strip().splitlines()]
+    commands = command.out.split("Check a model or code:")[1]
+    listed = [line.split()[0] for line in commands.splitlines() if line.startswith("  ")]
     assert listed == [
-        *[
-            "check",
-            "audit",
-            "init",
-            "sweep",
-            "prove",
-            "models",
-            "show",
-            "bugs",
-            "regress",
-            "explore",
-            "simulate",
-            "replay",
-            "validate",
-            "reproduce",
-            "graph",
-            "new",
-            "lint",
-            "warmup",
-        ]
+        *("check", "sweep", "prove", "validate"),
+        *("audit", "init", "reproduce"),
+        *("models", "show", "bugs"),
+        *("explore", "simulate", "replay", "graph"),
+        *("new", "lint"),
+        *("regress", "bless", "warmup"),
     ]
-    assert rest.split()[0] == "bless"
-    for name in (*listed, "bless"):
+    for name in listed:
         assert command(name, "-h") == 0
         assert command.out.startswith(f"Usage: splitbrain {name}")
 

@@ -3,9 +3,12 @@
 import click
 import pytest
 
+from splitbrain.cli.foreign_options import EQUIVALENTS
+from splitbrain.cli.guessed_commands import COMMAND_GUESSES
 from splitbrain.cli.main import cli
 from splitbrain.cli.nearby_bugs import nearby_bugs
 from splitbrain.cli.options import choose
+from tests.compatibility.interface import flags as all_flags
 
 
 @pytest.mark.parametrize(
@@ -22,11 +25,44 @@ from splitbrain.cli.options import choose
         ("check paxos --dfs", "write --search dfs"),
         ("check paxos --fifo", "write --network fifo"),
         ("check bully --proposers 2", "No such option"),
+        ("verify paxos", "write `splitbrain check MODEL`"),
+        ("help check", "write `splitbrain check --help`"),
+        ("help nothing", "write `splitbrain --help`"),
+        ("raft", "write `splitbrain check raft`"),
+        ("ring.py:Ring", "write `splitbrain check ring.py:Ring`"),
+        ("bug.trace", "write `splitbrain replay bug.trace`"),
+        ("-V", "write --version"),
+        ("-help", "no option -help: write --help"),
+        ("check paxos --invariant agreement", "write --property NAME"),
+        ("check paxos --graphviz", "write --out FILE.dot or `splitbrain graph"),
+        ("graph paxos --graphviz", "write --out FILE.dot\n"),
+        ("audit --graphviz", "No such option"),
+        ("check paxos -v -workers 4", "no option -workers: write --workers"),
+        ("check paxos --max_states=5", "write --max-states"),
+        ("check paxos -m100", "write --depth N"),
+        ("check paxos -DBITSTATE", "write --search hunt"),
+        ("check paxos --max-steps 5", "write --depth N\n"),
+        ("simulate paxos --max-steps 5", "write --steps N\n"),
+        ("regress -n 2", "write --jobs N\n"),
+        ("audit --junitxml=out.xml", "write --format junit\n"),
+        ("bugs show --format text", "write --json\n"),
+        ("models --invariant", "No such option"),
     ],
 )
 def test_a_guess_is_corrected(command, line, advice):
     assert command(*line.split()) == 2
     assert advice in command.err
+
+
+def test_advised_commands_exist(command):
+    for form in COMMAND_GUESSES:
+        assert command(*form.split(), "--help") == 0, form
+
+
+def test_advised_options_exist():
+    known = {"--help"}.union(*all_flags().values())
+    words = {word for each in EQUIVALENTS for word in each.form.split()}
+    assert {word for word in words if word.startswith("--") and "`" not in word} <= known
 
 
 def test_o_is_out_in_every_command(command, tmp_path):
