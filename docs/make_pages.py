@@ -247,9 +247,10 @@ def combinations(_: str) -> str:
 
 
 def source(path: str) -> str:
-    """Write the last class of a model file."""
+    """Write the last class of a model file, or all of the file for `PATH whole`."""
+    path, _, extent = path.partition(" ")
     program = (ROOT / path).read_text(encoding="utf-8")
-    body = program[program.rindex("\n@") :]
+    body = f"\n{program}" if extent == "whole" else program[program.rindex("\n@") :]
     return f"<!-- fmt:off -->\n```python{body}```\n<!-- fmt:on -->\n"
 
 
