@@ -1,11 +1,15 @@
 """The fault-free runs that the algorithm pages draw."""
 
+from pathlib import Path
+
 from splitbrain import Simulation
+from splitbrain.loading.registry import find
 from splitbrain.models.bully.model import Bully
 from splitbrain.models.paxos.model import Paxos
 from splitbrain.models.raft.model import Raft
 from splitbrain.models.two_phase_commit.model import TwoPhaseCommit, Yes
-from splitbrain.models.zab.model import Zab
+
+EXAMPLES = Path(__file__).parents[1] / "examples"
 
 
 def bully() -> Simulation:
@@ -45,10 +49,14 @@ def raft() -> Simulation:
 
 def zab() -> Simulation:
     """Two servers establish an epoch and commit one transaction."""
-    sim = Simulation(Zab(nodes=2, start="looking"), crashes=0, restarts=0)
-    sim.run_until_quiescent()
+    sim = Simulation(find(str(EXAMPLES / "zab.py")).protocol(nodes=2))
+    sim.step(process="n1", handler="look")
+    sim.step(process="n2", handler="look")
+    for handler in ("compare_votes", "lead", "synchronize"):
+        sim.step(handler=handler)
     sim.request("n2")
-    sim.run_until_quiescent()
+    for message in ("Proposal", "Ack", "Commit"):
+        sim.deliver(message)
     return sim
 
 
