@@ -100,13 +100,7 @@ def test_shortening_gets_a_fifth_of_the_time(monkeypatch):
 
 
 def test_a_model_is_not_advised_to_save_findings(command, monkeypatch):
-    clock = Clock(monkeypatch)
-
-    def shorten_forever(investigation, must_stop):
-        while not must_stop():
-            clock.now += 1
-
-    monkeypatch.setattr(hunt_findings.Investigation, "shorten", shorten_forever)
+    monkeypatch.setattr(hunt_findings.Findings, "lacked_time", True)
     command("check", "bully/leader-on-each-side", "--search=hunt", "--workers=1")
     assert "shortening ended early" in command.out
     assert "--findings" not in command.out
