@@ -22,7 +22,6 @@ from splitbrain.spec.events import (
 )
 from splitbrain.spec.fairness import strong, weak
 from splitbrain.spec.liveness import eventually, eventually_always, infinitely_often, leads_to
-from splitbrain.spec.missing_imports import ATTRS_NAMES as _ATTRS_NAMES
 from splitbrain.spec.options import option
 from splitbrain.spec.properties import (
     at_rest,
@@ -141,9 +140,6 @@ _LATER = {
 
 
 def __getattr__(name: str) -> Any:
-    if name in _ATTRS_NAMES:
-        # `from splitbrain import ...` would discard the message of an AttributeError.
-        raise ImportError(f"{name} is not part of splitbrain: write `from attrs import {name}`")
     if name not in _LATER:
         raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
     module, attribute = _LATER[name]

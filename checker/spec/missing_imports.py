@@ -1,5 +1,6 @@
 """Says which import a model lacks."""
 
+import re
 import sys
 
 #: Models use these beside splitbrain's names, so authors take them for ours.
@@ -10,6 +11,10 @@ _UNLISTED_EXPORTS = ("Contenders", "deep_check", "tolerates")
 
 def import_advice(error: BaseException) -> str:
     """Return a suffix for the message of an error that a known import fixes, or ""."""
+    if isinstance(error, ImportError) and error.name == "splitbrain":
+        match = re.match(r"cannot import name '(\w+)'", str(error))
+        if match and match[1] in ATTRS_NAMES:
+            return f": write `from attrs import {match[1]}`"
     # A variable that is read before its assignment raises a NameError too.
     if not isinstance(error, NameError) or "is not defined" not in str(error):
         return ""

@@ -25,9 +25,8 @@ def test_the_error_names_the_import(command, tmp_path, name, old, new, advice):
     assert f"`{advice}`" in command.out + command.err
 
 
-def test_a_plain_import_names_attrs():
-    with pytest.raises(ImportError, match="from attrs import define"):
-        from splitbrain import define  # noqa: F401
+def test_a_program_can_still_probe_for_a_name_of_attrs():
+    assert not hasattr(splitbrain, "frozen")
 
 
 @pytest.mark.parametrize("name", [*splitbrain._LATER, "tolerates"])
