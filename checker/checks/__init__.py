@@ -16,5 +16,18 @@ A `Plan` (`plan.py`) holds a model, its fault model, the properties and the opti
    into words.
 
 To add a kind of search, subclass `SearchKind`, and return it from `kind_of` in the planner. Other code
-reads the attributes of a kind, never its name.
+reads the attributes of a kind, never its name. Add that name to `Search` in `search/api.py`, from
+which the option is generated, and its exclusions to `combinations.py`.
+
+Before a search, `field_inference.py` guesses the fields that a property reads, and `shortcuts.py`
+tries cheaper ways to show that it holds. `refining.py` tests the initial states of a refinement.
+`compiling.py` decides when to optimise the kernels, and `fallback.py` does without them.
+
+In a hunt, `hunt_findings.py` divides the time for shortening, `hunt_groups.py` orders the findings,
+and `gate.py` decides `--ci`. `scout_workers.py` runs the hunt beside an exhaustive search.
+
+An exit code of 0 also rests on `report.py:merged` and `cli/pictures.py:exit_code`. That of a hunt
+rests on `hunt_summary.py`, `unevaluated.py`, `hunt_findings.py` and
+`implementation/adjusted_properties.py`, and in `search/hunt/` on `saved_runs.py`, `baseline.py` and
+`recovery/failover.py`.
 """

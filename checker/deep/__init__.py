@@ -11,4 +11,7 @@ In reading order:
    in rounds, which `ledger.py` runs. A round depends only on the counts of earlier ones, so the result
    is the same with any number of workers.
 5. `shrinking.py` turns a violation into a `Finding`, and `table.py` grades the rows and the check.
+
+To add a kind of fault, add a row to `faults.py`. A pass rests on `claim.py`, `excuses.py`,
+`spec/majority.py`, `shrinking.py:limit_of` and `ledger.py:add_failure`.
 """

@@ -1,1 +1,14 @@
-"""Runs of a model: recording, replay, stepping, and validation of logs."""
+"""Runs of a model: recording, replay, stepping, and validation of logs.
+
+- `recording.py` turns a run into a `Trace`.
+- `rerun.py` replays its events (`events.py`), and `claims.py` checks the claimed violation again. A
+  pass rests on that check and on `recording.py:replayed`.
+- `explanation.py` adds the final table and the marked steps. `conflict.py` evaluates the property
+  on edited views, and `needed_faults.py` repeats the run without each fault.
+- `comparison.py` takes the events on a control (`following.py`). It marks the last step at which
+  the control, taking over, still averts the violation.
+- `handler_calls.py` repeats one call under a tracer, which gives the lines that a step ran and the
+  condition that refused it.
+- `simulation.py` steps through a model, and `continuation.py` searches from the end of a run.
+- `saved_findings.py` reads and writes the folder of `--findings`.
+"""

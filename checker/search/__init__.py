@@ -18,4 +18,15 @@ verifies. `deferred/` is a further reduction with its own loop.
 
 **Walks** follow single runs, so they can find a violation but never show that a property holds.
 `walks.py` chooses steps uniformly, and `hunt/` by strategies. `shortening.py` reduces their runs.
+
+Further modules:
+
+- `portfolio.py` and `scout.py` hunt beside a breadth-first search.
+- `sleep_sets.py` is the partial-order reduction, and `shift_symmetry.py` that of epochs.
+- `lifting.py` turns a reduced run into a run of the model, and `fair_lassos.py` builds a lasso.
+- `failure.py` decides which exception of a model is reported, and `work.py` counts a search's work.
+
+"Holds" rests on `Exploration.complete` and `verified.py`, on `merged_views.py` and `references.py`
+in `semantics/`, and on `passes.py`, `shortcuts.py` and `confirmation/confirm.py` in `checks/`.
+There, `verdicts.py` and `vacuity.py` may withdraw it.
 """

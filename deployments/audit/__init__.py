@@ -1,1 +1,6 @@
-"""`splitbrain audit`: a verdict on every cluster of a tree, baselines, and the report formats."""
+"""`splitbrain audit`: a verdict on every cluster of a tree, baselines, and the report formats.
+
+`settings_file.py`, `projects.py` and `declarations.py` apply `splitbrain.toml`, and `rows.py`
+decides which files get a row. An exit code of 0 rests on `checking.py`, `projects.py`,
+`baseline.py`, `declarations.py` and `acceptance.py`.
+"""

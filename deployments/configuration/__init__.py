@@ -11,4 +11,8 @@ imports only those below it.
 - `formats`: a text to located settings
 
 The modules beside them hold the types that plug-ins use.
+
+`limits.py` bounds the work on one deployment, and `secrets.py` masks the results. Pasted output
+(`formats/pastes.py`) gives the present state of a cluster (`observations.py`, `symptoms.py`,
+`health.py`). `procedures.py` reads the steps that apply a fix to a running cluster.
 """

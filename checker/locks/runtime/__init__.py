@@ -1,4 +1,8 @@
-"""Runs ordinary Python code as a deterministic function of times and replies."""
+"""Runs ordinary Python code as a deterministic function of times and replies.
+
+`sandbox.py` lists the substitutes that `implementation/isolation.py` applies, and `libpq.py` leads
+native drivers to simulated sockets.
+"""
 
 from splitbrain.locks.extra import require
 
