@@ -33,36 +33,76 @@ def loop_free(sources: Iterable[bytes]) -> set[str] | None:
     for node in nodes:
         if isinstance(node, ast.FunctionDef):
             definitions[node.name].append(node)
+    looping = _looping_names(nodes, definitions)
+    # A property runs without a call, so the functions that use it are not known.
+    getters = (f for fs in definitions.values() for f in fs if "property" in _decorators(f))
+    if any(getter.name in looping for getter in getters):
+        return None
+    return definitions.keys() - looping
+
+
+def _looping_names(nodes: list[ast.AST], definitions: dict[str, list[ast.FunctionDef]]) -> set[str]:
+    """The names whose call may iterate, by itself or through the functions that it calls."""
     classes = [node for node in nodes if isinstance(node, ast.ClassDef)]
-    plain = [cls for cls in classes if cls.decorator_list and not cls.bases]
-    records = {cls.name for cls in plain} - {cls.name for cls in classes if cls not in plain}
-    imports = (n for n in nodes if isinstance(n, ast.ImportFrom) and _imports_views(n))
-    records |= {
-        alias.name for node in imports for alias in node.names if alias.name.endswith("View")
-    }
-    fields = {n.target for cls in plain for n in cls.body if isinstance(n, ast.AnnAssign)}
+    fields = _record_fields(classes)
+    known = {*definitions, *_record_names(nodes, classes), "others", "processes"}
     # A name that is also a variable or an import may be any function.
     rebound = {name for node in nodes if node not in fields for name in _bound_names(node)}
-    callees = {*definitions, *records, "others", "processes"}.union(*_BLIND.values()) - rebound
+    callees = known.union(*_BLIND.values()) - rebound
     # `to` iterates, which is harmless only if its result goes straight into an outcome.
-    outcomes = [
-        node for node in nodes if isinstance(node, ast.Call) and _is_call_of(node, "Outcome")
-    ]
-    harmless = {sends for outcome in outcomes for sends in outcome.args[1:2]}
+    harmless = _sends_of_outcomes(nodes)
+    # The inherited `others` calls `processes`, which a model may override.
     mentions: dict[str, set[str]] = defaultdict(set, others={"processes"})
-    members = (n for cls in classes for n in cls.body if not isinstance(n, ast.FunctionDef))
-    assigned = (node for member in members for node in ast.walk(member) if node not in fields)
-    looping = {name for node in assigned for name in _bound_names(node)}
+    looping = _class_attributes(classes, fields)
     for name, functions in definitions.items():
         for node in (node for function in functions for node in _behaviour(function)):
             if not _is_plain(node, callees) or (_is_call_of(node, "to") and node not in harmless):
                 looping.add(name)
             elif isinstance(node, ast.Call):
                 mentions[name].add(getattr(node.func, "id", "") or getattr(node.func, "attr", ""))
-    while more := {name for name in mentions.keys() - looping if mentions[name] & looping}:
-        looping |= more
-    getters = (f for fs in definitions.values() for f in fs if "property" in _decorators(f))
-    return None if any(f.name in looping for f in getters) else definitions.keys() - looping
+    return _with_callers(looping, mentions)
+
+
+def _is_record(cls: ast.ClassDef) -> bool:
+    """Whether a class only stores its arguments. A base class could add a constructor."""
+    return bool(cls.decorator_list) and not cls.bases
+
+
+def _record_fields(classes: list[ast.ClassDef]) -> set[ast.AST]:
+    """The nodes that name the fields of records. Unlike variables, they hide no function."""
+    members = (member for cls in classes if _is_record(cls) for member in cls.body)
+    return {member.target for member in members if isinstance(member, ast.AnnAssign)}
+
+
+def _record_names(nodes: list[ast.AST], classes: list[ast.ClassDef]) -> set[str]:
+    """The classes that are built without iterating: the model's records, and the shipped views."""
+    records = {cls.name for cls in classes if _is_record(cls)}
+    # A call may mean any class of that name.
+    records -= {cls.name for cls in classes if not _is_record(cls)}
+    imports = (node for node in nodes if isinstance(node, ast.ImportFrom) and _imports_views(node))
+    views = {alias.name for node in imports for alias in node.names if alias.name.endswith("View")}
+    return records | views
+
+
+def _sends_of_outcomes(nodes: list[ast.AST]) -> set[ast.AST]:
+    """The second positional argument of each call of `Outcome`."""
+    calls = (node for node in nodes if isinstance(node, ast.Call))
+    return {sends for call in calls if _is_call_of(call, "Outcome") for sends in call.args[1:2]}
+
+
+def _class_attributes(classes: list[ast.ClassDef], fields: set[ast.AST]) -> set[str]:
+    """The names that class bodies assign. Each may replace a method with any function."""
+    members = (n for cls in classes for n in cls.body if not isinstance(n, ast.FunctionDef))
+    assigned = (node for member in members for node in ast.walk(member) if node not in fields)
+    return {name for node in assigned for name in _bound_names(node)}
+
+
+def _with_callers(names: set[str], mentions: dict[str, set[str]]) -> set[str]:
+    """These names, and those of all functions that call one of them, directly or not."""
+    reached = set(names)
+    while callers := {name for name in mentions.keys() - reached if mentions[name] & reached}:
+        reached |= callers
+    return reached
 
 
 def _decorators(function: ast.FunctionDef) -> str:
