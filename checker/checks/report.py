@@ -13,7 +13,6 @@ from splitbrain.checks.vacuity import is_idle
 from splitbrain.errors import ModelError
 from splitbrain.loading.scope import faults, without_effect
 from splitbrain.search.api import Exploration
-from splitbrain.search.failure import NO_FAILURE
 from splitbrain.search.lasso import Lasso
 from splitbrain.search.livelock import COMING_TO_REST, Livelock
 from splitbrain.search.monitor import Verdict
@@ -261,54 +260,21 @@ def merged(
 ) -> Report:
     """The report on a plan whose properties these searches have divided. Their counts are added.
 
-    dropped, undecidable: why a reduction is not applied, and why a property cannot be decided.
+    Args:
+        dropped: Why each reduction is not applied.
+        undecidable: Why each property cannot be decided.
     """
-    explorations = [report.exploration for report in reports]
     last = reports[-1]
-    results = {
-        result.property: attrs.evolve(result, system=result.system or report.system)
-        if reports[1:]
-        else result
-        for report in reports
-        for result in report.results
-    }
-    reasons = [each.stopped for each in explorations if each.stopped]
-    if any(prop not in results for prop in plan.properties):
-        reasons.append(StopReason("violated") if last.verdict is Verdict.VIOLATED else reasons[-1])
-    # A search of reachable properties alone ends once they are decided.
-    stopped = next((reason for reason in reversed(reasons) if reason.kind != "decided"), None)
-    if stopped is None and len(reasons) == len(reports):
-        stopped = reasons[0]
-    every = [each.counts for each in explorations]
-    coverage = Counter[str]()
-    for counts in every:
-        coverage.update(counts.coverage)
-    exploration = attrs.evolve(
-        last.exploration,
-        counts=attrs.evolve(
-            every[-1],
-            distinct=sum(counts.distinct for counts in every),
-            transitions=sum(counts.transitions for counts in every),
-            depth=max(counts.depth for counts in every),
-            coverage=dict(coverage),
-        ),
-        stopped=stopped,
-        seconds=sum(each.seconds for each in explorations),
-        stored=last.exploration.stored if len(reports) == 1 else None,
-        livelock=next(filter(None, (each.livelock for each in explorations)), None),
-        walked={name: length for each in explorations for name, length in each.walked.items()},
-    )
+    stopped = _merged_stop_reason(plan, reports)
+    # A livelock is a run of the system whose search has found it.
     resting = next((report for report in reports if report.exploration.livelock), last)
-    unsearched = Result(NO_FAILURE, Verdict.UNDETERMINED, str(stopped), None)
-    ordered = [results.pop(p, attrs.evolve(unsearched, property=p)) for p in plan.properties]
-    ordered = [attrs.evolve(r, reason=undecidable.get(r.property.name, r.reason)) for r in ordered]
     strategy = last.plan.request.search if len(reports) == 1 else plan.request.search
     return attrs.evolve(
         last,
         plan=plan.searched(search=strategy, symmetry=any(r.plan.request.symmetry for r in reports)),
         system=resting.system,
-        exploration=exploration,
-        results=(*ordered, *results.values()),
+        exploration=_merged_exploration([report.exploration for report in reports], stopped),
+        results=_merged_results(plan, reports, stopped, undecidable),
         seconds=sum((report.seconds for report in reports), Seconds()),
         symmetry_checked=min(report.symmetry_checked for report in reports),
         limits=() if stopped else tuple(dict.fromkeys(name for r in reports for name in r.limits)),
@@ -316,6 +282,73 @@ def merged(
         dropped=dropped,
         kind=last.kind if len(reports) == 1 else kind_of(plan),
     )
+
+
+def _merged_stop_reason(plan: Plan, reports: Sequence[Report]) -> StopReason | None:
+    """Why the check as a whole is incomplete; None if it is complete."""
+    reasons = [report.exploration.stopped for report in reports if report.exploration.stopped]
+    searched = {result.property for report in reports for result in report.results}
+    if not searched.issuperset(plan.properties):
+        # A violation cancels the later searches, even if its own search was complete.
+        is_violated = reports[-1].verdict is Verdict.VIOLATED
+        reasons.append(StopReason("violated") if is_violated else reasons[-1])
+    for reason in reversed(reasons):
+        if reason.kind != "decided":
+            return reason
+    # A search of reachable properties alone ends once they are decided. That leaves the check
+    # complete if another search has visited all states.
+    return reasons[0] if len(reasons) == len(reports) else None
+
+
+def _merged_exploration(
+    explorations: Sequence[Exploration], stopped: StopReason | None
+) -> Exploration:
+    """The last exploration, with the counts, the time and the walks of all."""
+    last = explorations[-1]
+    every = [each.counts for each in explorations]
+    coverage = Counter[str]()
+    for counts in every:
+        # Unlike `+`, this keeps a count of zero.
+        coverage.update(counts.coverage)
+    return attrs.evolve(
+        last,
+        counts=attrs.evolve(
+            last.counts,
+            distinct=sum(counts.distinct for counts in every),
+            transitions=sum(counts.transitions for counts in every),
+            depth=max(counts.depth for counts in every),
+            coverage=dict(coverage),
+        ),
+        stopped=stopped,
+        seconds=sum(each.seconds for each in explorations),
+        stored=last.stored if len(explorations) == 1 else None,
+        livelock=next(filter(None, (each.livelock for each in explorations)), None),
+        walked={name: length for each in explorations for name, length in each.walked.items()},
+    )
+
+
+def _merged_results(
+    plan: Plan,
+    reports: Sequence[Report],
+    stopped: StopReason | None,
+    undecidable: Mapping[str, str],
+) -> tuple[Result, ...]:
+    """The latest result of each property: first those of the plan, in its order, then any others."""
+    results: dict[Property, Result] = {}
+    for report in reports:
+        for result in report.results:
+            if len(reports) > 1:
+                # The merged report has one system, but a run belongs to that of its own search.
+                result = attrs.evolve(result, system=result.system or report.system)
+            results[result.property] = result
+    planned = []
+    for prop in plan.properties:
+        # A property that no search has checked must prevent a pass.
+        unsearched = Result(prop, Verdict.UNDETERMINED, str(stopped), None)
+        result = results.pop(prop, unsearched)
+        reason = undecidable.get(result.property.name, result.reason)
+        planned.append(attrs.evolve(result, reason=reason))
+    return (*planned, *results.values())
 
 
 def allowed_faults(system: System) -> tuple[str, ...]:
