@@ -41,6 +41,20 @@ class Calibration(NamedTuple):
     complaints: tuple[str, ...]
 
 
+class _Observations(NamedTuple):
+    """The trial runs without faults, from which the durations are derived."""
+
+    #: For each contender, the run in which it is alone.
+    solos: list[Trial]
+    #: The indices of the contenders that acquire the lock when they are alone.
+    able: list[int]
+    is_session_lock: bool
+    #: The run in which all start at once.
+    together: Trial
+    #: The longest sleep of a waiting contender in that run.
+    longest_sleep_ms: int
+
+
 def calibrate(
     program: Program,
     nodes: int,
@@ -55,74 +69,132 @@ def calibrate(
     able = [index for index, solo in enumerate(solos) if solo.acquires(index)]
     complaints = tuple(dict.fromkeys(text for solo in solos for text in solo.complaints))
     is_session_lock = any(solos[index].state.contenders[index].lock_sessions for index in able)
-    seen_ms = {ms for index in able for ms in solos[index].leases_ms}
-    lease_ms = max(seen_ms, default=None)
-    origin = "seen by the store" if seen_ms else ""
-    if lease is not None:
+    lease_ms: int | None
+    if lease is None:
+        lease_ms, origin = _derived_lease(program, nodes, solos, able, is_session_lock)
+    else:
         lease_ms = to_ms(lease)
         origin = "given"
-    # With several durations, some belong to other data than the lock.
-    elif len(seen_ms) != 1 and (
-        measured_ms := _measured_lease_ms(program, nodes, able, is_session_lock)
-    ):
-        lease_ms = measured_ms
-        origin = "measured"
 
     together, longest_sleep_ms = _run_together(program, nodes, lease_ms or NEVER)
     if is_session_lock:
         # Other timers may divide the sleep between two polls, and no lease makes up for that.
         longest_sleep_ms = max(longest_sleep_ms, together.longest_poll_ms)
+    seen = _Observations(solos, able, is_session_lock, together, longest_sleep_ms)
+
+    # A lock that never expires still needs a time scale: one contender's share of the run.
     lease_ms = lease_ms or max(MIN_SCALE_MS, together.last_news_ms // nodes)
     grace_ms = lease_ms if grace is None else to_ms(grace)
-    # A waiter may need one poll to notice the last renewal, and another to notice the expiry.
-    delay_ms = 2 * longest_sleep_ms
-    if is_session_lock and takeover is None:
-        delay_ms = max(delay_ms, longest_sleep_ms + _reconnect_delay_ms(program, nodes, able[-1]))
-    if LONG_TRIALS.is_in(program.rules):
-        # A leader may keep the lock between its pieces of work.
-        delay_ms += together.longest_break_ms
-    takeover_ms = lease_ms + max(lease_ms, delay_ms)
-    if takeover is not None:
+    if takeover is None:
+        takeover_ms = _takeover_ms(program, nodes, seen, lease_ms)
+    else:
         takeover_ms = to_ms(takeover)
-    # After the last new step there is time for a long fault, and then for its consequences.
-    horizon_ms = together.last_news_ms + takeover_ms + max(takeover_ms, grace_ms) + lease_ms
-    if LONG_TRIALS.is_in(program.rules) and able:
-        horizon_ms += _time_to_fail_open_ms(program, nodes, able[-1])
+    horizon_ms = _horizon_ms(program, nodes, seen, lease_ms, grace_ms, takeover_ms)
     notice_ms = 0
     stop_ms = None
     if grace is None and is_session_lock:
+        # A holder needs time to notice the loss of its session and to stop. A run must outlast that.
         notice_ms = max(together.longest_round_ms, longest_sleep_ms)
         stop_ms = wind_down_ms(program, nodes, able[0], together)
         horizon_ms += max(notice_ms, stop_ms or 0)
     if seconds is not None:
         horizon_ms = to_ms(seconds)
-    never_held = tuple(
-        name
-        for name in initial_state(program, nodes).never_held
-        if all(trial.first_hold_ms.get(name, NEVER) >= horizon_ms for trial in (together, *solos))
-    )
     timing = Timing(lease_ms, grace_ms, takeover_ms, horizon_ms)
+
+    never_held = _never_held(program, nodes, seen, horizon_ms)
     habits = Habits()
     if LEARNED_HABITS.is_in(program.rules):
-        habits = learn_habits(program, nodes, able, timing, runs_once, expires=bool(origin))
-        contenders = [together.state.contenders[index] for index in able]
-        ended = [each.identity.name for each in contenders if each.status is ENDED]
-        # Without an expiry, there is no lease to compare with.
-        polls_rarely = bool(origin) and longest_sleep_ms >= lease_ms
-        leaves = not (habits.runs_once or set(ended).isdisjoint(together.state.never_held))
-        habits = habits._replace(
-            gives_up=habits.gives_up or leaves,
-            startup_ms={index: solos[index].first_call_ms for index in able},
-            acquisition_ms={index: solos[index].state.now_ms for index in able},
-            polls_rarely=polls_rarely,
-            holds_repeatedly=together.holds_again,
-            notice_ms=notice_ms,
-            wind_down_ms=stop_ms,
-            is_session_lock=is_session_lock,
-            # Only its own session can release a session's lock.
-            lacks_third=nodes == 2 and not is_session_lock,
-        )
+        habits = _retry_behaviour(program, nodes, seen, timing, runs_once, expires=bool(origin))
+        habits = habits._replace(notice_ms=notice_ms, wind_down_ms=stop_ms)
     return Calibration(timing, origin, never_held, habits, complaints)
+
+
+def _derived_lease(
+    program: Program, nodes: int, solos: list[Trial], able: list[int], is_session_lock: bool
+) -> tuple[int | None, str]:
+    """The lease in milliseconds and its origin; None and "" if the lock never expires."""
+    seen_ms = {ms for index in able for ms in solos[index].leases_ms}
+    # With several durations, some belong to other data than the lock. With none, the code itself
+    # may let the lock expire.
+    if len(seen_ms) != 1:
+        measured_ms = _measured_lease_ms(program, nodes, able, is_session_lock)
+        if measured_ms:
+            return measured_ms, "measured"
+    if seen_ms:
+        return max(seen_ms), "seen by the store"
+    return None, ""
+
+
+def _takeover_ms(program: Program, nodes: int, seen: _Observations, lease_ms: int) -> int:
+    """The time that a takeover may need: the lease, and then the delay of a waiter."""
+    # A waiter may need one poll to notice the last renewal, and another to notice the expiry.
+    delay_ms = 2 * seen.longest_sleep_ms
+    if seen.is_session_lock:
+        # A waiter that has lost its own session must first connect again.
+        reconnect_ms = _reconnect_delay_ms(program, nodes, seen.able[-1])
+        delay_ms = max(delay_ms, seen.longest_sleep_ms + reconnect_ms)
+    if LONG_TRIALS.is_in(program.rules):
+        # A leader may keep the lock between its pieces of work.
+        delay_ms += seen.together.longest_break_ms
+    return lease_ms + max(lease_ms, delay_ms)
+
+
+def _horizon_ms(
+    program: Program,
+    nodes: int,
+    seen: _Observations,
+    lease_ms: int,
+    grace_ms: int,
+    takeover_ms: int,
+) -> int:
+    """The time at which a run ends. A violation that comes later is missed."""
+    # After the last new step there is time for a long fault, and then for its consequences.
+    horizon_ms = seen.together.last_news_ms + takeover_ms + max(takeover_ms, grace_ms) + lease_ms
+    if LONG_TRIALS.is_in(program.rules) and seen.able:
+        # Code may work without the lock only after all its retries have failed.
+        horizon_ms += _time_to_fail_open_ms(program, nodes, seen.able[-1])
+    return horizon_ms
+
+
+def _never_held(
+    program: Program, nodes: int, seen: _Observations, horizon_ms: int
+) -> tuple[str, ...]:
+    """The contenders that hold the lock in no trial before the horizon, where a search ends."""
+    trials = (seen.together, *seen.solos)
+    return tuple(
+        name
+        for name in initial_state(program, nodes).never_held
+        if all(trial.first_hold_ms.get(name, NEVER) >= horizon_ms for trial in trials)
+    )
+
+
+def _retry_behaviour(
+    program: Program,
+    nodes: int,
+    seen: _Observations,
+    timing: Timing,
+    runs_once: bool | None,
+    *,
+    expires: bool,
+) -> Habits:
+    """The result of `learn_habits`, completed by what the runs without faults have shown."""
+    habits = learn_habits(program, nodes, seen.able, timing, runs_once, expires=expires)
+    state = seen.together.state
+    contenders = [state.contenders[index] for index in seen.able]
+    ended = {each.identity.name for each in contenders if each.status is ENDED}
+    # To end without ever holding the lock is to give up, unless the job is meant to run only once.
+    leaves = not habits.runs_once and not ended.isdisjoint(state.never_held)
+    return habits._replace(
+        gives_up=habits.gives_up or leaves,
+        startup_ms={index: seen.solos[index].first_call_ms for index in seen.able},
+        acquisition_ms={index: seen.solos[index].state.now_ms for index in seen.able},
+        # Without an expiry, there is no lease to compare with.
+        polls_rarely=expires and seen.longest_sleep_ms >= timing.lease_ms,
+        holds_repeatedly=seen.together.holds_again,
+        is_session_lock=seen.is_session_lock,
+        # Only its own session can release a session's lock.
+        lacks_third=nodes == 2 and not seen.is_session_lock,
+    )
 
 
 def _run_together(program: Program, nodes: int, lease_ms: int) -> tuple[Trial, int]:
