@@ -210,9 +210,9 @@ class Elasticsearch(Publisher[N]):
         """The criterion that precedes the lowest id: since 5.0 the highest state version
         (pull request 20384); from 1.4 to 2.x, whether a node has been in a cluster before
         (hasJoinedOnce)."""
-        if self.since("6.x"):
+        if self.elects_newest_state:
             return -version
-        return int(self.since("1.7") and version == 0)
+        return int(self.prefers_former_members and version == 0)
 
     @poll(
         reply=ping_response,
@@ -223,11 +223,11 @@ class Elasticsearch(Publisher[N]):
         """ZenDiscovery.findMaster and innerJoinCluster: ping, then join a master or become it."""
         candidates = self.candidates(s, replies)
         masters = {reply.master for reply in replies.values() if reply.master is not None}
-        if self.since("1.7"):
+        if self.ignores_self_as_master:
             # A node does not elect itself merely because others still report it as their master.
             masters.discard(s.id)
         count = len(candidates)
-        if not self.on(s).enough(count) and not (masters and self.since("1.7")):
+        if not self.on(s).enough(count) and not (masters and self.joins_master_without_quorum):
             return ()
         s = evolve(s, pinged=s.pinged + 1 if self.rounds else 0)
         target = min(masters) if masters else self.elect(candidates)
@@ -286,7 +286,7 @@ class Elasticsearch(Publisher[N]):
     def become_master(self, s: N, note: str) -> Outcome:
         """Publish a master's first state, with the nodes of its last state and those that joined."""
         s = self.begin_term(s)
-        known = s.cluster.nodes if self.since("1.7") else NOBODY
+        known = s.cluster.nodes if self.inherits_members else NOBODY
         return self.publish(s, known | s.joins | {s.id}, note=note)
 
     def begin_term(self, s: N) -> N:
@@ -310,7 +310,11 @@ class Elasticsearch(Publisher[N]):
 
     def with_nodes(self, s: N, nodes: frozenset[Id]) -> N:
         """The node with this list of nodes. Since 5.2 only a master removes one, by publishing."""
-        return s if self.since("6.x") else evolve(s, cluster=evolve(s.cluster, nodes=nodes))
+        return (
+            s
+            if self.only_master_removes_nodes
+            else evolve(s, cluster=evolve(s.cluster, nodes=nodes))
+        )
 
     def master_gone(self, s: N) -> Outcomes:
         """ZenDiscovery.handleMasterGone."""
@@ -341,13 +345,13 @@ class Elasticsearch(Publisher[N]):
         """NodesFaultDetection since 1.4: a ping from another master, max_pings_from_another_master
         times."""
         for id, peer in sorted(replies.items()):
-            if peer.leads and s.id in peer.nodes and self.since("1.7"):
+            if peer.leads and s.id in peer.nodes and self.detects_rival_pings:
                 return self.another_master(s, id, self.pinged_version(peer.version))
         return ()
 
     def pinged_version(self, version: int) -> int:
         """The state version in a master's ping: -1 before 5.6.10 and 6.3.0 (pull request 30810)."""
-        return version if self.since("6.x") else -1
+        return version if self.pings_carry_version else -1
 
     # -- disks and rollouts ----------------------------------------------------------------
 

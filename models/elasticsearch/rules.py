@@ -85,6 +85,46 @@ class Rules(Protocol[N]):
         not, a master that is cut off goes on confirming updates that nobody else will ever have."""
         return self.since("6.x")
 
+    @property
+    def prefers_former_members(self) -> bool:
+        """Whether a candidate that has been in a cluster precedes one that has not: since 1.4."""
+        return self.since("1.7")
+
+    @property
+    def ignores_self_as_master(self) -> bool:
+        """Whether a pinging node disregards replies that name it as their master."""
+        return self.since("1.7")
+
+    @property
+    def joins_master_without_quorum(self) -> bool:
+        """Whether a node joins a reported master even if too few nodes have answered its ping."""
+        return self.since("1.7")
+
+    @property
+    def inherits_members(self) -> bool:
+        """Whether a new master's first state keeps the nodes of its last state."""
+        return self.since("1.7")
+
+    @property
+    def detects_rival_pings(self) -> bool:
+        """Whether a master reacts to the pings of another master: since 1.4."""
+        return self.since("1.7")
+
+    @property
+    def elects_newest_state(self) -> bool:
+        """Whether the candidate with the highest state version is elected: since 5.0."""
+        return self.since("6.x")
+
+    @property
+    def only_master_removes_nodes(self) -> bool:
+        """Whether a list of nodes shrinks only through a published state: since 5.2."""
+        return self.since("6.x")
+
+    @property
+    def pings_carry_version(self) -> bool:
+        """Whether a master's ping has its state version: since 5.6.10 and 6.3.0."""
+        return self.since("6.x")
+
     def enough(self, count: int) -> bool:
         """ElectMasterService.hasEnoughMasterNodes."""
         return self.minimum_master_nodes < 1 or count >= self.minimum_master_nodes

@@ -91,6 +91,20 @@ def test_an_edit_with_the_same_transitions_outdates_no_checkpoint(model, release
     assert code.find_change({name: [released[::-1]]}) == protocol.__module__
 
 
+@pytest.mark.parametrize(
+    ("module", "released", "is_compatible"),
+    [
+        ("model", "11c457e87b198dda79d99a924bb6c100acba19479527ba13f581f262d773f055", True),
+        ("rules", "5db3c191bacad348570fe30a70e3507011c1e355433f2bc54b112ec90fda1c8f", True),
+        ("publishing", "f9132b824fe08bb87d050868a43f41a03c793e24cc4522ba4f7f6b9247228428", False),
+    ],
+)
+def test_only_the_corrected_module_of_zen_outdates_a_checkpoint(module, released, is_compatible):
+    code = ModelCode(find("elasticsearch").protocol)
+    change = code.find_change({f"splitbrain:splitbrain.models.elasticsearch.{module}": [released]})
+    assert (change is None) == is_compatible
+
+
 @pytest.mark.sampled(2)
 @pytest.mark.parametrize(
     ("release", "name", "model"),
