@@ -79,8 +79,11 @@ class ParameterError(UsageError, ModelError):
 class CallError(ModelError):
     """A model function raised an exception or returned an invalid value.
 
-    place: file and line. what: a description. call, arguments: the property or `MemoisedCall` that
-    failed, from which `splitbrain.search.failure` reconstructs the run.
+    Attributes:
+        place: File and line.
+        what: A description.
+        call, arguments: The property or `MemoisedCall` that failed, from which
+            `splitbrain.search.failure` reconstructs the run.
     """
 
     call: Any = None
@@ -99,7 +102,11 @@ class CallError(ModelError):
         self.what = what
 
     def copy(self, message: str = "") -> "CallError":
-        """A copy of this failure, not yet tied to a call. message: replaces the full text."""
+        """A copy of this failure, not yet tied to a call.
+
+        Args:
+            message: Replaces the full text.
+        """
         error = CallError(self.place, self.what)
         error.args = (message or str(self),)
         error.is_hang = self.is_hang

@@ -55,7 +55,11 @@ class Canvas:
         color: str = INK,
         bold: bool = False,
     ) -> float:
-        """Write wrapped text, and return its lower edge. box: left, top and width."""
+        """Write wrapped text, and return its lower edge.
+
+        Args:
+            box: Left, top and width.
+        """
         x, y, width = box
         for line in lettering.wrapped(text, width, size, bold=bold):
             self.labels.append(Label(role, line, x, y, width, size * LEADING, size, color, bold))

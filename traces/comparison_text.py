@@ -62,7 +62,11 @@ def both_outcomes(difference: Difference, comparison: Comparison | None) -> str:
 
 
 def findings(comparison: Comparison | None, violated: str) -> Iterator[str]:
-    """All that a comparison shows apart from the steps. violated: the name of the property."""
+    """All that a comparison shows apart from the steps.
+
+    Args:
+        violated: The name of the property.
+    """
     if comparison is None:
         return
     if comparison.failure:

@@ -61,7 +61,11 @@ _LINK_CROSS = 18.0
 
 
 def draw(trace: Trace, fold: bool = True) -> Picture:
-    """The picture of a trace. fold: as for `story`, and shorten it with `folding`."""
+    """The picture of a trace.
+
+    Args:
+        fold: As for `story`, and shorten it with `folding`.
+    """
     if trace.timeline:
         return draw_timeline(story(trace), trace.timeline)
     trace = with_roles(trace)
@@ -92,11 +96,12 @@ class Diagram:
 
 @define
 class _Artist(Canvas):
-    """Collects the parts of one picture. visible: the rows whose text and messages are drawn."""
+    """Collects the parts of one picture."""
 
     story: Story
     layout: Layout
     head: tuple[Label, ...]
+    #: The rows whose text and messages are drawn.
     visible: range
 
     def finish(self) -> Picture:

@@ -17,31 +17,31 @@ NETWORK = "(network)"
 
 @frozen
 class Event:
-    """A step, or the start of a lane, whose number is 0.
-
-    lanes: the one that acts, then the others that it changes. A fault of a message has none.
-    lines: its description, beginning with a title.
-    leads: the lane that acts is then a leader, or holds the lock.
-    is_violation: a counterexample ends with it. differs: its lines say what a control does instead.
-    """
+    """A step, or the start of a lane, whose number is 0."""
 
     number: int
     kind: str
+    #: The one that acts, then the others that it changes. A fault of a message has none.
     lanes: tuple[str, ...]
+    #: Its description, beginning with a title.
     lines: tuple[str, ...]
+    #: The lane that acts is then a leader, or holds the lock.
     leads: bool = False
     is_decisive: bool = False
+    #: A counterexample ends with it.
     is_violation: bool = False
+    #: Its lines say what a control does instead.
     differs: bool = False
 
 
 @frozen
 class Edge:
-    """`before` happens before `after`. subject: the message, or the lane that connects them."""
+    """`before` happens before `after`."""
 
     before: Event
     after: Event
     kind: Literal["process", "message", "read"]
+    #: The message, or the lane that connects them.
     subject: str
 
 

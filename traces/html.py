@@ -69,7 +69,11 @@ def templates(*packages: str) -> "Environment":
 def step_details(
     trace: Trace, lanes: tuple[str, ...], row: int, action: Action | None, fold: bool = False
 ) -> dict[str, Any]:
-    """A step and the state after it. fold: list apart the messages that no later step delivers."""
+    """A step and the state after it.
+
+    Args:
+        fold: List apart the messages that no later step delivers.
+    """
     state = trace.steps[row].state
     shown = _delivered_after(trace, row) if fold else state.copies
     processes = [_process(trace, lane, row) for lane in lanes]

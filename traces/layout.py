@@ -87,26 +87,26 @@ class Bar:
 
 @frozen
 class Layout:
-    """Positions in points.
-
-    channels: for each waiting flight (by its number) the number of its channel.
-    walls: gap between lanes -> x; ring: the height of the rings around those who break the
-        property; foot: the end of the lifelines.
-    bars: one for each link of the story; right: where their margin begins.
-    operations: a bar for each client operation, further right.
-    """
+    """Positions in points."""
 
     columns: dict[str, Column]
     rows: tuple[Row, ...]
     blocks: dict[tuple[str, int], tuple[TextLine, ...]]
     tags: dict[int, tuple[tuple[Banner, tuple[str, ...]], ...]]
+    #: For each waiting flight (by its number) the number of its channel.
     channels: dict[int, int]
+    #: Gap between lanes -> x.
     walls: dict[int, float]
+    #: One for each link of the story.
     bars: tuple[Bar, ...]
+    #: A bar for each client operation, further right.
     operations: tuple[Bar, ...]
+    #: Where their margin begins.
     right: float
     width: float
+    #: The height of the rings around those who break the property.
     ring: float
+    #: The end of the lifelines.
     foot: float
 
     def channel_x(self, number: int, flight: Flight) -> float:
@@ -179,7 +179,11 @@ def tag_width(lines: tuple[str, ...]) -> float:
 
 
 def lay_out(story: Story, top: Callable[[float], float]) -> Layout:
-    """Positions for `story`. top: where the head of the page ends, given the page's width."""
+    """Positions for `story`.
+
+    Args:
+        top: Where the head of the page ends, given the page's width.
+    """
     blocks = {(cell.lane, cell.row): text_block(cell) for cell in story.cells}
     tags: dict[int, tuple[tuple[Banner, tuple[str, ...]], ...]] = {}
     for banner in (*trap_border(story), *story.banners):
@@ -308,7 +312,11 @@ def _rows(
     labels: list[tuple[str, ...]],
     y: float,
 ) -> tuple[tuple[Row, ...], list[float]]:
-    """The rows, and the height of each cut link. labels: those of the links."""
+    """The rows, and the height of each cut link.
+
+    Args:
+        labels: Those of the links.
+    """
     busy = {way.sent for way in story.flights if way.fate != "again"}
     busy |= {way.ended - 1 for way in story.flights if way.ended and way.fate == "delivered"}
     busy |= {read.row - 1 for read in story.reads}

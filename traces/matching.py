@@ -20,7 +20,11 @@ IN_FLIGHT = "on its way: "
 
 
 def is_event(line: str, action: Action, lanes: tuple[str, ...], new_fields: bool = False) -> bool:
-    """Whether the line names this event. new_fields: ignore message fields that it does not mention."""
+    """Whether the line names this event.
+
+    Args:
+        new_fields: Ignore message fields that it does not mention.
+    """
     outline = _outline(line)
     end = len(outline.partition(": ")[0]) if action.process else len(line)
     event = line[:end]

@@ -18,19 +18,17 @@ Fate = Literal["delivered", "lost", "discarded", "in flight", "again"]
 
 @frozen
 class Flight:
-    """The way of one message.
-
-    sent: the row whose step sent it; row 0 for a message that is there from the start.
-    ended: the row of its delivery, loss or discarding; None while it has neither.
-    fate: "lost" is a fault of the network; "discarded" vanished because nobody will ever take it;
-        "again" is a repeated send that a network which keeps messages did not have to store.
-    copied: the row in which the network duplicated it.
-    """
+    """The way of one message."""
 
     envelope: Envelope
+    #: The row whose step sent it; row 0 for a message that is there from the start.
     sent: int
+    #: The row of its delivery, loss or discarding; None while it has neither.
     ended: int | None = None
+    #: "lost" is a fault of the network; "discarded" vanished because nobody will ever take it;
+    #: "again" is a repeated send that a network which keeps messages did not have to store.
     fate: Fate = "in flight"
+    #: The row in which the network duplicated it.
     copied: int | None = None
 
 
@@ -55,7 +53,12 @@ def flights(steps: tuple[Step, ...]) -> tuple[Flight, ...]:
 
 
 class _Network:
-    """waiting: the messages in flight by key, oldest first. copies: as in `State`."""
+    """The network at one step of a trace.
+
+    Attributes:
+        waiting: The messages in flight by key, oldest first.
+        copies: As in `State`.
+    """
 
     def __init__(self) -> None:
         self.waiting: dict[str, list[_Waiting]] = {}

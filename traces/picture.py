@@ -92,11 +92,7 @@ class Hover:
 
 @frozen
 class Picture:
-    """A page of `width` x `height` points, with its shapes.
-
-    hovers: only SVG can show them. rows: the top and bottom of each step. columns: the name and x of
-    each lane.
-    """
+    """A page of `width` x `height` points, with its shapes."""
 
     width: float
     height: float
@@ -104,8 +100,11 @@ class Picture:
     shapes: tuple[Shape, ...]
     labels: tuple[Label, ...]
     title: str = ""
+    #: Only SVG can show them.
     hovers: tuple[Hover, ...] = ()
+    #: The top and bottom of each step.
     rows: tuple[tuple[float, float], ...] = ()
+    #: The name and x of each lane.
     columns: tuple[tuple[str, float], ...] = ()
 
 

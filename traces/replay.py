@@ -18,7 +18,11 @@ class Replayable(Protocol[S]):
         """The initial states."""
 
     def moves(self, state: S, like: Action | None = None) -> Iterable[tuple[Action, S]]:
-        """The transitions from a state. like: those of any other event may be left out."""
+        """The transitions from a state.
+
+        Args:
+            like: Those of any other event may be left out.
+        """
 
     def state(self, state: S) -> State:
         """The state as a trace writes it."""
@@ -31,18 +35,16 @@ Objection = Callable[[Claim, Sequence[S]], str]
 
 @frozen
 class Replay:
-    """How far a trace could be followed.
+    """How far a trace could be followed."""
 
-    departs: the first step that is not possible, or the last one where the run does not end as the
-        trace claims; None if everything is as the trace says.
-    why: the reason for the departure.
-    assumed: settings that the trace does not name, which are at the model's defaults.
-    claim: the claim in the model's current wording, if the run supports it.
-    """
-
+    #: The first step that is not possible, or the last one where the run does not end as the trace
+    #: claims; None if everything is as the trace says.
     departs: int | None = None
+    #: The reason for the departure.
     why: str = ""
+    #: Settings that the trace does not name, which are at the model's defaults.
     assumed: tuple[str, ...] = ()
+    #: The claim in the model's current wording, if the run supports it.
     claim: Claim | None = None
 
     @property

@@ -87,13 +87,21 @@ class Schedule:
 
 
 def event_line(action: Action, lanes: tuple[str, ...], blocked: Sized = ()) -> str:
-    """The line of an event, without its outcome. blocked: as for `action_text`."""
+    """The line of an event, without its outcome.
+
+    Args:
+        blocked: As for `action_text`.
+    """
     text = action_text(action, lanes, blocked)
     return one_line(f"{text}: {action.note}" if action.process and action.note else text)
 
 
 def with_choice(line: str, choice: str) -> str:
-    """The line of a step. choice: which outcome of the event it is, where there could be several."""
+    """The line of a step.
+
+    Args:
+        choice: Which outcome of the event it is, where there could be several.
+    """
     return f"{line} [{choice}]" if choice else line
 
 

@@ -62,7 +62,11 @@ _CUTS = {
 
 
 def scope_text(scope: Mapping[str, Any], size: str = "") -> str:
-    """Describe the nodes, faults and rules of a scope. size: replaces the number of nodes."""
+    """Describe the nodes, faults and rules of a scope.
+
+    Args:
+        size: Replaces the number of nodes.
+    """
     parts = [size or (amount(scope["nodes"], "nodes") if "nodes" in scope else ""), _faults(scope)]
     if cuts := scope.get("cuts"):
         shapes = map(short, cuts if isinstance(cuts, list) else [cuts])

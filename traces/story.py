@@ -59,33 +59,32 @@ class Sent:
 
 @frozen
 class Cell:
-    """The content of one row of one lane.
-
-    mark: the symbol on the lifeline; None if the lane only changes along with another.
-    received: the message that a delivery consumed. One that is too long to be written out again
-        stands in full where it was sent: in the row `told`.
-    leads: the label of a band that begins here.
-    changes: all of them. shown: those that a diagram has room for.
-    folded: a summary of the messages that are left out of `sent`.
-    abstract: the action of a refined specification, in words.
-    fixed: the outcome with the fix, if it differs.
-    location: the file and line of the handler.
-    """
+    """The content of one row of one lane."""
 
     lane: str
     row: int
+    #: The symbol on the lifeline; None if the lane only changes along with another.
     mark: Mark | None = None
     title: str = ""
     note: str = ""
+    #: The message that a delivery consumed. One that is too long to be written out again stands in
+    #: full where it was sent: in the row `told`.
     received: str = ""
     told: int | None = None
+    #: The label of a band that begins here.
     leads: str = ""
+    #: All of them.
     changes: tuple[str, ...] = ()
     sent: tuple[Sent, ...] = ()
+    #: The changes that a diagram has room for.
     shown: tuple[str, ...] = ()
+    #: A summary of the messages that are left out of `sent`.
     folded: str = ""
+    #: The action of a refined specification, in words.
     abstract: str = ""
+    #: The outcome with the fix, if it differs.
     fixed: str = ""
+    #: The file and line of the handler.
     location: str = ""
 
 
@@ -110,15 +109,14 @@ class Span:
 
 @frozen
 class Read:
-    """A process that looked at the state of another. changed: whether the step changed that, too.
-
-    unanswered: a one-way cut let its request through and blocked the reply.
-    """
+    """A process that looked at the state of another."""
 
     row: int
     reader: str
     lane: str
+    #: Whether the step changed that, too.
     changed: bool
+    #: A one-way cut let its request through and blocked the reply.
     unanswered: bool = False
 
 
@@ -214,7 +212,11 @@ class Story:
 
 
 def story(trace: Trace, fold: bool = False) -> Story:
-    """The content of a picture of `trace`. fold: only name the messages that never arrive."""
+    """The content of a picture of `trace`.
+
+    Args:
+        fold: Only name the messages that never arrive.
+    """
     trace = with_roles(trace)
     states = [step.state for step in trace.steps]
     # A process cannot be cut off from itself, and there is no wall to draw for it.
@@ -392,7 +394,12 @@ def _cells(
 def _cell(
     trace: Trace, lane: str, row: int, ways: list[Flight], arrived: Flight | None, fold: bool
 ) -> Cell | None:
-    """ways: the messages that the lane sends. arrived: the message that it receives."""
+    """The cell of one lane in one step.
+
+    Args:
+        ways: The messages that the lane sends.
+        arrived: The message that it receives.
+    """
     step = trace.steps[row]
     before = trace.steps[row - 1].state if row else None
     after = step.state

@@ -109,7 +109,11 @@ def _steps(rows: Collection[int]) -> str:
 def step_lines(
     story: Story, rows: Iterable[int], effects: bool = True
 ) -> Iterator[tuple[int, str]]:
-    """Each of these steps in one line. effects: add what it changes, or why it is marked."""
+    """Each of these steps in one line.
+
+    Args:
+        effects: Add what it changes, or why it is marked.
+    """
     comparison = story.explanation.comparison
     differences = {d.step: d for d in story.explanation.differences if d.kind != "later"}
     for row in sorted(rows):

@@ -34,8 +34,9 @@ class Entry:
 
 @frozen
 class Timeline:
-    """The entries in order. caption: the lines that describe the scope."""
+    """The entries in order."""
 
     lanes: tuple[str, ...]
     entries: tuple[Entry, ...]
+    #: The lines that describe the scope.
     caption: tuple[str, ...]

@@ -49,32 +49,30 @@ class Envelope:
 
 @frozen
 class Action:
-    """The label of one transition.
+    """The label of one transition."""
 
-    kind: deliver, timeout, poll, meet, suspect, trust, request, restart, crash, drop, duplicate, cut,
-        heal, pause or resume (`splitbrain.semantics.system` says what each does).
-    name: the label beside the dot: the handler, or the fault.
-    process: the lane it happens on; None for events of the network (cut, heal, drop, duplicate).
-    peer: the process that a detector report speaks of, or that was met.
-    envelope: the message consumed, lost or duplicated.
-    sends: the messages sent in this step, in order.
-    reads: other processes whose state the step saw.
-    pairs: blocked or unblocked (source, destination) pairs of a cut or heal.
-    note: the instance of the guard that decided, such as "votes 1 >= minimum_master_nodes 1".
-    label: which of several outcomes it is, in the words of the model.
-    action: the abstract action that the step takes in a refined specification, or "".
-    """
-
+    #: One of deliver, timeout, poll, meet, suspect, trust, request, restart, crash, drop, duplicate,
+    #: cut, heal, pause or resume (`splitbrain.semantics.system` says what each does).
     kind: str
+    #: The label beside the dot: the handler, or the fault.
     name: str
+    #: The lane it happens on; None for events of the network (cut, heal, drop, duplicate).
     process: str | None = None
+    #: The process that a detector report speaks of, or that was met.
     peer: str | None = None
+    #: The message consumed, lost or duplicated.
     envelope: Envelope | None = None
+    #: The messages sent in this step, in order.
     sends: tuple[Envelope, ...] = ()
+    #: Other processes whose state the step saw.
     reads: tuple[str, ...] = ()
+    #: Blocked or unblocked (source, destination) pairs of a cut or heal.
     pairs: tuple[tuple[str, str], ...] = ()
+    #: The instance of the guard that decided, such as "votes 1 >= minimum_master_nodes 1".
     note: str = ""
+    #: Which of several outcomes it is, in the words of the model.
     label: str = ""
+    #: The abstract action that the step takes in a refined specification, or "".
     action: str = ""
 
 
@@ -82,12 +80,13 @@ class Action:
 class State:
     """One cluster state.
 
-    processes: lane -> field -> plain value of the local state (the process's own id left out).
-    network: envelopes in flight, in a fixed order.
-    down, paused: lanes that have crashed, or stand still.
-    blocked: ordered pairs (source, destination) that a partition blocks.
-    leads: lane -> the label of its band while it believes that it leads, such as "term 2".
-    extra: remaining budgets, histories: plain values by name.
+    Attributes:
+        processes: Lane -> field -> plain value of the local state (the process's own id left out).
+        network: Envelopes in flight, in a fixed order.
+        down, paused: Lanes that have crashed, or stand still.
+        blocked: Ordered pairs (source, destination) that a partition blocks.
+        leads: Lane -> the label of its band while it believes that it leads, such as "term 2".
+        extra: Remaining budgets, histories: plain values by name.
     """
 
     processes: Mapping[str, Mapping[str, Any]]
@@ -118,37 +117,33 @@ class State:
 
 @frozen
 class Step:
-    """A state and the action that led to it (None for the initial state).
-
-    choice: the label that distinguishes this outcome of the event, or this initial state, from the
-    others; "" if there is only one (`splitbrain.traces.schedule`).
-    unseen: the (lane, field) pairs whose change in this step no view shows.
-    """
+    """A state and the action that led to it (None for the initial state)."""
 
     action: Action | None
     state: State
+    #: The label that distinguishes this outcome of the event, or this initial state, from the
+    #: others; "" if there is only one (`splitbrain.traces.schedule`).
     choice: str = ""
+    #: The (lane, field) pairs whose change in this step no view shows.
     unseen: tuple[tuple[str, str], ...] = ()
 
 
 @frozen
 class Trap:
-    """The step from which a run can no longer reach the goal of its property.
+    """The step from which a run can no longer reach the goal of its property."""
 
-    first: the step after which it is out of reach; 0 where it is so from the start.
-    loop: the step after which all is as it is again after the last one, so that the steps between them
-        repeat for ever; None where nothing more can happen after the last one.
-    bounds: of a trap that is only suspected, whose limits keep the run from going on; the run then ends
-        where it is suspected to begin.
-    fair: it violates a liveness property instead. The goal is false from `first` on, or again and
-        again, and without a loop the last state stutters. shift: by how much the loop raises every
-        epoch.
-    """
-
+    #: The step after which it is out of reach; 0 where it is so from the start.
     first: int
+    #: The step after which all is as it is again after the last one, so that the steps between them
+    #: repeat for ever; None where nothing more can happen after the last one.
     loop: int | None = None
+    #: Of a trap that is only suspected, whose limits keep the run from going on; the run then ends
+    #: where it is suspected to begin.
     bounds: tuple[str, ...] = ()
+    #: It violates a liveness property instead. The goal is false from `first` on, or again and
+    #: again, and without a loop the last state stutters.
     fair: bool = False
+    #: By how much the loop raises every epoch.
     shift: int = 0
 
 
@@ -171,17 +166,15 @@ SURVIVE = "continue without a panic"
 
 @frozen
 class RecoveryPhase:
-    """After the run, the nodes `core` ran `rounds` fair rounds without reaching `stage`.
-
-    stage: a verb phrase, such as "agree on a leader".
-    views: (node, ((field, text), ...)) at the end of the phase.
-    repeating: (description of a step, its count in the second half of the phase's steps).
-    """
+    """After the run, the nodes `core` ran `rounds` fair rounds without reaching `stage`."""
 
     core: tuple[str, ...]
     rounds: int
+    #: A verb phrase, such as "agree on a leader".
     stage: str
+    #: (node, ((field, text), ...)) at the end of the phase.
     views: tuple[tuple[str, tuple[tuple[str, str], ...]], ...] = ()
+    #: (description of a step, its count in the second half of the phase's steps).
     repeating: tuple[tuple[str, int], ...] = ()
 
 
@@ -220,9 +213,10 @@ class KnownBug:
 
 @frozen
 class TableCell:
-    """A value in the final table. marked: it takes part in the violation."""
+    """A value in the final table."""
 
     text: str
+    #: It takes part in the violation.
     marked: bool = False
     #: The step that wrote a marked value; 0 if none did.
     step: int = field(default=0, eq=False)
@@ -256,23 +250,24 @@ class Difference:
 
 @frozen
 class Comparison:
-    """The result of taking the events of a counterexample with a presumed fix.
+    """The result of taking the events of a counterexample with a presumed fix."""
 
-    changes: the class and parameters of the fix. variant: the description of the class that differs.
-    start: the values in which the initial states differ, without and with the fix.
-    violates: whether the fix violates the property too; None if that is unknown.
-    skipped: the number of events that it cannot take. other_faults: its fault model differs.
-    failure: why there is no result. is_fix: false for a control that only removes the fault.
-    """
-
+    #: The class and parameters of the fix.
     changes: str = ""
+    #: The description of the class that differs.
     variant: str = ""
     differences: tuple[Difference, ...] = ()
+    #: The values in which the initial states differ, without and with the fix.
     start: tuple[str, str] | None = None
+    #: Whether the fix violates the property too; None if that is unknown.
     violates: bool | None = None
+    #: The number of events that it cannot take.
     skipped: int = 0
+    #: Its fault model differs.
     other_faults: bool = False
+    #: Why there is no result.
     failure: str = ""
+    #: False for a control that only removes the fault.
     is_fix: bool = True
 
 
@@ -280,13 +275,15 @@ class Comparison:
 class Explanation:
     """Why a run decides its property. It is derived from the model, and no file stores it.
 
-    columns, rows: the lanes, and the fields of their views that the property read.
-    changes: (step, lane, description) of the changes that produced the marked cells.
-    faults: the steps without which the run does not fail. untested: those of which that is unknown.
-    reads_messages: the property reads the messages in flight.
-    at_rest: it applies to quiescent states, so the last step may only have ended the activity.
-    histories: (name, value) of each history that it read.
-    empty_fields: (step, text) of the empty fields of a message on which its receiver acts.
+    Attributes:
+        columns, rows: The lanes, and the fields of their views that the property read.
+        changes: (step, lane, description) of the changes that produced the marked cells.
+        faults: The steps without which the run does not fail.
+        untested: Those of which that is unknown.
+        reads_messages: The property reads the messages in flight.
+        at_rest: It applies to quiescent states, so the last step may only have ended the activity.
+        histories: (name, value) of each history that it read.
+        empty_fields: (step, text) of the empty fields of a message on which its receiver acts.
     """
 
     columns: tuple[str, ...] = ()
@@ -317,18 +314,16 @@ class Explanation:
 
 @frozen
 class Claim:
-    """A trace's claim about the end of its run, which `splitbrain.traces.replay` checks.
+    """A trace's claim about the end of its run, which `splitbrain.traces.replay` checks."""
 
-    property: the name of the property that the last state violates (for a step property: the last
-    step; for a reachability property: that the last state satisfies).
-    reason: why, in the property's own words; "" where it gives none.
-    culprits: the lanes that break it.
-    trap: where the property asks for something to stay within reach, since when it no longer is.
-    """
-
+    #: The name of the property that the last state violates (for a step property: the last step;
+    #: for a reachability property: that the last state satisfies).
     property: str
+    #: Why, in the property's own words; "" where it gives none.
     reason: str
+    #: The lanes that break it.
     culprits: tuple[str, ...]
+    #: Where the property asks for something to stay within reach, since when it no longer is.
     trap: Trap | None = None
 
 

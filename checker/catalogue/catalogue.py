@@ -58,18 +58,19 @@ class CatalogueError(SplitbrainError):
 
 @attrs.frozen(kw_only=True)
 class Scope:
-    """A complete search and its expected counts.
-
-    ids: aliases. set: parameters. variant: a class in `bugs.py` to check instead of the model. world:
-    changes to the fault model. properties: the model's defaults if empty. slow: run only on request.
-    """
+    """A complete search and its expected counts."""
 
     name: str
     story: str
+    #: Aliases.
     ids: tuple[str, ...] = attrs.field(default=(), converter=tuple)
+    #: A class in `bugs.py` to check instead of the model.
     variant: str = ""
+    #: Parameters.
     set: Mapping[str, Any] = attrs.field(factory=dict)
+    #: Changes to the fault model.
     world: Mapping[str, Any] = attrs.field(factory=dict)
+    #: The model's defaults if empty.
     properties: tuple[str, ...] = attrs.field(default=(), converter=tuple)
     symmetry: bool = False
     reduce: bool = False
@@ -79,31 +80,34 @@ class Scope:
     distinct: int = 0
     transitions: int = 0
     depth: int = 0
+    #: Run only on request.
     slow: bool = False
 
 
 @attrs.frozen(kw_only=True)
 class Bug:
-    """A documented bug: the broken rule, the property that fails, and the control that holds.
-
-    variant: the class in `bugs.py` with the broken rule. repair: the class with the correct rule, if
-    the model itself has the bug. set: parameters of both runs. control: overrides for the control. ids:
-    aliases, such as ticket numbers. depth: the length of a shortest counterexample. story: a
-    description. kind: one of KINDS, or "" if unclassified.
-    """
+    """A documented bug: the broken rule, the property that fails, and the control that holds."""
 
     name: str
     title: str
     property: str
     source: str
+    #: A description.
     story: str
+    #: The class in `bugs.py` with the broken rule.
     variant: str = ""
+    #: The class with the correct rule, if the model itself has the bug.
     repair: str = ""
+    #: One of KINDS, or "" if unclassified.
     kind: str = ""
+    #: Aliases, such as ticket numbers.
     ids: tuple[str, ...] = attrs.field(default=(), converter=tuple)
+    #: Overrides for the control.
     control: Mapping[str, Any] = attrs.field(factory=dict)
+    #: Parameters of both runs.
     set: Mapping[str, Any] = attrs.field(factory=dict)
     world: Mapping[str, Any] = attrs.field(factory=dict)
+    #: The length of a shortest counterexample.
     depth: int = 0
     control_distinct: int = 0
     control_transitions: int = 0

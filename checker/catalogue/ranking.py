@@ -17,18 +17,20 @@ _TITLE_WEIGHT = 2
 
 @frozen
 class Document:
-    """What a bug is found by. text: all that describes it, including the title."""
+    """What a bug is found by."""
 
     title: str
+    #: All that describes it, including the title.
     text: str
     symptoms: set[str]
 
 
 @frozen
 class Match:
-    """How well a document fits a query. missing: the terms that it lacks."""
+    """How well a document fits a query."""
 
     score: float
+    #: The terms that it lacks.
     missing: tuple[str, ...]
 
     def is_close(self, terms: set[str], symptoms: set[str]) -> bool:

@@ -28,18 +28,21 @@ from splitbrain.traces.trace import Trace
 
 @attrs.frozen
 class RowResult:
-    """The result of one row. wrong: mismatches that need a manual fix. stale: mismatches that `bless`
-    fixes. found: the measured counts. trace: the text of the shortest counterexample, or "".
-    counterexample: that run compared with the control, if it is to be drawn."""
+    """The result of one row."""
 
     name: str
     model: str
     row: Scope | Bug
     seconds: float
+    #: Mismatches that need a manual fix.
     wrong: tuple[str, ...] = ()
+    #: Mismatches that `bless` fixes.
     stale: tuple[str, ...] = ()
+    #: The measured counts.
     found: dict[str, Any] = attrs.field(factory=dict)
+    #: The text of the shortest counterexample, or "".
     trace: str = ""
+    #: That run compared with the control, if it is to be drawn.
     counterexample: Trace | None = None
 
     @property

@@ -79,7 +79,11 @@ class SizeTest:
         self.expects_reuse = further == [{SYMMETRY}] and renamings >= MANY_RENAMINGS
 
     def is_large(self, totals: Sequence[int]) -> bool:
-        """Whether to end the search. totals: its number of states after each level."""
+        """Whether to end the search.
+
+        Args:
+            totals: Its number of states after each level.
+        """
         states = totals[-1]
         if (
             self._min_states == inf

@@ -263,7 +263,11 @@ def _task(plan: Plan, system: System, search: PlannedSearch, tally: Tally, begun
 
 @restoring
 def _check(plan: Plan, search: PlannedSearch, task: Task, inference: FieldInference) -> Report:
-    """Run and confirm one search. plan: narrowed to that search."""
+    """Run and confirm one search.
+
+    Args:
+        plan: Narrowed to that search.
+    """
     system = task.system
     kind = kind_of(plan)
     with task.watchdog:

@@ -44,12 +44,13 @@ class Effect(StrEnum):
 
 
 class Rule(NamedTuple):
-    """If a check has one of the conditions, the effect applies to each subject. error: of a refusal."""
+    """If a check has one of the conditions, the effect applies to each subject."""
 
     subjects: tuple[str, ...]
     conditions: tuple[str, ...]
     effect: Effect
     reason: str
+    #: Of a refusal.
     error: type[SplitbrainError] = UnsoundError
 
 

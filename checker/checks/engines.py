@@ -34,13 +34,15 @@ STATES_BEFORE_WAITING = 10_000
 
 
 class SearchResult(NamedTuple):
-    """The result of a search. compiling: in seconds. passes: see `splitbrain.checks.passes`."""
+    """The result of a search."""
 
     exploration: Exploration
     monitor: Monitor
     engine: Engine
     workers: int = 1
+    #: In seconds.
     compiling: float = 0.0
+    #: See `splitbrain.checks.passes`.
     passes: int = 1
 
 

@@ -71,7 +71,11 @@ class HuntSummary:
     further_walks: int = 0
 
     def outcome(self, unevaluated: list[str]) -> HuntOutcome:
-        """The facts for a gate. unevaluated: a note for each property that never applied."""
+        """The facts for a gate.
+
+        Args:
+            unevaluated: A note for each property that never applied.
+        """
         unrepeated = [each for each in self.unrepeated if each.name not in self.confirmed_names]
         gaps = (*self.missing_evidence(), *self.lasting_gaps(), *unevaluated, *self.unfollowed)
         return HuntOutcome(

@@ -67,7 +67,11 @@ def hunt(
     mode: Mode,
     goals: tuple[str, ...] = (),
 ) -> SearchResult:
-    """Walk until a limit or, as the request says, until a finding. goals: see `with_goals`."""
+    """Walk until a limit or, as the request says, until a finding.
+
+    Args:
+        goals: See `with_goals`.
+    """
     begun = monotonic()
     # Every walk looks for panics, and none can decide a property of progress.
     wanted = [prop for prop in wanted if not (prop.is_progress or prop is no_panic(prop.name))]

@@ -24,11 +24,12 @@ from splitbrain.traces.scope import counted
 
 
 class Figures(NamedTuple):
-    """The counts of a search. handlers: those that fired, and the rest."""
+    """The counts of a search."""
 
     counts: Counts
     seed: int
     seconds: float
+    #: Those that fired, and the rest.
     handlers: tuple[list[str], list[str]]
 
 
@@ -45,8 +46,9 @@ class SearchKind:
     def scoped(self, plan: Plan, rules: Mapping[str, Any], given: Collection[str]) -> Plan:
         """The plan with the scope that this search uses. Raises UsageError.
 
-        rules: the user's changes to the fault model. given: the parameters that the user has set, and
-        "properties" if any are named.
+        Args:
+            rules: The user's changes to the fault model.
+            given: The parameters that the user has set, and "properties" if any are named.
         """
         return attrs.evolve(plan, environment=requested_environment(plan.protocol, rules))
 

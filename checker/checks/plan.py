@@ -184,8 +184,11 @@ def requested_environment(
 ) -> Environment:
     """The model's environment with these changes.
 
-    A rule without effect gets a warning. A budget that cannot be spent raises UsageError, because the
-    verdict would name faults that were never checked. assumed: budgets that the search may add.
+    A rule without effect gets a warning. A budget that cannot be spent raises UsageError, because
+    the verdict would name faults that were never checked.
+
+    Args:
+        assumed: Budgets that the search may add.
     """
     environment = environment_with(protocol, changes)
     table = handlers(type(protocol))

@@ -63,7 +63,12 @@ def requested_plan(
     all_properties: bool,
     given: Collection[str] = (),
 ) -> Plan:
-    """The plan for a user's options. names: of properties. given: the parameters that are set."""
+    """The plan for a user's options.
+
+    Args:
+        names: Of properties.
+        given: The parameters that are set.
+    """
     protocol, rules = subject_of(protocol).with_faults(rules)
     if request.engine == "auto" and not subject_of(protocol).nodes_are_processes:
         # No call of the model recurs, so tables would only add the time to compile.
@@ -106,8 +111,9 @@ def plan_searches(
 ) -> Schedule:
     """Apply the rules of `splitbrain.checks.combinations`. Raises the error of a refusal.
 
-    options: those that the request does not show, such as "--from". unusable: the reductions that an
-    earlier search had to give up, with the reasons.
+    Args:
+        options: Those that the request does not show, such as "--from".
+        unusable: The reductions that an earlier search had to give up, with the reasons.
     """
     request = plan.request
     present = _features(plan, options)

@@ -20,7 +20,11 @@ class ReductionHint:
     """Prints the hint at most once, and only if a reduction applies."""
 
     def __init__(self, plan: Plan, option: str, named: Collection[str] = ()) -> None:
-        """option: how the caller turns reductions on. named: see `plan_searches`."""
+        """
+        Args:
+            option: How the caller turns reductions on.
+            named: See `plan_searches`.
+        """
         self._plan = plan
         self._option = option
         self._named = named

@@ -33,22 +33,20 @@ _NAMES = (*REDUCTIONS, EPOCH_SHIFT)
 
 @attrs.frozen
 class Result:
-    """The verdict on one property.
-
-    run: the counterexample, or the witness of a reachability property.
-    found: the length of the trace as first found, unless it is a shortest one.
-    lasso: for a recoverability violation, where the unrecoverable states and their cycle begin.
-    bounds: for a suspected recoverability violation, the handlers whose limits end the trace.
-    system: the one that has the run, if the check has searched several.
-    """
+    """The verdict on one property."""
 
     property: Property
     verdict: Verdict
     reason: str
+    #: The counterexample, or the witness of a reachability property.
     run: Run | None
+    #: The length of the trace as first found, unless it is a shortest one.
     found: int | None = None
+    #: For a recoverability violation, where the unrecoverable states and their cycle begin.
     lasso: Lasso | None = None
+    #: For a suspected recoverability violation, the handlers whose limits end the trace.
     bounds: tuple[str, ...] = ()
+    #: The one that has the run, if the check has searched several.
     system: System | None = None
 
 
@@ -83,10 +81,11 @@ class Search:
 
 @attrs.frozen
 class Seconds:
-    """The time of a check by phase. checking: confirming determinism and symmetry."""
+    """The time of a check by phase."""
 
     compiling: float = 0.0
     searching: float = 0.0
+    #: Confirming determinism and symmetry.
     checking: float = 0.0
 
     def __add__(self, other: "Seconds") -> "Seconds":

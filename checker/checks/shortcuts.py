@@ -22,10 +22,18 @@ MIN_DEFERRED_STATES = 50_000
 
 
 class Shortcuts:
-    """The shortcuts of one search. search: the one to run in its place."""
+    """The shortcuts of one search.
+
+    Attributes:
+        search: The one to run in its place.
+    """
 
     def __init__(self, waiting: Sequence[PlannedSearch], failed: Set[Property]) -> None:
-        """waiting: this search and the later ones. failed: the properties that get no shortcut."""
+        """
+        Args:
+            waiting: This search and the later ones.
+            failed: The properties that get no shortcut.
+        """
         planned, *later = waiting
         stronger = {
             prop: attrs.evolve(prop.implied_by, name=prop.name)

@@ -26,12 +26,7 @@ T = TypeVar("T")
 
 
 class Task(NamedTuple):
-    """A search for which no engine has been chosen yet.
-
-    coverage: the actions to report even if never taken. unsaved: collects callbacks that cache the
-    tables after confirmation; None disables the cache. scout: hunts beside a breadth-first search.
-    is_large: given the number of states after each level, whether reductions should take over.
-    """
+    """A search for which no engine has been chosen yet."""
 
     system: System
     properties: tuple[Property, ...]
@@ -41,9 +36,13 @@ class Task(NamedTuple):
     reductions: frozenset[str] = frozenset()
     symmetry: Symmetry | None = None
     progress: Progress | None = None
+    #: The actions to report even if never taken.
     coverage: tuple[str, ...] = ()
+    #: Collects callbacks that cache the tables after confirmation; None disables the cache.
     unsaved: list[Callable[[], None]] | None = None
+    #: Hunts beside a breadth-first search.
     scout: Scout | None = None
+    #: Given the number of states after each level, whether reductions should take over.
     is_large: Callable[[Sequence[int]], bool] | None = None
 
     @property

@@ -39,9 +39,10 @@ class _Condition(NamedTuple):
 
 
 class _Limit(NamedTuple):
-    """A declared exception. properties: those to which it applies; all if it is empty."""
+    """A declared exception."""
 
     conditions: list[_Condition]
+    #: Those to which it applies; all if it is empty.
     properties: list[str]
     reason: str
 

@@ -52,7 +52,11 @@ def pairs(space: Space, alone: Mapping[Step, Outcome]) -> Iterator[tuple[int, Sc
 
 
 def _estimate(outcomes: list[Outcome], fewest: int) -> int:
-    """The work of steps together. fewest: the states of a step that changes nothing."""
+    """The work of steps together.
+
+    Args:
+        fewest: The states of a step that changes nothing.
+    """
     *smaller, largest = sorted(outcomes, key=lambda outcome: outcome.states)
     growth = prod(max(outcome.states / fewest, 1) for outcome in smaller)
     # The work grows more slowly than the states, which share their table entries.

@@ -37,7 +37,11 @@ class Ledger:
     def __init__(
         self, stack: ExitStack, space: Space, effort: Effort, show: Callable[[str], None]
     ) -> None:
-        """Workers and the handler of signals end with the stack. show: reports progress."""
+        """Workers and the handler of signals end with the stack.
+
+        Args:
+            show: Reports progress.
+        """
         self._space = space
         self._show = show
         self.is_short = effort.is_short

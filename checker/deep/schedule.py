@@ -38,7 +38,12 @@ MAX_MEMORY_BYTES = 2 << 30
 def deep_table(
     space: Space, effort: Effort, show: Callable[[str], None], base: Report | None = None
 ) -> Table:
-    """Run a deep check. show: reports progress. base: the plain check, if it has already run."""
+    """Run a deep check.
+
+    Args:
+        show: Reports progress.
+        base: The plain check, if it has already run.
+    """
     with ExitStack() as stack:
         return _Schedule(stack, space, effort, show).run(base)
 
@@ -59,7 +64,11 @@ def refuse_unsuitable(plan: Plan) -> None:
 
 
 def effort_of(request: SearchRequest, begun: float, reductions: frozenset[str]) -> Effort:
-    """The effort that the options of a search allow. begun: the start of their time limit."""
+    """The effort that the options of a search allow.
+
+    Args:
+        begun: The start of their time limit.
+    """
     limits = request.limits
     memory = limits.memory or MAX_MEMORY_BYTES
     deadline = None if limits.seconds is None else begun + limits.seconds

@@ -52,7 +52,9 @@ class Row:
     def add(self, trial: Trial, outcome: Outcome, required: set[str], checked: set[str]) -> None:
         """Record a search without a violation.
 
-        required: the properties that must hold for the row to hold. checked: all that were wanted.
+        Args:
+            required: The properties that must hold for the row to hold.
+            checked: All that were wanted.
         """
         if outcome.refusal:
             self.refuse(outcome.refusal)

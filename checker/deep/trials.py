@@ -136,7 +136,13 @@ def outcome_of(report: Report) -> Outcome:
 
 
 def search(space: Space, trial: Trial, resources: Resources, tick: Callable[[], None]) -> Report:
-    """Run a trial. tick: called now and then. Raises the errors of `check`."""
+    """Run a trial.
+
+    Raises the errors of `check`.
+
+    Args:
+        tick: Called now and then.
+    """
     return check(trial.plan(space, resources), lambda counts: tick())
 
 

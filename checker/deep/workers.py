@@ -38,7 +38,9 @@ class Runner:
     ) -> None:
         """The processes end with the stack.
 
-        resources: for all processes together. deadline: a `time.monotonic` value.
+        Args:
+            resources: For all processes together.
+            deadline: A `time.monotonic` value.
         """
         self._stack = stack
         self._space = space

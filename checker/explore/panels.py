@@ -36,25 +36,33 @@ class Choice(NamedTuple):
 
 
 class Choices(NamedTuple):
-    """groups: by heading. ignored: the number of self-loops. cut_short: partitions are missing."""
+    """The enabled steps of a state."""
 
+    #: By heading.
     groups: dict[str, list[Choice]]
+    #: The number of self-loops.
     ignored: int = 0
+    #: Partitions are missing.
     cut_short: bool = False
 
 
 class Status(NamedTuple):
-    """A property's status in a run. look: violated, reached or open."""
+    """A property's status in a run."""
 
     name: str
     sentence: str
+    #: One of violated, reached or open.
     look: str
     text: str
     reason: str = ""
 
 
 def choices(simulation: Simulation, names: Mapping[str, str], self_loops: bool) -> Choices:
-    """The enabled steps by heading. self_loops: list those without effect too."""
+    """The enabled steps by heading.
+
+    Args:
+        self_loops: List those without effect too.
+    """
     groups: dict[str, list[Choice]] = {heading: [] for heading in _HEADINGS}
     ignored = 0
     cut_short = False

@@ -39,7 +39,11 @@ def path_text(path: Path) -> str:
 
 
 class Runs:
-    """The runs of one model. Not thread-safe. names: display names of processes, by default roles."""
+    """The runs of one model. Not thread-safe.
+
+    Args:
+        names: Display names of processes, by default roles.
+    """
 
     def __init__(
         self, simulation: Simulation, names: Mapping[str, str], controls: Controls | None = None

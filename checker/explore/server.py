@@ -36,7 +36,10 @@ MOST_AT_ONCE = 200
 class ExplorerApp:
     """The pages and actions for the runs of one model.
 
-    first: the path that the page opens. scope: the fault model in words. limits: of searches.
+    Args:
+        first: The path that the page opens.
+        scope: The fault model in words.
+        limits: Of searches.
     """
 
     def __init__(self, runs: Runs, first: Path, scope: str, limits: Limits) -> None:

@@ -22,7 +22,11 @@ ASSUMED = 4 << 30
 
 
 def resident(statm: Path = _STATM) -> int:
-    """The resident memory of this process, or else its peak. statm: the kernel's file, if it exists."""
+    """The resident memory of this process, or else its peak.
+
+    Args:
+        statm: The kernel's file, if it exists.
+    """
     return _size(statm, 1) or _footprint() or _ask_psutil("rss") or peak()
 
 
@@ -63,7 +67,11 @@ def obtainable() -> int:
 
 
 def available(meminfo: Path = _MEMINFO) -> int:
-    """The memory available without swapping. meminfo: the kernel's file, if it exists."""
+    """The memory available without swapping.
+
+    Args:
+        meminfo: The kernel's file, if it exists.
+    """
     with suppress(OSError, ValueError, KeyError, IndexError):
         figures = dict(line.split(b":", 1) for line in meminfo.read_bytes().splitlines())
         sizes = {

@@ -19,7 +19,11 @@ class BoundedCache(dict[Any, Value]):
     _used_bytes = 0
 
     def store(self, key: Any, value: Value, size_bytes: int = 0) -> Value:
-        """Add a value, and return it. size_bytes: the length of its serialised form."""
+        """Add a value, and return it.
+
+        Args:
+            size_bytes: The length of its serialised form.
+        """
         size_bytes += ENTRY_OVERHEAD_BYTES
         if self._used_bytes + size_bytes > CAPACITY_BYTES:
             self.clear()

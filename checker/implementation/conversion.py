@@ -36,7 +36,12 @@ class Converter:
         self._for_records = self if is_in_record else Converter(ids, is_in_record=True)
 
     def convert(self, data: Any, shape: Shape, has_ids: bool, depth: int) -> Any:
-        """has_ids: see `FieldType`. depth: the number of containers around the data."""
+        """Convert data to an immutable value of this shape.
+
+        Args:
+            has_ids: See `FieldType`.
+            depth: The number of containers around the data.
+        """
         if depth > MAX_DEPTH:
             raise ModelError(f"a value is nested more than {MAX_DEPTH} levels deep: flatten it")
         cls: Any = type(data)

@@ -50,7 +50,11 @@ class DriverWalk(SampledWalk):
         events: Sequence[str],
         rules: Mapping[str, Any],
     ) -> None:
-        """events: the variants, in the order of their indexes. rules: further members of `walk`."""
+        """
+        Args:
+            events: The variants, in the order of their indexes.
+            rules: Further members of `walk`.
+        """
         super().__init__()
         self._runtime = runtime
         self._setup = setup

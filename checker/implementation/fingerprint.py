@@ -24,7 +24,11 @@ _HEAP_TYPE = 1 << 9
 
 
 class OpaqueError(Exception):
-    """An object whose state cannot be read. path: the attributes that lead to it, innermost first."""
+    """An object whose state cannot be read.
+
+    Attributes:
+        path: The attributes that lead to it, innermost first.
+    """
 
     def __init__(self, cls: type) -> None:
         self.cls = cls
@@ -39,7 +43,11 @@ class Fingerprint:
     """
 
     def __init__(self, ignore: Collection[str] = (), outside: Iterable[Any] = ()) -> None:
-        """ignore: names of attributes to skip. outside: objects whose content is not state."""
+        """
+        Args:
+            ignore: Names of attributes to skip.
+            outside: Objects whose content is not state.
+        """
         self._ignore = frozenset(ignore)
         self.tokens: list[Any] = []
         #: The number of each object by its `id()`. It is kept alive, so that the id stays its own.

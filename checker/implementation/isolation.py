@@ -246,11 +246,13 @@ class Patches:
         standard_modules: Collection[str] = (),
         covers_definitions: bool = False,
     ) -> None:
-        """functions: returns the substitute of each function, and is called again after an import.
-
-        methods: likewise, for each class and method name.
-        standard_modules: the further parts of the standard library in which functions are replaced.
-        covers_definitions: also replace clocks in default arguments and class attributes.
+        """
+        Args:
+            functions: Returns the substitute of each function, and is called again after an import.
+            methods: Likewise, for each class and method name.
+            standard_modules: The further parts of the standard library in which functions are
+                replaced.
+            covers_definitions: Also replace clocks in default arguments and class attributes.
         """
         self._covers_definitions = covers_definitions
         #: The size of each module's namespace when it was searched, and the clocks that it has saved.

@@ -125,7 +125,12 @@ class AdapterModelWithClients(AdapterModel):
 def _step(
     steps: StepTable, local: Local, input: Input, is_counted: bool = False, calls: ClientEvents = ()
 ) -> Outcome:
-    """Give a node an input. is_counted: whether it has `times`. calls: the operation that it makes."""
+    """Give a node an input.
+
+    Args:
+        is_counted: Whether it has `times`.
+        calls: The operation that it makes.
+    """
     result = steps.step(local.node_state, input)
     fired = local.fired
     if is_counted:

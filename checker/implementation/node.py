@@ -54,7 +54,11 @@ class Input:
     argument: str = ""
 
     def data(self, message: Any = None) -> dict[str, Any]:
-        """The input in the driver protocol. message: the JSON data of its message, if it has one."""
+        """The input in the driver protocol.
+
+        Args:
+            message: The JSON data of its message, if it has one.
+        """
         if self.message:
             return {"type": "message", "from": self.name, "message": message}
         data: dict[str, Any] = {"type": self.kind}
@@ -153,7 +157,11 @@ class PanicError(CallError):
     """The code under test has panicked or raised an exception."""
 
     def __init__(self, location: str, problem: str, panic: str, details: str = "") -> None:
-        """panic: the text for a finding. details: further lines for an error message."""
+        """
+        Args:
+            panic: The text for a finding.
+            details: Further lines for an error message.
+        """
         super().__init__(location, problem)
         self.args = (f"{self}{details}",)
         lines = panic.strip().splitlines()[:MAX_PANIC_LINES]

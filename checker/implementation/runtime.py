@@ -52,8 +52,9 @@ class Runtime(ABC):
     ) -> Node:
         """A new node.
 
-        needs_key: whether its observations should have state keys, which are slow to compute.
-        may_stay_alive: whether a driver may keep it between requests, instead of rebuilding it.
+        Args:
+            needs_key: Whether its observations should have state keys, which are slow to compute.
+            may_stay_alive: Whether a driver may keep it between requests, instead of rebuilding it.
         """
 
     @abstractmethod

@@ -124,7 +124,11 @@ class Choices:
                 yield Choice(LockSteps.cancel, (index,))
 
     def take(self, state: LockState, choice: Choice, steps: LockSteps | None = None) -> None:
-        """Change a state by one of its choices. steps: those to use, if they have a listener."""
+        """Change a state by one of its choices.
+
+        Args:
+            steps: Those to use, if they have a listener.
+        """
         if choice.is_race and state.races is not None:
             state.races -= 1
         if repeats := self._bounds.repeats:

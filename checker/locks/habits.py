@@ -21,9 +21,12 @@ def learn_habits(
     *,
     expires: bool,
 ) -> Habits:
-    """able: the contenders that get the lock if they run alone.
+    """Learn the retry behaviour of a program.
 
-    runs_once: the user's declaration, if any. expires: whether the lock has a lease.
+    Args:
+        able: The contenders that get the lock if they run alone.
+        runs_once: The user's declaration, if any.
+        expires: Whether the lock has a lease.
     """
     if not able:
         return Habits()

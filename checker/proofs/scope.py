@@ -33,8 +33,9 @@ def resized(model: Protocol, sizes: Iterable[int]) -> list[Protocol]:
 def uses_write_back(instances: list[Protocol], changes: Mapping[str, Any]) -> bool:
     """Return whether a proof must cover write-back storage. Raises RefusedError for other faults.
 
-    instances: the model with several numbers of nodes, on which its own environment can depend.
-    changes: the requested changes to that environment.
+    Args:
+        instances: The model with several numbers of nodes, on which its own environment can depend.
+        changes: The requested changes to that environment.
     """
     environments = [each.world() or Environment() for each in instances]
     cls = type(instances[0])

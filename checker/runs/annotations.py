@@ -74,7 +74,11 @@ def with_recovery(
     line: Callable[[Action], str],
     recorded: Callable[[ClusterState], State],
 ) -> Trace:
-    """The trace with the phase that fails after it. line, recorded: those of a `Recorder`."""
+    """The trace with the phase that fails after it.
+
+    Args:
+        line, recorded: Those of a `Recorder`.
+    """
     if not (stall := first_stall(system, run[-1][1])):
         return trace
     core = [str(system.ids[node]) for node in stall.core]

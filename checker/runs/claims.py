@@ -30,8 +30,10 @@ def supported_claim(
 ) -> Claim | str:
     """The claim about `prop` that a run supports, or a message explaining why it supports none.
 
-    trap: the claimed trap at the end of the run. action: the last action, for a step property.
-    stored_reason: that of a trace, which selects among several failed recovery phases.
+    Args:
+        trap: The claimed trap at the end of the run.
+        action: The last action, for a step property.
+        stored_reason: That of a trace, which selects among several failed recovery phases.
     """
     # Use a monitor, so that replay and search evaluate properties identically.
     monitor = Monitor(system, [prop], system.folds)

@@ -20,7 +20,11 @@ class _Decision(NamedTuple):
 
 
 def deciding_condition(execution: Execution, tree: ast.AST | None) -> str:
-    """Why a call returned a false value; "" if that is unknown. tree: that of its function."""
+    """Why a call returned a false value; "" if that is unknown.
+
+    Args:
+        tree: That of its function.
+    """
     if not execution.returns:
         return ""
     if isinstance(tree, ast.Lambda):

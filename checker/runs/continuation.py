@@ -143,7 +143,11 @@ def _most_reduced(plan: Plan, run: Run) -> tuple[System, Run]:
 def _judged(
     monitor: Monitor, prefix: Sequence[ClusterState], result: Result, pending: Result | None
 ) -> Result:
-    """The result for the whole run. pending: the result for a cause that the prefix left open."""
+    """The result for the whole run.
+
+    Args:
+        pending: The result for a cause that the prefix left open.
+    """
     prop = result.property
 
     def occurred(condition: Property) -> bool:

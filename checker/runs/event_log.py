@@ -32,15 +32,17 @@ _ENDS = {"cut": "heal", "pause": "resume"}
 
 @attrs.frozen(eq=False)
 class Line:
-    """One recorded event. fields: values by ("state" or "view", name). peer: the key `from`."""
+    """One recorded event."""
 
     file: str
     number: int
     text: str
     node: Id | None
     event: str | None
+    #: The key `from`.
     peer: Id | None
     message: Mapping[str, Any]
+    #: Values by ("state" or "view", name).
     fields: Mapping[tuple[str, str], Any]
     time: str | float | None
 
@@ -184,7 +186,10 @@ def matches(value: Any, data: Any) -> bool:
 def wrong_type(name: str, values: Sequence[Any], data: Any, ids: Sequence[Id] = ()) -> str:
     """Why JSON data cannot describe a field, given the values that it is known to take; "" if it may.
 
-    null fits every field, and any data fits a field that has only been None. ids: all nodes.
+    null fits every field, and any data fits a field that has only been None.
+
+    Args:
+        ids: All nodes.
     """
     values = [value for value in values if value is not None]
     if data is None or not values:

@@ -29,7 +29,11 @@ _LOGS = WeakKeyDictionary[System, dict[tuple[Run, bool], tuple[StepLog, ...]]]()
 
 
 def log_of(system: System, run: Run, with_recovery: bool) -> tuple[StepLog, ...]:
-    """The steps that log anything. with_recovery: continue into the phase that fails after the run."""
+    """The steps that log anything.
+
+    Args:
+        with_recovery: Continue into the phase that fails after the run.
+    """
     stall = first_stall(system, run[-1][1]) if with_recovery else None
     whole_run = run
     if stall:

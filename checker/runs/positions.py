@@ -137,7 +137,11 @@ class Position:
         return tuple(found)
 
     def cuts(self, only: frozenset[Pair] | None = None) -> Iterator[Step]:
-        """The enabled partitions. only: one of `System.cuts`, to skip the others."""
+        """The enabled partitions.
+
+        Args:
+            only: One of `System.cuts`, to skip the others.
+        """
         seen = set()
         selection = [only] if only else None
         for action, state in self.recorder.system.cut_moves(self.state, selection):

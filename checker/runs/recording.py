@@ -69,7 +69,11 @@ def trace_of(
     run: Run,
     trap: Trap | None = None,
 ) -> Trace:
-    """The trace of a run of the plan's system. trap: the trap in which it ends, if any."""
+    """The trace of a run of the plan's system.
+
+    Args:
+        trap: The trap in which it ends, if any.
+    """
     if not system.subject.has_plain_states:
         # A hunt in real code chooses the harness, and other parameters for each walk.
         plan = attrs.evolve(plan, protocol=system.protocol)
@@ -286,7 +290,11 @@ class Recorder:
     def moves(
         self, state: ClusterState, like: plain_trace.Action | None = None
     ) -> Iterator[tuple[plain_trace.Action, ClusterState]]:
-        """The transitions from a state, their actions as plain data. like: see `Replayable`."""
+        """The transitions from a state, their actions as plain data.
+
+        Args:
+            like: See `Replayable`.
+        """
         moves = self._moves_like(state, like) if like else self.system.successors(state)
         for action, after in moves:
             yield self.action(action), after
@@ -354,7 +362,11 @@ class Recorder:
             yield "; ".join(parts), start
 
     def line(self, action: Action, blocked: Sized = ()) -> str:
-        """The event of an action, as a schedule writes it. blocked: the pairs blocked after it."""
+        """The event of an action, as a schedule writes it.
+
+        Args:
+            blocked: The pairs blocked after it.
+        """
         return event_line(self.action(action), self.lanes, blocked)
 
     def shown_line(self, action: Action) -> str:

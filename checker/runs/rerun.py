@@ -49,7 +49,11 @@ class _Attempt(NamedTuple):
 def rerun(
     schedule: Schedule, model: Model, with_log: bool = False, controls: Controls | None = None
 ) -> Rerun:
-    """Follow a schedule on a model, and check its claim. with_log: collect `Trace.log` too."""
+    """Follow a schedule on a model, and check its claim.
+
+    Args:
+        with_log: Collect `Trace.log` too.
+    """
     try:
         plan = for_replay(plan_of(schedule, model), schedule.property, schedule.trap)
         systems = list(plan.replay_systems())

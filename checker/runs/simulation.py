@@ -110,7 +110,11 @@ class Simulation:
 
     @classmethod
     def from_plan(cls, plan: Plan, system: System | None = None) -> "Simulation":
-        """A simulation in the first initial state. system: replaces the unreduced one."""
+        """A simulation in the first initial state.
+
+        Args:
+            system: Replaces the unreduced one.
+        """
         simulation = cls.__new__(cls)
         simulation._open(plan, system)
         return simulation

@@ -42,10 +42,11 @@ REQUEST_STATES = 1_000
 
 @attrs.frozen
 class Blocked:
-    """A line that the longest runs cannot match. steps: the alternatives of its node."""
+    """A line that the longest runs cannot match."""
 
     line: Line
     values: tuple[str, ...]
+    #: The alternatives of its node.
     steps: tuple[str, ...]
 
 
@@ -67,10 +68,11 @@ class Validation:
 
 
 class _Node(NamedTuple):
-    """A run, and how much of the log it matches. born: when each message was last sent, by `id()`."""
+    """A run, and how much of the log it matches."""
 
     position: Position
     cursor: Cursor
+    #: When each message was last sent, by `id()`.
     born: dict[int, int]
     parent: "_Node | None" = None
     unobserved: int = 0

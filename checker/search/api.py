@@ -64,39 +64,43 @@ class Observer(Protocol):
 
 @attrs.frozen
 class Limits:
-    """Limits that end a search early. states: distinct states; depth: steps from an initial state;
-    seconds: wall time; memory: resident bytes; walks: random walks; work: see `search/work.py`."""
+    """Limits that end a search early."""
 
+    #: Distinct states.
     states: int | None = None
+    #: Steps from an initial state.
     depth: int | None = None
+    #: Wall time.
     seconds: float | None = None
+    #: Resident bytes.
     memory: int | None = None
+    #: Random walks.
     walks: int = DEFAULT_WALKS
+    #: See `search/work.py`.
     work: int | None = None
 
 
 @attrs.define
 class Counts:
-    """The progress of a search.
-
-    coverage: how often each action was taken. walks: random walks started. views: for random walks,
-    the distinct pairs of a process and its view; last_view: the last walk, from 1, that found a new
-    one. A hunt counts distinct local states as views. phase: HUNTING, "searching",
-    "filling tables", COMPILING, VERIFYING or "writing".
-    violated: whether a property is violated while others are undecided. bounded: for a complete
-    search, the states outside the model's state constraints.
-    """
+    """The progress of a search."""
 
     distinct: int = 0
     transitions: int = 0
     depth: int = 0
     frontier: int = 0
+    #: How often each action was taken.
     coverage: dict[str, int] = attrs.field(factory=dict)
+    #: Random walks started.
     walks: int = 0
+    #: For random walks, the distinct pairs of a process and its view.
     views: int = 0
+    #: The last walk, from 1, that found a new one. A hunt counts distinct local states as views.
     last_view: int = 0
+    #: For a complete search, the states outside the model's state constraints.
     bounded: int = 0
+    #: HUNTING, "searching", "filling tables", COMPILING, VERIFYING or "writing".
     phase: str = "searching"
+    #: Whether a property is violated while others are undecided.
     violated: bool = False
     #: Of walks in real code: recovery phases, client operations, and findings that did not repeat.
     tallies: dict[str, int] = attrs.field(factory=dict)
@@ -118,20 +122,19 @@ class Counts:
 
 @attrs.frozen
 class Exploration:
-    """The result of a search, and its duration in seconds.
-
-    stopped: why the search is incomplete, or None. stored: the bytes that the states occupy, if
-    known. runs: the run that decides each decided property: (None, initial state), (action,
-    state)... failure: an error in the model, which ends the search. livelock: the result of the
-    livelock analysis, if it was requested and the search is complete.
-    """
+    """The result of a search, and its duration in seconds."""
 
     counts: Counts
+    #: Why the search is incomplete, or None.
     stopped: StopReason | None
     seconds: float
+    #: The run that decides each decided property: (None, initial state), (action, state)...
     runs: dict[str, Run]
+    #: The bytes that the states occupy, if known.
     stored: int | None = None
+    #: An error in the model, which ends the search.
     failure: Failure | None = None
+    #: The result of the livelock analysis, if it was requested and the search is complete.
     livelock: Livelock | Unsought | None = None
     #: The properties whose runs a hunt has found, with their lengths before they were shortened.
     walked: Mapping[str, int] = attrs.field(factory=dict)

@@ -21,8 +21,13 @@ FIELDS_REVISION = 4
 
 @attrs.frozen
 class CheckpointPolicy:
-    """Checkpoint options. identity, sources: must match for another search to resume. every: the
-    interval in seconds. resume: continue from the checkpoint in `directory`."""
+    """Checkpoint options.
+
+    Attributes:
+        identity, sources: Must match for another search to resume.
+        every: The interval in seconds.
+        resume: Continue from the checkpoint in `directory`.
+    """
 
     #: The prefix of all file names; a dot and a number follow.
     NAME: ClassVar[str] = "checkpoint"

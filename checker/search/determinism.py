@@ -95,7 +95,11 @@ def ask_again(system: System, monitor: Monitor) -> None:
 
 def _share(calls: Sequence[Any], least: int = COPIED_CALLS) -> Iterator[tuple[bool, bool, Any]]:
     """Choose the calls to repeat, last first, and whether each uses copies or is watched for
-    clocks. least: the minimum number of repetitions."""
+    clocks.
+
+    Args:
+        least: The minimum number of repetitions.
+    """
     if not calls:
         return
     count = min(len(calls), FIRST_CALLS + len(calls) // CALLS_PER_SAMPLE)

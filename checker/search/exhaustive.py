@@ -29,8 +29,12 @@ class Explorer(ReferenceSearch):
     def __init__(
         self, *args: Any, enough: Enough | None = None, goes_on: bool = False, **options: Any
     ) -> None:
-        """enough: called with the number of states after each breadth-first level, and returns a
-        reason to stop. goes_on: whether another engine takes over at the limit on states."""
+        """
+        Args:
+            enough: Called with the number of states after each breadth-first level, and returns a
+                reason to stop.
+            goes_on: Whether another engine takes over at the limit on states.
+        """
         super().__init__(*args, **options)
         self._enough = enough
         self._goes_on = goes_on

@@ -26,17 +26,16 @@ NO_FAILURE = Property(
 
 @attrs.frozen
 class Failure:
-    """A call to the model that fails in a reachable state.
+    """A call to the model that fails in a reachable state."""
 
-    run: (None, initial state), (action, state)... The last action is the failing event, paired with
-    the state before it. Its kind is "property", "view" or "history" if one of these failed. place:
-    file and line, or "" if unknown. what: a short description. message: the full text, for a
-    terminal.
-    """
-
+    #: (None, initial state), (action, state)... The last action is the failing event, paired with
+    #: the state before it. Its kind is "property", "view" or "history" if one of these failed.
     run: Run
+    #: File and line, or "" if unknown.
     place: str
+    #: A short description.
     what: str
+    #: The full text, for a terminal.
     message: str
 
 
@@ -44,8 +43,10 @@ def find_failure(system: System, monitor: Monitor, run: Run) -> Failure | None:
     """Locate the failure that occurred while the search expanded the last state of this run.
 
     The calls are repeated in the reference engine's order, so every engine reports the same
-    failure. Returns None if nothing fails now, or if no state was reached. run: () for a failure in
-    the initial states.
+    failure. Returns None if nothing fails now, or if no state was reached.
+
+    Args:
+        run: () for a failure in the initial states.
     """
     # Skip the properties that the search has decided, and decide no others here.
     left = [prop for prop in monitor.properties if prop.name not in monitor.decided]

@@ -24,9 +24,10 @@ CYCLE_REPETITIONS = 3
 
 
 class Demand(NamedTuple):
-    """The conditions that a state enables. persisting: these, and those of its waiting timers."""
+    """The conditions that a state enables."""
 
     enabled: set[int]
+    #: These, and those of its waiting timers.
     persisting: set[int]
 
     @classmethod
@@ -77,7 +78,11 @@ class FairGraph(Protocol):
 
 
 def undecided(system: System, held: ClusterState | None) -> Recovery:
-    """The result if there is no fair cycle. held: a state of the region with unknown successors."""
+    """The result if there is no fair cycle.
+
+    Args:
+        held: A state of the region with unknown successors.
+    """
     if held is None:
         return Recovery(True, True)
     try:

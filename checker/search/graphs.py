@@ -33,7 +33,9 @@ def breadth_first(
 ) -> Iterator[tuple[Path, bool]]:
     """Yield each start and then each transition, with whether it reaches a new state.
 
-    moves: (action, next state) pairs. limit: no state is expanded once this many are known.
+    Args:
+        moves: (action, next state) pairs.
+        limit: No state is expanded once this many are known.
     """
     known: set[Hashable] = set()
     waiting: deque[Path] = deque()
@@ -52,6 +54,10 @@ def breadth_first(
 
 
 def leading_to(targets: Iterable[int], before: Mapping[int, Sequence[int]]) -> set[int]:
-    """These states, and all that can reach them. before: the predecessors of each state."""
+    """These states, and all that can reach them.
+
+    Args:
+        before: The predecessors of each state.
+    """
     paths = breadth_first(targets, lambda path: ((None, at) for at in before[path.state]))
     return {path.state for path, _ in paths}

@@ -14,39 +14,38 @@ MAX_EXPANDED_STATES = 5_000
 
 @attrs.frozen
 class Lasso:
-    """A run on which the goal becomes unreachable.
+    """A run on which the goal becomes unreachable."""
 
-    run: from an initial state, including the cycle. trapped: the index of the first state from
-    which no run reaches the goal. loop: the index of the state that equals the last one, or None if
-    the last state is quiescent. fair: the run violates a liveness property instead. The goal is
-    then false from `trapped` on, or infinitely often, and a loop of None is stuttering. shift: the
-    number of rounds by which the cycle raises every epoch.
-    """
-
+    #: From an initial state, including the cycle.
     run: Run
+    #: The index of the first state from which no run reaches the goal.
     trapped: int
+    #: The index of the state that equals the last one, or None if the last state is quiescent.
     loop: int | None
+    #: The run violates a liveness property instead. The goal is then false from `trapped` on, or
+    #: infinitely often, and a loop of None is stuttering.
     fair: bool = False
+    #: The number of rounds by which the cycle raises every epoch.
     shift: int = 0
 
 
 @attrs.frozen
 class Recovery:
-    """The result for one recoverable or liveness property.
+    """The result for one recoverable or liveness property."""
 
-    met: whether some state satisfies the goal. asked: whether the property applies in some state.
-    lasso: a counterexample. states: the number of states in which it applies and the goal is
-    unreachable. suspect: without a counterexample, the run to a state in which only a bound may
-    prevent recovery; bounds: the handlers whose `limit` is reached there. stopped: why the analysis
-    is incomplete.
-    """
-
+    #: Whether some state satisfies the goal.
     met: bool = False
+    #: Whether the property applies in some state.
     asked: bool = False
+    #: The number of states in which it applies and the goal is unreachable.
     states: int = 0
+    #: A counterexample.
     lasso: Lasso | None = None
+    #: Without a counterexample, the run to a state in which only a bound may prevent recovery.
     suspect: Run | None = None
+    #: The handlers whose `limit` is reached there.
     bounds: tuple[str, ...] = ()
+    #: Why the analysis is incomplete.
     stopped: StopReason | None = None
 
 

@@ -21,7 +21,11 @@ MAX_CYCLE_REPETITIONS = 3
 
 
 def lift(system: System, run: Run, *, settled: bool = False) -> Run:
-    """Take the steps again with all messages. settled: the run ends in a quiescent state."""
+    """Take the steps again with all messages.
+
+    Args:
+        settled: The run ends in a quiescent state.
+    """
     reduced = run[0][1]
     start = next(s for s in system.initial_states() if _extends(s, reduced))
     lifted = _continued(system, ((None, start),), run)

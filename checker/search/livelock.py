@@ -53,7 +53,9 @@ def find_livelock(
 ) -> Livelock | Unsought | None:
     """Find the states of a complete search from which no run reaches quiescence.
 
-    number: the index in `states` of an equivalent state. path: the run to a state.
+    Args:
+        number: The index in `states` of an equivalent state.
+        path: The run to a state.
     """
     if len(states) > MOST_STATES:
         return Unsought(StopReason("states", MOST_STATES))

@@ -91,9 +91,10 @@ class Companion:
         cost: int,
         is_hopeless: bool,
     ) -> None:
-        """cost: of one state, relative to the compiled search.
-
-        is_hopeless: whether the search is unreduced, and has a LARGE_CLUSTER.
+        """
+        Args:
+            cost: Of one state, relative to the compiled search.
+            is_hopeless: Whether the search is unreduced, and has a LARGE_CLUSTER.
         """
         self._scout = scout
         self._watchdog = watchdog
@@ -129,7 +130,11 @@ class Companion:
         return None
 
     def _catch_up(self, *, waits: bool = True) -> None:
-        """Count the walks that are due. waits: also if other processes take them."""
+        """Count the walks that are due.
+
+        Args:
+            waits: Also if other processes take them.
+        """
         due = self._due
         if due is None:
             return

@@ -83,16 +83,16 @@ class Goal:
 
 @attrs.frozen
 class Explored:
-    """The states that a breadth-first search has visited.
+    """The states that a breadth-first search has visited."""
 
-    states: in order of discovery. expanded: the length of the expanded prefix. numbers: each
-    state's index, by its key. path: the run to a state.
-    """
-
+    #: In order of discovery.
     states: Sequence[ClusterState]
+    #: The length of the expanded prefix.
     expanded: int
+    #: Each state's index, by its key.
     numbers: Mapping[Any, int]
     key: Callable[[ClusterState], Any]
+    #: The run to a state.
     path: Callable[[int], Run]
 
     def number(self, state: ClusterState) -> int:
@@ -203,9 +203,11 @@ def judge(
 ) -> None:
     """Decide the recoverable and liveness properties after a breadth-first search.
 
-    bounded: whether some visited states may be outside the state constraints. stopped: why the
-    search ended early, if it did. A limit that is reached here leaves only these properties
-    undetermined. depth: the search's depth limit.
+    Args:
+        bounded: Whether some visited states may be outside the state constraints.
+        stopped: Why the search ended early, if it did. A limit that is reached here leaves only
+            these properties undetermined.
+        depth: The search's depth limit.
     """
     if stopped is not None and stopped.kind not in ANALYSED_STOP_REASONS:
         return

@@ -42,9 +42,13 @@ class ReferenceSearch(ABC):
         progress: Progress | None = None,
         watchdog: Watchdog | None = None,
     ) -> None:
-        """key: states with equal keys are equivalent; by default the state itself. label: an
-        action's name in the coverage. views: a state's views. watchdog: watches time, memory and
-        signals; by default a new one."""
+        """
+        Args:
+            key: States with equal keys are equivalent; by default the state itself.
+            label: An action's name in the coverage.
+            views: A state's views.
+            watchdog: Watches time, memory and signals; by default a new one.
+        """
         self.system = system
         self.monitor = monitor
         self.request = request

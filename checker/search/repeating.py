@@ -32,7 +32,11 @@ def repeated(system: System, run: Run) -> Run:
 def divergence(
     system: System, run: Run, number: int, problem: str, states: Iterable[ClusterState]
 ) -> ModelError:
-    """The error for a step that differs on replay. states: those that the replay has reached there."""
+    """The error for a step that differs on replay.
+
+    Args:
+        states: Those that the replay has reached there.
+    """
     panic = next(filter(None, (panic_in(system, state) for state in states)), "")
     return ModelError(
         f"{type(system.protocol).__name__} is not deterministic: {step_text(run, number)} of a trace"
@@ -61,8 +65,11 @@ def panic_in(system: System, state: ClusterState) -> str:
 def _similar(
     system: System, state: ClusterState, move: Move, loosely: bool = False, limited: bool = True
 ) -> list[Move]:
-    """The successors by the event of a move. loosely: if its message is missing, take another one of
-    that class and channel."""
+    """The successors by the event of a move.
+
+    Args:
+        loosely: If its message is missing, take another one of that class and channel.
+    """
     action = move[0]
     world = move[1].world
     if action.kind == "cut":

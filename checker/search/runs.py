@@ -20,10 +20,12 @@ def trace_back(
 ) -> Run:
     """Return the run to the state of this number, and to a successor `beyond` it if given.
 
-    parents: each state's predecessor, or -1 for an initial state. Actions are not stored, so they
-    are recovered by expanding the states on the run. States are compared by key, because under
-    symmetry the run may reach a renaming. breaks: a predicate of (state, action, next state) that
-    selects the last step if there are several.
+    Args:
+        parents: Each state's predecessor, or -1 for an initial state. Actions are not stored, so
+            they are recovered by expanding the states on the run. States are compared by key,
+            because under symmetry the run may reach a renaming.
+        breaks: A predicate of (state, action, next state) that selects the last step if there are
+            several.
     """
     line = [] if beyond is None else [beyond]
     while at >= 0:

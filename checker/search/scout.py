@@ -28,9 +28,10 @@ ALONE_SECONDS = 1.5
 
 
 class WalkSummary(NamedTuple):
-    """A walk that another process has taken. found: the properties that it decides."""
+    """A walk that another process has taken."""
 
     steps: int
+    #: The properties that it decides.
     found: list[str]
 
 

@@ -40,10 +40,12 @@ class Symmetry:
     def __init__(
         self, system: System, permutes: bool = True, proposed: tuple[tuple[Id, ...], ...] = ()
     ) -> None:
-        """permutes: False identifies only the shifts of epochs, which `System.spread` turns on.
-        proposed: groups to test in place of those that the protocol claims.
+        """Raises UnsoundError if the protocol claims no symmetry, and ModelError for an invalid claim.
 
-        Raises UnsoundError if the protocol claims no symmetry, and ModelError for an invalid claim."""
+        Args:
+            permutes: False identifies only the shifts of epochs, which `System.spread` turns on.
+            proposed: Groups to test in place of those that the protocol claims.
+        """
         groups = (proposed or system.protocol.symmetric()) if permutes else ()
         name = type(system.protocol).__name__
         if permutes and not groups:
@@ -223,7 +225,11 @@ class _Agenda:
     def __init__(
         self, tables: list[dict[Any, Any]], most: int | None, progress: VerificationProgress | None
     ) -> None:
-        """tables: the results of each function. most: the limit on the calls of each."""
+        """
+        Args:
+            tables: The results of each function.
+            most: The limit on the calls of each.
+        """
         self._tables = tables
         self._most = most
         self._progress = progress

@@ -60,7 +60,11 @@ class VisitedStates:
         beyond: Any = None,
         breaks: Callable[[Any, Any, Any], bool] | None = None,
     ) -> Run:
-        """The run from an initial state to this one. beyond, breaks: see `trace_back`."""
+        """The run from an initial state to this one.
+
+        Args:
+            beyond, breaks: See `trace_back`.
+        """
         state_at = self.states.__getitem__
         successors = self._system.successors
         return trace_back(successors, self.key, state_at, self.parents, index, beyond, breaks)

@@ -40,7 +40,11 @@ class LevelMeter:
         self._counted_states = 0
 
     def work(self, states: int, count_parts: Callable[[int], int] | None) -> int:
-        """The work so far. count_parts: see `Counts`."""
+        """The work so far.
+
+        Args:
+            count_parts: See `Counts`.
+        """
         if count_parts and states >= RECOUNT_GROWTH * self._counted_states:
             self._parts = count_parts(states)
             self._counted_states = states

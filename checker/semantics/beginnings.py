@@ -45,7 +45,11 @@ class Beginnings:
         anonymous: frozenset[type],
         memoise: Callable[..., MemoisedCall],
     ) -> None:
-        """anonymous: the message types whose sender is irrelevant. memoise: see `ModelCache`."""
+        """
+        Args:
+            anonymous: The message types whose sender is irrelevant.
+            memoise: See `ModelCache`.
+        """
         self._protocol = protocol
         self._ids = ids
         self._value = value

@@ -136,7 +136,11 @@ class DeadMessages:
 def _transitions(
     handler: Handler | None, args: list[Any], effect: Effect
 ) -> Iterator[tuple[Any, Any]]:
-    """The local states that an effect changes, before and after. args: those of the call."""
+    """The local states that an effect changes, before and after.
+
+    Args:
+        args: Those of the call.
+    """
     yield args[0], effect.local
     if effect.others:
         # Only a poll without `reply` gets its peers' local states, as pairs. A reply can be any value.

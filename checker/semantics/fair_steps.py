@@ -17,24 +17,28 @@ FAIR_KINDS = ("deliver", "timeout", "poll", "meet", "suspect", "trust", "expire"
 
 
 class Label(NamedTuple):
-    """The part of a step that decides its fairness conditions.
-
-    handler: None if the step cannot be fair. other: the sender, or the subject of a report.
-    envelope: the delivered message, unless it contains an epoch. A search identifies states whose
-    epochs are shifted, so it cannot follow such a message from one state to the next.
-    """
+    """The part of a step that decides its fairness conditions."""
 
     name: str
+    #: None if the step cannot be fair.
     handler: Handler | None = None
     process: Id | None = None
+    #: The sender, or the subject of a report.
     other: Id | None = None
+    #: The delivered message, unless it contains an epoch. A search identifies states whose epochs
+    #: are shifted, so it cannot follow such a message from one state to the next.
     envelope: Envelope | None = None
 
 
 def label_of(
     system: System, kind: str, name: str, process: Id | None, subject: Any, local: Any
 ) -> Label:
-    """The label of a step. subject: the envelope, or the peer of a report. local: before the step."""
+    """The label of a step.
+
+    Args:
+        subject: The envelope, or the peer of a report.
+        local: Before the step.
+    """
     model = system.model_cache
     key = system.event_names.key(kind, name)
     if kind not in FAIR_KINDS:
@@ -50,16 +54,15 @@ def label_of(
 
 
 class FairSteps(NamedTuple):
-    """The steps of one state, as fairness sees them.
+    """The steps of one state, as fairness sees them."""
 
-    moves: those that satisfy their conditions when they are taken. enabled: those that fairness may
-    require here, even beyond a `limit`. waiting: timers that only synchronous timing holds back.
-    is_held: whether a `limit` alone prevents a step.
-    """
-
+    #: The steps that satisfy their conditions when they are taken.
     moves: list[tuple[Label, Move]]
+    #: The steps that fairness may require here, even beyond a `limit`.
     enabled: list[Label]
+    #: Timers that only synchronous timing holds back.
     waiting: list[Label]
+    #: Whether a `limit` alone prevents a step.
     is_held: bool
 
 

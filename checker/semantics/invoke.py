@@ -91,8 +91,10 @@ def raised(
     which can occur in any function.
 
     The location is the innermost frame in the function's own file. An exception without a message
-    is described by its source line, as in "AssertionError: assert s.holder is None". name: the
-    function's name in messages; by default its own.
+    is described by its source line, as in "AssertionError: assert s.holder is None".
+
+    Args:
+        name: The function's name in messages; by default its own.
     """
     if isinstance(error, MemoryError):
         raise error
@@ -216,12 +218,19 @@ class HandlerCall:
         keys: dict[int, tuple[Any, Any]] | None = None,
         boot: Callable[[Id], tuple[Any, ...]] | None = None,
     ) -> None:
-        """value: the interning table. fresh: returns a process's state after a crash; None unless a
-        disk can lag behind memory. lags: whether it lags without a fault. held: the contents of
-        interned values when a handler first received them, by `id()`; shared by a protocol's
-        handlers. anonymous: the message types whose sender is irrelevant. keys: a shared cache of
-        local states and their sort keys, by `id()`. boot: if the event erases the whole state, this
-        provides the fields that a subclass has added and the outcome lacks."""
+        """
+        Args:
+            value: The interning table.
+            fresh: Returns a process's state after a crash; None unless a disk can lag behind
+                memory.
+            lags: Whether it lags without a fault.
+            held: The contents of interned values when a handler first received them, by `id()`;
+                shared by a protocol's handlers.
+            anonymous: The message types whose sender is irrelevant.
+            keys: A shared cache of local states and their sort keys, by `id()`.
+            boot: If the event erases the whole state, this provides the fields that a subclass has
+                added and the outcome lacks.
+        """
         self._boot = boot
         self._keys = {} if keys is None else keys
         self._method = getattr(protocol, handler.name)
@@ -386,8 +395,12 @@ class HandlerCall:
     def _effect(
         self, local: Any, outcome: Outcome, partners: tuple[Any, ...], peers: dict[Id, Any]
     ) -> Effect:
-        """The effect of an outcome. partners: the local states of the step's other participants.
-        peers: those of the processes that a step of several may change."""
+        """The effect of an outcome.
+
+        Args:
+            partners: The local states of the step's other participants.
+            peers: Those of the processes that a step of several may change.
+        """
         if outcome.note.__class__ is not str:
             raise misused(self._method, f"has the note {outcome.note!r}: use a string")
         if outcome.label.__class__ is not str:

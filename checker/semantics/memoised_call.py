@@ -14,10 +14,14 @@ from splitbrain.spec.protocol import Handler
 class MemoisedCall:
     """A function of the model that runs once for each local state (or view) and event.
 
-    what: its name in messages. handler: its handler, if it has exactly one. results: each call's
-    arguments, followed by its result. sampled: an even sample of the calls that are not memoised,
-    in the same form. call_renamed: for renamed arguments. compute: calls the function without
-    memoisation. is_start: whether it returns the alternatives with which something starts.
+    Attributes:
+        what: Its name in messages.
+        handler: Its handler, if it has exactly one.
+        results: Each call's arguments, followed by its result.
+        sampled: An even sample of the calls that are not memoised, in the same form.
+        call_renamed: For renamed arguments.
+        compute: Calls the function without memoisation.
+        is_start: Whether it returns the alternatives with which something starts.
     """
 
     #: The maximum size of `sampled`.

@@ -39,7 +39,11 @@ class IncompleteFieldsError(Exception):
 
 
 class WrongGuessError(IncompleteFieldsError):
-    """The inferred fields of a function do not serve. missed: None if it should get whole views."""
+    """The inferred fields of a function do not serve.
+
+    Args:
+        missed: None if it should get whole views.
+    """
 
     def __init__(self, name: str, missed: Fields) -> None:
         super().__init__({})
@@ -212,7 +216,11 @@ class MergedViews:
                 self._refute(declaration, [], frozenset())
 
     def _refute(self, declaration: Declaration, read: list[str], classes: frozenset[type]) -> None:
-        """Give up some fields. read: the further attributes that a call has read, if any."""
+        """Give up some fields.
+
+        Args:
+            read: The further attributes that a call has read, if any.
+        """
         if declaration.fields is None:
             stored = {name for cls in classes if attrs.has(cls) for name in attrs.fields_dict(cls)}
             missed = tuple(read) if read and stored.issuperset(read) else None

@@ -137,9 +137,11 @@ def budget(
 ) -> Any:
     """Return a field of `Budget`.
 
-    about: its help text. action: the name of the step that spends it; None for a handler's step,
-    which can also occur without the budget. per: whether each role or each link may have its own
-    number.
+    Args:
+        about: Its help text.
+        action: The name of the step that spends it; None for a handler's step, which can also occur
+            without the budget.
+        per: Whether each role or each link may have its own number.
     """
     known = {"about": about, "action": action, "per": per}
     return attrs.field(default=0, converter=shared, validator=_times, metadata=known)

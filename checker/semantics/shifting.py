@@ -41,7 +41,11 @@ class Shifts:
         return self.joint_span((*state.locals, *state.flight, *state.history)) or (0, 0)
 
     def shifted(self, value: Any, rounds: int, ancient: bool = False) -> Any:
-        """A value with every epoch raised. ancient: they stand for any lower ones, too."""
+        """A value with every epoch raised.
+
+        Args:
+            ancient: They stand for any lower ones, too.
+        """
         if not (rounds or ancient) or self.span(value) is None:
             return value
         key = id(value), rounds, ancient

@@ -14,15 +14,15 @@ from splitbrain.spec.values import Exact, Id, same_items
 
 @attrs.frozen(cache_hash=True, unsafe_hash=True)
 class ClusterState:
-    """One state of the whole cluster.
+    """One state of the whole cluster."""
 
-    locals: the local state of each process, in the order of `System.ids`. flight: the messages in
-    flight. world: the fault state. history: one value for each fold of `System.folds`.
-    """
-
+    #: The local state of each process, in the order of `System.ids`.
     locals: tuple[Any, ...]
+    #: The messages in flight.
     flight: Flight
+    #: The fault state.
     world: World
+    #: One value for each fold of `System.folds`.
     history: tuple[Any, ...] = ()
 
     def __eq__(self, other: object) -> bool:
@@ -44,10 +44,14 @@ def count_parts(states: Sequence[ClusterState]) -> int:
 class Action:
     """The label of a transition.
 
-    kind, name, process: see `Event`. note, label: see `Outcome`.
-    peer: the subject of a detector report, or the partner in a joint step.
-    envelope: the delivered, lost or duplicated message. reads: the peers and components that were read.
-    pairs: the links that a cut blocks or a heal restores. by_world: whether no model code is involved.
+    Attributes:
+        kind, name, process: See `Event`.
+        note, label: See `Outcome`.
+        peer: The subject of a detector report, or the partner in a joint step.
+        envelope: The delivered, lost or duplicated message.
+        reads: The peers and components that were read.
+        pairs: The links that a cut blocks or a heal restores.
+        by_world: Whether no model code is involved.
     """
 
     kind: str

@@ -72,7 +72,11 @@ class Steps:
     # -- steps of processes ----------------------------------------------------------------
 
     def deliveries(self, state: ClusterState, only: Envelope | None = None) -> Iterator[Move]:
-        """Deliveries of messages. only: one message that may arrive next."""
+        """Deliveries of messages.
+
+        Args:
+            only: One message that may arrive next.
+        """
         world = state.world
         locals_ = state.locals
         calm = not (world.blocked or world.down or world.paused)
@@ -103,7 +107,12 @@ class Steps:
     def timeouts(
         self, state: ClusterState, limited: bool = True, only: Only = None
     ) -> Iterator[Move]:
-        """Timeouts. Here and below, limited: whether each `limit` applies; only: see `Only`."""
+        """Timeouts. The methods below take the same arguments.
+
+        Args:
+            limited: Whether each `limit` applies.
+            only: See `Only`.
+        """
         fired = self._fired[limited]
         for handler, id, local, shared in self._each(state, self._timeouts, only, all_lanes=True):
             for action, effect in fired(handler, local, *shared):
@@ -277,7 +286,9 @@ class Steps:
     ) -> Iterator[Move]:
         """Messages that are lost or duplicated.
 
-        spends_drops: whether a loss is a step of its own. only: restricts them to one message.
+        Args:
+            spends_drops: Whether a loss is a step of its own.
+            only: Restricts them to one message.
         """
         world = state.world
         budget = state.world.budget
@@ -307,8 +318,12 @@ class Steps:
     def _each(
         self, state: ClusterState, table: tuple[Handler, ...], only: Only, all_lanes: bool = False
     ) -> Iterator[tuple[Handler, Id, Any, tuple[Any, ...]]]:
-        """Each handler with each process that can take a step, its local state, and the components that
-        the handler takes. all_lanes: add the components, which have timers too."""
+        """Each handler with each process that can take a step, its local state, and the components
+        that the handler takes.
+
+        Args:
+            all_lanes: Add the components, which have timers too.
+        """
         if not table:
             return
         stepping = self.reach(state.world).stepping
@@ -331,7 +346,10 @@ class Steps:
     ) -> tuple[Any, ...] | None:
         """The states of a handler's components, or None if a required one is unreachable.
 
-        An unreachable optional one is None. world: the fault state after the step, if it differs.
+        An unreachable optional one is None.
+
+        Args:
+            world: The fault state after the step, if it differs.
         """
         found = []
         for share in shares:

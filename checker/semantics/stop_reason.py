@@ -32,15 +32,14 @@ Kind = Literal[
 
 @attrs.frozen
 class StopReason:
-    """Why a search ended early. Compare `kind`, never the text.
-
-    amount: the limit that was reached, if any. steps: the maximum length of a random walk.
-    during: details, such as the function that does not return, or the failed write.
-    """
+    """Why a search ended early. Compare `kind`, never the text."""
 
     kind: Kind
+    #: The limit that was reached, if any.
     amount: float | None = None
+    #: The maximum length of a random walk.
     steps: int | None = None
+    #: Details, such as the function that does not return, or the failed write.
     during: str = ""
 
     def __str__(self) -> str:

@@ -17,13 +17,12 @@ FLUSH = Handler("timeout", "flush")
 
 @attrs.frozen
 class Unflushed:
-    """A process whose durable fields differ between memory and disk.
-
-    disk: the local state that a crash would leave. stuck: the disk has failed.
-    """
+    """A process whose durable fields differ between memory and disk."""
 
     memory: Any
+    #: The local state that a crash would leave.
     disk: Any
+    #: The disk has failed.
     stuck: bool = False
 
     @property

@@ -44,8 +44,11 @@ class System:
         resting: bool = True,
         observed: Observes = Observes.NOTHING,
     ) -> None:
-        """observed: the parts of a state that properties and bounds read. resting: adds
-        `Observes.PROGRESS` to it."""
+        """
+        Args:
+            observed: The parts of a state that properties and bounds read.
+            resting: Adds `Observes.PROGRESS` to it.
+        """
         resting |= environment.heals_at_rest
         self.observed = observed | Observes.PROGRESS if resting else observed
         self.reductions = Reductions(environment, self.observed)
@@ -172,7 +175,10 @@ class System:
     ) -> Sequence[Move]:
         """The enabled actions with their next states. Self-loops are included only if observed.
 
-        Cuts are built lazily, because there may be millions. partitions: restricts the cuts.
+        Cuts are built lazily, because there may be millions.
+
+        Args:
+            partitions: Restricts the cuts.
         """
         if self.bounds and not self.is_within(state):
             return []
@@ -213,8 +219,11 @@ class System:
     ) -> list[Move]:
         """The successors by one event, except a cut, without calling the model for any other.
 
-        They may be self-loops. subject: the process, or a message that may arrive next.
-        limited: whether limits and synchronous timing can hold a timeout back.
+        They may be self-loops.
+
+        Args:
+            subject: The process, or a message that may arrive next.
+            limited: Whether limits and synchronous timing can hold a timeout back.
         """
         steps = self._steps
         only = (name, subject)
@@ -292,7 +301,7 @@ class System:
     def cuts(
         self, world: World, partitions: Sequence[frozenset[Pair]] | None = None
     ) -> Sequence[frozenset[Pair]]:
-        """The partitions that one more cut can make; partitions: restricts the choice."""
+        """The partitions that one more cut can make, among `partitions` if it is given."""
         if partitions is None:
             cuts = self.partitions.beyond(world.blocked)
         else:
@@ -339,7 +348,9 @@ class System:
         """The successors without a fault, healing or request, which leave the fault state
         unchanged.
 
-        limited: whether each `limit` applies. restarts: also include restarts.
+        Args:
+            limited: Whether each `limit` applies.
+            restarts: Also include restarts.
         """
         moves = self.arrivals(state)
         waits = bool(moves) and self.environment.timing == "synchronous"

@@ -69,7 +69,11 @@ class Watchdog:
     def __init__(
         self, seconds: float | None = None, memory: int | None = None, begun: float | None = None
     ) -> None:
-        """seconds, memory: the limits. begun: the `monotonic` start time; by default, now."""
+        """
+        Args:
+            seconds, memory: The limits.
+            begun: The `monotonic` start time; by default, now.
+        """
         self._begun = monotonic() if begun is None else begun
         self._seconds = seconds
         self._memory = memory

@@ -31,18 +31,17 @@ HARMS = {
 
 @attrs.frozen(cache_hash=True)
 class World:
-    """The fault state. It is part of the visited state, including the budget.
+    """The fault state. It is part of the visited state, including the budget."""
 
-    blocked: the (source, destination) pairs whose messages do not arrive. budget: the remaining
-    faults and requests. detector: the link that the failure detector needs; None if the model leaves
-    that open, so that it pings until a step makes it listen for heartbeats.
-    """
-
+    #: The remaining faults and requests.
     budget: Budget
     down: frozenset[Id] = frozenset()
     paused: frozenset[Id] = frozenset()
+    #: The (source, destination) pairs whose messages do not arrive.
     blocked: frozenset[Pair] = frozenset()
     rollout: Rollout = NO_ROLLOUT
+    #: The link that the failure detector needs; None if the model leaves that open, so that it
+    #: pings until a step makes it listen for heartbeats.
     detector: Link | None = "round-trip"
 
     def steps(self, id: Id) -> bool:
@@ -137,7 +136,9 @@ class World:
     ) -> Iterator[tuple[str, Id, "World"]]:
         """Yield each process or disk fault with the next fault state, in the order of `HARMS`.
 
-        stopping: the processes that stop on a failed write. hooked: those that handle `Terminate`.
+        Args:
+            stopping: The processes that stop on a failed write.
+            hooked: Those that handle `Terminate`.
         """
         up = [id for id in ids if id not in self.down]
         for id, left in self.befalling("crashes", up):
@@ -223,7 +224,10 @@ def _spent(budget: Budget, kind: str, times: int, name: str) -> Budget:
 class Change:
     """A step that changes no process or message.
 
-    kind: the action's name. after: the next fault state. process, pairs: the action's arguments.
+    Attributes:
+        kind: The action's name.
+        after: The next fault state.
+        process, pairs: The action's arguments.
     """
 
     kind: str
@@ -234,9 +238,11 @@ class Change:
 
 @attrs.frozen
 class Reach:
-    """Connectivity in a fault state. stepping: the processes that can step, in order. For each,
-    heard: the peers that would reply; silent: those that would not."""
+    """Connectivity in a fault state."""
 
+    #: The processes that can step, in order.
     stepping: tuple[Id, ...]
+    #: For each, the peers that would reply.
     heard: tuple[tuple[Id, tuple[Id, ...]], ...]
+    #: Those that would not.
     silent: tuple[tuple[Id, tuple[Id, ...]], ...]

@@ -24,7 +24,11 @@ from splitbrain.traces.plain import plain, short
 
 @attrs.frozen(cache_hash=True)
 class ClientEvent:
-    """The call of an operation or its answer. node, number: together they identify the operation."""
+    """The call of an operation or its answer.
+
+    Attributes:
+        node, number: Together they identify the operation.
+    """
 
     node: Id
     number: int

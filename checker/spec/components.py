@@ -27,16 +27,18 @@ F = TypeVar("F", bound=Callable[..., Any])
 
 
 class Component(NamedTuple):
-    """A shared component. cut: whether a partition can separate nodes from it."""
+    """A shared component."""
 
     name: str
+    #: Whether a partition can separate nodes from it.
     cut: bool
 
 
 class Share(NamedTuple):
-    """A component that a handler takes. needed: whether the event requires it to be reachable."""
+    """A component that a handler takes."""
 
     name: str
+    #: Whether the event requires it to be reachable.
     needed: bool
 
 

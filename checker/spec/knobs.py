@@ -19,12 +19,13 @@ from splitbrain.spec.protocol import BODY, BOUND, SETTING, AtLeast, Protocol
 
 @attrs.frozen
 class Knob:
-    """A field of a model. setting: its full name in the real system, or ""."""
+    """A field of a model."""
 
     name: str
     type: Any
     default: Any
     model: type[Protocol]
+    #: Its full name in the real system, or "".
     setting: str
     #: Whether the model has its own validator, whose message then takes precedence.
     judged: bool = False

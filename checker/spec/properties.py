@@ -111,21 +111,24 @@ class Event:
 class Property:
     """A property over views.
 
-    kind: its decorator, or "error" for a failure of the model itself.
-    about: the cause of a leads_to, or a precondition. If it never holds (for at_rest, in a quiescent
-    state), the verdict is vacuous.
-    folds, words: the histories and optional arguments that follow the views. blind: it takes no views.
-    healed, after: see `recoverable`.
-    over, fields: its declared locality. `function` always takes the views of the whole cluster.
-    on_change: replaces `function` for a step with fields but no `triggers`. It assumes that the
-    views have changed, because comparing them would read every field.
-    is_shipped: whether splitbrain has declared it, so that the tests verify its `triggers`.
-    implied_by: a stronger property without a history, which a reduced search tries first. It must be
-    vacuous whenever this one is. The implication is trusted, so no decorator offers it.
-    decorated: the function and the fields that the decorator made. A copy with others, as from
-    `attrs.evolve`, does not inherit `on_change` and `is_shipped`.
-    excuse: whether these faults excuse a lack of progress; see `majority.py`. The function of an
-    at_rest property includes it.
+    Attributes:
+        kind: Its decorator, or "error" for a failure of the model itself.
+        about: The cause of a leads_to, or a precondition. If it never holds (for at_rest, in a
+            quiescent state), the verdict is vacuous.
+        folds, words: The histories and optional arguments that follow the views.
+        blind: It takes no views.
+        healed, after: See `recoverable`.
+        over, fields: Its declared locality. `function` always takes the views of the whole cluster.
+        on_change: Replaces `function` for a step with fields but no `triggers`. It assumes that the
+            views have changed, because comparing them would read every field.
+        is_shipped: Whether splitbrain has declared it, so that the tests verify its `triggers`.
+        implied_by: A stronger property without a history, which a reduced search tries first. It
+            must be vacuous whenever this one is. The implication is trusted, so no decorator offers
+            it.
+        decorated: The function and the fields that the decorator made. A copy with others, as from
+            `attrs.evolve`, does not inherit `on_change` and `is_shipped`.
+        excuse: Whether these faults excuse a lack of progress; see `majority.py`. The function of
+            an at_rest property includes it.
     """
 
     name: str
@@ -217,7 +220,11 @@ def make_property(
     fields: Iterable[str] | None = None,
     untitled: str = "",
 ) -> Property:
-    """Validate a decorated function. untitled: replaces its name if it has no docstring."""
+    """Validate a decorated function.
+
+    Args:
+        untitled: Replaces its name if it has no docstring.
+    """
     folds = (folds,) if isinstance(folds, Fold) else tuple(folds)
     name = getattr(function, "__name__", repr(function))
     for fold in folds:
@@ -304,7 +311,9 @@ def _words_of(function: Callable[..., Any]) -> tuple[tuple[Word, ...], list[str]
 def _check_named_arguments(subject: str, leading: list[str], taken: list[str]) -> None:
     """Raise ModelError if a parameter would not get the value that its name stands for.
 
-    leading: the parameters before the optional arguments. taken: the arguments of a call.
+    Args:
+        leading: The parameters before the optional arguments.
+        taken: The arguments of a call.
     """
     for name in leading[len(taken) :]:
         if name in get_args(Word):

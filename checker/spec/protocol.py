@@ -222,9 +222,11 @@ Link = Literal["round-trip", "incoming", "unanswered"]
 class Handler(NamedTuple):
     """A decorated method. Most fields are arguments of its decorator.
 
-    limit: unlike `when`, it bounds the scope, so a node that only it disables is not quiescent.
-    reply, select: method names. shares: the shared components that it takes.
-    roles, met: the classes of local states of its node, and of the peer in a joint step.
+    Attributes:
+        limit: Unlike `when`, it bounds the scope, so a node that only it disables is not quiescent.
+        reply, select: Method names.
+        shares: The shared components that it takes.
+        roles, met: The classes of local states of its node, and of the peer in a joint step.
     """
 
     kind: Kind
@@ -258,7 +260,11 @@ class _Decorator:
         first: Any = None,
         **helpers: Any,
     ) -> None:
-        """first: the decorator's first argument. helpers: its `reply` and `select`."""
+        """
+        Args:
+            first: The decorator's first argument.
+            helpers: Its `reply` and `select`.
+        """
         if link not in (None, "round-trip", "incoming"):
             raise ModelError(f"link={link!r} is not one of round-trip, incoming")
         if fairness not in get_args(Fair):

@@ -130,7 +130,11 @@ def limit_takes_model(limit: Callable[..., Any]) -> bool:
 
 
 def takes_sender(method: Callable[..., Any], shares: int = 0, bound: bool = True) -> bool:
-    """Whether a message handler takes `src`. shares: the number of its shared components."""
+    """Whether a message handler takes `src`.
+
+    Args:
+        shares: The number of its shared components.
+    """
     leading = ["s", "msg"] if bound else ["self", "s", "msg"]
     if shares:
         return len(inspect.signature(method).parameters) > len(leading) + shares
@@ -162,7 +166,11 @@ def _check_method(
 def check_signature(
     function: Callable[..., Any], name: str, taken: str, known: Sequence[str] = ()
 ) -> None:
-    """Raise ModelError for a wrong number of arguments. known: names to suggest for a misspelling."""
+    """Raise ModelError for a wrong number of arguments.
+
+    Args:
+        known: Names to suggest for a misspelling.
+    """
     if not callable(function):
         raise ModelError(f"{name} is {function!r}: write a function of ({taken})")
     try:

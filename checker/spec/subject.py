@@ -184,7 +184,9 @@ class Subject:
     def confirm(self, runs: Sequence[Any], exhaustive: bool) -> tuple[str, ...]:
         """Raise ModelError unless a finished search is valid. Returns the limits of its verdict.
 
-        runs: the runs that will be reported. exhaustive: whether a claim about all runs will be.
+        Args:
+            runs: The runs that will be reported.
+            exhaustive: Whether a claim about all runs will be.
         """
         return ()
 

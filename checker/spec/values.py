@@ -340,7 +340,11 @@ def field_problem(owner: str, name: str, cls: type) -> str:
 
 
 def _field_problems(value: Any, field: tuple[str, str] | None = None) -> Iterator[str]:
-    """Name each field in a value that holds no value. field: the innermost one around it."""
+    """Name each field in a value that holds no value.
+
+    Args:
+        field: The innermost one around it.
+    """
     cls = value.__class__
     key, parts, _ = value_type(cls)
     if key is _no_value and field:

@@ -24,8 +24,9 @@ KEYS = ("file", "cluster", "verdict", "reason")
 
 @frozen
 class Accepted:
-    """One entry. file: as seen from the folder of the baseline."""
+    """One entry."""
 
+    #: As seen from the folder of the baseline.
     file: str
     cluster: str
     verdict: str

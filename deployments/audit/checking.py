@@ -39,8 +39,10 @@ def prepare_all(
     """Group and prepare the clusters, without clients and duplicates. Raises UsageError.
 
     The inventory keeps only the problems that belong to no cluster.
-    accepted: the real paths of the files that a baseline accepts without a verdict.
-    declare: applies the facts of the settings file.
+
+    Args:
+        accepted: The real paths of the files that a baseline accepts without a verdict.
+        declare: Applies the facts of the settings file.
     """
     systems = list(dict.fromkeys(system for system, _ in inventory.found.nodes))
     given = _given(systems, options)

@@ -62,8 +62,9 @@ def _first_sentence(text: str) -> str:
 
 @frozen
 class Group:
-    """Findings that share a rule, a severity and procedures. position: the index of the first."""
+    """Findings that share a rule, a severity and procedures."""
 
+    #: The index of the first.
     position: int
     findings: list[Finding]
 

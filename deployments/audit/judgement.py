@@ -53,14 +53,13 @@ def toml_string(text: str) -> str:
 
 @frozen
 class Remedy:
-    """An action that would lead to a verdict. cause: a key of `CAUSES`. exclude: paths to
-    leave out instead.
+    """An action that would lead to a verdict."""
 
-    text: empty if leaving them out is the remedy.
-    """
-
+    #: A key of `CAUSES`.
     cause: str
+    #: Empty if leaving them out is the remedy.
     text: str
+    #: Paths to leave out instead.
     exclude: tuple[str, ...] = ()
 
     def __str__(self) -> str:
@@ -80,17 +79,22 @@ class Remedy:
 class Judgement:
     """The verdict on a cluster or, if `system` is empty, on a file that could not be read.
 
-    place: the line to look at first. answer: the condition on which the verdict depends, or
-    why there is none.
-    nodes, counted: the cluster's size, and how it was determined.
-    diagnostics: problems and warnings that belong to no table.
-    guesses: the id and the text of each guess on which the verdict rests.
-    aliases: the names of its workloads. picture: the diagram of its first error.
-    failure: the exit code if the check itself failed. accepted: the reason for accepting it.
-    family: the title of its `SystemSpec`. required: it is declared, and has no verdict.
-    known_messages: an explanation of each known error message in a text that could not be read.
-    accepted_errors: in place of `accepted`, if cells remain undetermined for other causes.
-    caution: that a split brain exists or a restart is unsafe. Every report says it before any advice.
+    Attributes:
+        place: The line to look at first.
+        answer: The condition on which the verdict depends, or why there is none.
+        nodes, counted: The cluster's size, and how it was determined.
+        diagnostics: Problems and warnings that belong to no table.
+        guesses: The id and the text of each guess on which the verdict rests.
+        aliases: The names of its workloads.
+        picture: The diagram of its first error.
+        failure: The exit code if the check itself failed.
+        accepted: The reason for accepting it.
+        family: The title of its `SystemSpec`.
+        required: It is declared, and has no verdict.
+        known_messages: An explanation of each known error message in a text that could not be read.
+        accepted_errors: In place of `accepted`, if cells remain undetermined for other causes.
+        caution: That a split brain exists or a restart is unsafe. Every report says it before any
+            advice.
     """
 
     system: str
@@ -201,21 +205,19 @@ class Judgement:
 
 @frozen
 class Audit:
-    """The result of an audit.
-
-    skipped: files that are unreadable but show no sign of a cluster.
-    omitted: the paths that were not searched, by reason.
-    without_row: why each other file that mentions a system has no row of its own.
-    settings: the settings files that were applied.
-    unused: the files that the user gave, and on which no result rests.
-    """
+    """The result of an audit."""
 
     judgements: Sequence[Judgement]
     files: int = 0
+    #: Files that are unreadable but show no sign of a cluster.
     skipped: Sequence[Diagnostic] = ()
+    #: The paths that were not searched, by reason.
     omitted: Mapping[str, Sequence[Place]] = field(factory=dict)
+    #: Why each other file that mentions a system has no row of its own.
     without_row: Sequence[Diagnostic] = ()
+    #: The settings files that were applied.
     settings: Sequence[str] = ()
+    #: The files that the user gave, and on which no result rests.
     unused: Sequence[str] = ()
 
     def omissions(self, most: int | None = _MAX_OMITTED) -> Iterator[str]:

@@ -19,14 +19,12 @@ from splitbrain.traces.trace import Trace
 
 @define
 class OutputFolder:
-    """A folder whose manifest has the digest and name of each file that the audit wrote.
-
-    pages: for each judgement and finding, by position, the name of its trace's files.
-    stageable: the names whose trace `splitbrain reproduce` accepts.
-    """
+    """A folder whose manifest has the digest and name of each file that the audit wrote."""
 
     path: Path
+    #: For each judgement and finding, by position, the name of its trace's files.
     pages: dict[tuple[int, int], str] = field(factory=dict, init=False)
+    #: The names whose trace `splitbrain reproduce` accepts.
     stageable: set[str] = field(factory=set, init=False)
     _staged: dict[int, Trace | None] = field(factory=dict, init=False)
 

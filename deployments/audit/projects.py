@@ -37,19 +37,18 @@ from splitbrain.traces.characters import printable
 
 @frozen
 class Request:
-    """The options of `audit` that affect reading.
-
-    options: `--set`. accepted: the real paths of the files that a baseline accepts without a verdict.
-    isolated: ignore settings files.
-    """
+    """The options of `audit` that affect reading."""
 
     systems: Sequence[SystemSpec]
     secrets: Secrets = field(factory=Secrets)
     exclude: Sequence[str] = ()
     rendering: bool = False
     values: Sequence[Path] = ()
+    #: `--set`.
     options: Sequence[tuple[str, str]] = ()
+    #: The real paths of the files that a baseline accepts without a verdict.
     accepted: Collection[str] = ()
+    #: Ignore settings files.
     isolated: bool = False
     limits: ReadLimits = field(factory=ReadLimits)
     progress: Callable[[int], None] = lambda count: None

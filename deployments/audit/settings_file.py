@@ -98,18 +98,17 @@ class Acceptance:
 
 @frozen
 class Settings:
-    """The content of a settings file; by default, of none.
-
-    paths: None unless the file restricts the search. facts: general ones first.
-    subjects: the paths, releases, projects, images and clusters, which must each get a verdict.
-    """
+    """The content of a settings file; by default, of none."""
 
     file: str = ""
     declarations: Declarations = field(factory=Declarations)
+    #: None unless the file restricts the search.
     paths: tuple[Path, ...] | None = None
     variables: Mapping[str, Setting] = field(factory=dict)
+    #: General ones first.
     facts: tuple[Facts, ...] = ()
     accepted: tuple[Acceptance, ...] = ()
+    #: The paths, releases, projects, images and clusters, which must each get a verdict.
     subjects: tuple[Scope, ...] = ()
 
 

@@ -14,21 +14,19 @@ MEMORY = ("/dev/shm/", "/run/", "/var/run/")
 
 @frozen(eq=False)
 class Node:
-    """One server, or a fragment that describes a cluster.
-
-    document: the effective settings: file, then image, then command line.
-    fragment: empty for a server; else what it is in the system's words ("topic", "cluster nodes").
-    volume: the storage of its data if an operator or a chart decides it.
-    unknown: input that may change its settings and was not applied. Its cluster gets no verdict.
-    """
+    """One server, or a fragment that describes a cluster."""
 
     workload: Workload
+    #: The effective settings: file, then image, then command line.
     document: Document
+    #: Empty for a server; else what it is in the system's words ("topic", "cluster nodes").
     fragment: str = ""
     files: Files | None = None
     process: Process | None = None
     image: ImageSpec | None = None
+    #: The storage of its data if an operator or a chart decides it.
     volume: Storage | None = None
+    #: Input that may change its settings and was not applied. Its cluster gets no verdict.
     unknown: tuple[Diagnostic, ...] = ()
 
     @property
@@ -69,16 +67,14 @@ class Node:
 
 @frozen
 class Cluster:
-    """The nodes of one system that belong together.
-
-    model: the model that the user named in `check MODEL --config`; empty in an audit.
-    replies: command output about its state. If there is nothing else, these are also its nodes.
-    """
+    """The nodes of one system that belong together."""
 
     nodes: tuple[Node, ...]
     name: str = ""
+    #: The model that the user named in `check MODEL --config`; empty in an audit.
     model: str = ""
     notes: tuple[str, ...] = ()
+    #: Command output about its state. If there is nothing else, these are also its nodes.
     replies: tuple[Node, ...] = ()
 
     @property

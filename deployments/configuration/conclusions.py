@@ -13,14 +13,12 @@ Kind = Literal["read", "option", "default", "derived", "assumed"]
 
 @frozen
 class Origin:
-    """Where a value comes from.
+    """Where a value comes from."""
 
-    kind: read in a file, given as an option, the system's default, derived by a rule from other
-    settings, or assumed.
-    text: the place, the option, or the rule and the lines that it rests on.
-    """
-
+    #: Read in a file, given as an option, the system's default, derived by a rule from other
+    #: settings, or assumed.
     kind: Kind
+    #: The place, the option, or the rule and the lines that it rests on.
     text: str
 
     def __str__(self) -> str:
@@ -29,24 +27,22 @@ class Origin:
 
 @frozen
 class Choice:
-    """A knob whose value the files leave open. All its values are checked.
-
-    values: the possible values with their names in prose; the likeliest first, numbers in
-    ascending order.
-    why: why the files do not tell it.
-    option: how the user says which it is, such as "--nodes".
-    unit: the unit of the values, in the singular; "" if they are not numbers.
-    beyond: the result for values above the last one, with its reason; "" if there are none.
-    every: the cluster has all values at once, like masters that the same sentinels watch, so a
-    violation with any of them counts.
-    """
+    """A knob whose value the files leave open. All its values are checked."""
 
     knob: str
+    #: The possible values with their names in prose; the likeliest first, numbers in ascending
+    #: order.
     values: Mapping[Any, str]
+    #: Why the files do not tell it.
     why: str
+    #: How the user says which it is, such as "--nodes".
     option: str
+    #: The unit of the values, in the singular; "" if they are not numbers.
     unit: str = ""
+    #: The result for values above the last one, with its reason; "" if there are none.
     beyond: str = ""
+    #: The cluster has all values at once, like masters that the same sentinels watch, so a
+    #: violation with any of them counts.
     every: bool = False
 
 
@@ -60,14 +56,12 @@ class Unmodelled:
 
 @frozen
 class StandIn:
-    """A smaller cluster that tells something of one that is too large to be explored.
-
-    proves: the large one is violated where this one is; else it only shows that the rule is right.
-    why: the argument, in a sentence.
-    """
+    """A smaller cluster that tells something of one that is too large to be explored."""
 
     knobs: Mapping[str, Any]
+    #: The large one is violated where this one is; else it only shows that the rule is right.
     proves: bool
+    #: The argument, in a sentence.
     why: str
 
 
@@ -81,49 +75,46 @@ def _know_none(knobs: Mapping[str, Any]) -> StandIn | None:
 
 @frozen
 class Configuration:
-    """The model parameters that a system's reader derives from its files.
+    """The model parameters that a system's reader derives from its files."""
 
-    knobs: the model's fields by name (`nodes` among them) that the files or the system's defaults
-        decide; each has its origin.
-    open: the choices that they leave open.
-    explain: why a cluster with these parameters is safe (or not), in the operator's words: the
-    setting and its line, the consequence and the fix.
-    place: the line to look at first: the setting that decides, or where it is missing.
-    stand_in: the smaller cluster to look at in place of, or after, one with these knobs.
-    hosts: the names of the nodes in the files, if all are named there.
-    doubt: the qualified verdict that replaces "holds" if the parameters rest on a guess.
-    """
-
+    #: The model's fields by name (`nodes` among them) that the files or the system's defaults
+    #: decide; each has its origin.
     knobs: Mapping[str, Any]
     origins: Mapping[str, Origin]
+    #: The choices that they leave open.
     open: tuple[Choice, ...] = ()
     unmodelled: tuple[Unmodelled, ...] = ()
     warnings: tuple[str, ...] = ()
+    #: Why a cluster with these parameters is safe (or not), in the operator's words: the setting
+    #: and its line, the consequence and the fix.
     explain: Callable[[Mapping[str, Any], bool], str] = field(default=_say_nothing, eq=False)
+    #: The smaller cluster to look at in place of, or after, one with these knobs.
     stand_in: Callable[[Mapping[str, Any]], StandIn | None] = field(default=_know_none, eq=False)
+    #: The names of the nodes in the files, if all are named there.
     hosts: tuple[str, ...] = ()
+    #: The line to look at first: the setting that decides, or where it is missing.
     place: Place | None = None
+    #: The qualified verdict that replaces "holds" if the parameters rest on a guess.
     doubt: str = ""
 
 
 @frozen
 class Membership:
-    """The peers of a node, as far as its own settings show them.
+    """The peers of a node, as far as its own settings show them."""
 
-    name: the node's name; "" if the files do not give it.
-    names: all that others may call it: its name and its addresses.
-    peers: the nodes that it looks for. alone: by its settings it joins no other.
-    overrides: the settings are no node's own, but lie over those of every node of a running cluster.
-    cluster: the name of its cluster. Nodes with different names never join; "" joins any.
-    tokens: values that only members of one cluster share, such as a cluster id.
-    """
-
+    #: The node's name; "" if the files do not give it.
     name: str = ""
+    #: All that others may call it: its name and its addresses.
     names: frozenset[str] = frozenset()
+    #: The nodes that it looks for.
     peers: frozenset[str] = frozenset()
+    #: By its settings it joins no other.
     alone: bool = False
+    #: The settings are no node's own, but lie over those of every node of a running cluster.
     overrides: bool = False
+    #: The name of its cluster. Nodes with different names never join; "" joins any.
     cluster: str = ""
+    #: Values that only members of one cluster share, such as a cluster id.
     tokens: frozenset[str] = frozenset()
 
 
@@ -137,21 +128,19 @@ def _derive_nothing(variables: Mapping[str, Setting]) -> Mapping[str, Setting]:
 
 @frozen
 class Image:
-    """The known behaviour of a container image in which a system runs.
+    """The known behaviour of a container image in which a system runs."""
 
-    version: its release, as in "6.8.23"; "" where the tag does not tell.
-    complete: settings that are not given elsewhere have the system's own defaults. Else the
-    image may hold settings.
-    names: variables that the image turns into settings, and which. Those that are called as a setting
-        are settings, too, unless `ignores` says why not.
-    derive: computes further settings as the image's start script does, by name, each with the
-    location of the variable that it follows from. It is given the variables that have a value.
-    """
-
+    #: Its release, as in "6.8.23"; "" where the tag does not tell.
     version: str = ""
+    #: Settings that are not given elsewhere have the system's own defaults. Else the image may hold
+    #: settings.
     complete: bool = False
+    #: Variables that the image turns into settings, and which. Those that are called as a setting
+    #: are settings, too, unless `ignores` says why not.
     names: Mapping[str, str] = field(factory=dict)
     ignores: str = ""
+    #: Computes further settings as the image's start script does, by name, each with the location
+    #: of the variable that it follows from. It is given the variables that have a value.
     derive: Callable[[Mapping[str, Setting]], Mapping[str, Setting]] = field(
         default=_derive_nothing, eq=False
     )
@@ -161,10 +150,12 @@ class Image:
 class Chart:
     """The names of a Helm chart's values. A nested name has strokes: "master/replicas".
 
-    marks: one of these tells that the values are of this chart. replicas, version: of the nodes; no
-        names where the version decides nothing.
-    needs: settings without which nothing can be said; others: those that may be missing.
-    file: the value that holds a settings file.
+    Attributes:
+        marks: One of these tells that the values are of this chart.
+        replicas, version: Of the nodes; no names where the version decides nothing.
+        needs: Settings without which nothing can be said.
+        others: Those that may be missing.
+        file: The value that holds a settings file.
     """
 
     marks: Sequence[str]
@@ -213,49 +204,47 @@ def _know_no_image(repository: str, tag: str) -> Image | None:
 
 @frozen
 class Reader:
-    """How the files of one system are read.
+    """How the files of one system are read."""
 
-    system: its name, as in "Elasticsearch".
-    file: the name of its settings file, which is tried first in a directory.
-    knows: whether a name is one of its settings.
-    configure: documents, and the parameters given as options -> the configuration.
-    cluster: the setting that names the cluster of a node.
-    marks: how settings begin that only this system has: one of them tells whose a text is.
-    image: repository and tag of a container image -> its description; None for another system's.
-    owns: whether settings are of this system, where its image runs others, too.
-    refuses: why a node with these settings, which need not be all, gets no verdict whatever the others
-        are, as one of a release without a model; "" where it may get one.
-    beside: other systems whose nodes, where the same text runs them, tell something of this one.
-    commands: extracts cluster-wide settings from commands in any text, such as the one that
-    creates the cluster.
-    charts: the Helm charts whose values are known.
-    resource: how its cluster is described to an operator, where that has the settings.
-    answer: the answer of a running cluster -> its nodes; () where the text is something else.
-    membership: the settings of a node -> its peers.
-    nodes: a text that may hold the settings of several nodes, and variables -> those of each; () for
-        the usual format, in which it has those of one.
-    format: the syntax of its settings file: "yaml", "properties" (as Java reads them), or
-    "directives" (lines of words, as in Redis).
-    """
-
+    #: Its name, as in "Elasticsearch".
     system: str
+    #: The name of its settings file, which is tried first in a directory.
     file: str
+    #: Whether a name is one of its settings.
     knows: Callable[[str], bool]
+    #: Documents, and the parameters given as options -> the configuration.
     configure: Callable[[tuple[Document, ...], Mapping[str, Any]], Configuration]
+    #: The setting that names the cluster of a node.
     cluster: str = ""
+    #: How settings begin that only this system has: one of them tells whose a text is.
     marks: tuple[str, ...] = ()
+    #: Repository and tag of a container image -> its description; None for another system's.
     image: Callable[[str, str], Image | None] = field(default=_know_no_image, eq=False)
+    #: Whether settings are of this system, where its image runs others, too.
     owns: Callable[[Document], bool] = field(default=_own_all, eq=False)
+    #: Why a node with these settings, which need not be all, gets no verdict whatever the others
+    #: are, as one of a release without a model; "" where it may get one.
     refuses: Callable[[Document], str] = field(default=_refuse_nothing, eq=False)
+    #: Other systems whose nodes, where the same text runs them, tell something of this one.
     beside: tuple[str, ...] = ()
+    #: Extracts cluster-wide settings from commands in any text, such as the one that creates the
+    #: cluster.
     commands: Callable[[Source], Iterator[Document]] = field(default=_know_no_commands, eq=False)
+    #: The Helm charts whose values are known.
     charts: tuple[Chart, ...] = ()
+    #: How its cluster is described to an operator, where that has the settings.
     resource: Resource | None = None
+    #: The answer of a running cluster -> its nodes; () where the text is something else.
     answer: Callable[[Source], tuple[Document, ...]] = field(default=_know_no_answer, eq=False)
+    #: The settings of a node -> its peers.
     membership: Callable[[Document], Membership] = field(default=_know_no_peers, eq=False)
+    #: A text that may hold the settings of several nodes, and variables -> those of each; () for
+    #: the usual format, in which it has those of one.
     nodes: Callable[[Source, Mapping[str, str]], tuple[Document, ...]] = field(
         default=_one_node, eq=False
     )
+    #: The syntax of its settings file: "yaml", "properties" (as Java reads them), or "directives"
+    #: (lines of words, as in Redis).
     format: Literal["yaml", "properties", "directives"] = "yaml"
 
     def named(self, settings: Mapping[str, Setting]) -> Setting | None:

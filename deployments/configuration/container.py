@@ -20,12 +20,14 @@ MAX_REPLICAS = 100
 class Mount:
     """A file or directory at `target` in a container. It is empty unless a field gives content.
 
-    path: a bind mount's source, not yet looked up in the workspace.
-    files: inline content by path relative to `target`; the key "" is `target` itself.
-    absent: content that is not in the files, as in "the ConfigMap zk".
-    volume, sub_path: identify a volume that the container shares with its init containers.
-    host_path: a bind mount's source as it is written, if it may be on another machine.
-    created: Docker creates its source, empty, if it does not exist, and no other container writes it.
+    Attributes:
+        path: A bind mount's source, not yet looked up in the workspace.
+        files: Inline content by path relative to `target`; the key "" is `target` itself.
+        absent: Content that is not in the files, as in "the ConfigMap zk".
+        volume, sub_path: Identify a volume that the container shares with its init containers.
+        host_path: A bind mount's source as it is written, if it may be on another machine.
+        created: Docker creates its source, empty, if it does not exist, and no other container
+            writes it.
     """
 
     place: Place
@@ -62,11 +64,14 @@ class Container:
     `workload.replicas` is "1", located where the count is set. If the count is unknown, a single
     container stands for all, and `replicas` is None or has `missing`.
 
-    entrypoint, command: None keeps the image's.
-    init: containers that run first. hooks: commands that run beside it (health checks, postStart).
-    before_stop: the command that runs before it is stopped.
-    preparers: other services that run before each of its starts, and may change its mounts.
-    storage: of the paths that no mount covers. one_shot: it runs to completion, as a Job does.
+    Attributes:
+        entrypoint, command: None keeps the image's.
+        init: Containers that run first.
+        hooks: Commands that run beside it (health checks, postStart).
+        before_stop: The command that runs before it is stopped.
+        preparers: Other services that run before each of its starts, and may change its mounts.
+        storage: Of the paths that no mount covers.
+        one_shot: It runs to completion, as a Job does.
     """
 
     workload: Workload
@@ -99,26 +104,25 @@ class Resource:
 
 @frozen
 class Programs:
-    """The installed systems' knowledge of executables, for the script interpreter.
+    """The installed systems' knowledge of executables, for the script interpreter."""
 
-    is_server: whether a command (its words) starts a server, given the image reference or "".
-    is_tool: whether a command is a client whose arguments describe a cluster.
-    is_harmless: whether a script of the image, by its path, leaves settings and variables alone.
-    is_service: whether a name is that of a server's init script or unit.
-    base_image: image reference -> what it contains.
-    release_files: the top folder of a release archive -> its known files.
-    mentions: whether a text names a system. spares: likewise, of one with `SystemSpec.spared`.
-    excuses: whether an unread command, by its text and location, is guessed to change nothing.
-    """
-
+    #: Whether a command (its words) starts a server, given the image reference or "".
     is_server: Callable[[tuple[str, ...], str], bool]
+    #: Whether a command is a client whose arguments describe a cluster.
     is_tool: Callable[[tuple[str, ...]], bool]
+    #: Whether a script of the image, by its path, leaves settings and variables alone.
     is_harmless: Callable[[str, str], bool]
+    #: Image reference -> what it contains.
     base_image: Callable[[str], BaseImage] = lambda image: BaseImage()
+    #: The top folder of a release archive -> its known files.
     release_files: Callable[[str], Mapping[str, str]] = lambda name: {}
+    #: Whether a name is that of a server's init script or unit.
     is_service: Callable[[str], bool] = lambda name: False
+    #: Whether a text names a system.
     mentions: Callable[[str], bool] = lambda text: True
+    #: Likewise, of one with `SystemSpec.spared`.
     spares: Callable[[str], bool] = lambda text: False
+    #: Whether an unread command, by its text and location, is guessed to change nothing.
     excuses: Callable[[str, Place], bool] = lambda text, place: False
 
 
@@ -133,18 +137,16 @@ class Command:
 
 @define
 class Deployment:
-    """Everything that a set of deployment files describes.
-
-    processes: started directly on a host, by a script or a unit.
-    texts: embedded or written files that no workload uses, with where they come from.
-    copies: files that a script copies unchanged, each named by its new path.
-    problems: files that could not be resolved. Each is reported if it mentions a known system.
-    """
+    """Everything that a set of deployment files describes."""
 
     containers: list[Container] = field(factory=list)
+    #: Started directly on a host, by a script or a unit.
     processes: list[Process] = field(factory=list)
     resources: list[Resource] = field(factory=list)
+    #: Embedded or written files that no workload uses, with where they come from.
     texts: list[tuple[Source, Workload]] = field(factory=list)
+    #: Files that could not be resolved. Each is reported if it mentions a known system.
     problems: list[tuple[Source, Diagnostic]] = field(factory=list)
+    #: Files that a script copies unchanged, each named by its new path.
     copies: list[Source] = field(factory=list)
     commands: list[Command] = field(factory=list)

@@ -61,17 +61,16 @@ class ImageAlias:
 
 @frozen
 class Declarations:
-    """root: the folder of the settings file, to which `exclude` is relative.
+    """What the user has declared about a tree."""
 
-    images: by repository, or by repository and tag.
-    helm: the values of the command line. Its `--set` applies to the charts that have the name.
-    is_project: whether a subfolder has settings of its own, with which it is read instead.
-    """
-
+    #: The folder of the settings file, to which `exclude` is relative.
     root: Path | None = None
     exclude: tuple[str, ...] = ()
     charts: tuple[ChartRelease, ...] = ()
     compose: tuple[ComposeFiles, ...] = ()
+    #: By repository, or by repository and tag.
     images: Mapping[str, ImageAlias] = field(factory=dict)
+    #: The values of the command line. Its `--set` applies to the charts that have the name.
     helm: HelmValues = HelmValues()
+    #: Whether a subfolder has settings of its own, with which it is read instead.
     is_project: Callable[[Path], bool] = lambda folder: False

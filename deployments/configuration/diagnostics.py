@@ -79,11 +79,6 @@ class Diagnostic:
 
     `message` gives the problem and its consequence, without repeating `location`. It is only shown;
     code acts on these fields:
-
-    subject: the path or name in the user's files that it is about.
-    system: the title of the system that it concerns, if that is known.
-    denies: the cells, or whole columns, that rest on an assumption that it contradicts. They
-        cannot hold, whatever its severity. With None, `rules/assumptions.py` decides by its rule.
     """
 
     rule: str
@@ -93,8 +88,12 @@ class Diagnostic:
     fix: str = ""
     related: tuple[Place, ...] = ()
     cause: Cause = field(eq=False)
+    #: The path or name in the user's files that it is about.
     subject: str = field(default="", eq=False)
+    #: The title of the system that it concerns, if that is known.
     system: str = field(default="", eq=False)
+    #: The cells, or whole columns, that rest on an assumption that it contradicts. They cannot
+    #: hold, whatever its severity. With None, `rules/assumptions.py` decides by its rule.
     denies: Denial | tuple[Question, ...] | None = field(default=None, eq=False)
 
     @cause.default

@@ -20,17 +20,15 @@ def abridged(settings: str) -> str:
 
 @frozen
 class Distribution:
-    """A system's release archive.
+    """A system's release archive."""
 
-    name: a pattern for its top folder, with the version as a group.
-    marker: a file by which a copy in the user's tree is recognised.
-    files: version -> its stock settings files by path.
-    edited: found in a `NAME=VALUE` of a settings file that is no longer a stock one.
-    """
-
+    #: A pattern for its top folder, with the version as a group.
     name: str
+    #: A file by which a copy in the user's tree is recognised.
     marker: str
+    #: Version -> its stock settings files by path.
     files: Callable[[Release], Mapping[str, str]] = lambda release: {}
+    #: Found in a `NAME=VALUE` of a settings file that is no longer a stock one.
     edited: str = ""
     #: By a pattern for the name of an OS package, its stock settings files by absolute path.
     packages: Mapping[str, Mapping[str, str]] = field(factory=dict)
@@ -58,12 +56,14 @@ class Distribution:
 class BaseImage:
     """The environment in which a script runs in an image.
 
-    directory: the working directory; "" if it is unknown.
-    stock: settings files that a script may copy or edit, and scripts that it may run.
-    absent: matches paths that do not exist.
-    entrypoint, command: the image's defaults, for a deployment that replaces the entry point's file.
-    wrapper: the name of an entry point that runs any other command, and writes no settings.
-    inherited: matches the further variables that it, or Kubernetes, may set.
+    Attributes:
+        directory: The working directory; "" if it is unknown.
+        stock: Settings files that a script may copy or edit, and scripts that it may run.
+        absent: Matches paths that do not exist.
+        entrypoint, command: The image's defaults, for a deployment that replaces the entry point's
+            file.
+        wrapper: The name of an entry point that runs any other command, and writes no settings.
+        inherited: Matches the further variables that it, or Kubernetes, may set.
     """
 
     directory: str = ""

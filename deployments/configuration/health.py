@@ -70,16 +70,14 @@ def facts_of(cluster: Cluster) -> list[Fact]:
 
 @frozen
 class Health:
-    """The damage that concerns one check.
-
-    losses: a sentence on each role that lacks members.
-    changes: the values for `--set` that give a cluster with the thresholds of the damaged one.
-    notices: further symptoms, which change no search.
-    """
+    """The damage that concerns one check."""
 
     outages: tuple[Outage, ...] = ()
+    #: A sentence on each role that lacks members.
     losses: tuple[Diagnostic, ...] = ()
+    #: The values for `--set` that give a cluster with the thresholds of the damaged one.
     changes: Mapping[str, Any] = field(factory=dict, hash=False)
+    #: Further symptoms, which change no search.
     notices: tuple[Diagnostic, ...] = ()
 
     def __bool__(self) -> bool:

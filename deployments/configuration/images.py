@@ -28,28 +28,26 @@ def tag_version(tag: str) -> str:
 
 @frozen
 class ImageSpec:
-    """A family of images.
+    """A family of images."""
 
-    repository: a pattern for the whole repository, without its registry host and `library/`.
-    files: where the server looks for its settings unless the command names a file. The first that
-        the deployment provides is used.
-    complete: the image's built-in settings are known. Otherwise a node without a file is unknown.
-    settings: applies the start script: (process, provided file or None) -> settings that override
-        the file. It also yields built-in values (form "image"), and may raise InputError.
-    scripts: a pattern for the paths of the image's scripts that start the server.
-    libraries: a pattern for the paths of its scripts that change nothing beyond `settings`.
-    base: version -> what a deployment's own scripts find in the image.
-    dedicated: any unknown command in it may start the server.
-    """
-
+    #: A pattern for the whole repository, without its registry host and `library/`.
     repository: str
+    #: Where the server looks for its settings unless the command names a file. The first that the
+    #: deployment provides is used.
     files: tuple[str, ...] = ()
+    #: The image's built-in settings are known. Otherwise a node without a file is unknown.
     complete: bool = False
     version: Callable[[str], str] = tag_version
+    #: Applies the start script: (process, provided file or None) -> settings that override the
+    #: file. It also yields built-in values (form "image"), and may raise InputError.
     settings: Callable[[Process, Document | None], Iterable[Setting]] | None = None
+    #: A pattern for the paths of the image's scripts that start the server.
     scripts: str = r"(?:.*/)?docker-entrypoint\.sh"
+    #: A pattern for the paths of its scripts that change nothing beyond `settings`.
     libraries: str = ""
+    #: Version -> what a deployment's own scripts find in the image.
     base: Callable[[Release], BaseImage] = lambda release: BaseImage()
+    #: Any unknown command in it may start the server.
     dedicated: bool = True
 
     def matches(self, repository: str) -> bool:

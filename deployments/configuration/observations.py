@@ -27,17 +27,16 @@ class Cause(StrEnum):
 
 @frozen
 class Down:
-    """A member that does not do its part. `state` completes a sentence that begins with its name.
-
-    role: the plural noun for its kind. subject: its topic or master, if a reply may have several.
-    fix: the advice, unless the member does not answer and must be restored.
-    """
+    """A member that does not do its part. `state` completes a sentence that begins with its name."""
 
     place: Place
     name: str
     state: str
+    #: The plural noun for its kind.
     role: str = VOTERS
+    #: Its topic or master, if a reply may have several.
     subject: str = ""
+    #: The advice, unless the member does not answer and must be restored.
     fix: str = ""
 
 
@@ -93,26 +92,26 @@ class Terms:
 
 @frozen
 class Member:
-    """One member in one reply. Fields that the reply does not show keep their defaults.
-
-    id: equal for all mentions of one member. subject: its shard or master, if there may be several.
-    history: the ids of the data that it descends from, if the reply does not show to which cluster it
-        belongs. Two such members are only known to belong together if they share one.
-    replicas: how many replicas a leader has. lag: why it is too far behind to be elected.
-    is_anonymous: nothing identifies it, so any member with the same `mode` may be the same server.
-    """
+    """One member in one reply. Fields that the reply does not show keep their defaults."""
 
     place: Place
+    #: Equal for all mentions of one member.
     id: str
     name: str
     role: Role
     terms: Terms = Terms()
+    #: Its shard or master, if there may be several.
     subject: str = ""
     term: int | None = None
+    #: The ids of the data that it descends from, if the reply does not show to which cluster it
+    #: belongs. Two such members are only known to belong together if they share one.
     history: frozenset[str] | None = None
+    #: How many replicas a leader has.
     replicas: int | None = None
+    #: Why it is too far behind to be elected.
     lag: str = ""
     electable: bool = True
+    #: Nothing identifies it, so any member with the same `mode` may be the same server.
     is_anonymous: bool = False
     mode: str = ""
 
@@ -129,9 +128,10 @@ class View:
 
 @frozen
 class Claim:
-    """A value on which all replies about an intact cluster agree. topic: as in "the leader"."""
+    """A value on which all replies about an intact cluster agree."""
 
     place: Place
+    #: As in "the leader".
     topic: str
     value: str
     subject: str = ""

@@ -55,11 +55,12 @@ class Deployment:
 class Trial:
     """The cluster and the change for which a test follows a procedure's steps on real servers.
 
-    test: its module in `tests/reproduce/fixes`.
-    before: the parameters that give the cluster's size and layout. MODEL.NAME is one of another
-        model, and is "" unless the files give it.
-    changes, rules: the fix, and the findings whose advice means the same.
-    warnings: the rules of the other warnings that the cluster had.
+    Attributes:
+        test: Its module in `tests/reproduce/fixes`.
+        before: The parameters that give the cluster's size and layout. MODEL.NAME is one of another
+            model, and is "" unless the files give it.
+        changes, rules: The fix, and the findings whose advice means the same.
+        warnings: The rules of the other warnings that the cluster had.
     """
 
     test: str
@@ -83,29 +84,27 @@ class Trial:
 
 @frozen(kw_only=True)
 class Procedure:
-    """The steps for one kind of change.
-
-    summary: says how the change takes effect.
-    warning: says what can discard data or stop writes. Reports show it before the steps.
-    steps: `$NAME` stands for the value that the fix gives to a parameter, or for a runbook's term.
-    parameters: it applies to each `Fix` that changes one of these.
-    rules: it applies to the advice of the findings whose ids match one of these glob patterns.
-    models: it applies only to these models; empty for all.
-    risk: None if a plug-in declares none. Its steps are then always printed.
-    restarts: false if the change can be made without restarting or replacing any server.
-    guide: the title and address of the vendor's guide. A runbook appends it to the warning.
-    """
+    """The steps for one kind of change."""
 
     effect: Effect = field(converter=Effect)
+    #: Says how the change takes effect.
     summary: str
+    #: Says what can discard data or stop writes. Reports show it before the steps.
     warning: str = ""
+    #: `$NAME` stands for the value that the fix gives to a parameter, or for a runbook's term.
     steps: tuple[str, ...] = field(default=(), converter=tuple)
+    #: It applies to each `Fix` that changes one of these.
     parameters: tuple[str, ...] = field(default=(), converter=tuple)
+    #: It applies to the advice of the findings whose ids match one of these glob patterns.
     rules: tuple[str, ...] = field(default=(), converter=tuple)
+    #: It applies only to these models; empty for all.
     models: tuple[str, ...] = field(default=(), converter=tuple)
+    #: None if a plug-in declares none. Its steps are then always printed.
     risk: Risk | None = field(default=None, converter=optional(Risk))
+    #: The title and address of the vendor's guide. A runbook appends it to the warning.
     guide: str = ""
     trial: Trial | None = None
+    #: False if the change can be made without restarting or replacing any server.
     restarts: bool = True
 
     @property
@@ -139,17 +138,15 @@ class Procedure:
 
 @frozen(kw_only=True)
 class Runbook:
-    """The procedures of a system.
+    """The procedures of a system."""
 
-    procedures: in the order in which several of them must be applied.
-    shared: for the parameters and rules that none of `procedures` covers.
-    terms: the system's phrases for the placeholders in both, such as `$backup`.
-    stored: by model, the assumption that no stored value overrides the files.
-    """
-
+    #: In the order in which several of them must be applied.
     procedures: tuple[Procedure, ...] = ()
+    #: For the parameters and rules that none of `procedures` covers.
     shared: tuple[Procedure, ...] = ()
+    #: The system's phrases for the placeholders in both, such as `$backup`.
     terms: Mapping[str, str] = field(factory=dict)
+    #: By model, the assumption that no stored value overrides the files.
     stored: Mapping[str, str] = field(factory=dict)
 
     def for_changes(

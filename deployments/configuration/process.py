@@ -12,27 +12,23 @@ from splitbrain.configuration.sources import Source
 
 
 class Volume(NamedTuple):
-    """The volume from which a directory is mounted.
+    """The volume from which a directory is mounted."""
 
-    kind: a Docker volume or host path, an anonymous volume, a claim, or a pod's own claim.
-    name: the name of the source, and the directory's path in it; "" if no other server can use it.
-    """
-
+    #: A Docker volume or host path, an anonymous volume, a claim, or a pod's own claim.
     kind: Literal["", "docker", "anonymous", "claim", "template"] = ""
+    #: The name of the source, and the directory's path in it; "" if no other server can use it.
     name: str = ""
 
 
 @frozen
 class Storage:
-    """Whether a directory survives a restart of its node.
+    """Whether a directory survives a restart of its node."""
 
-    kind: `ephemeral` for an emptyDir, a tmpfs or a pod's own file system; `persistent` for a volume
-        or a claim; `assumed` if it is kept as far as the files show (a host's disk, the file system
-        of a Docker container that is restarted in place).
-    description: for messages, as in "the emptyDir volume data".
-    """
-
+    #: `ephemeral` for an emptyDir, a tmpfs or a pod's own file system; `persistent` for a volume or
+    #: a claim; `assumed` if it is kept as far as the files show (a host's disk, the file system of
+    #: a Docker container that is restarted in place).
     kind: Literal["persistent", "ephemeral", "assumed"]
+    #: For messages, as in "the emptyDir volume data".
     description: str
     place: Place
     read_only: bool = False
@@ -62,29 +58,30 @@ class Files(Protocol):
 class Process:
     """One process, after init containers and start scripts have run.
 
-    argv: the command that is finally executed, without wrappers (sh -c, exec, env, gosu, tini).
-        Without `overrides_entrypoint` these words go to the image's own entry point, so they may be
-        empty or start with an option. An unresolved word or variable has `missing`.
-    unknown: constructs that may change anything about the process, and were not applied.
-    unknown_environment: sources that may set any variable, such as an absent `envFrom`.
-    before_stop: the command that runs before its container is stopped.
-    assigned: the variables that a script has set, which it does after the image's entry point.
-    is_protected: whether its service manager makes a folder read-only for it.
-    restart: takes the texts that the server has saved, by path, and returns the servers and tools of
-        its next start. None if the commands that prepare it run only once. Raises InputError.
+    Raises InputError.
     """
 
     workload: Workload
     files: Files = field(eq=False)
     image: Setting | None = None
+    #: The command that is finally executed, without wrappers (sh -c, exec, env, gosu, tini).
+    #: Without `overrides_entrypoint` these words go to the image's own entry point, so they may be
+    #: empty or start with an option. An unresolved word or variable has `missing`.
     argv: tuple[Setting, ...] = ()
     overrides_entrypoint: bool = False
     environment: Mapping[str, Setting] = field(factory=dict)
+    #: Constructs that may change anything about the process, and were not applied.
     unknown: tuple[Diagnostic, ...] = ()
+    #: Sources that may set any variable, such as an absent `envFrom`.
     unknown_environment: tuple[Diagnostic, ...] = ()
+    #: The command that runs before its container is stopped.
     before_stop: tuple[Setting, ...] = ()
+    #: The variables that a script has set, which it does after the image's entry point.
     assigned: frozenset[str] = field(default=frozenset(), eq=False)
+    #: Whether its service manager makes a folder read-only for it.
     is_protected: Callable[[str], bool] = field(default=lambda path: False, eq=False, repr=False)
+    #: Takes the texts that the server has saved, by path, and returns the servers and tools of its
+    #: next start. None if the commands that prepare it run only once.
     restart: Callable[[Mapping[str, str]], Sequence["Process"]] | None = field(
         default=None, eq=False, repr=False
     )

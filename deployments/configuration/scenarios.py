@@ -69,34 +69,32 @@ def all_scenarios(shared_hosts: bool) -> list[str]:
 
 @frozen
 class Search:
-    """One search, which answers some questions of a scenario. A cell may combine several.
-
-    properties: the property names that answer each question. A vacuous one does not hold.
-    faults: budgets and rules of the environment, by the names and with the values of the command-line
-        options (`crashes=1`, `lost_disks="n1=1,n2=1"`, `storage="write-back"`). Budgets that are not
-        named are 0. A cell holds only if each named fault and request occurred.
-    parameters: overrides the cluster's parameters: bounds, or the sizes of a reduced instance.
-    note: printed below the table; required for a reduced instance.
-    symmetry: use symmetry reduction, which must be sound for these properties and faults.
-    model: another model to search. It then gets only `parameters`.
-    reduce: apply every sound reduction, as `--reduce` does. It pays from about five nodes.
-    real_size: it runs only with `--deep`, after the scenario's searches of a reduced instance. It
-        replaces those of its model in each cell that it decides within the limits, unless it
-        restricts healing. A short hunt in the same scope precedes it.
-    advisory: it fills no cell. A violation that the reference does not share is a warning.
-    hunt_only: with `real_size`, it is known not to finish, so only its hunt runs.
-    """
+    """One search, which answers some questions of a scenario. A cell may combine several."""
 
     scenario: str
+    #: The property names that answer each question. A vacuous one does not hold.
     properties: Mapping[Question, tuple[str, ...]]
+    #: Budgets and rules of the environment, by the names and with the values of the command-line
+    #: options (`crashes=1`, `lost_disks="n1=1,n2=1"`, `storage="write-back"`). Budgets that are not
+    #: named are 0. A cell holds only if each named fault and request occurred.
     faults: Mapping[str, Any] = field(factory=dict)
+    #: Overrides the cluster's parameters: bounds, or the sizes of a reduced instance.
     parameters: Mapping[str, Any] = field(factory=dict)
+    #: Printed below the table; required for a reduced instance.
     note: str = ""
+    #: Use symmetry reduction, which must be sound for these properties and faults.
     symmetry: bool = False
+    #: Another model to search. It then gets only `parameters`.
     model: str = ""
+    #: Apply every sound reduction, as `--reduce` does. It pays from about five nodes.
     reduce: bool = False
+    #: It runs only with `--deep`, after the scenario's searches of a reduced instance. It replaces
+    #: those of its model in each cell that it decides within the limits, unless it restricts
+    #: healing. A short hunt in the same scope precedes it.
     real_size: bool = False
+    #: It fills no cell. A violation that the reference does not share is a warning.
     advisory: bool = False
+    #: With `real_size`, it is known not to finish, so only its hunt runs.
     hunt_only: bool = False
 
 
@@ -148,15 +146,14 @@ def too_few_for_two_down(voters: int, noun: str = "voters") -> NotSearched:
 
 @frozen
 class Violation:
-    """A violated property, for a system to explain.
+    """A violated property, for a system to explain."""
 
-    scenario: empty if the user chose the faults.
-    values: the parameters and facts of the real cluster, not of a reduced instance.
-    reason: the property's own message. actions: the name of each step of the counterexample.
-    """
-
+    #: Empty if the user chose the faults.
     scenario: str
     property: str
+    #: The parameters and facts of the real cluster, not of a reduced instance.
     values: Mapping[str, Any]
+    #: The property's own message.
     reason: str
+    #: The name of each step of the counterexample.
     actions: tuple[str, ...]

@@ -36,12 +36,13 @@ def assumed(value: Any, assumption: str) -> Value:
 class SettingSpec:
     """A setting. It can decide a result unless `ignored` gives the reason why it cannot.
 
-    name, aliases: `*` matches any text, as in `server.*`.
-    parse: converts the text, raising InputError for a value that the server rejects.
-    default: the value if it is unset. `since` maps releases to the default from then on.
-    parameter: the model parameter that takes the value directly, if there is one.
-    partial: the system copes with an unresolved value (a password, a host name, a `Choice`). It
-        then checks `Setting.missing` itself.
+    Attributes:
+        name, aliases: `*` matches any text, as in `server.*`.
+        parse: Converts the text, raising InputError for a value that the server rejects.
+        default: The value if it is unset. `since` maps releases to the default from then on.
+        parameter: The model parameter that takes the value directly, if there is one.
+        partial: The system copes with an unresolved value (a password, a host name, a `Choice`). It
+            then checks `Setting.missing` itself.
     """
 
     name: str

@@ -26,18 +26,16 @@ FALSE = ("false", "no", "off", "0")
 
 @frozen
 class Setting:
-    """A setting under its full dotted name.
-
-    value: its text after substitution, a tuple of texts for a list, None where nothing is given.
-    missing: variables in it that have no value; the text still has their `${NAME}`.
-    form: how it was given where that was not in a settings file, such as "-E"; "implied" where a text
-        says it only by what it leaves out.
-    """
+    """A setting under its full dotted name."""
 
     name: str
+    #: Its text after substitution, a tuple of texts for a list, None where nothing is given.
     value: str | tuple[str, ...] | None
     place: Place
+    #: Variables in it that have no value; the text still has their `${NAME}`.
     missing: tuple[str, ...] = ()
+    #: How it was given where that was not in a settings file, such as "-E"; "implied" where a text
+    #: says it only by what it leaves out.
     form: str = ""
 
     @property
@@ -107,35 +105,43 @@ DEFINITIONS = (Platform.VAGRANT, Platform.TERRAFORM, Platform.CLOUDFORMATION)
 class Workload:
     """The description of some nodes in a Compose file, a manifest or a unit.
 
-    place: where it begins. name: its name in that file.
-    wrapping: the label of its format, for reports only. A `Platform` here also sets `platform`.
-    kind: the kind of its Kubernetes object. image: its image, unless that is a well-known one.
-    networks, container_name, replica: those of a Compose service, and its number among the replicas.
-    version: the release of the system, as the image's tag or a setting tells it.
-    replicas: how many such nodes there are; None where nothing says so.
-    scope: identifies the network in which host names resolve: a Compose project with its profiles, a
-        namespace of one set of manifests, a script. Empty for a plain file.
-    hostname, aliases: the node's host name, and the other names and addresses that reach it.
-    host: the machine or zone that the files pin the node to, if any.
-    notes: assumptions made while resolving the deployment, such as the active profiles.
-    private_network: loopback reaches only its own container or pod.
-    default_bridge: it is on Docker's default network, where the names of containers do not resolve.
-    published: Docker's port mappings, as (host, container); None if they are unknown or do not apply.
-    virtual_ip: it is a Swarm service whose name leads to a load balancer, which hides each client's
-        address.
-    gate: the command, path or port of a readiness probe that a pod must pass before its peers start
-        or can resolve its name.
-    liveness: likewise, of its liveness probe.
-    readiness: likewise, of the probe that a rolling update of its StatefulSet waits for; empty
-        without a probe, and None without such updates.
-    balanced: the aliases that lead to the cluster IP of a Kubernetes Service, and not to the pod's.
-    machine: the provisioned machine on which it runs, if any.
-    absent_service: its `serviceName`, if the files have Services for its pods, but not this one.
-    extra_hosts: the names that its container is given for other hosts, also as links.
-    neighbours: the names of all services of its Compose project.
-    sidecar_gates: like `gate`, the probes of the pod's other containers that may test this one.
-    max_unavailable: the number or percentage of its replicas that an update may stop at once.
-    assigned_variables: those that Kubernetes takes from the fields of its pod, such as its IP.
+    Attributes:
+        place: Where it begins.
+        name: Its name in that file.
+        wrapping: The label of its format, for reports only. A `Platform` here also sets `platform`.
+        kind: The kind of its Kubernetes object.
+        image: Its image, unless that is a well-known one.
+        networks, container_name, replica: Those of a Compose service, and its number among the
+            replicas.
+        version: The release of the system, as the image's tag or a setting tells it.
+        replicas: How many such nodes there are; None where nothing says so.
+        scope: Identifies the network in which host names resolve: a Compose project with its
+            profiles, a namespace of one set of manifests, a script. Empty for a plain file.
+        hostname, aliases: The node's host name, and the other names and addresses that reach it.
+        host: The machine or zone that the files pin the node to, if any.
+        notes: Assumptions made while resolving the deployment, such as the active profiles.
+        private_network: Loopback reaches only its own container or pod.
+        default_bridge: It is on Docker's default network, where the names of containers do not
+            resolve.
+        published: Docker's port mappings, as (host, container); None if they are unknown or do not
+            apply.
+        virtual_ip: It is a Swarm service whose name leads to a load balancer, which hides each
+            client's address.
+        gate: The command, path or port of a readiness probe that a pod must pass before its peers
+            start or can resolve its name.
+        liveness: Likewise, of its liveness probe.
+        readiness: Likewise, of the probe that a rolling update of its StatefulSet waits for; empty
+            without a probe, and None without such updates.
+        balanced: The aliases that lead to the cluster IP of a Kubernetes Service, and not to the
+            pod's.
+        machine: The provisioned machine on which it runs, if any.
+        absent_service: Its `serviceName`, if the files have Services for its pods, but not this
+            one.
+        extra_hosts: The names that its container is given for other hosts, also as links.
+        neighbours: The names of all services of its Compose project.
+        sidecar_gates: Like `gate`, the probes of the pod's other containers that may test this one.
+        max_unavailable: The number or percentage of its replicas that an update may stop at once.
+        assigned_variables: Those that Kubernetes takes from the fields of its pod, such as its IP.
     """
 
     place: Place
@@ -193,23 +199,21 @@ class Workload:
 
 @frozen
 class Document:
-    """One source, flattened.
-
-    format: "yaml", "lines" (NAME=value, or options of a command) or "directives" (lines of words).
-    workload: the workload that uses these settings, if their file describes it.
-    tab: where the first tab stands, which some releases of some systems refuse.
-    commented: settings that are commented out. They have no effect, but a file as it is shipped names
-        those of its release.
-    directives: every line of words in its order, also where a name is repeated. Of these `settings` has
-        the last.
-    """
+    """One source, flattened."""
 
     file: str
     settings: Mapping[str, Setting]
+    #: "yaml", "lines" (NAME=value, or options of a command) or "directives" (lines of words).
     format: str = "yaml"
+    #: The workload that uses these settings, if their file describes it.
     workload: Workload | None = None
+    #: Where the first tab stands, which some releases of some systems refuse.
     tab: Place | None = None
+    #: Settings that are commented out. They have no effect, but a file as it is shipped names those
+    #: of its release.
     commented: Mapping[str, Place] = field(factory=dict)
+    #: Every line of words in its order, also where a name is repeated. Of these `settings` has the
+    #: last.
     directives: tuple[Setting, ...] = ()
 
 
@@ -253,7 +257,11 @@ def refuse_misspelt(settings: Mapping[str, Setting], names: Mapping[str, str]) -
 
 
 class UnsetVariableError(UnknownValueError):
-    """Variables have no value. variables: each with the first setting that uses it."""
+    """Variables have no value.
+
+    Args:
+        variables: Each with the first setting that uses it.
+    """
 
     def __init__(self, variables: Mapping[str, Setting]) -> None:
         self.variables = variables

@@ -43,20 +43,18 @@ _YAML_COMMENT = re.compile(rb"(?<!\S)#.*")
 
 @frozen
 class Source:
-    """A text, and how it is called in messages.
-
-    line: where all of it stands, if it is a quoted text with line breaks in it; else 0.
-    places: the origin of each line, for a text that is embedded in a file or written by a script.
-    missing: by line number, what an unresolved line depends on: a variable, which the line then has
-        as `${NAME}`, or the condition under which it is written. Its setting is unknown.
-    name: the file name that the program sees, if it is not that of `file`.
-    """
+    """A text, and how it is called in messages."""
 
     file: str
     text: str
+    #: Where all of it stands, if it is a quoted text with line breaks in it; else 0.
     line: int = 0
+    #: The origin of each line, for a text that is embedded in a file or written by a script.
     places: tuple[Place, ...] = ()
+    #: By line number, what an unresolved line depends on: a variable, which the line then has as
+    #: `${NAME}`, or the condition under which it is written. Its setting is unknown.
     missing: Mapping[int, tuple[str, ...]] = field(factory=dict, hash=False)
+    #: The file name that the program sees, if it is not that of `file`.
     name: str = ""
 
     @property

@@ -42,35 +42,33 @@ Grouping = Callable[[Sequence[Node]], list[list[Node]]]
 
 @frozen
 class CheckSpec:
-    """One model to check for a cluster, as picklable data. It gets one failure table.
-
-    parameters: model parameters and facts of the real cluster. `--set` overrides them.
-    unspecified: parameters that the files leave open. Every combination is checked.
-    subject: distinguishes the tables of one cluster, as in "topic orders" or "3 controllers".
-    size: the node count for the summary line, if it is not the parameter `nodes`.
-    single: set for a single node, which is reported with this sentence and is not searched.
-    hosts: the names in the files of the model's processes, in their order, for diagrams.
-    context: any further data that the system's `explain` and `fixes` need.
-    name: set if it is a cluster of its own, such as one of several masters that sentinels watch.
-    title: the product's name, if it is a fork such as OpenSearch.
-    mode: tells apart the kinds of cluster that share a model, such as Kafka with and without KRaft.
-    health: the damage that the output of the running cluster shows.
-    """
+    """One model to check for a cluster, as picklable data. It gets one failure table."""
 
     model: str
     place: Place
+    #: Model parameters and facts of the real cluster. `--set` overrides them.
     parameters: Mapping[str, Value] = field(factory=dict)
+    #: Parameters that the files leave open. Every combination is checked.
     unspecified: tuple[Choice, ...] = ()
+    #: Distinguishes the tables of one cluster, as in "topic orders" or "3 controllers".
     subject: str = ""
+    #: The node count for the summary line, if it is not the parameter `nodes`.
     size: int | str | None = None
+    #: Set for a single node, which is reported with this sentence and is not searched.
     single: str = ""
     assumptions: tuple[str, ...] = ()
     diagnostics: tuple[Diagnostic, ...] = ()
+    #: The names in the files of the model's processes, in their order, for diagrams.
     hosts: tuple[str, ...] = ()
+    #: Any further data that the system's `explain` and `fixes` need.
     context: Any = None
+    #: Set if it is a cluster of its own, such as one of several masters that sentinels watch.
     name: str = ""
+    #: The product's name, if it is a fork such as OpenSearch.
     title: str = ""
+    #: Tells apart the kinds of cluster that share a model, such as Kafka with and without KRaft.
     mode: str = ""
+    #: The damage that the output of the running cluster shows.
     health: Health = field(factory=Health)
 
     def may_repeat(self, other: "CheckSpec") -> bool:
@@ -99,31 +97,30 @@ class Fix:
 
 @frozen
 class ModelSpec:
-    """How one model answers the failure table.
+    """How one model answers the failure table."""
 
-    name: the installed model. title: for the summary line, if it is not the system's.
-    scenarios: all parameters and facts, defaults included -> the searches of all scenarios, deep
-        ones too. `host-down` may be left out; any other missing cell is undetermined.
-    reference: parameters and facts of the vendor's recommended deployment. A violation that it shares
-        (same property, same scenario) is a known limit.
-    explain: gives the rule, location and consequence of a violation, or None for generic text. The
-        table replaces the severity.
-    fixes: candidates for an error, smallest first. Each is tried alone, then in combination.
-    facts: deployment facts that choose faults and are not model parameters, with their defaults
-        (bool, int or str), such as `{"ephemeral": False}`.
-    failover_required: losing availability is an error, not a warning; it may depend on the values.
-    rejoin_probes: matches the readiness probes that pass only once a node has rejoined; it may
-        depend on the node. They decide the fact `gate`, if `facts` has it.
-    """
-
+    #: The installed model.
     name: str
+    #: All parameters and facts, defaults included -> the searches of all scenarios, deep ones too.
+    #: `host-down` may be left out; any other missing cell is undetermined.
     scenarios: Callable[[Values], Iterable[Search | NotSearched]]
+    #: Parameters and facts of the vendor's recommended deployment. A violation that it shares (same
+    #: property, same scenario) is a known limit.
     reference: Values
+    #: Gives the rule, location and consequence of a violation, or None for generic text. The table
+    #: replaces the severity.
     explain: Callable[[CheckSpec, Violation], Diagnostic | None] = lambda spec, violation: None
+    #: Candidates for an error, smallest first. Each is tried alone, then in combination.
     fixes: Callable[[CheckSpec, Values], Iterable[Fix]] = lambda spec, values: ()
+    #: Deployment facts that choose faults and are not model parameters, with their defaults (bool,
+    #: int or str), such as `{"ephemeral": False}`.
     facts: Values = field(factory=dict)
+    #: For the summary line, if it is not the system's.
     title: str = ""
+    #: Losing availability is an error, not a warning; it may depend on the values.
     failover_required: bool | Callable[[Values], bool] = False
+    #: Matches the readiness probes that pass only once a node has rejoined; it may depend on the
+    #: node. They decide the fact `gate`, if `facts` has it.
     rejoin_probes: str | Callable[[Node], str] = ""
 
 

@@ -14,12 +14,11 @@ Span = tuple[Release, Release]
 
 @frozen
 class Evidence:
-    """Something in the files that only some releases understand.
+    """Something in the files that only some releases understand."""
 
-    what: the setting and its place. spans: the releases that understand it.
-    """
-
+    #: The setting and its place.
     what: str
+    #: The releases that understand it.
     spans: tuple[Span, ...]
 
     def allows(self, span: Span) -> bool:

@@ -10,14 +10,13 @@ NOTHING = "(?!)"
 
 @frozen
 class Part:
-    """A kind of custom resource that belongs to another, wherever their files are.
-
-    paths: where it may name its owner. has_servers: it adds servers to its owner.
-    """
+    """A kind of custom resource that belongs to another, wherever their files are."""
 
     kind: str
     owner: str
+    #: Where it may name its owner.
     paths: tuple[tuple[str, ...], ...]
+    #: It adds servers to its owner.
     has_servers: bool = False
 
 

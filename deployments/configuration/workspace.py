@@ -36,33 +36,31 @@ class _Texts:
 
 @define
 class Workspace:
-    """The tree that is being checked.
+    """The tree that is being checked."""
 
-    root: no file outside it is read; None for standard input.
-    environ: the variables of the user who runs the check.
-    other_roots: further folders that the user named.
-    used: the files that another file refers to. They are not checked on their own.
-    generated: the files that scripts write into the tree, and the folders above them.
-    by_name: the paths of the relevant files, by base name.
-    walked: all files in the named folders, each with its folder.
-    refused: by absolute path, the problem of each file that has exceeded a limit.
-    declared: the user's declarations about the tree.
-    vocabulary: that of all systems.
-    secret_entries: the keys and decoded values of the Kubernetes Secrets that containers read.
-    texts: the cache of `text`, which copies of the workspace share.
-    """
-
+    #: No file outside it is read; None for standard input.
     root: Path | None
+    #: The variables of the user who runs the check.
     environ: Mapping[str, str] = field(factory=dict)
+    #: The files that another file refers to. They are not checked on their own.
     used: set[str] = field(factory=set)
+    #: Further folders that the user named.
     other_roots: Sequence[Path] = ()
+    #: The files that scripts write into the tree, and the folders above them.
     generated: dict[Path, Source | list[str]] = field(factory=dict)
+    #: The paths of the relevant files, by base name.
     by_name: dict[str, list[Path]] = field(factory=dict)
+    #: All files in the named folders, each with its folder.
     walked: Mapping[Path, Path] = field(factory=dict)
+    #: By absolute path, the problem of each file that has exceeded a limit.
     refused: Mapping[str, Diagnostic] = field(factory=dict)
+    #: The user's declarations about the tree.
     declared: Declarations = field(factory=Declarations)
+    #: The vocabulary of all systems.
     vocabulary: Vocabulary = field(factory=Vocabulary)
+    #: The cache of `text`, which copies of the workspace share.
     texts: _Texts = field(factory=_Texts, eq=False, repr=False)
+    #: The keys and decoded values of the Kubernetes Secrets that containers read.
     secret_entries: set[tuple[str, str]] = field(factory=set, eq=False, repr=False)
     _cache: dict[Path, Source] = field(factory=dict, init=False)
     _real: dict[Path, Path] = field(factory=dict, init=False, eq=False, repr=False)

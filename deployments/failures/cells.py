@@ -24,8 +24,10 @@ _VIOLATION_NOUNS = {
 class Cell:
     """The answer to one question in one scenario.
 
-    job: reruns the cell. reason: why it is undetermined or not applicable.
-    result, finding: the counterexample of a violated cell, and its explanation.
+    Attributes:
+        job: Reruns the cell.
+        reason: Why it is undetermined or not applicable.
+        result, finding: The counterexample of a violated cell, and its explanation.
     """
 
     scenario: str

@@ -135,15 +135,13 @@ class PropertyResult:
 
 @frozen
 class JobResult:
-    """The result of a search.
-
-    absent: faults and requests that were allowed but never occurred.
-    final: no limit cut it short, so another run gives the same result.
-    """
+    """The result of a search."""
 
     properties: Mapping[str, PropertyResult] = field(factory=dict)
+    #: Faults and requests that were allowed but never occurred.
     absent: tuple[str, ...] = ()
     distinct: int = 0
+    #: No limit cut it short, so another run gives the same result.
     final: bool = False
     coverage: Mapping[str, int] = field(factory=dict)
 

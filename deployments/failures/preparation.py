@@ -40,18 +40,17 @@ from splitbrain.spec.releases import EVER, release_of
 
 @frozen
 class Target:
-    """A cluster to check.
-
-    given: the values of `--set` and `--nodes`.
-    substitute: a subclass of `cluster.model` that is checked in its place.
-    origins: those of the given values that a settings file declares. require: its required columns.
-    """
+    """A cluster to check."""
 
     system: SystemSpec
     cluster: Cluster
+    #: The values of `--set` and `--nodes`.
     given: Mapping[str, Any] = field(factory=dict)
+    #: A subclass of `cluster.model` that is checked in its place.
     substitute: Model | None = None
+    #: Those of the given values that a settings file declares.
     origins: Mapping[str, Origin] = field(factory=dict)
+    #: Its required columns.
     require: tuple[str, ...] = ()
 
     def model(self, name: str) -> Model:

@@ -29,14 +29,13 @@ _TICK = 0.2
 
 @define
 class Searcher:
-    """Use as a context manager. `request.limits` apply to a cluster, and its memory to all processes.
-
-    tick: called regularly while searches run. compilation: of their kernels, if it has been started.
-    """
+    """A context manager. `request.limits` apply to a cluster, and its memory to all processes."""
 
     request: SearchRequest = field(factory=SearchRequest)
     processes: int = 1
+    #: Called regularly while searches run.
     tick: Callable[[], None] = lambda: None
+    #: Of their kernels, if it has been started.
     compilation: "Compilation | None" = None
     _results: dict[Job, JobResult] = field(factory=dict, init=False)
     _deadline: float = field(default=math.inf, init=False)
@@ -63,7 +62,11 @@ class Searcher:
         self._results = {job: result for job, result in self._results.items() if result.final}
 
     def run(self, jobs: Iterable[Job], optional: bool = False) -> dict[Job, JobResult]:
-        """Return the result of each job. optional: the table has an answer without them."""
+        """Return the result of each job.
+
+        Args:
+            optional: The table has an answer without them.
+        """
         jobs = list(dict.fromkeys(jobs))
         # With an explicit engine or state limit, the user asks for this very search.
         cached = (

@@ -33,20 +33,20 @@ STATES_FOR_DETAIL = 300_000
 
 @attrs.frozen
 class Smaller:
-    """The check of a smaller cluster that tells something of a larger one.
-
-    proves: a violation of the smaller one is one of the larger one. why: the argument.
-    """
+    """The check of a smaller cluster that tells something of a larger one."""
 
     plan: Plan
+    #: A violation of the smaller one is one of the larger one.
     proves: bool
+    #: The argument.
     why: str
 
 
 @attrs.frozen
 class Case:
-    """One of the clusters that the files allow. values: of the knobs that they leave open."""
+    """One of the clusters that the files allow."""
 
+    #: Of the knobs that they leave open.
     values: Mapping[str, Any]
     plan: Plan
     smaller: Smaller | None = None
@@ -72,10 +72,11 @@ class Case:
 
 @attrs.frozen
 class Finding:
-    """The result of checking one case. smaller: the smaller cluster that was explored, if one was."""
+    """The result of checking one case."""
 
     case: Case
     report: Report
+    #: The smaller cluster that was explored, if one was.
     smaller: Smaller | None = None
 
     @property
@@ -173,7 +174,9 @@ def cases_of(
 ) -> tuple[Case, ...]:
     """Every cluster that the configuration allows.
 
-    values: of the knobs that are decided. plan: how a cluster with these knobs is checked.
+    Args:
+        values: Of the knobs that are decided.
+        plan: How a cluster with these knobs is checked.
     """
     cases = []
     for combination in product(*(choice.values for choice in configuration.open)):

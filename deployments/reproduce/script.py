@@ -24,12 +24,13 @@ REPAIRS = ("restart", "heal", "resume", "ready")
 
 @frozen
 class Milestone:
-    """A change to wait for. value: the node that it follows, the key that it stores, or its voters."""
+    """A change to wait for."""
 
     node: str
     change: Literal[
         "leads", "steps down", "follows", "stores", "is in sync", "is out of sync", "has the voters"
     ]
+    #: The node that it follows, the key that it stores, or its voters.
     value: str = ""
     #: Nodes that may win the election instead, because nothing distinguishes them.
     rivals: tuple[str, ...] = ()
@@ -37,11 +38,12 @@ class Milestone:
 
 @frozen
 class Step:
-    """One model step. input: a fault, a repair, write, read or command; "" for a server's own step."""
+    """One model step."""
 
     number: int
     text: str
     action: Action
+    #: A fault, a repair, write, read or command; "" for a server's own step.
     input: str
     milestones: tuple[Milestone, ...] = ()
     #: The added faults in force after the step: blocked links and isolated nodes.
@@ -57,14 +59,13 @@ class Step:
 
 @frozen
 class Script:
-    """leader: of the initial state.
-
-    restarts: nodes to start at the end, because the property assumes it or because no step has.
-    """
+    """The steps that reproduce a counterexample."""
 
     property: str
+    #: Of the initial state.
     leader: Milestone | None
     steps: tuple[Step, ...]
+    #: Nodes to start at the end, because the property assumes it or because no step has.
     restarts: tuple[str, ...]
     #: Nodes that stay isolated while the client probes.
     isolated: frozenset[str]

@@ -29,9 +29,10 @@ from splitbrain.spec.views import check_fields
 
 @attrs.define
 class Confirmed:
-    """The result of a search after confirmation. lengths: of the runs before shortening."""
+    """The result of a search after confirmation."""
 
     exploration: Exploration
+    #: Of the runs before shortening.
     lengths: dict[str, int] = attrs.field(factory=dict)
     symmetry_checked: float = 1.0
     rests_on_catalogue: bool = False

@@ -34,7 +34,11 @@ class Advisor:
         tell: Callable[[str], None],
         clock: Callable[[], float] = monotonic,
     ) -> None:
-        """begun: the time at which the check began. tell: gets each result as it is found."""
+        """
+        Args:
+            begun: The time at which the check began.
+            tell: Gets each result as it is found.
+        """
         self._plan = plan
         self._begun = begun
         self._tell = tell

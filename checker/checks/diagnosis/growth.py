@@ -28,9 +28,10 @@ _TIMERS = ("timeout", "poll", "meet")
 
 
 class Growth(NamedTuple):
-    """Some parts without a bound. needs_set_network: they are only copies of the same messages."""
+    """Some parts without a bound."""
 
     text: str
+    #: They are only copies of the same messages.
     needs_set_network: bool
 
 
@@ -105,7 +106,11 @@ def _describe(
     state: ClusterState,
     steps: int,
 ) -> list[Growth]:
-    """One result for each remedy. timers: those that still fired at the end of the walk."""
+    """One result for each remedy.
+
+    Args:
+        timers: Those that still fired at the end of the walk.
+    """
     # Messages and histories usually only repeat a field that grows.
     parts = [part for part in causes if part.kind in ("field", "messages")] or [*causes]
     by_remedy = defaultdict(list)

@@ -30,9 +30,10 @@ _MAX_STATES = 3_000
 
 
 class Inactivity(NamedTuple):
-    """A handler is named with its message. without_faults: handlers that act only after a fault."""
+    """A handler is named with its message."""
 
     handlers: list[str]
+    #: Handlers that act only after a fault.
     without_faults: list[str]
     fields: list[str]
 

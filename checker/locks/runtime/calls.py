@@ -25,10 +25,11 @@ Reply = bytes | Failure
 
 
 class SessionId(NamedTuple):
-    """A connection to a `SessionStore`. number: it counts those of one process, from 1."""
+    """A connection to a `SessionStore`."""
 
     contender: str
     restarts: int
+    #: It counts those of one process, from 1.
     number: int
 
     def __str__(self) -> str:
@@ -36,8 +37,9 @@ class SessionId(NamedTuple):
 
 
 class Call(NamedTuple):
-    """One atomic request to a store. number: it counts the calls of one process, from 1."""
+    """One atomic request to a store."""
 
+    #: It counts the calls of one process, from 1.
     number: int
     store: str
     request: Hashable
@@ -55,9 +57,10 @@ class Input(NamedTuple):
 
 
 class Uncaught(NamedTuple):
-    """An exception that has ended a thread or task. is_defect: no fault can justify it."""
+    """An exception that has ended a thread or task."""
 
     text: str
+    #: No fault can justify it.
     is_defect: bool
     #: The package that defines its class, if that is a lock library; "" for the exceptions of Python,
     #: of the application, and of a failed connection or request.

@@ -50,7 +50,11 @@ def require_store(process: Process) -> None:
 
 
 class Bridge:
-    """One connection. given: the options of the code's connection string."""
+    """One connection.
+
+    Args:
+        given: The options of the code's connection string.
+    """
 
     def __init__(self, process: Process, given: Mapping[str, str]) -> None:
         host = given.get("host") or os.environ.get("PGHOST", "localhost")
@@ -88,7 +92,11 @@ class Bridge:
         unsetenv("PGSERVICE")
 
     def accept(self, descriptor: int) -> None:
-        """Take the connection that libpq has started. descriptor: its socket, or -1 if it failed."""
+        """Take the connection that libpq has started.
+
+        Args:
+            descriptor: Its socket, or -1 if it failed.
+        """
         putenv("PGSERVICE", LIBPQ_BARRIER["PGSERVICE"])
         try:
             accepted, _ = _listener(self._folder)._accept()  # type: ignore[attr-defined]

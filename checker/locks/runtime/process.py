@@ -50,20 +50,22 @@ class RunEndedError(Exception):
 
 
 class Identity(NamedTuple):
-    """The start conditions of a process. skew_ms: the error of its wall clock."""
+    """The start conditions of a process."""
 
     name: str
     restarts: int = 0
+    #: The error of its wall clock.
     skew_ms: int = 0
 
 
 @define
 class OpenCall:
-    """A call without a reply. timeout: returns the seconds, which a socket may set after sending."""
+    """A call without a reply."""
 
     store: str
     request: Hashable
     site: Site
+    #: Returns the seconds, which a socket may set after sending.
     timeout: Callable[[], float | None]
     on_reply: Callable[[Reply], None]
 
@@ -438,7 +440,11 @@ class Process(Isolation):
         self.wait(never)
 
     def reject(self, problem: str, site: Site | None = None) -> Exception:
-        """Make the current step end in a ModelError. problem: a verb phrase, with its fix."""
+        """Make the current step end in a ModelError.
+
+        Args:
+            problem: A verb phrase, with its fix.
+        """
         if self.refusal is None:
             site = site or self.site()
             self.refusal = ModelError(f"{site.prefix} {self.identity.name} {problem}")

@@ -56,7 +56,11 @@ class Sites:
         self._code: list[CodeType] = []
 
     def current(self, origin: Site) -> Site:
-        """The site of the caller. origin: where its thread or task was started."""
+        """The site of the caller.
+
+        Args:
+            origin: Where its thread or task was started.
+        """
         positions = [origin.number]
         frame: FrameType | None = sys._getframe(1)
         while frame is not None:

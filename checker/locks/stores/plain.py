@@ -61,7 +61,12 @@ class Plain(Store):
     def client(
         self, process: Process, name: str, /, timeout: float | None = None, aio: bool = False
     ) -> Any:
-        """A proxy with the object's methods. timeout: in seconds. aio: they are coroutines."""
+        """A proxy with the object's methods.
+
+        Args:
+            timeout: In seconds.
+            aio: They are coroutines.
+        """
 
         def send(method: str, arguments: Any, on_reply: Callable[[Reply], None]) -> int:
             try:

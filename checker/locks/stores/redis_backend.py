@@ -26,20 +26,22 @@ _LUA_CONTEXT = re.compile(rb"Error running script \(call to \w+\): \S+ | stack t
 
 
 class Key(NamedTuple):
-    """A key. value: a string itself, or the pickle of a collection."""
+    """A key."""
 
     database: int
     name: bytes
+    #: A string itself, or the pickle of a collection.
     value: bytes
     is_string: bool
     expiry_ms: int
 
 
 class Executed(NamedTuple):
-    """The result of a request. written: the names of the keys whose watchers must abort."""
+    """The result of a request."""
 
     keys: tuple[Key, ...]
     reply: bytes
+    #: The names of the keys whose watchers must abort.
     written: frozenset[bytes]
 
 

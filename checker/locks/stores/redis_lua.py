@@ -92,7 +92,11 @@ _JSON_TOKEN = re.compile(rb'"(?:\\.|[^"\\])*"|\[\]|-?[0-9][0-9.e+-]*')
 
 
 def define_globals(runtime: Any, on_missing: Callable[[bytes], None]) -> None:
-    """Prepare Lua for `PROLOGUE`. on_missing: gets each facility that is used but not simulated."""
+    """Prepare Lua for `PROLOGUE`.
+
+    Args:
+        on_missing: Gets each facility that is used but not simulated.
+    """
     runtime.execute(
         _SETUP,
         on_missing,

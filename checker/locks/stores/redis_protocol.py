@@ -96,7 +96,11 @@ class RedisSession:
     """One connection. It answers handshakes and loads scripts itself, so these are not calls."""
 
     def __init__(self, process: Process, name: str, scripts: dict[bytes, _Script]) -> None:
-        """name: unique among all connections. scripts: those that the process has loaded."""
+        """
+        Args:
+            name: Unique among all connections.
+            scripts: Those that the process has loaded.
+        """
         self._process = process
         self._name = name
         self._scripts = scripts

@@ -66,7 +66,12 @@ class MajorityCounter:
     def majority(
         self, move: Move, before: Sequence[Fact], after: Sequence[Fact]
     ) -> tuple[Id, ...] | None:
-        """Return the majority, or None. before: the states that it read. after: its new state."""
+        """Return the majority, or None.
+
+        Args:
+            before: The states that it read.
+            after: Its new state.
+        """
         received = [message_fact(self._encoding, move.envelope)] if move.envelope else []
         payload = [value for _, row in self._valuation(received) for value in row[2:]]
         constants = [move.process, move.peer, *payload, *self._encoding.processes.fixed]

@@ -90,7 +90,9 @@ class Audit:
     def check(self, value: Any, where: str, pure: bool = False) -> None:
         """Raise RefusedError unless a shared value is immutable, and its code has no shared effect.
 
-        where: the location that refers to the value. pure: require its code to be pure.
+        Args:
+            where: The location that refers to the value.
+            pure: Require its code to be pure.
         """
         kind = type(value)
         if value is None or kind in (bool, int, float, str) or is_one_of(value, PRIMITIVES):

@@ -245,7 +245,11 @@ class Interpreter:
         keywords: dict[str, Value],
         defaults: bool = True,
     ) -> dict[str, Value]:
-        """Match arguments to parameters. defaults: add those that are not given."""
+        """Match arguments to parameters.
+
+        Args:
+            defaults: Add those that are not given.
+        """
         signature = _signature(function)
         try:
             given = dict(signature.bind(*arguments, **keywords).arguments)

@@ -34,28 +34,25 @@ class Claim:
 
 @attrs.frozen(eq=False)
 class Obligation:
-    """The statement that a step preserves a claim, or that it holds initially if `step` is None.
-
-    cases: the ways to violate it, each with its transition. All must be impossible.
-    violation: the formula that some case occurs. symbols: the names of its symbols.
-    """
+    """The statement that a step preserves a claim, or that it holds initially if `step` is None."""
 
     claim: Claim
     step: Step | None
+    #: The ways to violate it, each with its transition. All must be impossible.
     cases: tuple[tuple[Transition | None, Expr], ...]
+    #: The formula that some case occurs.
     violation: Expr
+    #: The names of its symbols.
     symbols: frozenset[str]
 
 
 @attrs.frozen(eq=False)
 class Verification:
-    """The result of `verify`.
+    """The result of `verify`."""
 
-    queries: each discharged obligation, with the formulas that the solver found unsatisfiable.
-    failed: the first obligation that was not discharged, and the solver's `answer` to it.
-    """
-
+    #: Each discharged obligation, with the formulas that the solver found unsatisfiable.
     queries: tuple[tuple[Obligation, list[Expr]], ...]
+    #: The first obligation that was not discharged, and the solver's `answer` to it.
     failed: Obligation | None
     answer: Answer
 

@@ -36,41 +36,38 @@ class ImpossibleError(DeadEndError):
 
 @attrs.frozen
 class Notes:
-    """Notes on a translation, for the report. All but `parameters` are locations.
+    """Notes on a translation, for the report. All but `parameters` are locations."""
 
-    parameters: those that were read. assertions: `assert` and `raise` statements in steps.
-    well_typed: operations in a view, whose arbitrary operands are assumed to have suitable types.
-    raising: operations that may raise in a state which the property otherwise accepts.
-    """
-
+    #: Those that were read.
     parameters: set[str] = attrs.Factory(set)
+    #: `assert` and `raise` statements in steps.
     assertions: set[str] = attrs.Factory(set)
     untranslated: set[str] = attrs.Factory(set)
+    #: Operations in a view, whose arbitrary operands are assumed to have suitable types.
     well_typed: set[str] = attrs.Factory(set)
+    #: Operations that may raise in a state which the property otherwise accepts.
     raising: set[str] = attrs.Factory(set)
 
 
 @attrs.define(eq=False)
 class Path:
-    """One path.
+    """One path."""
 
-    script: its decisions, new constants and other costly results, in order. A path that forks
-        from it repeats a prefix of them.
-    alternatives: the scripts of the paths that are still to be explored.
-    variables: the constants that stand for arbitrary values.
-    majorities: the sets that are a majority of the group on this path.
-    exact: the conditions alone decide whether Python takes this path.
-    recovering: the number of active callers that continue this path after a DeadEndError. The
-        cases that `Context.require` excludes then need a path too.
-    """
-
+    #: Its decisions, new constants and other costly results, in order. A path that forks from it
+    #: repeats a prefix of them.
     script: list[Any]
+    #: The scripts of the paths that are still to be explored.
     alternatives: list[list[Any]]
     position: int = 0
     conditions: list[Expr] = attrs.Factory(list)
+    #: The constants that stand for arbitrary values.
     variables: list[Expr] = attrs.Factory(list)
+    #: The sets that are a majority of the group on this path.
     majorities: list[Members] = attrs.Factory(list)
+    #: The conditions alone decide whether Python takes this path.
     exact: bool = True
+    #: The number of active callers that continue this path after a DeadEndError. The cases that
+    #: `Context.require` excludes then need a path too.
     recovering: int = 0
 
     @property

@@ -17,9 +17,11 @@ from splitbrain.spec.values import Id
 
 @attrs.frozen
 class Processes:
-    """group: the kind of the processes that `nodes` counts. fixed: the other processes."""
+    """The processes of a model."""
 
+    #: The kind of the processes that `nodes` counts.
     group: str
+    #: The other processes.
     fixed: tuple[Id, ...]
 
     @property

@@ -65,10 +65,11 @@ class Arithmetic:
 
 @attrs.frozen(eq=False)
 class Record:
-    """An instance of a frozen attrs class. `comparable`: `==` compares exactly its fields."""
+    """An instance of a frozen attrs class."""
 
     cls: type
     fields: dict[str, Value]
+    #: `==` compares exactly its fields.
     comparable: bool = True
 
 
@@ -83,17 +84,15 @@ class Item:
 
 @attrs.frozen(eq=False)
 class Bag:
-    """A collection whose order and multiplicities are unknown.
+    """A collection whose order and multiplicities are unknown."""
 
-    cls: tuple, list, set or frozenset, or `object` for another type.
-    exact: the items are its elements. Otherwise they include its elements.
-    keyed: each item has one variable, a process, and the collection has exactly one element for
-        each process that satisfies the condition of some item.
-    """
-
+    #: One of tuple, list, set or frozenset, or `object` for another type.
     cls: type
     items: tuple[Item, ...]
+    #: The items are its elements. Otherwise they include its elements.
     exact: bool = True
+    #: Each item has one variable, a process, and the collection has exactly one element for each
+    #: process that satisfies the condition of some item.
     keyed: bool = False
 
 
@@ -106,9 +105,10 @@ class Replies:
 
 @attrs.frozen(eq=False)
 class Iterator:
-    """An iterator that has not been read. `lazy`: it evaluates a generator expression."""
+    """An iterator that has not been read."""
 
     contents: tuple[Value, ...] | Bag
+    #: It evaluates a generator expression.
     lazy: bool
 
 

@@ -72,15 +72,13 @@ TRUTH = Shape(bool)
 
 @attrs.frozen(eq=False)
 class Symbol:
-    """A function of the global state.
-
-    result: None for a relation. kinds: the kinds of process that its first argument can be, if it
-    belongs to a process.
-    """
+    """A function of the global state."""
 
     name: str
     arguments: tuple[Shape, ...]
+    #: None for a relation.
     result: Shape | None
+    #: The kinds of process that its first argument can be, if it belongs to a process.
     kinds: tuple[str, ...]
     function: Any
     parameters: tuple[Expr, ...]
@@ -102,13 +100,11 @@ class Symbol:
 
 @attrs.define
 class Layout:
-    """Facts about the fields from earlier translations. A change requires a new translation.
+    """Facts about the fields from earlier translations. A change requires a new translation."""
 
-    untracked: the fields that hold arbitrary values, each with the location that caused it. strings:
-    the values that have been written to each field of type `str`.
-    """
-
+    #: The fields that hold arbitrary values, each with the location that caused it.
     untracked: dict[Field, str] = attrs.Factory(dict)
+    #: The values that have been written to each field of type `str`.
     strings: dict[Field, tuple[str, ...]] = attrs.Factory(dict)
     changed: bool = False
 
@@ -193,7 +189,11 @@ class Vocabulary:
     # -- reading ---------------------------------------------------------------------------
 
     def state(self, cx: Context, cls: type, process: Expr, from_disk: bool = False) -> Record:
-        """Return the local state of a process. from_disk: take its durable fields from the disk."""
+        """Return the local state of a process.
+
+        Args:
+            from_disk: Take its durable fields from the disk.
+        """
         fields = self._arbitrary_fields(cls) | {"id": Term(process, Id)}
         field_symbols = self.memory[cls] | (self.disk[cls] if from_disk else {})
         for name, symbol in field_symbols.items():

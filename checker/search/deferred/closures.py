@@ -26,21 +26,24 @@ Offers = tuple[tuple[int, ...], ...]
 
 
 class End(NamedTuple):
-    """A transition of one process. needed: the offers that it consumes."""
+    """A transition of one process."""
 
     local: int
     sent: int
+    #: The offers that it consumes.
     needed: int
     world: int
     history: int
 
 
 class Reach(NamedTuple):
-    """The result of quiet and then silent steps. nodes: (sent, needed) pairs by local state. exits: the
-    other deliveries and timeouts. broken: violated step properties, with the offers needed."""
+    """The result of quiet and then silent steps."""
 
+    #: (sent, needed) pairs by local state.
     nodes: dict[int, list[tuple[int, int]]]
+    #: The other deliveries and timeouts.
     exits: list[tuple[Step, int, int]]
+    #: Violated step properties, with the offers needed.
     broken: dict[Property, int]
 
 

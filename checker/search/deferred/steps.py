@@ -20,13 +20,15 @@ Answers = tuple[tuple[int, int], ...]
 
 
 class Step(NamedTuple):
-    """A step to a local state. world: None if it stays. broken: the violated step properties."""
+    """A step to a local state."""
 
     local: int
     sends: int
+    #: None if it stays.
     world: int | None
     history: int
     volume: int
+    #: The violated step properties.
     broken: tuple[Property, ...]
 
 

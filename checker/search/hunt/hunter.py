@@ -161,7 +161,11 @@ class Hunter:
         return value if isinstance(value, str) else ""
 
     def is_accepted(self, name: str, finding: Finding, strictly: bool = False) -> bool:
-        """Whether the baseline has a finding. strictly: further kinds of faults make it another."""
+        """Whether the baseline has a finding.
+
+        Args:
+            strictly: Further kinds of faults make it another.
+        """
         if not self.baseline.signatures or finding.failure:
             return False
         if finding.stall and self.baseline.has_panic_of(finding.stall.group):

@@ -203,7 +203,9 @@ class Scheduler:
     def draw_group(self, around: int | None, avoiding: int | None = None) -> list[int]:
         """A possible successor of `group`, usually a bare quorum of running servers.
 
-        around: a node to include. avoiding: a node to include only if there are too few others.
+        Args:
+            around: A node to include.
+            avoiding: A node to include only if there are too few others.
         """
         walk = self.walk
         table = self.table

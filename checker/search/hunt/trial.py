@@ -92,9 +92,11 @@ class Trial:
         is_brief: bool = False,
         ending: Ending | None = None,
     ) -> dict[str, Finding]:
-        """Let a function take the steps. known, is_brief: see `Phase.run`.
+        """Let a function take the steps.
 
-        ending: the one that the recovery phase should resemble, instead of a random one.
+        Args:
+            known, is_brief: See `Phase.run`.
+            ending: The one that the recovery phase should resemble, instead of a random one.
         """
         try:
             self._check_start()

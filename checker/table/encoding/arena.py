@@ -97,7 +97,11 @@ class Arena:
     """Owns `tables`. The record is replaced, not modified, so running kernels keep a valid one."""
 
     def __init__(self, sizes: dict[str, int], largest: int, capacities: Capacities) -> None:
-        """sizes: the length of each axis. largest: the limit on the total number of entries."""
+        """
+        Args:
+            sizes: The length of each axis.
+            largest: The limit on the total number of entries.
+        """
         self._largest = largest
         self._capacities = capacities
         self.sizes = dict.fromkeys(AXES, 0)

@@ -7,10 +7,15 @@ import attrs
 class Capacities:
     """Initial array sizes.
 
-    places: slots of the visited set. needs: misses per worker. successors: per state. chunk,
-    most_in_chunk: initial and maximum successors per chunk. entries: length of each table axis. recent:
-    cached canonical forms per worker. numbers: size of the lists and maps. The last two must be powers
-    of two. gradual: grow by an eighth instead of by a factor.
+    Attributes:
+        places: Slots of the visited set.
+        needs: Misses per worker.
+        successors: Per state.
+        chunk, most_in_chunk: Initial and maximum successors per chunk.
+        entries: Length of each table axis.
+        recent: Cached canonical forms per worker.
+        numbers: Size of the lists and maps. The last two must be powers of two.
+        gradual: Grow by an eighth instead of by a factor.
     """
 
     places: int = 1 << 14

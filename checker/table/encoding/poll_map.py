@@ -31,7 +31,11 @@ def home_of(polls: Int64_2D, replies: int, key: int) -> int:
 
 @inlined
 def place_of(polls: Int64_2D, replies: int, key: int, home: int) -> int:
-    """The slot of an entry, or the free slot for it. home: see `home_of`."""
+    """The slot of an entry, or the free slot for it.
+
+    Args:
+        home: See `home_of`.
+    """
     at = home
     last = polls.shape[0] - 1
     while (polls[at, 0] ^ replies) | ((polls[at, 1] >> EFFECT_BITS) ^ key) and polls[at, 1]:
@@ -41,7 +45,11 @@ def place_of(polls: Int64_2D, replies: int, key: int, home: int) -> int:
 
 @inlined
 def find_poll(polls: Int64_2D, replies: int, key: int, home: int) -> int:
-    """The position of the effects, or -1. home: see `home_of`."""
+    """The position of the effects, or -1.
+
+    Args:
+        home: See `home_of`.
+    """
     entry = polls[place_of(polls, replies, key, home), 1]
     return entry & ((1 << EFFECT_BITS) - 1) if entry else -1
 

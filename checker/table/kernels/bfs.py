@@ -130,7 +130,9 @@ def commit_new_states(
 ) -> None:
     """Number the new successors from `size` on, and count actions as `count_actions` does.
 
-    is_new: see `insert_successors`. sizes: output, the number of visited states after each expansion.
+    Args:
+        is_new: See `insert_successors`.
+        sizes: Output, the number of visited states after each expansion.
     """
     workers = is_new.shape[0]
     words = states.rows.shape[1]

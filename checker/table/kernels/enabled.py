@@ -154,7 +154,11 @@ def add_meetings(tables: Tables, scratch: Scratch, unlimited: int) -> None:
 
 @device
 def add_reports(tables: Tables, scratch: Scratch, kind: int, heard: int, after: int) -> None:
-    """List SUSPECT or TRUST reports about peers with the `reach` bit `heard`. after: the next world."""
+    """List SUSPECT or TRUST reports about peers with the `reach` bit `heard`.
+
+    Args:
+        after: The next world.
+    """
     n = tables.n
     fields = scratch.fields
     for i in range(n):
@@ -168,7 +172,11 @@ def add_reports(tables: Tables, scratch: Scratch, kind: int, heard: int, after: 
 
 @device
 def add_expiries(tables: Tables, scratch: Scratch, reached: int, after: int) -> None:
-    """List session expiries of processes that are JOINED, or APART. after: the next world."""
+    """List session expiries of processes that are JOINED, or APART.
+
+    Args:
+        after: The next world.
+    """
     n = tables.n
     fields = scratch.fields
     processes = n - tables.shared
@@ -183,7 +191,11 @@ def add_expiries(tables: Tables, scratch: Scratch, reached: int, after: int) -> 
 
 @device
 def add_drifts(tables: Tables, scratch: Scratch, after: int) -> None:
-    """List the clocks that may drift. after: the world with one drift less."""
+    """List the clocks that may drift.
+
+    Args:
+        after: The world with one drift less.
+    """
     n = tables.n
     fields = scratch.fields
     for i in range(n - tables.shared, n):
@@ -195,7 +207,11 @@ def add_drifts(tables: Tables, scratch: Scratch, after: int) -> None:
 
 @device
 def add_requests(tables: Tables, scratch: Scratch, after: int) -> None:
-    """List client requests. after: the world with one request spent."""
+    """List client requests.
+
+    Args:
+        after: The world with one request spent.
+    """
     n = tables.n
     fields = scratch.fields
     for h in range(tables.requests.shape[0]):
@@ -305,8 +321,12 @@ def write_enabled(
 ) -> int:
     """Write the successors of rows[at] from index k, except `Tables.healing`. Returns the next index.
 
-    resting: write only enough to decide `System.at_rest`. asleep: units whose steps are only counted in
-    `Scratch.slept`. idle: units known to be idle. Misses and overflows are recorded in `status`.
+    Misses and overflows are recorded in `status`.
+
+    Args:
+        resting: Write only enough to decide `System.at_rest`.
+        asleep: Units whose steps are only counted in `Scratch.slept`.
+        idle: Units known to be idle.
     """
     scratch.slept[0] = 0
     world = field(tables, rows, at, tables.n)

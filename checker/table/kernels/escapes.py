@@ -58,8 +58,11 @@ def link_states(
 ) -> int:
     """Mark states as free if they escape or have a free successor in the same world; link the rest.
 
-    A state escapes if it has no successor in the same world, is not calm, or has a held process. size:
-    the number of links, or -1 to store none. Returns the new size, or -2 on overflow.
+    A state escapes if it has no successor in the same world, is not calm, or has a held process.
+    Returns the new size, or -2 on overflow.
+
+    Args:
+        size: The number of links, or -1 to store none.
     """
     n = tables.n
     free = escapes.free
@@ -104,7 +107,11 @@ def link_states(
 
 @kernel
 def spread_escapes(escapes: Escapes, stack: Int32_1D) -> None:
-    """Mark as free every state that can reach a free one. stack: (states,), scratch."""
+    """Mark as free every state that can reach a free one.
+
+    Args:
+        stack: (states,), scratch.
+    """
     top = 0
     free = escapes.free
     for at in range(free.shape[0]):

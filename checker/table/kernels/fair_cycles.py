@@ -246,7 +246,11 @@ def walk_region(graph: Graph, stacks: Stacks, wanted: int) -> int:
 def count_conditions(
     graph: Graph, conditions: Conditions, stacks: Stacks, begin: int, end: int, name: int
 ) -> None:
-    """Fill the tally for the component stacks.states[begin:end]. name: a number used for no other."""
+    """Fill the tally for the component stacks.states[begin:end].
+
+    Args:
+        name: A number used for no other.
+    """
     tally = conditions.tally
     for x in range(begin, end):
         at = stacks.states[x]
@@ -302,8 +306,12 @@ def judge(
 
 @kernel
 def decompose(graph: Graph, conditions: Conditions, stacks: Stacks, pass_: int) -> int:
-    """Judge the strongly connected components of the open states, found by Tarjan's algorithm. Returns
-    whether some are open still. pass_: from 1."""
+    """Judge the strongly connected components of the open states, found by Tarjan's algorithm.
+    Returns whether some are open still.
+
+    Args:
+        pass_: From 1.
+    """
     marks = graph.marks
     low = stacks.low
     frames = stacks.frames

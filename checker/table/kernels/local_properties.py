@@ -59,7 +59,11 @@ def follow(tables: Tables, node: int, view_class: int) -> int:
 
 @inlined
 def group_word(tables: Tables, places: Int64_1D, form: int, column: int, root: int) -> int:
-    """The word of one group. places: see `locate`; for a step, of both states."""
+    """The word of one group.
+
+    Args:
+        places: See `locate`; for a step, of both states.
+    """
     n = tables.n
     classes = tables.classes
     word = 0
@@ -109,7 +113,11 @@ def located_word(tables: Tables, places: Int64_1D, history: int, step: int) -> i
 
 @device
 def local_word(tables: Tables, places: Int64_1D, rows: Int64_2D, at: int) -> int:
-    """The word of the state rows[at]. places: (2 * n,), scratch."""
+    """The word of the state rows[at].
+
+    Args:
+        places: (2 * n,), scratch.
+    """
     if not locate(tables, rows, at, places, 0):
         return UNCLASSIFIED
     return located_word(tables, places, field(tables, rows, at, tables.n + 1), 0)

@@ -122,8 +122,13 @@ def write_effects(
     c: int = -1,
     q: int = 0,
 ) -> int:
-    """Write a successor from index k, or record a sleeping step, for each effect on process i. Returns
-    the next index. before: its local state. c, q: the consumed channel and its new content."""
+    """Write a successor from index k, or record a sleeping step, for each effect on process i.
+    Returns the next index.
+
+    Args:
+        before: Its local state.
+        c, q: The consumed channel and its new content.
+    """
     n = tables.n
     words = tables.words
     lists = tables.lists

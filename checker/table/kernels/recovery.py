@@ -229,8 +229,11 @@ def mark_goal(
 ) -> int:
     """Set the initial marks of [begin, end). Returns 0 if the state found[0] is not evaluated yet.
 
-    bit: the goal's result bit. worlds: the mark for each world. found[1] is set if a state has the
-    goal.
+    found[1] is set if a state has the goal.
+
+    Args:
+        bit: The goal's result bit.
+        worlds: The mark for each world.
     """
     marks = met.marks
     for at in range(begin, end):
@@ -260,8 +263,12 @@ def sweep_back(
     count: int,
     taken: Int64_1D,
 ) -> None:
-    """Among the `count` states before `end`, mark those with a marked successor. Stops at a miss or an
-    overflow. taken: (1,), the number of states that workers have claimed."""
+    """Among the `count` states before `end`, mark those with a marked successor. Stops at a miss or
+    an overflow.
+
+    Args:
+        taken: (1,), the number of states that workers have claimed.
+    """
     marks = met.marks
     mark = sweep.mark
     waiting = sweep.waiting
@@ -290,8 +297,10 @@ def follow_links(
 ) -> None:
     """Mark all states from which links lead to one with this mark. The links are overwritten.
 
-    latest: (states,), initially 0: becomes the last link to each state, counted from 1; the target of a
-    link is replaced by the link before it. stack: (states,), scratch.
+    Args:
+        latest: (states,), initially 0: becomes the last link to each state, counted from 1; the
+            target of a link is replaced by the link before it.
+        stack: (states,), scratch.
     """
     top = 0
     for at in range(links.shape[0]):

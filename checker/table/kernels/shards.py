@@ -75,8 +75,10 @@ def sort_by_shard(
 ) -> None:
     """Copy the keys to `out`, stably sorted by shard.
 
-    routes: (8 * words, 256), the hash of each value of each byte of a key. places: written, the index
-    of each key in `out`. ends: (shards,), initially 0; written, the end of each shard's keys.
+    Args:
+        routes: (8 * words, 256), the hash of each value of each byte of a key.
+        places: Written, the index of each key in `out`.
+        ends: (shards,), initially 0; written, the end of each shard's keys.
     """
     for k in range(keys.shape[0]):
         code = 0
@@ -140,7 +142,11 @@ def keep_new_keys(keys: Int64_2D, is_new: Int8_1D) -> int:
 
 @kernel
 def keep_new_states(states: States, places: Int32_1D, is_new: Int8_1D) -> int:
-    """Move the new states to the front. Returns their number. places: see `sort_by_shard`."""
+    """Move the new states to the front. Returns their number.
+
+    Args:
+        places: See `sort_by_shard`.
+    """
     count = 0
     for k in range(places.shape[0]):
         copy_row(states.rows, k, states.rows, count)

@@ -85,8 +85,11 @@ def insert_successors(
 ) -> None:
     """Insert the successors that belong to this worker's shard.
 
-    spans: (parts, 2), the states of each part. is_new: (workers, successors), output, with a row per
-    worker to avoid false sharing. counts: output, the new states of each part. owned: scratch.
+    Args:
+        spans: (parts, 2), the states of each part.
+        is_new: (workers, successors), output, with a row per worker to avoid false sharing.
+        counts: Output, the new states of each part.
+        owned: Scratch.
     """
     slots = shard.slots
     low = shard.low

@@ -40,7 +40,11 @@ def is_needed(kernel: str, search: str) -> bool:
 
 
 def compiled(search: str = "all", draft: bool = False) -> bool:
-    """Whether all kernels that a kind of search needs are compiled. draft: accept drafts."""
+    """Whether all kernels that a kind of search needs are compiled.
+
+    Args:
+        draft: Accept drafts.
+    """
     try:
         kernels = _kernels()
     except KernelError:
@@ -75,7 +79,11 @@ def _kernels() -> Collection[str]:
 
 
 def _code(kernel: str, draft: bool = True) -> bytes | None:
-    """The optimised code if there is any. draft: whether to return the draft otherwise."""
+    """The optimised code if there is any.
+
+    Args:
+        draft: Whether to return the draft otherwise.
+    """
     code = _read(_files().get(kernel, ""))
     return _read(_files(draft=True).get(kernel, "")) if draft and code is None else code
 

@@ -31,7 +31,11 @@ class ControlFlow:
         orelse: Callable[[], None],
         rarely: bool = False,
     ) -> None:
-        """Emit `if`. rarely: mark the true branch as unlikely."""
+        """Emit `if`.
+
+        Args:
+            rarely: Mark the true branch as unlikely.
+        """
         true, false, behind = self.new_blocks(3)
         branch = self._builder.cbranch(test, true, false)
         if rarely:

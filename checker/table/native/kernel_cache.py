@@ -53,7 +53,11 @@ def writable_folder() -> Path | None:
 
 
 def read(name: str, *more: Path) -> bytes | None:
-    """The content of a valid cached file, or None. more: additional folders to search."""
+    """The content of a valid cached file, or None.
+
+    Args:
+        more: Additional folders to search.
+    """
     for folder in (*folders(), *more):
         content = private_files.read(folder, name, in_use=name.endswith(LIST))
         if content is not None:

@@ -120,7 +120,11 @@ def address(builder: ir.IRBuilder, array: Array) -> Any:
 
 
 def _read(builder: ir.IRBuilder, head: Any, at: int, kind: Any = WORD, words: int = 0) -> Any:
-    """Load a word of a header. words: the size of its target, if it is a pointer."""
+    """Load a word of a header.
+
+    Args:
+        words: The size of its target, if it is a pointer.
+    """
     found = builder.load(
         builder.bitcast(builder.gep(head, [WORD(at)], inbounds=True), kind.as_pointer())
     )

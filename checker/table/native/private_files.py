@@ -36,7 +36,11 @@ def make_folder(folder: Path, mode: int = 0o700) -> bool:
 
 
 def read(folder: Path, name: str, *, in_use: bool = False) -> bytes | None:
-    """The content, or None if missing, damaged or unsafe. in_use: refresh the mtime once a day."""
+    """The content, or None if missing, damaged or unsafe.
+
+    Args:
+        in_use: Refresh the mtime once a day.
+    """
     with suppress(OSError):
         if not is_safe(os.lstat(folder)):
             return None

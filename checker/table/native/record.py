@@ -31,10 +31,11 @@ Uint64_1D = Annotated[Any, ArrayType("uint64", "i")]
 
 @dataclass_transform(kw_only_default=True, frozen_default=True)
 class Record:
-    """A struct whose fields a subclass declares by annotation. head: its address for kernels."""
+    """A struct whose fields a subclass declares by annotation."""
 
     #: The type of each field: `int`, an ArrayType, or a record.
     types: dict[str, Any]
+    #: Its address for kernels.
     head: int
     #: The words that each field occupies, and their total.
     field_words: dict[str, slice]

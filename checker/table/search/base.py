@@ -86,7 +86,11 @@ class Workspace:
         numbered: bool = False,
         counters: int = 3,
     ) -> None:
-        """keeps_rows, numbered: see `StateStore`. counters: the length of `Scratch.status`."""
+        """
+        Args:
+            keeps_rows, numbered: See `StateStore`.
+            counters: The length of `Scratch.status`.
+        """
         limits = context.request.limits
         self.limits = attrs.evolve(limits, states=min(limits.states or MOST_STATES, MOST_STATES))
         self.request = attrs.evolve(context.request, limits=self.limits)

@@ -32,7 +32,13 @@ LAST_CHUNK = 512
 
 
 class BreadthFirst:
-    """head: the next state to expand. level: its depth. level_end: the first deeper state."""
+    """A breadth-first search and its position.
+
+    Attributes:
+        head: The next state to expand.
+        level: Its depth.
+        level_end: The first deeper state.
+    """
 
     def __init__(self, context: SearchContext, counts: Counts) -> None:
         workspace = self.workspace = Workspace(self, context, counts)

@@ -16,7 +16,11 @@ from splitbrain.table.tabulate.tables import Miss
 
 class WorkerBuffers:
     """One worker's `Scratch`. In a breadth-first search it also owns [begin, end) of the successor
-    buffer, filled up to `top`. slept: see `splitbrain.table.kernels.bfs.Chunk`."""
+    buffer, filled up to `top`.
+
+    Attributes:
+        slept: See `splitbrain.table.kernels.bfs.Chunk`.
+    """
 
     def __init__(
         self,
@@ -27,8 +31,13 @@ class WorkerBuffers:
         capacities: Capacities,
         bounded: bool,
     ) -> None:
-        """fields, words: per row. members: the most interchangeable processes. counters: the length of
-        `status`. bounded: whether a miss may hold a whole state."""
+        """
+        Args:
+            fields, words: Per row.
+            members: The most interchangeable processes.
+            counters: The length of `status`.
+            bounded: Whether a miss may hold a whole state.
+        """
         self._capacities = capacities
         self.status = Block("int64", counters)
         self.found = Block("int64", 2)

@@ -33,8 +33,12 @@ _SWITCHED = (a.TIMER, a.GUARD, a.REPORT, a.VIEW)
 
 
 class Moment(NamedTuple):
-    """The progress of a search between two chunks. size, misses, events, names: the lengths of the
-    store, log, decisions and action names. counts: the distinct values of each row field."""
+    """The progress of a search between two chunks.
+
+    Attributes:
+        size, misses, events, names: The lengths of the store, log, decisions and action names.
+        counts: The distinct values of each row field.
+    """
 
     place: Mapping[str, int]
     size: int

@@ -35,11 +35,12 @@ KINDS = {"rows": "int64", "parents": "int32", "log": "int64"}
 
 @attrs.frozen
 class Part:
-    """One file. places: the offset and shape of each array."""
+    """One file."""
 
     file: Path
     digest: str
     meta: dict[str, Any]
+    #: The offset and shape of each array.
     places: dict[str, tuple[int, tuple[int, ...]]]
 
     def length(self, name: str) -> int:

@@ -18,12 +18,13 @@ BLOCK = 512
 
 @attrs.define
 class Cut:
-    """The prefix of a chunk to commit: `count` states from `first`. decided: the index of the last that
-    decided a property, or -1. failure: the model's error on the last state."""
+    """The prefix of a chunk to commit: `count` states from `first`."""
 
     first: int
     count: int
+    #: The index of the last that decided a property, or -1.
     decided: int = -1
+    #: The model's error on the last state.
     failure: ModelError | None = None
 
 

@@ -21,8 +21,9 @@ from splitbrain.table.tabulate.properties import PropertyTables
 class PropertyEvaluation:
     """Evaluates properties with kernels, and has the monitor confirm each hit.
 
-    runs: the deciding run of each property. events: the confirmed hits in order, as (state, fields of
-    the successor or None, action).
+    Attributes:
+        runs: The deciding run of each property.
+        events: The confirmed hits in order, as (state, fields of the successor or None, action).
     """
 
     def __init__(

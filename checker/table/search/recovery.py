@@ -131,7 +131,11 @@ class RecoverySearch(IndexedStates):
         self._met.marks.flat.cast("B")[:] = _without(self._met.marks, r.SETTLED)
 
     def _sweep(self, mark: int, room: int) -> list[r.Sweep]:
-        """Mark states from which one step leads to a marked one. room: for the links of each worker."""
+        """Mark states from which one step leads to a marked one.
+
+        Args:
+            room: For the links of each worker.
+        """
         workspace = self._workspace
         workers = self._workspace.workers
         sweeps = [

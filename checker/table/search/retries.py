@@ -9,7 +9,11 @@ class RetryGuard:
     """Fails a search that repeats a request without any progress in between."""
 
     def __init__(self, search: str, sizes: Callable[[], tuple[int, ...]]) -> None:
-        """search: its name. sizes: progress counters, starting with states and visited-set slots."""
+        """
+        Args:
+            search: Its name.
+            sizes: Progress counters, starting with states and visited-set slots.
+        """
         self._search = search
         self._sizes = sizes
         self._before: tuple[int, ...] = ()

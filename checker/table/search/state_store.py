@@ -35,8 +35,11 @@ class NoRoomError(Exception):
 class StateStore:
     """The states by number, and the visited set (see splitbrain.table.kernels.visited_set).
 
-    parents: -1 for an initial state. size: the number of states. layout: may lag behind that of the
-    tables. whole: False while rows are moved or repacked, so an interruption can be detected.
+    Attributes:
+        parents: -1 for an initial state.
+        size: The number of states.
+        layout: May lag behind that of the tables.
+        whole: False while rows are moved or repacked, so an interruption can be detected.
     """
 
     def __init__(
@@ -49,8 +52,12 @@ class StateStore:
         memory: int | None = None,
         capacities: Capacities = NORMAL,
     ) -> None:
-        """keeps_rows: store states as well as keys. numbered: map keys to state numbers. memory: the
-        limit for this process, in bytes."""
+        """
+        Args:
+            keeps_rows: Store states as well as keys.
+            numbered: Map keys to state numbers.
+            memory: The limit for this process, in bytes.
+        """
         self.layout = layout
         self.size = self._dropped = 0
         self.whole = True
@@ -124,7 +131,11 @@ class StateStore:
         )
 
     def make_room(self, more: int, *, mostly_known: bool = False) -> None:
-        """Grow for `more` states, or raise NoRoomError. mostly_known: allow a higher load factor."""
+        """Grow for `more` states, or raise NoRoomError.
+
+        Args:
+            mostly_known: Allow a higher load factor.
+        """
         places = self._places_for(more, mostly_known)
         # Only the growth of the visited set is large enough to need a check of the memory.
         if places > len(self.slots):

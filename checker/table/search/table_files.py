@@ -51,8 +51,12 @@ def folder() -> Path | None:
 
 
 class TableFile:
-    """The cache file of one search. is_whole: the search ended normally, so no table is half written.
-    is_outdated: the file must be ignored."""
+    """The cache file of one search.
+
+    Attributes:
+        is_whole: The search ended normally, so no table is half written.
+        is_outdated: The file must be ignored.
+    """
 
     def __init__(self, name: str) -> None:
         self._name = name

@@ -25,10 +25,13 @@ from splitbrain.table.tabulate.tables import Miss
 
 @attrs.define
 class Place:
-    """head: the next state to expand. level: its depth. level_end: the first deeper state."""
+    """The position of a sharded search."""
 
+    #: The next state to expand.
     head: int
+    #: Its depth.
     level: int
+    #: The first deeper state.
     level_end: int
     #: How many states from `head` on are expanded, but have not taken effect.
     pending: int = 0

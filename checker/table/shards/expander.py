@@ -27,11 +27,12 @@ Task = Sequence[Page]
 
 
 class Snapshot(NamedTuple):
-    """The coordinator's knowledge of the model. actions: the number of action names."""
+    """The coordinator's knowledge of the model."""
 
     tables: Tables
     bits: Bits
     open_properties: Block
+    #: The number of action names.
     actions: int
 
 
@@ -43,15 +44,15 @@ class Blocked(NamedTuple):
 
 
 class Expanded(NamedTuple):
-    """The summary of an expanded task.
+    """The summary of an expanded task."""
 
-    successors: how many were generated. candidates: how many go to the shards. actions: the
-    transitions by action. suspects: the states whose steps the tables cannot clear.
-    """
-
+    #: How many were generated.
     successors: int
+    #: How many go to the shards.
     candidates: int
+    #: The transitions by action.
     actions: list[int]
+    #: The states whose steps the tables cannot clear.
     suspects: Rows | None
 
 
@@ -189,7 +190,11 @@ class Expander:
         return self._suspects(self._rows, find) if open_.flat[evaluate.STEPS] else None
 
     def _suspects(self, rows: Block, find: Callable[[int], int]) -> Rows | None:
-        """Collect rows. find: returns the index of the next suspect, or the number of rows."""
+        """Collect rows.
+
+        Args:
+            find: Returns the index of the next suspect, or the number of rows.
+        """
         found: list[Block] = []
         end = 0
         while (at := find(end)) < len(rows):

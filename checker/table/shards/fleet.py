@@ -37,7 +37,11 @@ class LocalFleet:
     def __init__(
         self, settings: Settings, shards: Sequence[int], threads: int, poll: Callable[[], object]
     ) -> None:
-        """shards: their number on each host. poll: see `Host`."""
+        """
+        Args:
+            shards: Their number on each host.
+            poll: See `Host`.
+        """
         self._settings = settings
         self._shards = shards
         self._threads = threads

@@ -68,11 +68,12 @@ class Settings:
 
 
 class Candidates(NamedTuple):
-    """The candidates of a task, between `expand` and `commit`. places: see `route`."""
+    """The candidates of a task, between `expand` and `commit`."""
 
     rows: Rows
     parents: Handle
     units: Handle
+    #: See `route`.
     places: Handle
 
 
@@ -95,8 +96,13 @@ class Host:
         share: Callable[[Any], Handle] = Held,
         poll: Callable[[], object] = lambda: None,
     ) -> None:
-        """shards: their number on each host. index: of this host. share: makes a value readable by
-        other hosts. poll: is called between units of work, and may raise."""
+        """
+        Args:
+            shards: Their number on each host.
+            index: Of this host.
+            share: Makes a value readable by other hosts.
+            poll: Is called between units of work, and may raise.
+        """
         self._settings = settings
         self._share = share
         self._poll = poll
@@ -231,7 +237,10 @@ class Host:
     ) -> dict[int, Committed]:
         """Store the new states of tasks.
 
-        flags: from each host. is_last: whether the round ends. size: the intended states of a task.
+        Args:
+            flags: From each host.
+            is_last: Whether the round ends.
+            size: The intended states of a task.
         """
         self._flags = self._flags or self._receive([[parcel] for parcel in flags])
         if self._settings.durable and not self._file:

@@ -59,8 +59,9 @@ def _translated() -> Iterator[None]:
 
 @attrs.define
 class Shared:
-    """A value in Ray's object store. reference: None until the call that has made it returns."""
+    """A value in Ray's object store."""
 
+    #: None until the call that has made it returns.
     reference: Any = None
 
     def read(self) -> Any:
@@ -85,7 +86,12 @@ class HostActor:
     """A `Host` with its own copy of the tables, and one shard per thread."""
 
     def start(self, settings: Settings, threads: list[int], index: int, neighbours: int) -> None:
-        """Create the host. threads: of each host. neighbours: the number of hosts on this node."""
+        """Create the host.
+
+        Args:
+            threads: Of each host.
+            neighbours: The number of hosts on this node.
+        """
         Block.granule = LARGE_PAGE
         start_recycling()
         memory = resident() + int(obtainable() * MEMORY_SHARE / neighbours)

@@ -18,9 +18,14 @@ CONNECT_TIMEOUT = 10
 
 @contextmanager
 def ray_session(address: str, cpus: int) -> Iterator[None]:
-    """Connect to Ray. cpus: of an embedded one. Raises UsageError.
+    """Connect to Ray.
+
+    Raises UsageError.
 
     With "auto", a connection that the calling program has made is used and left open.
+
+    Args:
+        cpus: Of an embedded one.
     """
     with UndoScope(), ExitStack() as stack:
         _set_variable("RAY_USAGE_STATS_ENABLED", "0")

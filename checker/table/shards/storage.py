@@ -49,10 +49,11 @@ class Held(NamedTuple):
 
 
 class Item(NamedTuple):
-    """One of several handles that are stored as one value. size: the bytes of its content."""
+    """One of several handles that are stored as one value."""
 
     whole: Handle
     at: int
+    #: The bytes of its content.
     size: int
 
     def read(self) -> Any:

@@ -45,12 +45,13 @@ class ScreeningOutcome(Enum):
 class ReplayedExpansion(ChunkExpansion):
     """Takes the new states of a task from its pages, not from a visited set.
 
-    The store holds the task's `count` states, followed by the new ones. parents: of the new ones.
+    The store holds the task's `count` states, followed by the new ones.
     """
 
     count: int
     bits: Bits
     rows: Block
+    #: Of the new ones.
     parents: Block
 
     def insert(self, parts: list[Part]) -> None:
@@ -227,7 +228,9 @@ class WindowedSearch(BreadthFirst):
     def replay(self, new: Sequence[Page], limit: int | None) -> None:
         """Expand and count the window until the search ends, and log the states that this reaches.
 
-        new: the new successors of the window. limit: the state limit of the search.
+        Args:
+            new: The new successors of the window.
+            limit: The state limit of the search.
         """
         workspace = self.workspace
         replayed = self._replayed

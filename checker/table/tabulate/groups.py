@@ -32,12 +32,13 @@ class Question(NamedTuple):
 
 
 class Asking(NamedTuple):
-    """A `Question` in a group. places: its arguments' indices in (views, messages, world, *history)."""
+    """A `Question` in a group."""
 
     bit: int
     prop: Property
     wanted: bool
     footprint: int
+    #: Its arguments' indices in (views, messages, world, *history).
     places: tuple[int, ...]
 
 

@@ -70,7 +70,11 @@ class Interners:
         subject: Any = None,
         local: Any = None,
     ) -> int:
-        """The number of an action. subject, local: see `label_of`."""
+        """The number of an action.
+
+        Args:
+            subject, local: See `label_of`.
+        """
         if self._tells_labels:
             return self.names(label_of(self._system, kind, name, process, subject, local))
         if not self.tells_events:

@@ -27,10 +27,11 @@ _UNCHANGED = object()
 
 
 class Group(NamedTuple):
-    """The key of a property group. folds: indices into the history of a state."""
+    """The key of a property group."""
 
     form: int
     fields: Fields
+    #: Indices into the history of a state.
     folds: tuple[int, ...]
 
 

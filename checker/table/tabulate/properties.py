@@ -143,8 +143,11 @@ class PropertyTables:
     def evaluate_states(
         self, rows: Block, begin: int, end: int, is_open: int | None = None
     ) -> None:
-        """Tabulate state `begin`, and speculatively some up to `end`. is_open: the bits to compute, by
-        default those of undecided properties."""
+        """Tabulate state `begin`, and speculatively some up to `end`.
+
+        Args:
+            is_open: The bits to compute, by default those of undecided properties.
+        """
         self.tables.number_all()
         if is_open is None:
             is_open = self._open_bits_of_states()
@@ -242,7 +245,11 @@ class PropertyTables:
                     self._sights.put(a.SIGHT_STEP, number, action, word)
 
     def _step_number(self, sight: int, later: Sequence[int], views: int) -> int:
-        """Number the inputs of a step. later, views: the fields and the views of its successor."""
+        """Number the inputs of a step.
+
+        Args:
+            later, views: The fields and the views of its successor.
+        """
         if self._step_footprint & a.SEES_NEXT_HISTORY:
             views = self._seen.intern(later, views, a.SEES_VIEWS | a.SEES_HISTORY)
         return self._seen.number(a.SIGHT_AFTER, sight, views)

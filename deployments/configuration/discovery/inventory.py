@@ -54,40 +54,41 @@ from splitbrain.traces.characters import printable
 
 @define
 class Inventory:
-    """The result of reading paths.
-
-    expected: the system that every named file must concern (`check --config`); None in an audit.
-    rendering: run Helm and kustomize. progress: called with the number of files read.
-    secrets: receives those of the files. limits: the resource limits for reading one deployment.
-    skipped: unreadable files that show no sign of a supported system.
-    omitted: the paths that were not searched, with reasons.
-    projects: the folders that were left out because they have settings of their own.
-    helm_applied: the values files and options in `declared.helm` that a chart has taken.
-    merged: why clusters and unread files have no row of their own.
-    sources: the texts that were read. used: the files among them that another file refers to.
-    walked: all files in the named folders, each with its folder.
-    """
+    """The result of reading paths."""
 
     systems: Sequence[SystemSpec]
     environ: Mapping[str, str] = field(factory=dict)
+    #: The system that every named file must concern (`check --config`); None in an audit.
     expected: SystemSpec | None = None
     exclude: Sequence[str] = ()
+    #: Run Helm and kustomize.
     rendering: bool = False
+    #: Called with the number of files read.
     progress: Callable[[int], None] = lambda count: None
+    #: Receives those of the files.
     secrets: Secrets = Factory(lambda self: Secrets(self.environ), takes_self=True)
+    #: The resource limits for reading one deployment.
     limits: ReadLimits = field(factory=ReadLimits)
     declared: Declarations = field(factory=Declarations)
     platforms: Sequence[PlatformSpec] = field(factory=installed_platforms)
     found: Found = field(factory=Found, init=False)
+    #: Unreadable files that show no sign of a supported system.
     skipped: list[Diagnostic] = field(factory=list, init=False)
+    #: The paths that were not searched, with reasons.
     omitted: dict[Path, str] = field(factory=dict, init=False)
+    #: The folders that were left out because they have settings of their own.
     projects: set[Path] = field(factory=set, init=False)
+    #: The values files and options in `declared.helm` that a chart has taken.
     helm_applied: set[str] = field(factory=set, init=False)
+    #: Why clusters and unread files have no row of their own.
     merged: list[Diagnostic] = field(factory=list, init=False)
+    #: The texts that were read.
     sources: list[Source] = field(factory=list, init=False)
+    #: The files among them that another file refers to.
     used: set[str] = field(factory=set, init=False)
     files: int = field(default=0, init=False)
     _auxiliary: list[Source] = field(factory=list, init=False)
+    #: All files in the named folders, each with its folder.
     walked: dict[Path, Path] = field(factory=dict, init=False)
     _seen: set[str] = field(factory=set, init=False)
     #: The named files, which are read once because they may be pipes.

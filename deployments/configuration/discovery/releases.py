@@ -33,16 +33,15 @@ _NAME = re.compile(r"""(?<![\w-])[\w-]+(?=["']?:)|(?<=[."])[\w-]+""")
 
 @define
 class Releases:
-    """rendering: run Helm and kustomize.
-
-    omitted: receives the charts that show no supported system, with the reason.
-    applied: the values files and options of the command line that some chart has taken.
-    """
+    """Reads charts, overlays and declared Compose projects."""
 
     discovery: Discovery
     secrets: Secrets
+    #: Run Helm and kustomize.
     rendering: bool
+    #: Receives the charts that show no supported system, with the reason.
     omitted: dict[Path, str]
+    #: The values files and options of the command line that some chart has taken.
     applied: set[str] = field(factory=set)
 
     def declared(self) -> Found:

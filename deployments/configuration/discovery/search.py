@@ -72,7 +72,9 @@ class Discovery(Resolver):
     ) -> Found:
         """Offer the sources to each platform in turn.
 
-        texts: all files of the tree. merge: Compose files combine, as with `compose -f A -f B`.
+        Args:
+            texts: All files of the tree.
+            merge: Compose files combine, as with `compose -f A -f B`.
         """
         self.merge = merge
         self.found = Found()

@@ -73,26 +73,24 @@ _Ignores = tuple[tuple[str, GitIgnoreSpec], ...]
 
 @define
 class Walk:
-    """A walk that honours `.gitignore` files and `exclude` patterns of the same syntax.
-
-    globs: the names of further files to list.
-    charts: Helm charts. Their templates and values are not listed, but other files beside them are.
-    unvisited: folders that could not be listed.
-    omitted: the folders and candidate files that are left out, each with the reason.
-    projects: the folders that are left out because they have settings of their own.
-    auxiliary: files that are only searched for signs of a cluster, such as source code.
-    seen: all files that are not ignored, whatever their names.
-    """
+    """A walk that honours `.gitignore` files and `exclude` patterns of the same syntax."""
 
     systems: Sequence[SystemSpec]
     exclude: Sequence[str] = ()
     declared: Declarations = field(factory=Declarations)
+    #: The folders that are left out because they have settings of their own.
     projects: list[Path] = field(factory=list)
+    #: The names of further files to list.
     globs: Sequence[str] = ()
+    #: Helm charts. Their templates and values are not listed, but other files beside them are.
     charts: list[Path] = field(factory=list)
+    #: Folders that could not be listed.
     unvisited: list[Diagnostic] = field(factory=list)
+    #: The folders and candidate files that are left out, each with the reason.
     omitted: dict[Path, str] = field(factory=dict)
+    #: Files that are only searched for signs of a cluster, such as source code.
     auxiliary: list[Path] = field(factory=list)
+    #: All files that are not ignored, whatever their names.
     seen: list[Path] = field(factory=list)
 
     def files(self, root: Path) -> Iterator[Path]:
@@ -180,9 +178,10 @@ class Walk:
 
 @frozen
 class _Chart:
-    """A Helm chart. used: the entries of its folder that its templates read."""
+    """A Helm chart."""
 
     folder: Path
+    #: The entries of its folder that its templates read.
     used: frozenset[str]
 
     def is_standard(self, path: Path) -> bool:

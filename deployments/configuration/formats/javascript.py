@@ -40,14 +40,13 @@ _READ_ONLY = re.compile(
 
 @frozen
 class Call:
-    """A call of a function that the text does not define.
+    """A call of a function that the text does not define."""
 
-    name: as in `db.getSiblingDB.runCommand`. optional: missing input decides whether it happens.
-    """
-
+    #: As in `db.getSiblingDB.runCommand`.
     name: str
     arguments: Sequence[Value]
     place: Place
+    #: Missing input decides whether it happens.
     optional: bool
 
 

@@ -47,13 +47,12 @@ _STRING = re.compile(r"\"(?:[^\"\\]|\\.)*+\"?|'[^']*'")
 
 @frozen
 class Paste:
-    """A text in which all but the output is blank. Lines keep their numbers.
-
-    removed: the commands and other lines that were blanked, by number. named: the user named it.
-    """
+    """A text in which all but the output is blank. Lines keep their numbers."""
 
     source: Source
+    #: The commands and other lines that were blanked, by number.
     removed: Mapping[int, str]
+    #: The user named it.
     named: bool
 
     def find(self, start: re.Pattern[str]) -> re.Match[str] | None:

@@ -42,13 +42,12 @@ def canonical(name: str) -> str:
 
 @frozen
 class Part:
-    """One document, unresolved, by canonical name. profile: that in the name of its file.
-
-    repeated: the settings that a later line of the same document overrides.
-    """
+    """One document, unresolved, by canonical name."""
 
     settings: Settings
+    #: That in the name of its file.
     profile: str = ""
+    #: The settings that a later line of the same document overrides.
     repeated: tuple[Setting, ...] = ()
 
     @property
@@ -164,15 +163,13 @@ class _Relaxed(dict[str, str]):
 
 @frozen
 class Application:
-    """The sources of one application, each sequence lowest precedence first.
+    """The sources of one application, each sequence lowest precedence first."""
 
-    layers: the packaged documents, then the external ones.
-    overrides: variables, system properties and arguments.
-    environ: further values for placeholders.
-    """
-
+    #: The packaged documents, then the external ones.
     layers: Sequence[Sequence[Part]]
+    #: Variables, system properties and arguments.
     overrides: Sequence[Setting] = ()
+    #: Further values for placeholders.
     environ: Mapping[str, str] | None = None
 
     def merged(self, profiles: Sequence[str] | None) -> dict[str, Setting]:

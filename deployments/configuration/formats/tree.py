@@ -134,9 +134,10 @@ def load(
 
     A mapping or list is located at its key.
 
-    tags: the application's tags; any other is an error.
-    unique_keys: reject a repeated key. By default the last one wins, as in Helm and kubectl.
-    offset: the number of lines that were cut from the start of `source.text`.
+    Args:
+        tags: The application's tags; any other is an error.
+        unique_keys: Reject a repeated key. By default the last one wins, as in Helm and kubectl.
+        offset: The number of lines that were cut from the start of `source.text`.
     """
 
     def locate(line: int, column: int) -> Place:

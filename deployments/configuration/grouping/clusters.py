@@ -182,8 +182,9 @@ def _host_keys(
 ) -> Callable[[_Group], Iterator[Hashable]]:
     """Return the evidence that counts between paths that differ `depth` folders above the file.
 
-    outside: the peers that some node lists, but that its own scope does not run.
-    exact: only tokens count.
+    Args:
+        outside: The peers that some node lists, but that its own scope does not run.
+        exact: Only tokens count.
     """
 
     def keys(group: _Group) -> Iterator[Hashable]:

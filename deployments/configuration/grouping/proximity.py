@@ -102,7 +102,10 @@ def without_launchers(nodes: Sequence[Node], files: Sequence[str]) -> list[Node]
     """Drop commands that only start a server from a file of which the tree has the host's copy.
 
     The file is absent from the command's path, or edited by hand there. The copy is checked on its
-    own, and states this guess. files: the usual names of the system's settings files.
+    own, and states this guess.
+
+    Args:
+        files: The usual names of the system's settings files.
     """
     copies = [n for n in nodes if not (n.process and n.unknown) and not (n.fragment or n.count)]
     notes: dict[Node, list[str]] = defaultdict(list)

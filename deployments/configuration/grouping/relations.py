@@ -40,16 +40,16 @@ class Effect(Enum):
 
 @frozen
 class Relation:
-    """name: completes "FILE is ... OTHER FILE".
+    """A relation between two entries."""
 
-    test: takes the entry, then the other. key: is equal for all entries that the test may relate.
-    sole: it holds only if one other entry passes the test.
-    """
-
+    #: Completes "FILE is ... OTHER FILE".
     name: str
     effect: Effect
+    #: Takes the entry, then the other.
     test: Callable[[Entry, Entry], object]
+    #: Is equal for all entries that the test may relate.
     key: Callable[[Entry], Hashable] = lambda entry: None
+    #: It holds only if one other entry passes the test.
     sole: bool = False
 
 

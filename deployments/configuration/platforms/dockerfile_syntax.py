@@ -17,16 +17,14 @@ from splitbrain.configuration.sources import Source
 
 @frozen
 class Instruction:
-    """An instruction with its continuation lines.
-
-    options: such as `--from=build`, without dashes.
-    document: the lines of its here-documents, including their delimiters.
-    """
+    """An instruction with its continuation lines."""
 
     name: str
+    #: Such as `--from=build`, without dashes.
     options: dict[str, str]
     text: str
     places: tuple[Place, ...]
+    #: The lines of its here-documents, including their delimiters.
     document: Text = ()
 
     @property

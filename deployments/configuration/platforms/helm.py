@@ -43,16 +43,14 @@ _UNAPPLIED = (
 
 @frozen
 class Release:
-    """A chart with its values, lowest precedence first.
-
-    layers: mappings, and the paths of values files.
-    unapplied: further sources of values, and changes to the rendered manifests.
-    version: of the chart, if it is pinned.
-    """
+    """A chart with its values, lowest precedence first."""
 
     chart: Tree
+    #: Mappings, and the paths of values files.
     layers: tuple[Tree, ...]
+    #: Further sources of values, and changes to the rendered manifests.
     unapplied: tuple[Tree, ...] = ()
+    #: Of the chart, if it is pinned.
     version: Tree | None = None
 
     def values(self, workspace: Workspace) -> Tree:

@@ -40,16 +40,14 @@ _LIBRARY = re.compile(
 
 @define
 class Builds:
-    """The images that the tree builds.
-
-    tagged: by the name that a `docker build` or a Compose service gives them.
-    named: by the name of their Dockerfile's folder, or of the Dockerfile itself.
-    texts: the text of each Dockerfile in `named`, by its path.
-    """
+    """The images that the tree builds."""
 
     workspace: Workspace
+    #: By the name that a `docker build` or a Compose service gives them.
     tagged: dict[str, list[tuple[str, Build]]] = field(factory=lambda: defaultdict(list))
+    #: By the name of their Dockerfile's folder, or of the Dockerfile itself.
     named: dict[str, list[Build]] = field(factory=lambda: defaultdict(list))
+    #: The text of each Dockerfile in `named`, by its path.
     texts: dict[Path, tuple[str, Build]] = field(factory=dict)
 
     def read(self, sources: Iterable[Source]) -> None:

@@ -81,12 +81,15 @@ def is_inert(command: str, workspace: Workspace) -> bool:
 
 @define(eq=False)
 class Machine:
-    """versions, calls: as for an Ansible host. problems: as for a playbook's run.
+    """A machine that is being provisioned.
 
-    doubts: the scripts that were not fully applied, each with its text.
-    unapplied: the constructs that may change any server on it, at any time.
-    suspects: the commands on the user's computer that show no way to reach it.
-    hidden: the commands that start a server through an unknown program.
+    Attributes:
+        versions, calls: As for an Ansible host.
+        problems: As for a playbook's run.
+        doubts: The scripts that were not fully applied, each with its text.
+        unapplied: The constructs that may change any server on it, at any time.
+        suspects: The commands on the user's computer that show no way to reach it.
+        hidden: The commands that start a server through an unknown program.
     """
 
     workload: Workload

@@ -22,9 +22,11 @@ _MILLISECONDS = {"": 1, "ms": 1, "s": 1000, "m": 60_000, "h": 3_600_000}
 
 @frozen
 class Pitfall:
-    """Harmful values of some settings. names: separated by spaces. test: gets the `plain` value."""
+    """Harmful values of some settings."""
 
+    #: Separated by spaces.
     names: str
+    #: Gets the `plain` value.
     test: Callable[[str], object]
     consequence: str
     fix: str = "Use the default."
@@ -37,10 +39,10 @@ class Pitfall:
 
 @frozen
 class Agreement:
-    """A setting that all nodes need alike. default: the value on a node that omits it, if
-    that is known."""
+    """A setting that all nodes need alike."""
 
     name: str
+    #: The value on a node that omits it, if that is known.
     default: str | None
     consequence: str
     #: See `Diagnostic.denies`.

@@ -58,10 +58,12 @@ _UNSUPPORTED = (UndecidableError, ValueError, LookupError)
 
 @frozen
 class Dispatcher:
-    """image: the container's image reference, or "". run: interprets a block."""
+    """Runs expanded commands."""
 
     programs: Programs
+    #: The container's image reference, or "".
     image: str
+    #: Interprets a block.
     run: Callable[[Block, State], list[State]]
 
     def command(self, words: Sequence[str], state: State, *, functions: bool = True) -> list[State]:

@@ -48,16 +48,14 @@ _SCRATCH = re.compile(
 
 @frozen
 class File:
-    """A file, directory or symbolic link.
-
-    problem: why its content, and everything below it, is unknown. `lines` is the last known text.
-    source: the provided file of which it is an unchanged copy.
-    """
+    """A file, directory or symbolic link."""
 
     lines: Text = ()
+    #: Why its content, and everything below it, is unknown. `lines` is the last known text.
     problem: Diagnostic | None = None
     directory: bool = False
     link: str = ""
+    #: The provided file of which it is an unchanged copy.
     source: Source | None = field(default=None, eq=False)
 
     @property
@@ -76,17 +74,15 @@ class File:
 
 @frozen
 class FileSystem:
-    """Implements `Files`.
-
-    changes: by resolved path; None for a deleted path.
-    strays: glob patterns for writes to paths that are partly unknown.
-    wiped: the paths that `rm` has deleted in every branch, even if they were created again.
-    """
+    """Implements `Files`."""
 
     provided: Provided
     directory: str
+    #: By resolved path; None for a deleted path.
     changes: Mapping[str, File | None] = field(factory=dict)
+    #: Glob patterns for writes to paths that are partly unknown.
     strays: Mapping[str, Diagnostic] = field(factory=dict)
+    #: The paths that `rm` has deleted in every branch, even if they were created again.
     wiped: Mapping[str, Place] = field(factory=dict, eq=False)
 
     def read(self, path: str) -> Source | None:

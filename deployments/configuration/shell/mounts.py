@@ -45,23 +45,22 @@ def ancestors(path: str) -> tuple[str, ...]:
 
 @frozen(eq=False)
 class Provided:
-    """A read-only tree. Reading does not mark a file as used.
-
-    layers: directories that were copied into the image; later ones lie over earlier ones.
-    build_problems: unknown changes to the image, which cannot affect a mount.
-    host: the tree beside `place` stands for the machine's files.
-    guest: the machine is new, and has only its mounts. prepared: its image may have a server.
-    """
+    """A read-only tree. Reading does not mark a file as used."""
 
     workspace: Workspace
     place: Place
     mounts: tuple[Mount, ...] = ()
+    #: Directories that were copied into the image; later ones lie over earlier ones.
     layers: tuple[Mount, ...] = ()
     default_storage: Storage | None = None
+    #: The tree beside `place` stands for the machine's files.
     host: bool = False
+    #: Unknown changes to the image, which cannot affect a mount.
     build_problems: frozenset[Diagnostic] = frozenset()
     image: BaseImage = field(factory=BaseImage)
+    #: The machine is new, and has only its mounts.
     guest: bool = False
+    #: Its image may have a server.
     prepared: bool = False
     _cache: dict[str, Entry] = field(factory=dict, init=False)
 

@@ -28,14 +28,16 @@ _ESCAPES = {"n": "\n", "t": "\t", "r": "\r"}
 
 @define
 class _Command:
-    """addresses: line numbers, "$" or patterns. missing: the unknown parts of `pattern`."""
+    """One command of a sed script."""
 
+    #: Line numbers, "$" or patterns.
     addresses: list[int | str]
     negated: bool
     name: str
     pattern: str = ""
     text: str = ""
     flags: str = ""
+    #: The unknown parts of `pattern`.
     missing: tuple[str, ...] = ()
     body: list["_Command"] = field(factory=list)
     active: bool = False
@@ -97,11 +99,12 @@ class _Script:
 
 @define
 class _Cycle:
-    """The processing of one line. exact: its number does not depend on conditional lines."""
+    """The processing of one line."""
 
     line: Line
     number: int
     last: bool
+    #: Its number does not depend on conditional lines.
     exact: bool
     place: Place
     output: list[Line] = field(factory=list)

@@ -52,18 +52,16 @@ Kind = Literal["server", "tool", "container", "input", "setup"]
 
 @frozen
 class Launch:
-    """A command of interest, with the state in which it ran. Each word is a `Line`.
+    """A command of interest, with the state in which it ran. Each word is a `Line`."""
 
-    kind: `input` is any other program that receives text on its standard input.
-        `setup` builds an image or starts a Compose project.
-    identity: equal for launches on different paths that are alternatives to each other.
-    condition: the location of an undecidable condition under which it runs.
-    """
-
+    #: `input` is any other program that receives text on its standard input. `setup` builds an
+    #: image or starts a Compose project.
     kind: Kind
+    #: Equal for launches on different paths that are alternatives to each other.
     identity: tuple[str, ...]
     words: Text
     state: "State"
+    #: The location of an undecidable condition under which it runs.
     condition: Place | None = None
 
 
@@ -71,14 +69,17 @@ class Launch:
 class State:
     """Its fields are replaced, never changed in place, so a shallow copy is independent.
 
-    user: its numeric id; "" if unknown.
-    status: of the last command; None if unknown.
-    flow, levels: a pending `break`, `continue`, `return` or `exit`, and the loops that it leaves.
-    aborted: the last command was a failing `exit`, or an `&&` list that a failure cut short.
-    unparsed: a script that could not be interpreted at all.
-    shadowed: the outer values of the current function's local variables.
-    stdin: None if unknown. stdout: None if it is discarded.
-    trail: the undecidable conditions on this path, with the outcome taken.
+    Attributes:
+        user: Its numeric id; "" if unknown.
+        status: Of the last command; None if unknown.
+        flow, levels: A pending `break`, `continue`, `return` or `exit`, and the loops that it
+            leaves.
+        aborted: The last command was a failing `exit`, or an `&&` list that a failure cut short.
+        unparsed: A script that could not be interpreted at all.
+        shadowed: The outer values of the current function's local variables.
+        stdin: None if unknown.
+        stdout: None if it is discarded.
+        trail: The undecidable conditions on this path, with the outcome taken.
     """
 
     files: FileSystem

@@ -24,7 +24,12 @@ _ITSELF = "its own host name"
 
 @frozen
 class Bootstrap:
-    """lists: by node, in the model's notation. assumed, unmatched: entries without a known node."""
+    """The bootstrap lists of a cluster.
+
+    Attributes:
+        lists: By node, in the model's notation.
+        assumed, unmatched: Entries without a known node.
+    """
 
     lists: Sequence[Numbers | None]
     assumed: Sequence[str]

@@ -20,7 +20,11 @@ _COPY_SURVIVES = Denial(_ONE_COPY, ("data-loss", "availability"))
 
 
 def with_data_nodes(spec: CheckSpec, layers: Layers, voters: int) -> CheckSpec:
-    """Add the facts about data nodes to the check of a cluster. voters: 0 if that is unspecified."""
+    """Add the facts about data nodes to the check of a cluster.
+
+    Args:
+        voters: 0 if that is unspecified.
+    """
     found: dict[str, Value] = {}
     small = False
     diagnostics = spec.diagnostics

@@ -28,16 +28,17 @@ from splitbrain.models.systems.elasticsearch.voters import Voters
 
 @frozen
 class Layers:
-    """nodes: the servers with their static settings; one without any if there is only API output.
-    dynamic: the settings changed at run time. running: the voters' role letters in `_cat/nodes`.
-    configured: the size of the voting configuration, which includes voters that are down; or 0.
-    data: the role letters of the nodes in `_cat/nodes` that take new documents.
-    """
+    """The static and dynamic settings of a cluster."""
 
+    #: The servers with their static settings; one without any if there is only API output.
     nodes: Sequence[Node]
+    #: The settings changed at run time.
     dynamic: Mapping[str, Setting]
+    #: The voters' role letters in `_cat/nodes`.
     running: Sequence[Setting]
+    #: The size of the voting configuration, which includes voters that are down; or 0.
     configured: int = 0
+    #: The role letters of the nodes in `_cat/nodes` that take new documents.
     data: Sequence[Setting] = ()
 
     def stated_size(self, given: Values) -> Voters | None:

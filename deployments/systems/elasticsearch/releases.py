@@ -119,7 +119,11 @@ def release(node: Node) -> Release:
 
 
 def runs_zen2(node: Node, comments: bool = True) -> bool:
-    """Whether a node is version 7 or later. `comments`: also trust those of the stock file."""
+    """Whether a node is version 7 or later.
+
+    Args:
+        comments: Also trust the comments of the stock file.
+    """
     if known := release(node):
         return known >= (7,)
     document = node.document

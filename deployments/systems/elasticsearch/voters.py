@@ -25,16 +25,14 @@ MAX_VOTERS = 200
 
 @frozen
 class Voters:
-    """The range of sizes that the files allow, and why.
-
-    from_seeds: counted from seed hosts, which may be only some of the nodes.
-    hosts: their names, if all are named.
-    """
+    """The range of sizes that the files allow, and why."""
 
     least: int
     most: int | None
     why: str
+    #: Counted from seed hosts, which may be only some of the nodes.
     from_seeds: bool = False
+    #: Their names, if all are named.
     hosts: tuple[str, ...] = ()
 
 

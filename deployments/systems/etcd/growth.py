@@ -70,7 +70,9 @@ def unless_joined(
 ) -> list[list[Node]]:
     """It is a guess that a member stays alone if something that may add to it is nearest to it.
 
-    joiners: servers that may join a cluster, with an unknown list. commands: those that add a member.
+    Args:
+        joiners: Servers that may join a cluster, with an unknown list.
+        commands: Those that add a member.
     """
     others = [group for group in groups if not {*group} <= {*joiners}]
     guesses = {}

@@ -13,18 +13,17 @@ from splitbrain.models.systems.etcd.output import MEMBER_LIST
 
 @frozen
 class Seat:
-    """A voting member.
-
-    server: the source of its settings. present: that server is this member, not a copy for it.
-    listed: the names in its list; empty if it never starts.
-    identity: the token and URLs from which it derives the cluster ID.
-    """
+    """A voting member."""
 
     name: str
     host: str
+    #: The source of its settings.
     server: Server
+    #: The names in its list; empty if it never starts.
     listed: frozenset[str]
+    #: The token and URLs from which it derives the cluster ID.
     identity: tuple[object, ...] = ()
+    #: That server is this member, not a copy for it.
     present: bool = True
 
 

@@ -82,10 +82,11 @@ _TOO_LARGE = ("two-failovers", ROLLING_RESTART, PARTIAL_PARTITION)
 
 @frozen
 class Row:
-    """A scenario on a cluster. host: the members that fail in `host-down`."""
+    """A scenario on a cluster."""
 
     scenario: str
     values: Values
+    #: The members that fail in `host-down`.
     host: Numbers = frozenset()
 
     @property

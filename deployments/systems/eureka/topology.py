@@ -19,9 +19,11 @@ _DEFAULT_URL = Address("localhost", "8761")
 class Topology:
     """The servers in the files, then those that are only listed. They are numbered from 1.
 
-    peers, skipped: for each server in the files, those that it replicates to and takes for itself.
-    doubtful: a server skips a peer if its machine has a certain name.
-    guessed: the listed addresses that were taken for a server without a matching host name.
+    Attributes:
+        peers, skipped: For each server in the files, those that it replicates to and takes for
+            itself.
+        doubtful: A server skips a peer if its machine has a certain name.
+        guessed: The listed addresses that were taken for a server without a matching host name.
     """
 
     addresses: Sequence[Address]

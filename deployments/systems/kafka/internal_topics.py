@@ -20,7 +20,11 @@ _TOPICS = (
 
 
 def internal_topics(cluster: Topology, single: bool = False) -> Iterator[Diagnostic]:
-    """Yield at most one finding for each topic. single: the cluster has one broker."""
+    """Yield at most one finding for each topic.
+
+    Args:
+        single: The cluster has one broker.
+    """
     brokers = len(cluster.brokers) if cluster.complete or single else 0
     if not cluster.brokers:
         return

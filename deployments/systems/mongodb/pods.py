@@ -28,7 +28,12 @@ class Pods:
     def add(
         self, suffix: str, count: int, ephemeral: Tree | None, options: Tree | None, **fields: Any
     ) -> None:
-        """ephemeral: the value that makes the storage ephemeral. options: part of mongod.conf."""
+        """Add pods to the replica set.
+
+        Args:
+            ephemeral: The value that makes the storage ephemeral.
+            options: Part of mongod.conf.
+        """
         place = self.workload.place
         settings = {SET: Setting(SET, self.name, place)}
         trees = (

@@ -36,16 +36,16 @@ from splitbrain.models.systems.mongodb.shell import (
 
 @frozen
 class ReplicaSet:
-    """concerns: cluster-wide default write concerns. clients: those of connection strings.
-
-    separate: each member initiates a set of its own, although they are meant to be one.
-    """
+    """A replica set, with its servers and write concerns."""
 
     origin: Node
     config: Value
     servers: Sequence[Node]
+    #: Cluster-wide default write concerns.
     concerns: Sequence[Value]
+    #: Those of connection strings.
     clients: Sequence[Value]
+    #: Each member initiates a set of its own, although they are meant to be one.
     separate: bool = False
     added_arbiter: Place | None = None
     #: Commands that are assumed not to run, and the versions of installed packages.

@@ -33,13 +33,12 @@ _NUMBERS = ("NumberLong", "NumberInt", "Long", "Int32", "Double", "Number", "par
 
 @frozen(eq=False, kw_only=True)
 class Script(Node):
-    """The part of a script that concerns one replica set.
-
-    name: the set that it names, if any. target: the server that receives it, if that is known.
-    """
+    """The part of a script that concerns one replica set."""
 
     source: Source
+    #: The set that it names, if any.
     name: str = ""
+    #: The server that receives it, if that is known.
     target: str = ""
     hosts: frozenset[str] = frozenset()
     commands: frozenset[str] = frozenset()

@@ -55,7 +55,11 @@ def resource(resource: Resource, scope: Sequence[Resource]) -> Iterator[Node]:
 
 
 def pod(workload: Workload, document: Document, tag: Tree, volume: Place, kept: bool) -> Node:
-    """Return one server. kept: whether its store survives a restart, as set at `volume`."""
+    """Return one server.
+
+    Args:
+        kept: Whether its store survives a restart, as set at `volume`.
+    """
     release = version(tag.text)
     workload = evolve(
         workload,

@@ -86,10 +86,11 @@ def real_layout(values: Values) -> Layout:
 
 @frozen
 class Row:
-    """A scenario on an ensemble. host: the servers that fail in `host-down`."""
+    """A scenario on an ensemble."""
 
     scenario: str
     values: Values
+    #: The servers that fail in `host-down`.
     host: Servers = frozenset()
 
     @property

@@ -27,11 +27,12 @@ _HOST_FOLDER = re.compile(
 
 @frozen(eq=False)
 class Server:
-    """A node with its dynamic configuration applied. myid: None if the files do not show it."""
+    """A node with its dynamic configuration applied."""
 
     node: Node
     settings: Mapping[str, Setting]
     listed: ServerList
+    #: None if the files do not show it.
     myid: Setting | None
     #: In place of `myid`, if that has a variable.
     unresolved_id: Setting | None = None
@@ -94,7 +95,13 @@ class Server:
 
 
 def read_server(node: Node, fragments: Sequence[Node] = ()) -> Server:
-    """Resolve a node. fragments: dynamic configuration files given with it. Raises InputError."""
+    """Resolve a node.
+
+    Raises InputError.
+
+    Args:
+        fragments: Dynamic configuration files given with it.
+    """
     settings = dict(node.document.settings)
     if dynamic := settings.get("dynamicConfigFile"):
         for name, setting in settings.items():

@@ -15,7 +15,11 @@ ORDER_COUNT = 2 * len(SALTS)
 
 
 class Order:
-    """One of the orders. was_used: whether it has been applied to two or more members."""
+    """One of the orders.
+
+    Attributes:
+        was_used: Whether it has been applied to two or more members.
+    """
 
     def __init__(self, number: int) -> None:
         self._salt = SALTS[number // 2]

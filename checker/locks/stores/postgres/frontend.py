@@ -36,10 +36,11 @@ class Cancel(NamedTuple):
 
 
 class Query(NamedTuple):
-    """The messages up to a Sync. sql: the user's own text."""
+    """The messages up to a Sync."""
 
     session: SessionId
     messages: tuple[Message, ...]
+    #: The user's own text.
     sql: str
     is_preparation: bool
 

@@ -27,9 +27,10 @@ _PLAIN_TAGS = frozenset(["DELETE", "INSERT", "SELECT", "SHOW", "UPDATE"])
 
 
 class Lock(NamedTuple):
-    """A row of pg_locks. target: an advisory key, or one of the user's tables."""
+    """A row of pg_locks."""
 
     kind: str
+    #: An advisory key, or one of the user's tables.
     target: str
     mode: str
 
@@ -225,9 +226,11 @@ class Step(NamedTuple):
 
 
 class State:
-    """backends: all but the new ones; those that wait come last, in their order of arrival.
+    """One state of a database.
 
-    content: that of the last state without a parent.
+    Args:
+        backends: All but the new ones; those that wait come last, in their order of arrival.
+        content: That of the last state without a parent.
     """
 
     __slots__ = ("_digest", "backends", "commit_count", "content", "origin")
@@ -264,7 +267,11 @@ class State:
 def state_after(
     before: State, step: Step, backends: tuple[Backend, ...], content: Content
 ) -> State:
-    """The state after a step. content: the current one, unless a session is opaque."""
+    """The state after a step.
+
+    Args:
+        content: The current one, unless a session is opaque.
+    """
     if not any(each.is_opaque for each in backends):
         return State(content, backends)
     earlier = before

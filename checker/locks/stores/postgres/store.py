@@ -56,10 +56,11 @@ class Client(NamedTuple):
 
 
 class Data(NamedTuple):
-    """The data of the store. database: the name under which clients know it."""
+    """The data of the store."""
 
     state: State
     clients: tuple[Client, ...] = ()
+    #: The name under which clients know it.
     database: str = ""
 
     def client(self, session: SessionId) -> Client | None:

@@ -41,10 +41,11 @@ Settings = tuple[tuple[str, str], ...]
 
 
 class Message(NamedTuple):
-    """One message. is_added: the client has not sent it, so it expects no acknowledgement."""
+    """One message."""
 
     kind: bytes
     body: bytes = b""
+    #: The client has not sent it, so it expects no acknowledgement.
     is_added: bool = False
 
 

@@ -93,7 +93,11 @@ def prompt(events: Events, nodes: Nodes) -> Op:
 
 
 def reboot(nodes: Nodes, *, wipes: bool = False) -> Op:
-    """Crash and restart a random one of these nodes. wipes: lose its disk, if the budget allows."""
+    """Crash and restart a random one of these nodes.
+
+    Args:
+        wipes: Lose its disk, if the budget allows.
+    """
     return {"op": "reboot", "nodes": nodes, "wipe": wipes}
 
 

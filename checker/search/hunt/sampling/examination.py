@@ -118,7 +118,11 @@ class Examination:
         self.cost = 0
 
     def run(self, known: Collection[str], baseline: Baseline) -> dict[str, Finding]:
-        """The findings of the repetition; none if the suspicion was false. known: see `Phase.run`."""
+        """The findings of the repetition; none if the suspicion was false.
+
+        Args:
+            known: See `Phase.run`.
+        """
         if not self._is_shortened:
             failure = self._case.walk.failure
             if failure and self._is_fatal and (result := self._complete_trail()) is not None:

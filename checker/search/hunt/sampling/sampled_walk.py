@@ -72,7 +72,11 @@ def budgets_of(system: System) -> dict[str, int]:
 def begin_walk(
     roles: EventRoles, settings: Settings, seed: int, max_steps: int, look_period: int = 0
 ) -> SampledWalk:
-    """A walk on new nodes. look_period: if not 0, the steps between two automatic looks."""
+    """A walk on new nodes.
+
+    Args:
+        look_period: If not 0, the steps between two automatic looks.
+    """
     system = roles.system
     rules = {
         "seed": seed,

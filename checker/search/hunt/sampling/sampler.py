@@ -92,7 +92,11 @@ class Sampler:
         baseline: Baseline,
         statistics: Statistics | None,
     ) -> dict[str, Finding]:
-        """See `Hunter.walk`. statistics: None for a repetition, which examines every suspicion."""
+        """See `Hunter.walk`.
+
+        Args:
+            statistics: None for a repetition, which examines every suspicion.
+        """
         case, stage = self._sample(random, settings)
         all_names = [prop.name for prop in self._testbeds.properties]
         if statistics is None and set(names).isdisjoint(all_names):

@@ -51,7 +51,11 @@ class StrategyMix:
     """Drives walks."""
 
     def __init__(self, depth: int | None, mode: Mode, *, must_rest: bool) -> None:
-        """depth: the user's limit on steps. must_rest: whether a property needs quiescent states."""
+        """
+        Args:
+            depth: The user's limit on steps.
+            must_rest: Whether a property needs quiescent states.
+        """
         self.depth = depth
         self._strategies = HUNT_STRATEGIES if mode.uses_all_strategies else RANDOM_STRATEGIES
         self._plan_strategies = [s for s in self._strategies if issubclass(s, PlanStrategy)]

@@ -54,16 +54,15 @@ def _update(mapping: Any, more: Any) -> None:
 
 @define
 class Template:
-    """One text, whose lines are at `places`.
+    """One text, whose lines are at `places`."""
 
-    lookup: returns a variable. local: the variables of `set` and `for`.
-    conditions: the undecidable conditions around the current statement.
-    """
-
+    #: Returns a variable.
     lookup: Callable[[str], Any]
     places: Sequence[Place]
     budget: Budget
+    #: The variables of `set` and `for`.
     local: dict[str, Any] = field(factory=dict)
+    #: The undecidable conditions around the current statement.
     conditions: tuple[str, ...] = ()
     #: Each variable is looked up once, so that `append` changes it for the rest of the text.
     variables: dict[str, Any] = field(factory=dict)

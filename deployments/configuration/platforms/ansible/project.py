@@ -27,17 +27,16 @@ _PROJECT_MARKS = (".git", "ansible.cfg", "roles", "group_vars", "inventory", "in
 
 @define
 class Project:
-    """The surroundings of the playbook at `place`.
-
-    notes: assumptions made so far. parsed: the YAML files read so far.
-    unread: describes the encrypted files and the absent files of secrets, which may set any variable.
-    """
+    """The surroundings of the playbook at `place`."""
 
     workspace: Workspace
     place: Place
     budget: Budget
+    #: Assumptions made so far.
     notes: dict[str, None] = field(factory=dict, init=False)
+    #: Describes the encrypted files and the absent files of secrets, which may set any variable.
     unread: dict[str, None] = field(factory=dict, init=False)
+    #: The YAML files read so far.
     parsed: dict[Path, Tree] = field(factory=dict, init=False)
 
     def find(self, path: Path) -> Path | None:

@@ -50,8 +50,11 @@ OMIT = "__omit_place_holder__"
 class Host:
     """A managed machine.
 
-    variables: from the inventory. included, facts: from `include_vars`, `set_fact` and `register`.
-    versions: the variables named *_version that its tasks use. calls: modules that are not applied.
+    Attributes:
+        variables: From the inventory.
+        included, facts: From `include_vars`, `set_fact` and `register`.
+        versions: The variables named *_version that its tasks use.
+        calls: Modules that are not applied.
     """
 
     name: str
@@ -65,12 +68,7 @@ class Host:
 
 @frozen
 class Scope:
-    """A host at one point of a play.
-
-    folders: where relative paths are looked up, innermost role first.
-    conditions: the `when` of the enclosing blocks, roles and imports.
-    undecided: the location of a run-time condition under which the task runs.
-    """
+    """A host at one point of a play."""
 
     project: Project
     host: Host
@@ -79,8 +77,11 @@ class Scope:
     variables: Variables = field(factory=dict)
     parameters: Variables = field(factory=dict)
     environment: Variables = field(factory=dict)
+    #: Where relative paths are looked up, innermost role first.
     folders: tuple[Path, ...] = ()
+    #: The `when` of the enclosing blocks, roles and imports.
     conditions: tuple[Any, ...] = ()
+    #: The location of a run-time condition under which the task runs.
     undecided: Place | None = None
 
     def having(self, **layers: Variables) -> "Scope":

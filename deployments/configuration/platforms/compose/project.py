@@ -55,20 +55,18 @@ class Service:
 
 @define
 class Project:
-    """Merged Compose files.
-
-    definitions: the top-level volumes, configs, secrets and networks.
-    files: every Compose file that was read, by name.
-    unknown: constructs that may affect every service.
-    is_stack: a command or its name shows that `docker stack deploy` starts it.
-    """
+    """Merged Compose files."""
 
     sources: Sequence[Source]
     context: Context
+    #: The top-level volumes, configs, secrets and networks.
     definitions: Tree
+    #: Every Compose file that was read, by name.
     files: dict[str, Source]
     services: dict[str, Service] = field(factory=dict)
+    #: Constructs that may affect every service.
     unknown: list[Diagnostic] = field(factory=list)
+    #: A command or its name shows that `docker stack deploy` starts it.
     is_stack: bool = False
 
 

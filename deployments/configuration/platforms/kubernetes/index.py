@@ -23,9 +23,10 @@ MAX_TARGETS = 200
 class Index:
     """Objects by name and position. With `flat`, they are one build and equally near.
 
-    used: the entries of ConfigMaps and Secrets that a container reads.
-    parts: the kinds that belong to another resource.
-    attached: the Services and autoscalers of each workload.
+    Attributes:
+        used: The entries of ConfigMaps and Secrets that a container reads.
+        parts: The kinds that belong to another resource.
+        attached: The Services and autoscalers of each workload.
     """
 
     def __init__(

@@ -103,12 +103,13 @@ def _add(module: Body, block: Body, override: bool) -> None:
 
 @define(eq=False)
 class Instance:
-    """One instance of a resource, data source or module call. `counted`: its count is known."""
+    """One instance of a resource, data source or module call."""
 
     module: "Module"
     block: Body
     name: str
     names: Names
+    #: Its count is known.
     counted: bool = True
     _values: dict[str, Any] = field(factory=dict)
 
@@ -206,12 +207,14 @@ class Instance:
 
 @define(eq=False)
 class Module:
-    """given: the input variables. prefix: that of its instances' names."""
+    """One instance of a Terraform module."""
 
     configuration: Configuration
     folder: Path
     body: Body
+    #: The input variables.
     given: Mapping[str, Lazy]
+    #: The prefix of its instances' names.
     prefix: str = ""
     _instances: dict[Body, Any] = field(factory=dict)
 

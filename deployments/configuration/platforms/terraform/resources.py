@@ -210,17 +210,16 @@ def _decoded(text: str, place: Place) -> Argument:
 
 @define
 class _Site:
-    """machines: by the instance that creates them, or by their address.
-
-    unapplied: constructs that may change any machine. strays: the provisioners whose machine
-    is not identified.
-    """
+    """The machines of a root module."""
 
     resources: Sequence[Instance]
     scope: str
     programs: Programs
+    #: By the instance that creates them, or by their address.
     machines: dict[Instance | str, list[Machine]] = field(factory=dict)
+    #: Constructs that may change any machine.
     unapplied: dict[Place, str] = field(factory=dict)
+    #: The provisioners whose machine is not identified.
     strays: dict[Place, None] = field(factory=dict)
 
     def of(self, instance: Instance, address: str = "") -> list[Machine]:

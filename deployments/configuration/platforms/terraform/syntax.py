@@ -20,12 +20,14 @@ _END = "SPLITBRAIN_END_OF_TEMPLATE"
 
 @define(eq=False)
 class Body:
-    """A file or a block. labels: the block's type, and then its labels. text: its code."""
+    """A file or a block."""
 
     place: Place
+    #: The block's type, and then its labels.
     labels: tuple[str, ...] = ()
     attributes: dict[str, Expression] = field(factory=dict)
     blocks: list["Body"] = field(factory=list)
+    #: Its code.
     text: str = ""
 
     def named(self, kind: str) -> list["Body"]:

@@ -35,12 +35,14 @@ _LATER = ("destroy", "halt", "suspend", "status", "ssh", "package")
 
 @define(eq=False)
 class Provisioner(Object):
-    """kind: such as `shell`. condition: the location of a run-time condition that encloses it."""
+    """A provisioner in a Vagrantfile."""
 
     ruby: Ruby
+    #: Such as `shell`.
     kind: str
     place: Place
     options: dict[str, Any]
+    #: The location of a run-time condition that encloses it.
     condition: Place | None
     calls: list[tuple[str, Sequence[Any], Place]] = field(factory=list)
     #: A later provisioner with the same label overrides it.
@@ -105,29 +107,29 @@ class _Triggers(Object):
 
 @frozen
 class Folder:
-    """A synced folder. path: on the host; None if it is disabled. shared: writes reach the host."""
+    """A synced folder."""
 
+    #: On the host; None if it is disabled.
     path: str | None
+    #: Writes reach the host.
     shared: bool = True
 
 
 @define(eq=False)
 class Definition(Object):
-    """`config`, or the parameter of a `define` block.
-
-    folders: by their path on the guest. unapplied: constructs that may affect a server in an
-    unknown way.
-    manual: the machines that `vagrant up` may not start.
-    """
+    """`config`, or the parameter of a `define` block."""
 
     ruby: Ruby
     name: str
     place: Place
     hostname: str = ""
     addresses: list[str] = field(factory=list)
+    #: By their path on the guest.
     folders: dict[str, Folder] = field(factory=dict)
     triggers: list[Provisioner] = field(factory=list)
+    #: Constructs that may affect a server in an unknown way.
     unapplied: dict[Place, str] = field(factory=dict)
+    #: The machines that `vagrant up` may not start.
     manual: dict[str, Place] = field(factory=dict)
     provisioners: list[Provisioner] = field(factory=list)
     machines: dict[str, list[tuple[Block, Place]]] = field(factory=dict)

@@ -32,11 +32,14 @@ _VALUES = (
 
 @define
 class Library:
-    """source: the Vagrantfile. notes: the assumptions made. environment: `ENV`."""
+    """The global functions and classes that a Vagrantfile can call."""
 
+    #: The Vagrantfile.
     source: Source
     workspace: Workspace
+    #: The assumptions made.
     notes: dict[str, None]
+    #: `ENV`.
     environment: dict[str, Any] = field(factory=dict)
 
     def function(self, name: str, arguments: Sequence[Any], place: Place) -> Any:

@@ -88,14 +88,16 @@ def classes(
 
 @define
 class _Run:
-    """definitions: each class's header and body. scopes: the variables of the declared ones."""
+    """One evaluation of a machine's manifests."""
 
     workspace: Workspace
     place: Place
     top: _Scope
     data: list[dict[str, Any]] = field(factory=list)
+    #: Each class's header and body.
     definitions: dict[str, tuple[Sequence[Token], Sequence[Token]]] = field(factory=dict)
     nodes: list[tuple[Token, str, Sequence[Token]]] = field(factory=list)
+    #: The variables of the declared ones.
     scopes: dict[str, _Scope] = field(factory=dict)
     declared: list[Resource] = field(factory=list)
     undecided: bool = False

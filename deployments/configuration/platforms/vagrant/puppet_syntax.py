@@ -23,11 +23,13 @@ _MAX_DEPTH = 40
 
 @frozen
 class Token:
-    """kind: string, pattern, variable, word or sign. inner: the content of a bracket."""
+    """A token of a manifest."""
 
+    #: One of string, pattern, variable, word or sign.
     kind: str
     text: str
     place: Place
+    #: The content of a bracket.
     inner: Sequence["Token"] = ()
     spaced: bool = True
 

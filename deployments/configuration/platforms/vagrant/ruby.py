@@ -48,12 +48,13 @@ class _Jump(UndecidableError):
 
 @frozen
 class Block:
-    """A closure. `shared`: its parameters outlive it, as in a `for` loop."""
+    """A closure."""
 
     ruby: "Ruby"
     names: Sequence[str]
     body: Expression
     variables: Variables
+    #: Its parameters outlive it, as in a `for` loop.
     shared: bool = False
 
     def __call__(self, *values: Any) -> Any:
@@ -82,16 +83,15 @@ class Object:
 
 @define
 class Ruby:
-    """undecided: the location of a run-time condition that encloses the current statement.
-
-    configurations: the blocks of `Vagrant.configure`, which run after the whole file.
-    """
+    """The evaluator of one Vagrantfile."""
 
     source: Source
     workspace: Workspace
     constants: dict[str, Any] = field(factory=dict)
     notes: dict[str, None] = field(factory=dict)
+    #: The location of a run-time condition that encloses the current statement.
     undecided: Place | None = None
+    #: The blocks of `Vagrant.configure`, which run after the whole file.
     configurations: list[Block] = field(factory=list)
     _functions: dict[str, Expression] = field(factory=dict)
     _library: Library = Factory(lambda s: Library(s.source, s.workspace, s.notes), takes_self=True)
