@@ -55,7 +55,7 @@ def test_an_accepted_error_does_not_accept_a_search_without_a_result(accepted):
     assert [r["ruleId"] for r in results if "suppressions" not in r] == ["cluster/undetermined"]
 
 
-def test_a_warning_counts_in_the_cells_that_an_accepted_error_denies_too():
+def test_accepting_an_error_does_not_accept_a_warning_on_the_same_cells():
     error = finding("network/wrong-port", "error")
     assert in_settings(ledger(diagnostics=(error,)), [error.rule]).accepted
     assert not in_settings(ledger(diagnostics=(error, finding(WARNING))), [error.rule]).accepted

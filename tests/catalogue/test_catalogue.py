@@ -91,7 +91,7 @@ def test_a_scope_is_searched_completely_for_the_default_properties(
     assert [p.name for p in plan_of_scope(ring, scope).properties] == ["terms_never_fall"]
 
 
-def test_a_scope_may_be_of_a_variant_that_does_no_harm_there(ring: Model, tmp_path: Path) -> None:
+def test_a_passing_scope_may_name_a_variant(ring: Model, tmp_path: Path) -> None:
     with (tmp_path / "ring.py").open("a") as file:
         file.write("\n\n@frozen\nclass Hasty(Ring):\n    pass\n")
     write_catalogue(tmp_path, ("depth = 6", 'variant = "Hasty"\nset = {rounds = 2}'))

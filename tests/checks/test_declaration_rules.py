@@ -133,7 +133,7 @@ def forgotten(views):
 """
 
 
-def test_a_property_that_the_own_promises_omit_is_named(command, write):
+def test_a_property_missing_from_the_default_properties_is_named(command, write):
     body = "properties = (harmless, forgotten)\ndef promises(self): return (harmless,)"
     assert command("check", write(FORGOTTEN, body)) == 0
     assert "because `promises` omits them: forgotten" in command.out

@@ -159,7 +159,7 @@ def test_a_set_network_is_advised_only_without_drops(drops, is_advised):
 
 
 @pytest.mark.parametrize(("states", "hints"), [(100_000, 1), (1_000_000, 2)])
-def test_a_bounded_model_is_first_told_of_its_symmetry(monkeypatch, states, hints):
+def test_the_first_advice_for_a_bounded_model_is_symmetry(monkeypatch, states, hints):
     monkeypatch.setattr(advisor, "TIME_SHARE", 1e9)
     plan = plan_of(Election)
     system = plan.system()

@@ -119,7 +119,7 @@ class Bounded(Noisy):
 
 
 @engines
-def test_histories_bounds_and_readers_of_the_world_are_inferred(engine, guesses):
+def test_histories_bounds_and_readers_of_the_fault_state_are_inferred(engine, guesses):
     ever = sb.history(False)(lambda seen, before, after: seen or after.done)
     prop = sb.invariant(folds=[ever])(lambda views, seen, world: seen == (count_done(views) > 0))
     report = checked(prop, Bounded, symmetry=True, engine=engine)

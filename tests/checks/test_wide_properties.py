@@ -133,7 +133,7 @@ def test_each_is_decided_in_as_few_steps_as_can_be(prop: Property, engine: Engin
     assert rerun(schedule.load(schedule.dump(trace)), model).outcome.ok
 
 
-def test_of_several_actions_that_lead_to_a_state_the_one_is_told_that_breaks_the_property() -> None:
+def test_the_trace_has_the_violating_action_among_several_to_one_state() -> None:
     report = checked(nobody_boasts, "table")
     run = report.results[0].run
     assert run is not None

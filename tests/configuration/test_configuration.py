@@ -194,7 +194,7 @@ def test_a_setting_given_twice_names_both_lines(text, lines):
         ("a:\n  - b\n  -\n", "es.yml:3: an element of a has no value"),
     ],
 )
-def test_a_bad_file_is_refused_with_its_place(text, said):
+def test_a_bad_file_is_refused_with_its_location(text, said):
     with pytest.raises(InputError) as refused:
         read(text)
     problem = refused.value.diagnostic
@@ -431,7 +431,7 @@ def test_merge_takes_the_shared_settings_and_leaves_the_others():
     assert merged == {"n": first.settings["n"], "m": second.settings["m"]}
 
 
-def test_a_contradiction_names_both_places_and_values():
+def test_a_contradiction_names_both_locations_and_values():
     first = read("n: 2\n", "n1.yml")
     second = read("a: 0\nn: 1\n", "n2.yml")
     with pytest.raises(ConfigurationError) as refused:

@@ -57,7 +57,7 @@ def test_words_quoted_as_redis_does_are_read_back(words):
     assert split(" ".join(quoted)) == words
 
 
-def test_each_directive_has_its_place_and_the_last_of_a_name_counts():
+def test_each_directive_has_its_location_and_the_last_of_a_name_counts():
     document = read("# a comment\n\n  SAVE 900 1\r\nsave 60 100\nport 1\nport 2\nappendonly\n")
     assert [(one.name, one.value) for one in document.directives] == [
         ("save", ("900", "1")),
@@ -78,7 +78,7 @@ def test_each_directive_has_its_place_and_the_last_of_a_name_counts():
         ("a\n" * (MOST_DIRECTIVES + 1), f"redis.conf:{MOST_DIRECTIVES + 1}: more than"),
     ],
 )
-def test_a_bad_file_is_refused_with_its_place(text, said):
+def test_a_bad_file_is_refused_with_its_location(text, said):
     with pytest.raises(ConfigurationError, match=said):
         read(text)
 

@@ -96,7 +96,7 @@ def build(folder: Path) -> None:
     (folder / "es/elasticsearch.yml").write_text(f"{MINIMUM}: 9\n")
 
 
-def test_a_dockerfile_tells_the_settings_and_not_how_many_nodes(tmp_path):
+def test_a_dockerfile_gives_the_settings_but_not_the_cluster_size(tmp_path):
     build(tmp_path)
     found = found_in(tmp_path, "es/Dockerfile", DOCKERFILE)
     wanted = MINIMUM, "cluster.name", "node.name", "node.master"

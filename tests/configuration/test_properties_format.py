@@ -107,7 +107,7 @@ def utf_16(text: str) -> str:
     return text.encode("utf-16be").hex()
 
 
-def test_each_name_has_its_place():
+def test_each_name_has_its_location():
     found = list(entries("a.properties", "# x\n\n  a=1\\\n2\n\tb=3"))
     assert [(e.place.line, e.place.column) for e in found] == [(3, 3), (5, 2)]
 

@@ -63,7 +63,7 @@ def test_an_unknown_value_on_one_node_hides_no_finding_on_another(tmp_path):
     assert denied_questions(warning) == ("availability",)
 
 
-def test_advisory_rules_share_one_warning_and_deny_nothing(tmp_path):
+def test_advisory_rules_share_one_warning_and_contradict_no_assumption(tmp_path):
     files = pitfalls.kafka_files(*["log.retention.hours=${HOURS}"] * 3)
     (warning,) = unchecked(tmp_path, files)
     assert warning.names == ("records expire early", "offsets expire before records")

@@ -63,7 +63,7 @@ def write(folder, kind="at_rest", nodes=3):
 
 @pytest.mark.parametrize("engine", ["reference", "table"])
 @pytest.mark.parametrize("kind", KINDS)
-def test_only_a_lasting_loss_of_the_majority_is_excused(tmp_path, command, kind, engine):
+def test_the_majority_assumption_excludes_only_a_lasting_loss(tmp_path, command, kind, engine):
     check = ("check", write(tmp_path, kind), *RESTART, "--engine", engine, "--property")
     assert command.json(*check, "two_serve")["verdict"] == "violated"
     assert command.json(*check, "two_serve_with_majority")["verdict"] == "holds"
@@ -72,7 +72,7 @@ def test_only_a_lasting_loss_of_the_majority_is_excused(tmp_path, command, kind,
 
 
 @pytest.mark.parametrize("kind", ["at_rest", "eventually"])
-def test_a_deep_check_finds_a_bug_behind_an_excused_state(tmp_path, command, kind):
+def test_a_deep_check_finds_a_bug_behind_a_state_without_a_majority(tmp_path, command, kind):
     model = write(tmp_path, kind)
     trace = tmp_path / "run.trace"
     result = command.json("check", model, *DEEP, "--set", "sticks=true", "--out", trace)
@@ -93,7 +93,7 @@ def test_a_model_of_a_pair_must_survive_the_loss_of_either(tmp_path, command):
     assert result["findings"][0]["summary"] == "two_serve fails with a crash"
 
 
-def test_a_deep_check_refuses_the_excused_form(tmp_path, command):
+def test_a_deep_check_refuses_the_with_majority_form(tmp_path, command):
     assert command("check", write(tmp_path), *DEEP, "--property", "two_serve_with_majority") == 2
     assert "name two_serve" in command.err
 
@@ -113,7 +113,7 @@ def test_each_of_two_equally_numerous_roles_needs_its_majority(tmp_path):
     assert not quorum.is_lost(Situation(down=frozenset({*ids("n", 1), *ids("c", 1)})))
 
 
-def test_the_crash_of_a_role_with_one_member_is_not_excused(tmp_path):
+def test_the_crash_of_a_role_with_one_member_is_no_loss_of_quorum(tmp_path):
     quorum = Quorum.of(find(str(write(tmp_path))).build({"nodes": 1, "clients": 1}))
     assert not quorum.is_lost(Situation(down=frozenset(ids("n", 1))))
     assert not quorum.is_lost(Situation(down=frozenset(ids("c", 1))))
@@ -128,7 +128,7 @@ def test_the_order_of_sets_is_verified_as_for_the_strict_form(tmp_path, command,
     assert "hash seeds" not in command.out
 
 
-def test_an_even_split_excuses_only_a_property_that_needs_somebody(tmp_path):
+def test_an_even_split_suspends_only_a_property_that_needs_somebody(tmp_path):
     @at_rest()
     def somebody_leads(leads):
         return any(leads)

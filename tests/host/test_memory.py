@@ -51,7 +51,7 @@ def test_psutil_is_the_fallback_for_an_unusable_meminfo(tmp_path: Path, text: st
 
 
 @pytest.mark.parametrize("text", ["", "12", "x y z"])
-def test_where_no_size_is_told_psutil_tells_it(tmp_path: Path, text: str) -> None:
+def test_the_resident_size_falls_back_to_psutil(tmp_path: Path, text: str) -> None:
     told = tmp_path / "statm"
     told.write_text(text)
     assert resident(told) > 20 * MEGABYTE

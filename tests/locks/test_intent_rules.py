@@ -31,7 +31,7 @@ def result(main, name="taken_over", runs_once=None, **parameters):
 
 
 @pytest.mark.parametrize("fault", ["pauses", "slow_calls"])
-def test_a_short_delay_does_not_excuse_a_long_overlap(fault):
+def test_a_long_overlap_after_a_short_delay_is_a_violation(fault):
     def main(node):
         node.db().get()
         time.sleep({"n1": 1, "n2": 1.1}[node.name])
@@ -43,7 +43,7 @@ def test_a_short_delay_does_not_excuse_a_long_overlap(fault):
 
 
 @pytest.mark.parametrize("fault", ["pauses", "slow_calls"])
-def test_a_short_delay_excuses_a_short_overlap_at_the_end_of_the_work(fault):
+def test_a_short_final_overlap_after_a_short_delay_is_tolerated(fault):
     def main(node):
         while not node.db().take(node.name, 4):
             time.sleep(1)

@@ -103,7 +103,7 @@ def test_a_violation_is_a_bug_unless_its_fault_breaks_an_assumption(
 
 
 @pytest.mark.parametrize("fault", ["pause", "slow call"])
-def test_an_excused_overlap_stays_a_limit_while_the_bounds_rise(table_with, fault):
+def test_a_tolerated_overlap_stays_a_limit_while_the_bounds_rise(table_with, fault):
     row = table_with(fault, Symptoms(overlap=BOTH), races=1).rows[fault]
     assert grades(row) == ["limit", "holds", "holds"]
     assert row.bounds["races"] == 1

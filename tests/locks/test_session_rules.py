@@ -110,7 +110,7 @@ def test_a_correct_job_has_only_the_limits_of_sessions():
     assert {GUESSED_GRACE, SESSIONS_END_WITH_MAIN} <= set(table.notes)
 
 
-def test_closing_the_connection_ends_the_lock_without_an_excuse():
+def test_closing_the_connection_ends_the_lock_without_a_grace_period():
     def main(node):
         Client(node, b"lock").socket.close()
         work(node)
@@ -120,7 +120,7 @@ def test_closing_the_connection_ends_the_lock_without_an_excuse():
 
 @pytest.mark.parametrize("fault", ["lost_sessions", "lost_calls"])
 @pytest.mark.parametrize(("ignored", "expected"), [((), set()), ((OSError,), {"exclusive"})])
-def test_a_leader_is_excused_only_until_its_next_check(fault, ignored, expected):
+def test_the_grace_period_of_a_leader_ends_at_its_next_check(fault, ignored, expected):
     def main(node):
         client = Client(node, b"lock")
         with node.holding():
@@ -141,7 +141,7 @@ def test_a_leader_that_never_checks_its_session_has_a_bug():
     assert violated(main, lost_sessions=1) == {"exclusive"}
 
 
-def test_a_reset_before_the_work_is_no_excuse():
+def test_a_reset_before_the_work_gives_no_grace_period():
     def main(node):
         client = Client(node, b"lock")
         with suppress(OSError):
@@ -151,7 +151,7 @@ def test_a_reset_before_the_work_is_no_excuse():
     assert violated(main, lost_calls=1) == {"exclusive"}
 
 
-def test_the_reset_of_another_session_is_no_excuse():
+def test_the_reset_of_another_session_gives_no_grace_period():
     def main(node):
         client = Client(node, b"lock")
         with node.holding():
@@ -237,7 +237,7 @@ def test_a_waiter_has_time_for_two_polls_despite_shorter_sleeps():
 
 
 @pytest.mark.parametrize("fault", ["pauses", "slow_calls"])
-def test_a_stalled_owner_does_not_excuse_a_waiter_that_works_without_the_lock(fault):
+def test_working_without_the_lock_is_a_violation_even_if_the_owner_stalls(fault):
     def main(node):
         client = Client(node)
         for _ in range(3):

@@ -114,7 +114,7 @@ def judged(steps: list[tuple[OperationView, OperationView]]) -> bool | str:
     return linearizable_register.function((), seen)
 
 
-def test_operations_are_told_from_views() -> None:
+def test_operations_are_derived_from_views() -> None:
     written = (view(N1), view(N1, Write(1), True))
     asked, old, new = view(N2, Read()), view(N2, Read(), 0), view(N2, Read(), 1)
     # Asked before the write was answered, a read may miss it.

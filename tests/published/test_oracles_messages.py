@@ -123,7 +123,7 @@ def test_an_end_that_is_none_is_found_where_nodes_have_no_colour() -> None:
 
 
 @pytest.mark.extended
-def test_a_token_that_goes_round_for_ever_is_told(command: Command) -> None:
+def test_a_livelock_is_reported(command: Command) -> None:
     """Without its rule of whitening, EWD 840 still has runs that end well, and others that never do."""
     answer = assert_agreement(question(EWD840(), livelocks=True))
     assert (answer["distinct"], answer["livelock"]) == (302, None)

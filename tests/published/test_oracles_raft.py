@@ -51,7 +51,7 @@ BROKEN = [
 
 @pytest.mark.sampled(2)
 @pytest.mark.parametrize(("model", "promise", "depth"), BROKEN, ids=shown)
-def test_a_broken_rule_breaks_a_promise(model: Coarse, promise: str, depth: int) -> None:
+def test_a_broken_rule_violates_a_property(model: Coarse, promise: str, depth: int) -> None:
     assert broken_at(model, promise) == depth
 
 

@@ -77,7 +77,7 @@ BROKEN = [
 
 @pytest.mark.parametrize("engine", ENGINES)
 @pytest.mark.parametrize(("model", "broken", "depth"), BROKEN, ids=shown)
-def test_a_broken_rule_breaks_a_promise(
+def test_a_broken_rule_violates_a_property(
     engine: str, model: Protocol, broken: Property, depth: int
 ) -> None:
     assert broken_by(engine, model, broken, symmetry=True) == depth

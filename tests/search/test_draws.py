@@ -70,7 +70,7 @@ def test_each_choice_comes_as_often_as_any_other(n: int) -> None:
     assert all(abs(count - times) < 5 * times**0.5 for count in found.values())
 
 
-def test_a_choice_does_not_tell_the_next() -> None:
+def test_a_choice_does_not_predict_the_next() -> None:
     draws = Draws(1)
     found = Counter(pairwise(draws.below(4) for _ in range(16_001)))
     assert len(found) == 16 and all(abs(count - 1000) < 150 for count in found.values())
@@ -116,7 +116,7 @@ def test_compiled_code_draws_the_same() -> None:
         assert codes.flat.tolist() == [draws.below(n) for n in most]
 
 
-def test_there_may_be_more_to_choose_from_than_half_a_number_tells() -> None:
+def test_draws_cover_a_range_wider_than_64_bits() -> None:
     draws, n = Draws(7), 3 << 70
     found = [draws.below(n) for _ in range(300)]
     assert 0 <= min(found) < n // 20 and n - n // 20 < max(found) < n

@@ -351,7 +351,7 @@ def test_a_failure_is_shown_written_and_replayed(
             assert "the model does not fail at this step" in command.out
 
 
-def test_json_tells_a_failure_like_any_error(
+def test_json_reports_a_failure_like_any_error(
     capsys: pytest.CaptureFixture[str], tmp_path: Path
 ) -> None:
     command = Command(capsys)

@@ -193,7 +193,7 @@ def test_a_search_ends_soon_if_its_levels_are_about_to_shrink(sizes, ends_soon):
     assert (portfolio.projected(totals) <= 4 * totals[-1]) is ends_soon
 
 
-def test_a_search_whose_end_is_in_sight_takes_no_walks(early, monkeypatch):
+def test_a_nearly_finished_search_takes_no_walks(early, monkeypatch):
     monkeypatch.setattr(portfolio, "projected", lambda totals: 2 * totals[-1])
     monkeypatch.setattr(portfolio.Scout, "walk", None)
     assert len(check(unsafe(engine="table")).results[0].run) - 1 == DEPTH

@@ -224,7 +224,7 @@ def test_an_interrupt_keeps_the_results() -> None:
     assert exploration.counts.distinct >= 19
 
 
-def test_progress_is_told_now_and_then() -> None:
+def test_progress_is_reported_periodically() -> None:
     told: list[int] = []
 
     def progress(counts: Counts) -> None:
@@ -311,7 +311,7 @@ def test_it_ends_at_the_first_violation(search: Search) -> None:
         assert numbers(exploration)[::2] == (16, 2)
 
 
-def test_all_violations_of_the_same_depth_are_told() -> None:
+def test_all_violations_of_the_same_depth_are_reported() -> None:
     """The jump is found while the last states of that depth are met."""
     monitor = Looking(goals=[0b00011], jumps=[(0b10000, 0b11000)], forbidden=True)
     exploration = explored(Toggles(5), monitor)
@@ -319,7 +319,7 @@ def test_all_violations_of_the_same_depth_are_told() -> None:
     assert exploration.stopped == StopReason("decided")
 
 
-def test_a_violation_in_an_initial_state_is_the_only_thing_to_tell() -> None:
+def test_a_violation_in_an_initial_state_is_the_only_one_reported() -> None:
     monitor = Looking(goals=[0], jumps=[(0, 1)], forbidden=True)
     exploration = explored(Toggles(5), monitor)
     assert numbers(exploration) == (1, 0, 0) and exploration.runs.keys() == {"goal"}

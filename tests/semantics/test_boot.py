@@ -139,7 +139,7 @@ def test_symmetry_is_refused_where_processes_come_back_differently() -> None:
         searched(crashes=1)
 
 
-def test_a_boot_that_fails_is_told_with_the_run_to_the_crash() -> None:
+def test_a_boot_that_fails_is_reported_with_the_run_to_the_crash() -> None:
     @frozen
     class Failing(Named):
         def boot(self, id: Id) -> Node:

@@ -288,7 +288,7 @@ def test_no_fault_happens_without_budget_and_all_spend_one(fault: str, kind: str
 # -- a fault more ----------------------------------------------------------------------------------
 
 
-def test_both_engines_take_a_new_step_of_the_world(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_both_engines_take_a_new_step_of_the_fault_model(monkeypatch: pytest.MonkeyPatch) -> None:
     """A host is suspended, and all processes with it. Nothing but `World.changes` knows of that."""
     usual = World.changes
 

@@ -86,7 +86,7 @@ def test_the_other_one_sends_too() -> None:
     assert after(system, "take n2", "Note n2").locals[1].thanks == 1
 
 
-def test_in_a_synchronous_world_messages_come_first() -> None:
+def test_with_synchronous_timing_messages_come_first() -> None:
     system = System(Relay(nodes=2, polite=True), world(timing="synchronous"))
     assert enabled(system, after(system, "take n2")) == ["Note n2"]
 

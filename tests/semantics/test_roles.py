@@ -151,7 +151,7 @@ def test_an_annotation_names_roles(name: str, roles: Any) -> None:
     assert roles_of(Overriding, name) == ((Server,) if name == "any" else roles)
 
 
-def test_an_annotation_that_names_no_local_state_is_told_with_its_line() -> None:
+def test_an_annotation_that_names_no_local_state_is_reported_with_its_line() -> None:
     class Wrong(Desk):
         @timeout()
         def tick(self, s: "Cleint") -> Outcomes:  # type: ignore[name-defined]  # noqa: F821

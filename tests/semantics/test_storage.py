@@ -294,7 +294,7 @@ def test_a_trace_shows_the_old_values_on_disk() -> None:
     assert replayed(trace, Model("office", Office)).ok
 
 
-def test_a_picture_tells_the_storage_only_where_it_is_not_as_usual() -> None:
+def test_a_picture_shows_the_storage_only_if_it_is_not_the_default() -> None:
     report = verdict(False, "write-back")
     trace = record(report, report.results[0])
     usual = attrs.evolve(trace, scope={**trace.scope, "storage": "write-through"})
@@ -316,7 +316,7 @@ def test_a_trace_of_another_storage_does_not_replay() -> None:
     assert not replayed(through, Model("office", Office)).ok
 
 
-def test_write_through_is_the_default_and_is_not_told() -> None:
+def test_write_through_is_the_default_and_is_not_shown() -> None:
     assert Environment().storage == "write-through"
     report = verdict(False, "write-through")
     (state,) = report.system.initial_states()

@@ -93,7 +93,7 @@ def test_messages_of_one_step_to_one_recipient_are_ordered_only_in_a_fifo_networ
 
 
 @pytest.mark.parametrize("kind", ["bag", "fifo"])
-def test_in_a_synchronous_world_a_timeout_waits_for_every_message(kind: Any) -> None:
+def test_with_synchronous_timing_a_timeout_waits_for_every_message(kind: Any) -> None:
     """Send, arrive, send, arrive: a line of 2 n steps."""
     assert size(Sender(messages=4), world(kind, timing="synchronous")) == (9, 8)
 
@@ -103,7 +103,7 @@ def test_a_message_that_stays_but_changes_nothing_holds_up_no_timeout() -> None:
     assert size(Sender(messages=2), world("set", timing="synchronous")) == (5, 5)
 
 
-def test_in_a_synchronous_world_a_poll_waits_too() -> None:
+def test_with_synchronous_timing_a_poll_waits_for_messages() -> None:
     @frozen
     class Both(Asker):
         @timeout(when=lambda s: s.id == N2 and s.heard is None)

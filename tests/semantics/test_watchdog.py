@@ -111,13 +111,13 @@ def test_a_function_that_never_returns_is_ended_and_named(engine: Any, where: st
     assert report.results[0].run is not None and len(report.results[0].run) == 4
 
 
-def test_nor_is_it_waited_for_when_the_result_is_told() -> None:
+def test_the_growth_diagnosis_does_not_wait_for_a_hanging_handler() -> None:
     """After an incomplete search, the model is called again to find unbounded fields."""
     assert growing(System(Sleeper(where="handler"), Environment())) == ()
 
 
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM])
-def test_a_signal_ends_it_too(number: signal.Signals) -> None:
+def test_a_signal_ends_a_function_that_never_returns(number: signal.Signals) -> None:
     before = signal.getsignal(number)
     report = checked("handler", goes_on, number=number)
     assert report.exploration.interrupted and report.exit_code == 130

@@ -45,13 +45,13 @@ def only_cluster(folder, files):
         ),
     ],
 )
-def test_a_warning_denies_only_its_own_column(tmp_path, name, text, denied):
+def test_a_warning_contradicts_only_its_own_column(tmp_path, name, text, denied):
     (check,) = only_cluster(tmp_path, {name: text}).checks
     assert {q for finding in check.spec.diagnostics for q in denied_questions(finding)} == denied
 
 
 @pytest.mark.extended
-def test_a_denied_column_is_undetermined_until_the_warning_is_accepted(command, tmp_path):
+def test_a_contradicted_column_is_undetermined_until_the_warning_is_accepted(command, tmp_path):
     write(tmp_path, {"elasticsearch.yml": LOOPBACK})
     assert command("audit", tmp_path, "--jobs", 1) == 20
     assert "startup holds holds undetermined" in " ".join(command.out.split())

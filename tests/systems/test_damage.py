@@ -97,7 +97,7 @@ def test_a_healthy_cluster_has_no_damage(name):
     assert "healthy" in name and row.checks and not any(c.spec.health for c in row.checks)
 
 
-def test_documents_and_lines_keep_their_places():
+def test_documents_and_lines_keep_their_locations():
     text = 'a\n{"b":\n 1}[{"c": 2}]d\n\nNo leader{"e": 3}\n{"f": '
     parts = [(p.place.line, p.unlocated()) for p in split_replies(Source("f", text))]
     assert parts == [

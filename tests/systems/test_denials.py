@@ -63,7 +63,7 @@ def test_every_warning_in_the_source_is_declared():
     assert rules - set(DECLARED) == set()
 
 
-def test_an_undeclared_warning_of_a_shipped_system_denies_everything():
+def test_an_undeclared_warning_of_a_shipped_system_contradicts_every_cell():
     for system in SYSTEMS:
         (warning,) = _declared(system, [Diagnostic("new/rule", "warning", PLACE, "")])
         assert denied_questions(warning) == QUESTIONS
@@ -94,14 +94,14 @@ def undetermined(cells):
     return {(cell.scenario, cell.question) for cell in cells if cell.verdict == "undetermined"}
 
 
-def test_only_the_denied_cells_are_undetermined():
+def test_only_the_contradicted_cells_are_undetermined():
     table = [Cell(row, question, "holds") for row in DEFAULT_ROWS for question in QUESTIONS]
     cells = undetermined(_withdrawn(table, "a warning", FORGETS))
     assert cells == {(row, q) for row in ("restart", "rolling-restart") for q in QUESTIONS}
 
 
 @pytest.mark.slow
-def test_a_lagging_member_denies_the_failover_until_it_is_accepted(command, tmp_path):
+def test_a_lagging_member_contradicts_the_failover_until_it_is_accepted(command, tmp_path):
     line = "10.0.0.{0}:2379, {0}2345678, 3.6.9, 20 kB, {1}, false, 2, {2}, {2}, \n"
     members = [(1, "true", 900_000), (2, "false", 900_000), (3, "false", 7)]
     listed = "{0}2345678, started, e{0}, http://10.0.0.{0}:2380, http://10.0.0.{0}:2379, false\n"
@@ -138,7 +138,7 @@ ONE_CONTROLLER = {
         (ONE_CONTROLLER, "kraft/one-controller", "node-down availability"),
     ],
 )
-def test_a_warning_denies_the_cell_in_which_the_real_system_fails(tmp_path, files, rule, cell):
+def test_a_warning_contradicts_the_cell_in_which_the_real_system_fails(tmp_path, files, rule, cell):
     (row,) = audited(write(tmp_path, files))
     warnings = row.checks[0].spec.diagnostics
     assert {d.rule for d in warnings if denial_of(d).covers(*cell.split())} == {rule}

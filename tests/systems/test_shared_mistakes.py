@@ -65,7 +65,7 @@ def test_one_published_port_for_all_is_a_guess(tmp_path, system):
 
 
 @pytest.mark.parametrize("system", ["MongoDB", "ZooKeeper"])
-def test_a_published_port_does_not_excuse_a_misspelt_name(tmp_path, system):
+def test_a_published_port_does_not_hide_a_misspelt_name(tmp_path, system):
     files = project(system, third="n3x", ports=["2701#:27017", "288#:2888"])
     files["compose.yml"] = files["compose.yml"].replace("27011", "27017").replace("2881", "2888")
     assert findings(read(tmp_path, files)) == {("network/unknown-peer", "error")}

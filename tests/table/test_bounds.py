@@ -69,7 +69,7 @@ def test_no_kernel_leaves_its_arrays(search: Search, symmetry: bool) -> None:
 
 @pytest.mark.release
 @pytest.mark.parametrize("name", ["elasticsearch", "zab", "raft", "bully"])
-def test_nor_with_polls_faults_and_histories(name: str) -> None:
+def test_no_kernel_leaves_its_arrays_with_polls_faults_and_histories(name: str) -> None:
     model = find(name).protocol()
     asked = Question(model, type(model).environment, model.promises(), limits=Limits(states=60))
     assert_agreement(asked)

@@ -66,7 +66,7 @@ def test_a_resumed_search_ends_like_an_uninterrupted_one(
 
 @pytest.mark.sampled(0)
 @pytest.mark.parametrize("symmetry", ["--symmetry", "--no-symmetry"])
-def test_so_does_one_whose_states_take_two_words(
+def test_a_search_with_two_word_states_resumes_to_the_same_result(
     capsys: pytest.CaptureFixture[str], tmp_path: Path, symmetry: str
 ) -> None:
     scope = ("--nodes", 4, symmetry, "--engine", "table")
@@ -228,7 +228,7 @@ def test_another_version_is_refused(capsys: pytest.CaptureFixture[str], tmp_path
 
 
 @pytest.mark.extended
-def test_an_event_that_nobody_joins_is_told_as_damage(
+def test_an_event_that_nobody_joins_is_reported_as_damage(
     capsys: pytest.CaptureFixture[str], tmp_path: Path
 ) -> None:
     """The log of misses names such an event, with a correct digest and numbers in range."""
@@ -274,7 +274,7 @@ UNFINE = "def fine(views): return sum(v.n for v in views) != 3\n"
 
 
 @pytest.mark.extended
-def test_a_helper_that_has_changed_is_told(tmp_path: Path) -> None:
+def test_a_changed_helper_module_is_reported(tmp_path: Path) -> None:
     """The model imports promises.py and that rules.py; its property imports the other when called."""
     helpers = "rules.py", "numbers_allowed.py"
     (tmp_path / "count.py").write_text(COUNTING)

@@ -116,7 +116,7 @@ def test_code_of_another_user_is_not_read(place: Path) -> None:
         assert is_there()
 
 
-def test_folders_that_are_no_place_for_code(
+def test_the_kernel_cache_avoids_unsuitable_folders(
     monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
     beside = Path(kernel_cache.__file__).parent / "__pycache__/kernels"

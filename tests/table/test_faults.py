@@ -147,7 +147,7 @@ def test_a_stale_rename_table_is_caught() -> None:
 
 @pytest.mark.sampled(1)
 @pytest.mark.parametrize("local", [False, True])
-def test_a_word_that_hides_a_violation_is_caught(local) -> None:
+def test_result_bits_that_hide_a_violation_are_caught(local) -> None:
     model = RaftElection(nodes=3, max_term=1, broken=True)
     safety = model.promises()[0]
     question = Question(

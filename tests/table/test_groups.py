@@ -85,7 +85,7 @@ def no_samples(monkeypatch):
 
 
 @pytest.mark.parametrize("memo_entries", [1, groups.MEMO_ENTRIES])
-def test_equal_views_with_another_world_or_history_may_violate(memo_entries, monkeypatch):
+def test_equal_views_with_another_fault_state_or_history_may_violate(memo_entries, monkeypatch):
     monkeypatch.setattr(groups, "MEMO_ENTRIES", memo_entries)
     for prop in (quiet_during_a_partition, ring_in_order):
         found = assert_agreement(Question(Alarms(), PARTITION, (prop,)))

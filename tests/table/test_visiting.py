@@ -59,7 +59,7 @@ def test_a_search_begins_where_a_line_of_the_cache_does(words: int) -> None:
     assert homes == set(range(0, 800, 8 // words))
 
 
-def test_the_mark_of_a_occupied_place_does_not_count_in_the_hash() -> None:
+def test_the_mark_of_an_occupied_slot_does_not_count_in_the_hash() -> None:
     rows = keys((3, 4), (3, 5))
     marked = rows | np.array([v.OCCUPIED, 0], dtype=np.int64)
     codes = [v.key_hash(block_of(rows), k) for k in range(2)]

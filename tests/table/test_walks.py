@@ -240,7 +240,7 @@ def test_an_interrupt_keeps_the_results(monkeypatch: pytest.MonkeyPatch) -> None
     assert exploration.counts.transitions > 1000
 
 
-def test_progress_is_told(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_progress_is_reported(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(walking, "TIMES", 1000)
     monkeypatch.setattr("splitbrain.table.search.clock.REPORT_INTERVAL_SECONDS", 0.0)
     seen = []
@@ -352,7 +352,7 @@ def test_faults_are_caught(spoil: Any, monkeypatch: pytest.MonkeyPatch) -> None:
     assert same == (spoil is nothing)
 
 
-def test_a_word_that_hides_a_violation_is_caught() -> None:
+def test_result_bits_that_hide_a_violation_are_caught() -> None:
     question = walks(BROKEN, 300)
     search = begun(question)
 

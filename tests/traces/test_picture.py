@@ -282,7 +282,7 @@ def test_a_poll_of_a_lane_begins_below_its_last_sent_message() -> None:
     assert_clean(picture)
 
 
-def test_the_lifeline_tells_the_whole_state_under_the_pointer() -> None:
+def test_the_lifeline_shows_the_whole_state_under_the_pointer() -> None:
     run = Run("n1", "n2", term=1, log={"#tup": []}).local("n1", "tick").local("n1", "add", term=2)
     picture = draw(run.trace(), fold=False)
     root = ElementTree.fromstring(to_svg(picture))

@@ -77,7 +77,7 @@ def test_the_claim_is_judged_by_the_states_of_the_run() -> None:
     assert followed(start, Played(trace), never).why == "not from (0, 0)"
 
 
-def test_another_start_is_told() -> None:
+def test_a_different_initial_state_is_reported() -> None:
     state = split_brain().steps[0].state
     other = changed(
         split_brain(), 0, state=evolve(state, processes={**state.processes, "n1": {"role": "X"}})
@@ -89,7 +89,7 @@ def test_another_start_is_told() -> None:
     assert "no initial state" in replay(split_brain(), Played()).why
 
 
-def test_an_action_that_is_not_enabled_is_told_with_those_that_are() -> None:
+def test_a_disabled_action_is_reported_with_the_enabled_ones() -> None:
     trace = changed(split_brain(), 3, action=Action("timeout", "wait", "n3"))
     result = replay(trace, Played(split_brain()))
     assert result.departs == 3
@@ -110,7 +110,7 @@ def test_an_action_at_the_end_finds_nothing_enabled() -> None:
     )
 
 
-def test_an_action_that_differs_in_part_is_told() -> None:
+def test_an_action_that_differs_in_part_is_reported() -> None:
     action = split_brain().steps[4].action
     assert action is not None
     trace = changed(split_brain(), 4, action=evolve(action, note="votes 9", sends=()))
@@ -120,7 +120,7 @@ def test_an_action_that_differs_in_part_is_told() -> None:
     assert "sends: stored [], now [n1 -> n2 Publish(" in result.why
 
 
-def test_another_state_is_told_field_by_field() -> None:
+def test_a_different_state_is_reported_field_by_field() -> None:
     state = split_brain().steps[4].state
     processes = {**state.processes, "n1": {**state.processes["n1"], "role": "FOLLOWER"}}
     trace = changed(split_brain(), 4, state=evolve(state, processes=processes))

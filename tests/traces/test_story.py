@@ -223,7 +223,7 @@ def test_a_cell_shows_only_changed_fields() -> None:
     assert ("n3", 4) not in cells
 
 
-def test_of_a_record_only_the_fields_that_differ_are_told() -> None:
+def test_only_the_changed_fields_of_a_record_are_shown() -> None:
     old = {"state": {"type": "State", "version": 1, "nodes": {"#set": ["n1"]}}, "other": 1}
     new = {"state": {"type": "State", "version": 2, "nodes": {"#set": ["n1"]}}, "other": 1}
     assert changes(old, new) == ("state.version: 1 → 2",)
@@ -261,7 +261,7 @@ def test_another_lane_that_changes_along_has_a_cell_without_a_dot() -> None:
     assert (other.mark, other.title, other.changes) == (None, "", ("x: 0 → 1",))
 
 
-def test_fates_are_told_beside_the_send() -> None:
+def test_the_fate_of_a_message_is_shown_beside_its_send() -> None:
     cells = {(cell.lane, cell.row): cell for cell in story(faults()).cells}
     first = [(sent.text.split(" RequestVote")[0], sent.lost) for sent in cells["n1", 1].sent]
     assert first == [("→ n2 n3", False), ("→ n4", True), ("→ n5", False)]

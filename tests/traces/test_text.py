@@ -75,7 +75,7 @@ def test_a_wide_terminal_has_a_column_per_process(monkeypatch: pytest.MonkeyPatc
     assert "\nn1 and n2 are both master" not in text and "are both master" in text
 
 
-def test_faults_are_told(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_faults_are_shown(monkeypatch: pytest.MonkeyPatch) -> None:
     told = steps(trace_text(SAMPLES["faults"]()))
     assert told["4"][0].startswith("lost: n1 → n4 RequestVote(term 1, candidate n1,")
     assert told["9"][0] == "n3 crash"

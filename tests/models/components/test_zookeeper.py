@@ -77,7 +77,7 @@ def test_sequential_nodes_never_have_a_number_twice() -> None:
     assert {node.path for node in zk.children(two, "/queue")} == {second, third}
 
 
-def test_a_watch_tells_once_and_in_order() -> None:
+def test_a_watch_fires_once_and_in_order() -> None:
     one, two, zk = connected()
     zk = zk.watch(one, "/state").watch(one, "/topics", children=True)
     zk = zk.create(two, "/topics/t").create(two, "/state").set(two, "/state", 1)

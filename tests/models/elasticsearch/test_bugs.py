@@ -35,7 +35,7 @@ def test_an_election_that_ignores_versions() -> None:
     assert bugs.ElectsStaleState().elect(answers | {N1: PingResponse(None, 0)}) == N2
 
 
-def test_a_master_that_hides_its_version_is_told_to_give_up() -> None:
+def test_a_master_that_hides_its_version_gets_a_rejoin_request() -> None:
     s, newer = node(N2, N2), {N1: Leadership(True, ALL, 4)}
     assert Elasticsearch().pinged_by_another_master(s, newer) == Outcome(evolve(s, master=None))
     hidden = bugs.HidesVersion().pinged_by_another_master(s, newer)

@@ -33,7 +33,7 @@ def server(id: Id, entry: Entry | None = None, *queue: Task) -> Server:
     return Server(id, entry, ((other, queue),) if queue else ())
 
 
-def test_a_registration_is_told_to_the_others():
+def test_a_registration_is_replicated():
     model = Eureka()
     assert model.registered(server(A), OLD) == server(A, OLD, Task(REGISTER, OLD))
     # Also where it is older, and changes nothing here.
@@ -110,7 +110,7 @@ def test_only_without_self_preservation_leases_end():
     assert eager.evict(server(A, OLD)) == Outcome(server(A))
 
 
-def test_an_override_is_told_and_outlasts_a_registration():
+def test_an_override_is_replicated_and_outlasts_a_registration():
     model, out = Eureka(), evolve(OLD, out_of_service=True)
     after = model.status_update(server(A, OLD, Task(REGISTER, OLD)))
     assert after == Outcome(server(A, out, Task(REGISTER, out), Task(STATUS, out)))
@@ -122,7 +122,7 @@ def test_an_override_is_told_and_outlasts_a_registration():
     assert not model.arrives(server(A, out), server(B, OLD), Task(HEARTBEAT, out)).others
 
 
-def test_a_server_that_starts_copies_and_tells_nobody():
+def test_a_starting_server_copies_the_registry_without_replicating_it():
     model = Eureka()
     assert model.sync_up(model.boot(A), {B: OLD}) == (Outcome(server(A, OLD)),)
     assert model.sync_up(model.boot(A), {}) == Outcome(server(A))

@@ -47,7 +47,7 @@ def others(message: Any) -> tuple[Send, Send]:
 # -- phase 1, once for all slots -----------------------------------------------------------
 
 
-def test_ballots_are_told_out_in_turn() -> None:
+def test_ballots_are_assigned_round_robin() -> None:
     assert [MODEL.next_ballot(replica(promised)) for promised in (0, 1, 3, 4)] == [1, 4, 4, 7]
     assert MODEL.next_ballot(Replica(N2, 2)) == 5
 

@@ -49,7 +49,7 @@ def test_the_highest_epoch_has_the_slots():
     assert MODEL.ping(newer, headers(ELECTED)) == ()
 
 
-def test_a_master_that_is_told_of_its_successor_copies_it():
+def test_a_master_that_learns_of_its_successor_becomes_its_replica():
     s = after(MODEL.ping(node(M1, down=True), headers(ELECTED)))
     assert (s.master, s.owner, s.down) == (R1, R1, False)
     # The news may also come from a third node (UPDATE).
@@ -182,7 +182,7 @@ def test_cuts_of_other_shapes_are_refused():
 # -- rules that were wrong -----------------------------------------------------------------
 
 
-def test_a_refusal_tells_the_present_epoch_and_once_did_not():
+def test_a_refusal_carries_the_current_epoch_since_the_fix():
     request, informed = FailoverAuthRequest(5, 1), node(M2, owner_epoch=4)
     assert MODEL.failover_auth_request(informed, request, R1).sends == (Send(R1, Update(M1, 4)),)
     assert not bugs.RefusesSilently().failover_auth_request(informed, request, R1).sends

@@ -122,7 +122,7 @@ def test_an_instance_obeys_and_discards_writes_that_its_master_lacks() -> None:
     assert states(MODEL.replicaof(Instance(R1, R2), {S2: promoting})) == [Instance(R1)]
 
 
-def test_a_master_without_replicas_refuses_writes_if_it_is_told_to() -> None:
+def test_min_replicas_to_write_makes_a_lone_master_refuse_writes() -> None:
     needy = RedisSentinel(min_replicas_to_write=1)
     master = needy.initial(R1)
     assert isinstance(master, Instance)

@@ -117,13 +117,13 @@ def test_the_phases_that_a_deciding_manager_sees() -> None:
     assert MODEL.seen(Manager(TM, COMMITTED)) is MODEL.seen(Manager(BTM)) is None
 
 
-def test_to_decide_and_to_tell_are_two_steps() -> None:
+def test_deciding_and_announcing_are_two_steps() -> None:
     same(MODEL.tell(Manager(TM, COMMITTING)), Manager(TM, COMMITTED))
     same(MODEL.tell(Manager(BTM, ABORTING)), Manager(BTM, ABORTED))
     assert {phase for kind, phase in enabled("tell") if kind == "tm"} == {COMMITTING, ABORTING}
 
 
-def test_the_transaction_manager_may_fail_after_it_has_told() -> None:
+def test_the_transaction_manager_may_fail_after_announcing_its_decision() -> None:
     same(MODEL.manager_fails(Manager(TM, COMMITTED)), Manager(TM, FAILED))
     assert enabled("manager_fails") == {("tm", COMMITTED), ("tm", ABORTED)}
 

@@ -62,7 +62,7 @@ def test_an_election_begins_with_a_new_round_and_a_vote_for_oneself() -> None:
     assert Zab().look_for_leader(s) == ()
 
 
-def test_a_better_vote_is_taken_over_and_told() -> None:
+def test_a_better_vote_is_adopted_and_broadcast() -> None:
     s = looking(N1, vote(N1))
     better = heard(N2, vote(N2))
     after = looking(N1, vote(N2), better)

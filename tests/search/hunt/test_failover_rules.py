@@ -219,7 +219,7 @@ def test_only_a_node_that_never_returns_may_lose_its_term(step, faults, verdict)
     assert check(InMemory.model(step=step), **faults).verdict == verdict
 
 
-def test_an_election_without_terms_is_told_which_properties_apply(capsys):
+def test_an_election_without_terms_gets_advice_on_its_properties(capsys):
     hunt(declaring(properties=ELECTION).model(), walks=1)
     assert "one_leader if" in capsys.readouterr().err
     report = check(declaring(properties=ELECTION).model(), properties=[election_safety])

@@ -141,7 +141,7 @@ def test_a_violation_that_only_the_driver_saw_is_no_finding_and_no_pass(adapter,
 
 
 @pytest.mark.parametrize("adapter", [JumpsInDriver, PanicsInDriver])
-def test_a_depth_limit_does_not_excuse_a_violation_within_it(adapter, monkeypatch):
+def test_a_depth_limit_does_not_hide_a_violation_within_it(adapter, monkeypatch):
     monkeypatch.setattr(Sampler, "is_available", True)
     report = hunt(adapter.model(), walks=3, depth=1)
     assert "inside the driver, but not when" in "".join(gate(report).reasons)
