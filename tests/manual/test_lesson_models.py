@@ -1,7 +1,4 @@
-"""The short models of Bully and ZAB behave as their lessons say.
-
-test_commands.py runs their deep checks.
-"""
+"""The short models of Bully and ZAB behave as their lessons say."""
 
 import pytest
 
@@ -77,6 +74,15 @@ def test_a_vote_by_zxid_revives_a_skipped_proposal_as_drawn(command, tmp_path, m
 def test_bully_must_reject_a_late_victory(name, verdict):
     # With two restarts, a node can receive two victories in the wrong order.
     assert check(example(name), crashes=2, restarts=2, workers=1).verdict == verdict
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("name", "code"),
+    [("bully", 0), ("bully_meek", 12), ("zab", 0), ("zab_by_id", 12), ("zab_by_zxid", 12)],
+)
+def test_a_full_deep_check_passes_only_with_all_rules(name, code, command, full_work):
+    assert command("check", ROOT / f"examples/{name}.py", "--deep", "--workers", 1) == code
 
 
 def test_a_partition_gives_bully_two_leaders():
