@@ -247,10 +247,11 @@ def combinations(_: str) -> str:
 
 
 def source(path: str) -> str:
-    """Write the last class of a model file, or all of the file for `PATH whole`."""
+    """Write the last class of a file. `PATH code` begins at its imports; `PATH whole` has all."""
     path, _, extent = path.partition(" ")
-    program = (ROOT / path).read_text(encoding="utf-8")
-    body = f"\n{program}" if extent == "whole" else program[program.rindex("\n@") :]
+    program = "\n" + (ROOT / path).read_text(encoding="utf-8")
+    starts = {"": program.rindex("\n@"), "code": program.index("\nfrom "), "whole": 0}
+    body = program[starts[extent] :]
     return f"<!-- fmt:off -->\n```python{body}```\n<!-- fmt:on -->\n"
 
 

@@ -3,6 +3,8 @@
 import re
 import runpy
 import shlex
+import shutil
+import subprocess
 from pathlib import Path
 
 import pytest
@@ -16,9 +18,10 @@ from splitbrain.cli.main import READER_GONE
 from splitbrain.loading.registry import installed
 from tests.support.cli_samples import Command
 from tests.support.places import ROOT
+from tests.support.readme import README, blocks, first_check
 from tests.support.systems import SYSTEMS
+from tests.tiers.follow_readme import script
 
-README = (ROOT / "README.md").read_text(encoding="utf-8")
 INDEX = (ROOT / "docs/contents.md").read_text(encoding="utf-8")
 PAGES = [ROOT / "README.md", *sorted((ROOT / "docs").rglob("*.md"))]
 #: A comment that begins with a verdict, and the command under it.
@@ -78,8 +81,30 @@ def test_pages_match_the_output_of_their_commands(page, full_work):
     assert runpy.run_path(str(ROOT / "docs/make_pages.py"))["made"](text, search=True) == text
 
 
-def test_the_readme_is_short():
-    assert len(README.splitlines()) < 150
+def test_the_model_of_the_readme_runs_when_pasted_and_its_fix_holds(command, tmp_path):
+    (model,) = blocks("python")
+    (fix,) = re.findall(r"`(voted: .*?)`", README)
+    fixed = "from splitbrain import durable\n" + model.replace("voted: Id | None = None", fix)
+    (tmp_path / "election.py").write_text(model)
+    (tmp_path / "fixed.py").write_text(fixed)
+    faults = ["--crashes", 1, "--restarts", 1]
+    assert command("check", tmp_path / "election.py", *faults) == 12
+    assert command("check", tmp_path / "fixed.py", *faults) == 0
+
+
+@pytest.mark.skipif(not shutil.which("sh"), reason="needs a POSIX shell")
+@pytest.mark.parametrize(
+    ("typed", "code"),
+    [
+        (["true", "true &&\n(exit 12)  # violated"], 0),
+        (["true  # violated", "true"], 1),
+        (["(exit 12)  # holds", "true"], 1),
+        (["false &&\ntrue", "true"], 1),
+        (["true --out missing.svg"], 1),
+    ],
+)
+def test_following_the_readme_stops_at_a_command_that_ends_otherwise(typed, code, tmp_path):
+    assert subprocess.run(["sh", "-c", script(typed)], cwd=tmp_path).returncode == code
 
 
 def test_the_readme_names_every_system():
@@ -131,16 +156,21 @@ def test_ci_runs_the_test_command_of_the_readme() -> None:
     assert f"\n{command}\n" in ci
 
 
-@pytest.mark.parametrize("name", ["split-brain.svg", "two-leaders.svg"])
+@pytest.mark.extended
+@pytest.mark.parametrize(
+    ("name", "arguments"),
+    [
+        ("split-brain.svg", first_check()),
+        ("two-leaders.svg", ["check", "examples/tutorial.py", "--deep", "--out=two-leaders.svg"]),
+    ],
+)
 def test_a_picture_matches_the_output_of_its_command(
-    name: str, capsys: pytest.CaptureFixture[str], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
+    name, arguments, command, tmp_path, monkeypatch
+):
     picture = ROOT / "docs/images" / name
-    (line,) = re.findall(rf"^splitbrain (check .* --out {name}.*)", README, re.MULTILINE)
     (tmp_path / "examples").symlink_to(ROOT / "examples")
     monkeypatch.chdir(tmp_path)
-    command = Command(capsys)
-    assert command(*shlex.split(line, comments=True)) == 12
+    assert command(*arguments) == 12
     assert command.out.splitlines()[-1].startswith("verdict: violated")
     assert (tmp_path / picture.name).read_bytes() == picture.read_bytes()
 

@@ -8,6 +8,7 @@ import sys
 import pytest
 
 from tests.support.places import ROOT
+from tests.support.readme import first_check
 
 TABLE = ("check", "elasticsearch", "--config", "examples/elasticsearch-unsafe.yml", "--workers", 1)
 ELECTION = ("check", ROOT / "examples/tutorial.py", "--crashes", 1, "--restarts", 1)
@@ -42,8 +43,7 @@ def test_the_first_report_of_the_readme_has_at_most_40_lines(command, monkeypatc
     (tmp_path / "examples").symlink_to(ROOT / "examples")
     monkeypatch.chdir(tmp_path)
     monkeypatch.setenv("COLUMNS", "80")
-    readme = (ROOT / "README.md").read_text("utf-8")
-    assert command(*shlex.split(re.search(r"(?m)^splitbrain (check .*)", readme)[1])) == 12
+    assert command(*first_check()) == 12
     lines = command.out.splitlines()
     assert len(lines) <= 40
     assert lines[0].startswith("verdict: violated: discovery.zen.minimum_master_nodes is not set")

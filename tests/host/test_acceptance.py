@@ -10,6 +10,7 @@ import pytest
 
 from tests.support.places import ROOT
 from tests.support.processes import HUNG
+from tests.support.readme import blocks, first_check
 
 pytestmark = pytest.mark.slow
 
@@ -30,9 +31,8 @@ def splitbrain(tmp_path):
 
 
 def test_acceptance_of_the_first_check(splitbrain, tmp_path):
-    readme = (ROOT / "README.md").read_text("utf-8")
-    output = splitbrain(re.search(r"(?m)^splitbrain (check .*)", readme)[1])
-    finding = re.search(r"(?s)```text\n(.*?)```", readme)[1]
+    output = splitbrain(" ".join(first_check()))
+    finding = blocks("text")[0]
     assert " ".join(finding.split()) in " ".join(output.split())
     assert re.search(r"partition +violated +violated +holds", output)
     assert "<svg" in (tmp_path / "split-brain.svg").read_text("utf-8")

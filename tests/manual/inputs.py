@@ -95,4 +95,4 @@ STDIN = {
     }.items()
 }
 #: The file in which the reader saves the page's Python blocks.
-PROGRAMS = {"SKILL": "election.py", "your-own-model": "election.py"}
+PROGRAMS = dict.fromkeys(["README", "SKILL", "index", "your-own-model"], "election.py")
