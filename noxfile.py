@@ -1,4 +1,4 @@
-"""The checks to run before a change lands, each in its own environment. `nox -l` lists them."""
+"""Quick checks, each in its own environment. `nox -l` lists them."""
 
 import nox
 
@@ -32,24 +32,9 @@ def smoke(session: nox.Session) -> None:
 
 @nox.session(python=PYTHONS)
 def tests(session: nox.Session) -> None:
-    """Run the normal tests on each Python that there is."""
+    """Run the README's tests on each Python that there is."""
     session.install(".[test]")
     session.run("pytest", "-n", "auto", *session.posargs)
-
-
-@nox.session
-def release(session: nox.Session) -> None:
-    """Run the tests that a release needs besides `.ci/run`."""
-    session.install(".[test]")
-    session.run("pytest", "-m", "release", "-n", "auto", *session.posargs)
-
-
-@nox.session
-def slow(session: nox.Session) -> None:
-    """Run the exhaustive tests, and every row of the catalogues."""
-    session.install(".[test]")
-    session.run("pytest", "-m", "slow", "-n", "auto", *session.posargs)
-    session.run("splitbrain", "regress", "--slow")
 
 
 @nox.session

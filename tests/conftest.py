@@ -3,8 +3,7 @@
 import gc
 import os
 import sys
-from collections import defaultdict
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterator
 from functools import cache
 from importlib import metadata
 from pathlib import Path
@@ -23,6 +22,8 @@ from splitbrain.search import sources
 from tests.support.cli_samples import Command, write_catalogue, write_model
 from tests.support.places import CACHE_HOME
 from tests.support.shared_state import shared_state
+
+pytest_plugins = ["tests.tiers.plugin"]
 
 # Many tests start Python, which would compile everything anew each time where this is set.
 os.environ.pop("PYTHONDONTWRITEBYTECODE", None)
@@ -71,37 +72,6 @@ def pytest_configure(config: pytest.Config) -> None:
         from splitbrain.table.native.cache import compile_all
 
         compile_all()
-
-
-def without_sample(items: list[pytest.Item], size: int) -> list[pytest.Item]:
-    """All but `size` evenly spaced items."""
-    sample = {len(items) * number // size for number in range(size)}
-    return [item for number, item in enumerate(items) if number not in sample]
-
-
-def mark_unsampled(cases: list[pytest.Item], size: int, options: Mapping[str, Any]) -> None:
-    """Move the cases of one test that are not in its sample out of the default suite."""
-    others = without_sample(cases, size)
-    count = options.get("extended", 0 if "rest" in options else len(others))
-    rest = set(without_sample(others, count))
-    for item in others:
-        if not item.get_closest_marker("release"):
-            item.add_marker(options.get("rest", "slow") if item in rest else "extended")
-
-
-@pytest.hookimpl(tryfirst=True)
-def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
-    """Apply `sampled`. Unless the command names paths, `extended` and `release` tests are slow too."""
-    cases = defaultdict(list)
-    for item in items:
-        if (mark := item.get_closest_marker("sampled")) and not item.get_closest_marker("slow"):
-            cases[item.nodeid.partition("[")[0], mark.args[0]].append(item)
-    for (_, size), group in cases.items():
-        mark_unsampled(group, size, group[0].get_closest_marker("sampled").kwargs)
-    if config.args_source is not pytest.Config.ArgsSource.ARGS:
-        for item in items:
-            if item.get_closest_marker("extended") or item.get_closest_marker("release"):
-                item.add_marker("slow")
 
 
 def pytest_collectstart() -> None:

@@ -1,0 +1,145 @@
+"""Records the result of each case, so that a run of many hours can resume.
+
+A pass counts only while its inputs are unchanged. Those are the case's own module, and every file of
+the clone except other test modules, the manual's pages and the CI scripts. A module that names one of
+these exceptions depends on them all.
+"""
+
+import hashlib
+import json
+import re
+import subprocess
+import sys
+from collections import defaultdict
+from functools import cache
+
+import pytest
+
+#: Files that most tests do not read. No test module imports another (test_house.py).
+RARELY_READ = re.compile(
+    r"""
+    tests/(?!compatibility/releases/)(.*/)?test_\w+\.py
+    | tests/tiers/.*
+    | [^/]+\.md
+    | docs/.*\.(md|svg)
+    | \.ci/.*
+    """,
+    re.VERBOSE,
+)
+NAMES_A_RARELY_READ_FILE = re.compile(rb'\.md\b|"docs|\.ci\b|"tests"|tests\.tiers|support\.readme')
+#: The name of the property that marks a case which CI does not always run.
+RELEASE_ONLY = "release_only"
+
+
+def files_of_clone(root):
+    """The paths that Git tracks or would add."""
+    command = ["git", "ls-files", "-z", "--cached", "--others", "--exclude-standard"]
+    try:
+        listing = subprocess.run(command, cwd=root, capture_output=True, check=True).stdout
+    except (OSError, subprocess.CalledProcessError) as error:
+        raise pytest.UsageError(f"--journal needs Git and a clone: {error}") from error
+    names = [name for name in listing.decode().split("\0") if (root / name).is_file()]
+    if not names:
+        raise pytest.UsageError(f"--journal needs a clone, but Git lists no file in {root}")
+    return sorted(names)
+
+
+def digests_of_inputs(root):
+    """For each test module, a digest of all that can change its results."""
+
+    @cache
+    def digest_of(name):
+        return hashlib.sha256((root / name).read_bytes()).hexdigest()
+
+    def combined(names, start):
+        text = json.dumps([start, {name: digest_of(name) for name in names}])
+        return hashlib.sha256(text.encode()).hexdigest()[:16]
+
+    names = files_of_clone(root)
+    python = [sys.platform, *sys.version_info[:2]]
+    common = combined([name for name in names if not RARELY_READ.fullmatch(name)], python)
+    everything = combined(names, python)
+    digests = {}
+    for name in filter(RARELY_READ.fullmatch, names):
+        if NAMES_A_RARELY_READ_FILE.search((root / name).read_bytes()):
+            digests[name] = everything
+        else:
+            digests[name] = combined([name], common)
+    return digests
+
+
+def read_entries(path):
+    """The latest entry of each case."""
+    if not path.exists():
+        return {}
+    entries = {}
+    for line in path.read_text(encoding="utf-8").splitlines():
+        try:
+            entry = json.loads(line)
+        except ValueError:
+            # A killed run can leave half a line. Its case runs again.
+            continue
+        entries[entry["id"]] = entry
+    return entries
+
+
+class Journal:
+    """The pytest plugin behind `--journal`. With xdist, it runs in the controller."""
+
+    def __init__(self, path, root):
+        self.path = path
+        self.digests = digests_of_inputs(root)
+        self.reports = defaultdict(list)
+        # Skipped cases run again, because the missing program may have been installed since.
+        self.passed = [
+            nodeid
+            for nodeid, entry in read_entries(path).items()
+            if entry["outcome"] == "passed" and self._is_current(entry)
+        ]
+        path.parent.mkdir(parents=True, exist_ok=True)
+        # Ends any half-written line.
+        self._append("")
+
+    def _inputs(self, nodeid):
+        return self.digests.get(nodeid.partition("::")[0])
+
+    def _is_current(self, entry):
+        return entry["inputs"] is not None and entry["inputs"] == self._inputs(entry["id"])
+
+    def _append(self, line):
+        with self.path.open("a", encoding="utf-8") as file:
+            file.write(f"{line}\n")
+
+    def pytest_report_header(self):
+        return f"journal: {len(self.passed):,} cases have passed with these files ({self.path})"
+
+    @pytest.hookimpl(optionalhook=True)
+    def pytest_configure_node(self, node):
+        # All workers must select the same cases, even one that starts after the journal has grown.
+        node.workerinput["passed"] = self.passed
+
+    def pytest_runtest_logreport(self, report):
+        self.reports[report.nodeid].append(report)
+        if report.when in ("setup", "call"):
+            return
+        reports = self.reports.pop(report.nodeid)
+        if any(each.failed for each in reports):
+            outcome = "failed"
+        elif any(each.when == "call" and each.passed for each in reports):
+            outcome = "passed"
+        else:
+            outcome = "skipped"
+        entry = {
+            "id": report.nodeid,
+            "inputs": self._inputs(report.nodeid),
+            "outcome": outcome,
+            "seconds": round(sum(each.duration for each in reports), 3),
+            RELEASE_ONLY: RELEASE_ONLY in dict(report.user_properties),
+            "details": "".join(each.longreprtext for each in reports),
+        }
+        self._append(json.dumps(entry))
+
+    def pytest_sessionfinish(self, session, exitstatus):
+        # A finished run has nothing left to select.
+        if exitstatus == pytest.ExitCode.NO_TESTS_COLLECTED and self.passed:
+            session.exitstatus = pytest.ExitCode.OK
