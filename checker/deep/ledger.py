@@ -58,6 +58,8 @@ class Ledger:
         self.complete: dict[tuple[Scope, Names], Outcome] = {}
         #: The handlers that have run in any search.
         self.fired: set[str] = set()
+        #: The searches that have found a livelock.
+        self.livelocks: list[Trial] = []
         self.seeds = count()
         self.remaining_work = 0
         self._has_claimed_error = False
@@ -113,6 +115,8 @@ class Ledger:
             self.fired.update(outcome.fired)
             if outcome.violated or outcome.error or outcome.refusal:
                 continue
+            if outcome.has_livelock:
+                self.livelocks.append(trial)
             if outcome.is_complete:
                 self.complete[trial.scope, trial.properties] = outcome
                 self.shrinker.complete |= {(trial.scope, name) for name in trial.properties}

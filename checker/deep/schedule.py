@@ -136,6 +136,11 @@ class _Schedule:
         table = Table(
             self._space, base, rows, names, is_interrupted=self._ledger.runner.is_interrupted
         )
+        if livelocks := self._ledger.livelocks:
+            table.livelock_scopes = {trial.scope for trial in livelocks}
+            options = [f"--property={name}" for name in livelocks[0].properties]
+            command = self._space.command(livelocks[0].scope, options)
+            table.notes.append(f"to see a possible livelock: {command}")
         properties = self._ledger.claim.properties(base.plan)
         if len(rows) > 1:
             table.notes += majority_notes(base.plan, properties)
@@ -166,6 +171,8 @@ class _Schedule:
         self._ledger.claim.has_synced |= outcome.has_synced
         names = tuple(prop.name for prop in base.plan.properties)
         trial = Trial(Scope(), names, outcome.work)
+        if outcome.has_livelock:
+            self._ledger.livelocks.append(trial)
         row = self._base_row
         if result := violation_in(base):
             row.findings.append(self._ledger.keep(Finding(trial, base, result)))

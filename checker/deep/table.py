@@ -125,6 +125,8 @@ class Table:
     properties: list[str]
     notes: list[str] = attrs.field(factory=list)
     is_interrupted: bool = False
+    #: The scopes in which some runs never become quiescent.
+    livelock_scopes: set[Scope] = attrs.field(factory=set)
 
     @property
     def findings(self) -> list[Finding]:
@@ -191,6 +193,8 @@ class Table:
         if grade is Grade.HOLDS:
             assert row.held is not None
             text = self._scope_text(row.held)
+            if row.held in self.livelock_scopes:
+                text += "; some runs never settle"
             return f"{text}; not shown for {listed(row.unshown)}" if row.unshown else text
         if grade is not Grade.SAMPLED:
             return row.reason
@@ -221,9 +225,10 @@ class Table:
         if self.unsearched:
             titles = listed([row.title for row in self.unsearched])
             return f"No violation was found, but these were not searched: {titles}. Raise --time-limit."
-        return (
-            f"The base scope holds, and no tolerated fault was seen to break it. {self._counts()}"
-        )
+        text = "The base scope holds, and no tolerated fault was seen to break it."
+        if self.livelock_scopes:
+            text += " Some runs never settle, which an @at_rest property cannot detect."
+        return f"{text} {self._counts()}"
 
     def _counts(self) -> str:
         phrases = {

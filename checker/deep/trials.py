@@ -98,6 +98,8 @@ class Outcome(NamedTuple):
     #: The handlers that have run, and whether any has flushed its writes.
     fired: tuple[str, ...] = ()
     has_synced: bool = False
+    #: Whether some runs never become quiescent, so that an `@at_rest` property misses them.
+    has_livelock: bool = False
     #: Why the search was not allowed, or how the model has broken the rules without a run.
     refusal: str = ""
     error: str = ""
@@ -132,6 +134,7 @@ def outcome_of(report: Report) -> Outcome:
         missing=tuple(report.missing),
         fired=tuple(report.handlers[0]),
         has_synced=report.system.model_cache.has_synced(),
+        has_livelock=bool(report.silent),
     )
 
 
