@@ -12,6 +12,7 @@ import subprocess
 import sys
 from collections import defaultdict
 from functools import cache
+from time import monotonic
 
 import pytest
 
@@ -29,6 +30,8 @@ RARELY_READ = re.compile(
 NAMES_A_RARELY_READ_FILE = re.compile(rb'\.md\b|"docs|\.ci\b|"tests"|tests\.tiers|support\.readme')
 #: The name of the property that marks a case which CI does not always run.
 RELEASE_ONLY = "release_only"
+#: Saving compares thousands of files, which would take longer than most cases.
+SAVE_INTERVAL_SECONDS = 10
 
 
 def files_of_clone(root):
@@ -68,6 +71,14 @@ def digests_of_inputs(root):
     return digests
 
 
+def stamps_of(files):
+    """When each file was last written, or None if one is gone."""
+    try:
+        return [file.stat().st_mtime_ns for file in files]
+    except FileNotFoundError:
+        return None
+
+
 def read_entries(path):
     """The latest entry of each case."""
     if not path.exists():
@@ -88,8 +99,12 @@ class Journal:
 
     def __init__(self, path, root):
         self.path = path
+        self.files = [root / name for name in files_of_clone(root)]
+        self.stamps = stamps_of(self.files)
         self.digests = digests_of_inputs(root)
         self.reports = defaultdict(list)
+        self.pending = []
+        self.saved_at = monotonic()
         # Skipped cases run again, because the missing program may have been installed since.
         self.passed = [
             nodeid
@@ -137,9 +152,17 @@ class Journal:
             RELEASE_ONLY: RELEASE_ONLY in dict(report.user_properties),
             "details": "".join(each.longreprtext for each in reports),
         }
-        self._append(json.dumps(entry))
+        self.pending.append(json.dumps(entry))
+        if monotonic() - self.saved_at >= SAVE_INTERVAL_SECONDS:
+            self._save()
 
-    def pytest_sessionfinish(self, session, exitstatus):
-        # A finished run has nothing left to select.
-        if exitstatus == pytest.ExitCode.NO_TESTS_COLLECTED and self.passed:
-            session.exitstatus = pytest.ExitCode.OK
+    def pytest_sessionfinish(self):
+        self._save()
+
+    def _save(self):
+        # After an edit, the digests no longer describe the files that the cases have read.
+        if stamps_of(self.files) != self.stamps:
+            pytest.exit("a file has changed during the run: start it again", returncode=2)
+        self._append("\n".join(self.pending))
+        self.pending.clear()
+        self.saved_at = monotonic()

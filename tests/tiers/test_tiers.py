@@ -40,6 +40,8 @@ def test_stops():
         raise KeyboardInterrupt
     if os.environ.get("STOP") == "kill":
         os._exit(1)
+    if os.environ.get("STOP") == "edit":
+        os.utime(__file__, (0, 0))
 """
 
 
@@ -141,11 +143,16 @@ def test_a_resumed_run_repeats_all_that_has_not_passed(clone, stop, options):
 
 
 @pytest.mark.extended
-def test_a_finished_run_passes_again_until_the_code_changes(clone):
+def test_a_pass_is_kept_until_the_code_changes(clone):
     assert run_suite(clone, "-k", "test_passes") == (0, {"passes"})
-    assert run_suite(clone, "-k", "test_passes") == (0, set())
+    assert run_suite(clone, "-k", "test_passes") == (pytest.ExitCode.NO_TESTS_COLLECTED, set())
     write(clone, {"engine.py": ""})
     assert run_suite(clone, "-k", "test_passes") == (0, {"passes"})
+
+
+@pytest.mark.extended
+def test_no_pass_is_recorded_after_a_file_has_changed(clone):
+    assert run_suite(clone, "-k", "test_stops", stop="edit") == (2, set())
 
 
 @pytest.mark.extended
