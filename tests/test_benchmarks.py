@@ -351,14 +351,14 @@ def test_progress_is_asked_as_each_tool_can_state_it(tmp_path: Path) -> None:
     assert "not every fair run" in fair.missing(raft(3, 1))
 
 
-@pytest.mark.extended
+@pytest.mark.release
 def test_the_goal_stays_within_reach_in_both_protocols(tmp_path: Path) -> None:
     for size in (two_phase(3), raft(3, 1)):
         ran = run(TABLE_PROGRESS.prepare(size, tmp_path), tmp_path)
         assert TABLE_PROGRESS.read(ran).distinct == size.distinct
 
 
-@pytest.mark.extended
+@pytest.mark.release
 def test_another_version_is_run_beside_this_one() -> None:
     """Here it is this one, which takes another name."""
     before = Splitbrain("table", workers=1, before=Path(sys.executable))

@@ -129,6 +129,7 @@ def refused(at: int) -> Iterator[list[int]]:
         yield made
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("long", SHORT_AND_LONG)
 def test_any_allocation_may_be_refused(tmp_path: Path, random: Random, long: bool) -> None:
     """The search says so, and a later one goes on to the right end."""
@@ -239,6 +240,7 @@ def damage(random: Random, files: list[Path]) -> None:
             files[at - 1 if at == len(files) - 1 else at].unlink()
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("long", SHORT_AND_LONG)
 def test_damage_is_found(kept: Path, random: Random, long: bool) -> None:
     files = sorted(kept.iterdir(), key=lambda file: int(file.suffix[1:]))
@@ -268,6 +270,7 @@ def mutate(random: Random, value: Any) -> None:
         value = inner
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("long", SHORT_AND_LONG)
 def test_numbers_out_of_range_are_found(tmp_path: Path, random: Random, long: bool) -> None:
     """Where somebody has made a file with the right digest: no fault, no crash and no endless search.
@@ -306,6 +309,7 @@ def test_numbers_out_of_range_are_found(tmp_path: Path, random: Random, long: bo
 # -- killed ----------------------------------------------------------------------------------------
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("long", SHORT_AND_LONG)
 def test_killed_at_any_moment_it_goes_on(
     tmp_path: Path, capsys: pytest.CaptureFixture[str], random: Random, long: bool
@@ -382,6 +386,7 @@ def scrambled(random: Random, text: str) -> str:
     return "".join(words)
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("long", SHORT_AND_LONG)
 def test_any_trace_is_replayed_or_refused(
     tmp_path: Path, capsys: pytest.CaptureFixture[str], random: Random, long: bool
@@ -418,6 +423,7 @@ def test_any_file_of_any_system_is_read_or_refused(
         told_well(capsys, "audit", file, "--time-limit", "0", "--jobs", "1")
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("long", SHORT_AND_LONG)
 def test_any_configuration_is_read_or_refused(
     tmp_path: Path, capsys: pytest.CaptureFixture[str], random: Random, long: bool

@@ -111,6 +111,7 @@ def test_the_readme_names_every_system():
     assert [system.title for system in SYSTEMS if system.title not in README] == []
 
 
+@pytest.mark.extended
 def test_four_lines_find_a_bug(
     capsys: pytest.CaptureFixture[str], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

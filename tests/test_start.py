@@ -81,6 +81,7 @@ def test_help_imports_no_command_and_gives_their_summaries(command: Command) -> 
     assert command("--help") == 0 and command.out == done.stdout
 
 
+@pytest.mark.extended
 def test_an_installed_model_is_found_without_importlib_metadata() -> None:
     assert "importlib.metadata" not in loaded("check", "two-phase-commit", "--nodes", "2", "--json")
 

@@ -9,7 +9,7 @@ from splitbrain.loading.registry import installed
 ROWS = [(model.name, row) for model in installed() if model.catalogue for row in read(model).rows]
 
 
-@pytest.mark.release
+@pytest.mark.sampled(0, extended=50, rest="release")
 @pytest.mark.parametrize("name", [f"{model}/{row.name}" for model, row in ROWS if not row.slow])
 def test_a_row_is_as_expected(name):
     assert not run(*name.split("/")).problems

@@ -168,6 +168,7 @@ def test_a_contradicting_option_is_refused(command, option):
     assert "--auto-reduce cannot be combined with" in command.err
 
 
+@pytest.mark.extended
 def test_a_counterexample_after_the_change_replays(early, command, tmp_path):
     trace = str(tmp_path / "bug.trace")
     assert command("check", "paxos:PrefersOwnValue", "--quiescent-faults", "--out", trace) == 12

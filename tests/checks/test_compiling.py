@@ -131,7 +131,7 @@ def test_the_time_on_drafts_adds_up_if_it_can_be_stored(monkeypatch, tmp_path):
 
 @pytest.mark.parametrize(
     "optimises",
-    [pytest.param(False, marks=pytest.mark.extended), pytest.param(True, marks=pytest.mark.slow)],
+    [pytest.param(False, marks=pytest.mark.release), pytest.param(True, marks=pytest.mark.slow)],
 )
 def test_real_drafts_give_the_published_counts(tmp_path, monkeypatch, optimises):
     (tmp_path / "sitecustomize.py").write_text(FRESH.format(0.1 if optimises else 3600))

@@ -121,6 +121,7 @@ def test_a_search_whose_code_cannot_be_compiled_goes_on_without(
     assert capsys.readouterr().err.count("could not be compiled") == 1
 
 
+@pytest.mark.extended
 def test_a_short_search_compiles_nothing(monkeypatch: pytest.MonkeyPatch) -> None:
     started = Compiling(0)
     monkeypatch.setattr(engines, "COMPILE_AFTER_SECONDS", 3600)

@@ -47,7 +47,7 @@ def test_a_plain_check_keeps_its_counts():
     assert (report.distinct, report.reductions) == (17_593, [])
 
 
-@pytest.mark.extended
+@pytest.mark.release
 def test_both_engines_remove_the_same_messages():
     reports = [
         check(Bully(), reduce=True, engine=engine).report for engine in ("reference", "table")

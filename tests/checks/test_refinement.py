@@ -152,7 +152,7 @@ def test_a_resumed_search_is_not_vacuous(tmp_path):
     assert check(model, resume=tmp_path).verdict == "holds"
 
 
-@pytest.mark.extended
+@pytest.mark.release
 def test_paxos_refines_voting_and_consensus():
     check(Paxos(), properties=("refines_voting", "refines_consensus"), reduce=True).assert_holds()
     broken = check(bugs.BreaksPromise(), properties=("refines_voting",))

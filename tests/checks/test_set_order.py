@@ -92,7 +92,7 @@ def first_is_fast(*values):
     ]
 
 
-@pytest.mark.sampled(1)
+@pytest.mark.sampled(1, rest="release")
 @pytest.mark.parametrize("source", [True, False])
 @pytest.mark.parametrize(
     "expression",

@@ -34,7 +34,7 @@ def folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     return tmp_path
 
 
-@pytest.mark.extended
+@pytest.mark.release
 def test_a_line_for_each_cluster_and_the_worst_on_top(command: Command, folder: Path) -> None:
     assert command("audit", ".") == 12
     first, second, *rest = command.out.splitlines()
@@ -129,7 +129,7 @@ def test_the_hook_fails_a_commit_that_can_have_two_masters(command: Command, fol
     assert command(*words) == 0
 
 
-@pytest.mark.extended
+@pytest.mark.release
 def test_the_workflow_fails_and_leaves_its_reports(folder: Path) -> None:
     workflow = yaml.safe_load((ROOT / ".github/workflows/audit.yml").read_text())
     inputs = workflow[True]["workflow_call"]["inputs"]  # YAML 1.1 reads "on" as true

@@ -63,6 +63,7 @@ def test_a_release_needs_its_system(command):
     assert command("bugs", "3.5.2") == 2 and "its system" in command.err
 
 
+@pytest.mark.extended
 def test_the_rows_on_the_page_for_outages_exist(command):
     page = (ROOT / "docs/operators/broken-cluster.md").read_text(encoding="utf-8")
     cited = {*re.findall(r"`([a-z\d-]+/[a-z\d-]+)`", page)}

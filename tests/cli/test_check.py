@@ -401,7 +401,7 @@ def test_another_search_has_no_walks_to_tell_of(command: Command, ring: str) -> 
     assert [found[key] for key in told] == [None] * 4
 
 
-@pytest.mark.sampled(0)
+@pytest.mark.sampled(0, rest="release")
 @pytest.mark.parametrize("broken", ["false", "true"])
 def test_the_same_walks_whichever_engine_runs(command: Command, broken: str) -> None:
     """The trace and all that is told, but for the time and the engine's name."""
@@ -423,6 +423,7 @@ def test_the_same_walks_whichever_engine_runs(command: Command, broken: str) -> 
     assert found[0]["verdict"] == ("violated" if broken == "true" else "undetermined")
 
 
+@pytest.mark.extended
 def test_phases_are_told_of(
     command: Command, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -451,7 +452,7 @@ def test_a_picture_that_needs_graphviz_is_refused_before_the_search(
 # -- a real system ---------------------------------------------------------------------------------
 
 
-@pytest.mark.extended
+@pytest.mark.release
 def test_the_unsafe_example_shows_two_masters(command: Command, tmp_path: Path) -> None:
     file = tmp_path / "brain.json"
     config = "examples/elasticsearch-unsafe.yml"
@@ -469,7 +470,7 @@ def test_the_unsafe_example_shows_two_masters(command: Command, tmp_path: Path) 
     assert command("replay", file) == 0
 
 
-@pytest.mark.extended
+@pytest.mark.release
 def test_the_safe_example_is_read_where_it_stands(command: Command) -> None:
     config = "examples/elasticsearch-safe.yml"
     lines = Path(config).read_text().splitlines()

@@ -105,7 +105,7 @@ def test_ctrl_c_ends_a_run_of_rows(tmp_path: Path) -> None:
     assert "Traceback" not in out + err and "interrupted" in err
 
 
-@pytest.mark.extended
+@pytest.mark.release
 def test_the_hash_seed_changes_nothing(tmp_path: Path) -> None:
     found = []
     for seed in ("0", "1"):

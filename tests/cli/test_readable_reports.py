@@ -81,6 +81,7 @@ def test_show_cuts_no_name(columns, command, monkeypatch):
     assert all(row["name"] in command.out for row in facts["bugs"] + facts["properties"])
 
 
+@pytest.mark.extended
 def test_the_test_of_the_starter_needs_the_durable_vote(starter):
     starter.write_text(starter.read_text().replace("durable(None)", "None"))
     with pytest.raises(AssertionError, match="one_leader"):

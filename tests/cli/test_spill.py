@@ -178,7 +178,7 @@ def test_a_newer_checkpoint_is_rejected_and_kept(command, tmp_path, early):
     assert "99" in command.err and contents(tmp_path) == before
 
 
-@pytest.mark.extended
+@pytest.mark.release
 def test_an_interrupt_keeps_only_a_requested_checkpoint(command, tmp_path, early):
     with at_level(6, lambda *_: signal.getsignal(signal.SIGTERM)(signal.SIGTERM, None)):
         assert command(*CHECK, "--spill", tmp_path) == 130

@@ -234,7 +234,7 @@ def test_an_empty_log_and_a_node_in_two_files_are_errors(validate, command):
     assert "n1 also has lines in" in command.err
 
 
-@pytest.mark.extended
+@pytest.mark.release
 def test_a_log_is_validated_against_real_code(validate):
     def view(node, leads):
         return {"node": node, "view": {"leads": leads, "term": 1}}

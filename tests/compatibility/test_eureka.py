@@ -26,7 +26,7 @@ def stored(tmp_path):
 @pytest.mark.parametrize(
     ("name", "options", "released_counts"),
     [
-        pytest.param("default", (), (2275, 8356), marks=pytest.mark.extended),
+        pytest.param("default", (), (2275, 8356), marks=pytest.mark.release),
         ("sticky", STICKY, (273, 778)),
     ],
 )

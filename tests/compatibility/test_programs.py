@@ -139,6 +139,7 @@ def test_installed_reader_plugin(project, command, monkeypatch):
     assert command("check", "ballot", "--config", "ballot/b/ballot.yml") == 0
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("release", ["7604aed"])
 def test_installed_system_plugin(project, command, monkeypatch):
     monkeypatch.syspath_prepend(project)

@@ -4,6 +4,8 @@ import ast
 import re
 from functools import cache
 
+import pytest
+
 from splitbrain.configuration.guesses import GUESSES
 from splitbrain.configuration.rules.causes import SHARED, SPECIFIC
 from tests.support.places import ROOT
@@ -26,6 +28,7 @@ def nodes(kind, *folders):
 READERS = ("audit", "configuration", "failures", "systems")
 
 
+@pytest.mark.extended
 def test_the_table_has_the_id_of_every_guess_and_no_other():
     calls = {
         place: call

@@ -209,6 +209,7 @@ def test_a_configuration_names_the_lanes(explore):
     assert tab.locator("#lanes b").all_text_contents() == ["es-1", "es-2", "es-3"]
 
 
+@pytest.mark.release
 def test_a_long_run_loads_as_it_scrolls_and_fits_on_request(explore):
     tab = explore("raft", "--nodes", 6, "--set", "terms=8")
     Mouse(tab).press("Run until quiescent")

@@ -50,6 +50,7 @@ def test_out_removes_only_its_own_files(audit, project):
         assert Path("out", name).read_text() == "mine"
 
 
+@pytest.mark.extended
 def test_written_traces_replay(audit, command):
     audit(UNSAFE, "--out", "out")
     assert command("replay", "out/ledger.trace") == 0

@@ -39,7 +39,7 @@ def test_markup_stays_text_and_a_narrow_window_does_not_scroll(report):
     assert report.evaluate("document.documentElement.scrollWidth") <= 360
 
 
-@pytest.mark.extended
+@pytest.mark.release
 def test_the_summary_counts_verdicts_and_explains_the_scenarios_shown(report):
     assert report.inner_text("h1 + p").startswith("1 violated")
     for key in ("Tab", "Enter"):

@@ -84,6 +84,7 @@ def test_a_build_does_not_count_against_the_time_limit(check, command, tmp_path,
     assert json.loads(command.out)["walks"] == 3
 
 
+@pytest.mark.extended
 def test_a_silent_build_shows_progress(check, command, monkeypatch):
     monkeypatch.setattr(builds, "PROGRESS_SECONDS", 0)
     assert check(build_command=["cp", "source", "driver.py"]) == 21

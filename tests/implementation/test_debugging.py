@@ -141,7 +141,7 @@ def test_another_file_is_neither_replaced_nor_removed(command):
     assert LOG.read_text() == "notes"
 
 
-@pytest.mark.extended
+@pytest.mark.release
 def test_an_earlier_log_is_replaced_or_removed(command, monkeypatch):
     write_pinger(leads=True)
     assert command(*CHECK) == 12

@@ -117,7 +117,7 @@ def test_messages_of_the_constructor_are_in_flight():
     check(Eager).assert_holds()
 
 
-@pytest.mark.extended
+@pytest.mark.release
 def test_a_message_is_copied_when_sent_and_when_delivered():
     class Reusing(Voter):
         @timeout(when=lambda self: self.voted is None)
@@ -494,7 +494,7 @@ def test_parameters_reach_the_node_and_can_be_overridden():
 # -- the command line ---------------------------------------------------------------------------
 
 
-@pytest.mark.extended
+@pytest.mark.release
 def test_the_tutorial_finds_replays_and_draws_its_bug(command, tmp_path):
     files = [tmp_path / f"run.{kind}" for kind in ("trace", "json", "svg")]
     faults = "--set", "terms=1", "--crashes", 1, "--restarts", 1, "--property", "election_safety"

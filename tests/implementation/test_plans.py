@@ -64,7 +64,7 @@ def only_samples(monkeypatch):
     take_no_stepwise_walks(monkeypatch)
 
 
-@pytest.mark.extended
+@pytest.mark.release
 @pytest.mark.usefixtures("only_samples")
 def test_a_driver_that_exits_in_a_plan_is_reported_with_its_inputs(hunt):
     code, output = hunt("--set=bug=exit")
@@ -74,7 +74,7 @@ def test_a_driver_that_exits_in_a_plan_is_reported_with_its_inputs(hunt):
     assert hunt("--set=bug=exit", "--set=terms=8")[0] == 0
 
 
-@pytest.mark.extended
+@pytest.mark.release
 @pytest.mark.usefixtures("only_samples")
 def test_a_panic_in_a_plan_can_be_accepted(hunt, tmp_path):
     options = "--set=bug=panic", f"--findings={tmp_path}"

@@ -22,7 +22,7 @@ def declaring(**members):
     return type("Declaring", (Store,), members)
 
 
-@pytest.mark.extended
+@pytest.mark.release
 @pytest.mark.parametrize("suffix", ["trace", "json"])
 def test_a_stuck_cluster_is_shortened_exported_and_replayed(suffix, command, tmp_path):
     trace, run = tmp_path / f"run.{suffix}", tmp_path / "run.jsonl"
@@ -70,14 +70,14 @@ def test_a_panic_in_the_phase_is_a_finding():
     assert "n1 panics during recovery" in report.traces["recovers"].reason
 
 
-@pytest.mark.extended
+@pytest.mark.release
 def test_an_adapter_can_add_a_goal():
     recovery = Recovery(periodic="resend", goal=lambda views: views[0].version < 2, rounds=3)
     trace = hunt(declaring(recovery=recovery)).traces["recovers"]
     assert (trace.length, trace.recovery.rounds) == (2, 3) and "goal" in trace.recovery.stage
 
 
-@pytest.mark.extended
+@pytest.mark.release
 def test_a_core_must_be_a_quorum_of_the_declared_voters():
     timers = {"periodic": "resend", "election": "resend", "rounds": 5}
     trace = hunt(declaring(recovery=Recovery(**timers)), walks=40).traces["recovers"]
@@ -109,7 +109,10 @@ def test_a_wrong_declaration_is_an_error(members, error):
         hunt(declaring(**members))
 
 
-def test_a_report_names_a_property_that_was_never_evaluated():
+def test_a_report_names_a_property_that_was_never_evaluated(monkeypatch):
+    # Without requests, further walks would wait in vain for an answered operation.
+    monkeypatch.setattr("splitbrain.checks.hunting.MAX_FURTHER_WALKS", 1)
+
     @at_rest()
     def settled(views):
         """Nothing is wrong."""
@@ -121,6 +124,7 @@ def test_a_report_names_a_property_that_was_never_evaluated():
     assert any("A read sees a write" in note for note in hunt(requests=0).report.notes)
 
 
+@pytest.mark.extended
 def test_a_hunt_keeps_the_budgets_that_are_set_and_names_the_others():
     diskless = declaring(environment=Environment(budget=Budget(crashes=0, requests=1)))
     report = hunt(diskless, walks=1).report
@@ -147,7 +151,7 @@ def test_an_event_knows_the_least_bound_that_allows_it():
             run.timeout("n1", name)
 
 
-@pytest.mark.extended
+@pytest.mark.release
 def test_every_worker_runs_recovery_phases(monkeypatch):
     monkeypatch.setattr(hunting, "ALONE_SECONDS", 0)
     monkeypatch.delenv(MARK)

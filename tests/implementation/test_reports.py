@@ -44,6 +44,7 @@ class Pinger(Implementation):
         return LeaderView(id=self.id, term=self.term)
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize(
     ("script", "start", "end"),
     [

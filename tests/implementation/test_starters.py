@@ -160,7 +160,7 @@ def by_build_time(kinds):
 each_starter = pytest.mark.parametrize("kind", ["rust", "go", "java"])
 
 
-@pytest.mark.extended
+@pytest.mark.release
 @pytest.mark.parametrize("kind", ["python"])
 def test_a_hunt_finds_the_stale_read_of_the_python_project(starter):
     found = starter.check("--search hunt --walks 100 --time-limit 3600 --property linearizable")
@@ -204,6 +204,7 @@ ECHO_EDITS = {
 }
 
 
+@pytest.mark.release
 @by_build_time(["rust", "tokio", "go", "go-threads"])
 def test_random_plans_take_the_same_steps_in_the_harness_and_in_python(kind, starter):
     adapter = starter.folder / "adapter.py"

@@ -228,7 +228,7 @@ def test_an_exported_run_fails_as_a_go_test_until_the_fix(starter, command, plan
 @pytest.mark.parametrize(
     "planted",
     [
-        pytest.param("for {}", marks=pytest.mark.extended),
+        pytest.param("for {}", marks=pytest.mark.release),
         pytest.param("s.mutex.Lock()", marks=pytest.mark.slow),
     ],
 )

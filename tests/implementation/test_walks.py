@@ -133,7 +133,7 @@ class Failing(Forgetful):
         assert self.voted in (None, self.id, "n1", "n2")
 
 
-@pytest.mark.extended
+@pytest.mark.release
 def test_a_hunt_continues_after_a_finding_and_groups_exceptions():
     @invariant()
     def undecided(views):

@@ -26,7 +26,7 @@ def job(tmp_path, monkeypatch):
     Path("job.py").write_text(EXAMPLE)
 
 
-@pytest.mark.extended
+@pytest.mark.release
 def test_a_counterexample_is_a_story_that_replays(command):
     Path("job.py").write_text(EXAMPLE.replace('"job"', '"<b>[/x]"'))
     outputs = [f"--out=run.{kind}" for kind in ("trace", "json", "svg", "html", "mmd", "dot")]
@@ -47,7 +47,7 @@ def test_a_counterexample_is_a_story_that_replays(command):
     assert command("replay", "run.trace", "--model", "job.py") != 0
 
 
-@pytest.mark.extended
+@pytest.mark.release
 def test_the_example_is_violated(command, monkeypatch):
     keep_rows(monkeypatch, "crash", "pause", "failover")
     assert command("check", "job.py", *SMALLEST, "--json-trace", "--out", "run.svg") == 12

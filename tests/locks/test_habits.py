@@ -85,7 +85,7 @@ def test_two_contenders_show_that_a_loser_releases_the_lock(is_blind, violated, 
 
 @pytest.mark.parametrize("fault", ["pauses", "slow_calls"])
 @pytest.mark.parametrize(("is_blind", "violated"), [(False, []), (True, ["exclusive"])])
-@pytest.mark.sampled(2)
+@pytest.mark.sampled(2, rest="release")
 def test_two_contenders_show_a_late_release(is_blind, violated, fault):
     def main(node):
         db = node.db()

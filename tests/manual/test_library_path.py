@@ -159,6 +159,7 @@ def test_a_polling_asyncio_task_continues_in_the_next_event(async_node):
     assert result.done()
 
 
+@pytest.mark.release
 def test_an_asyncio_request_is_answered_later_or_garbage_collected() -> None:
     page = (ROOT / "docs/authors/implementations.md").read_text(encoding="utf-8")
     names = {}
@@ -203,7 +204,7 @@ def test_the_skill_is_short_and_has_front_matter():
     ] == []
 
 
-@pytest.mark.extended
+@pytest.mark.release
 def test_the_commands_of_the_skill(command, tmp_path, monkeypatch):
     (tmp_path / "examples").symlink_to(ROOT / "examples")
     monkeypatch.chdir(tmp_path)

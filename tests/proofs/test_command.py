@@ -15,6 +15,7 @@ from tests.support.output_schema import VALIDATOR
 MAJORITY = "2 * len(votes) > self.nodes"
 
 
+@pytest.mark.extended
 def test_a_proof_is_written_and_checked_again(command, tmp_path):
     out = tmp_path / "bully.proof"
     assert command("prove", "bully-election", "--out", out) == 0

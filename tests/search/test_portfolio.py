@@ -90,7 +90,7 @@ def own_walks(monkeypatch):
     return numbers
 
 
-@pytest.mark.sampled(0)
+@pytest.mark.sampled(0, rest="release")
 @pytest.mark.parametrize("states", [None, 200])
 def test_walks_that_overlap_the_next_level_give_the_same_result(
     early, delegating, own_walks, states
@@ -167,7 +167,7 @@ def test_a_search_that_finds_it_itself_shows_a_shortest_run(early, monkeypatch):
     assert len(broken.run) - 1 == DEPTH
 
 
-@pytest.mark.extended
+@pytest.mark.release
 def test_walks_change_nothing_where_everything_is_searched(request):
     protocol = find("elasticsearch").build({"nodes": 2, "minimum_master_nodes": 2})
     plan = attrs.evolve(unsafe(engine="table"), protocol=protocol)

@@ -199,7 +199,7 @@ def test_both_engines_say_the_same(many: int) -> None:
     )  # fmt: skip
 
 
-@pytest.mark.sampled(0)
+@pytest.mark.sampled(0, rest="release")
 @pytest.mark.parametrize("many", [FEW, pytest.param(1000, marks=pytest.mark.slow)])
 def test_the_rules_on_the_whole_graph(many: int) -> None:
     SEEN.clear()

@@ -79,7 +79,7 @@ def compare_in_reference(protocol: Any, world: Environment, until: Until) -> Non
     assert answer(question, sleep_sets=True)[:2] == answer(question, sleep_sets=False)[:2]
 
 
-@pytest.mark.sampled(0)
+@pytest.mark.sampled(0, rest="release")
 @MANY
 def test_the_reference_explorer_finds_the_same(many: int) -> None:
     drawn_from(many, compare_in_reference, drawn(), WORLDS, UNTIL)

@@ -169,7 +169,7 @@ def test_every_output_names_the_rule(command, tmp_path, suffix):
         assert command("replay", file) == 0
 
 
-@pytest.mark.extended
+@pytest.mark.release
 def test_a_checkpoint_belongs_to_its_rule(command, tmp_path):
     check = "check", "elasticsearch", "--set", "minimum_master_nodes=2"
     assert command(*check, "--heal", "at-rest", "--max-states", 300, "--checkpoint", tmp_path) == 20
@@ -191,7 +191,7 @@ def test_bad_options(command, options, message):
 
 @pytest.mark.parametrize(
     "examples",
-    [pytest.param(8, marks=pytest.mark.extended), pytest.param(300, marks=pytest.mark.slow)],
+    [pytest.param(8, marks=pytest.mark.release), pytest.param(300, marks=pytest.mark.slow)],
 )
 def test_the_engines_agree(examples):
     @settings(SOME, max_examples=examples)

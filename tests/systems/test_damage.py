@@ -258,9 +258,9 @@ def test_a_saved_nodes_conf_shows_no_outage(tmp_path):
 @pytest.mark.parametrize(
     ("name", "label"),
     [
-        pytest.param("etcd-two-down-table", "warning", marks=pytest.mark.extended),
+        pytest.param("etcd-two-down-table", "warning", marks=pytest.mark.release),
         pytest.param("kafka-one-down", "warning", marks=pytest.mark.release),
-        pytest.param("sentinel-replicas-down", "violated", marks=pytest.mark.extended),
+        pytest.param("sentinel-replicas-down", "violated", marks=pytest.mark.release),
         pytest.param("etcd-one-down-stdout", "holds", marks=pytest.mark.slow),
         pytest.param("consul-one-down-json", "warning", marks=pytest.mark.slow),
         pytest.param("zookeeper-one-down", "warning", marks=pytest.mark.slow),
@@ -283,7 +283,7 @@ def test_the_table_shows_the_next_failure(name, label):
     assert (judgement.exit_code == 0) == (label != "violated")
 
 
-@pytest.mark.extended
+@pytest.mark.release
 def test_a_piped_outage_is_an_error_in_every_mode(command, monkeypatch):
     stdin = io.TextIOWrapper(io.BytesIO(real("etcd-nospace-simple").encode()))
     monkeypatch.setattr("sys.stdin", stdin)

@@ -273,7 +273,7 @@ FINE = "def fine(views): return True\n"
 UNFINE = "def fine(views): return sum(v.n for v in views) != 3\n"
 
 
-@pytest.mark.extended
+@pytest.mark.release
 def test_a_changed_helper_module_is_reported(tmp_path: Path) -> None:
     """The model imports promises.py and that rules.py; its property imports the other when called."""
     helpers = "rules.py", "numbers_allowed.py"

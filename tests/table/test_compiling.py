@@ -70,7 +70,7 @@ def is_there() -> bool:
     return compiling.compiled()
 
 
-@pytest.mark.extended
+@pytest.mark.release
 def test_a_damaged_file_counts_as_missing(place: Path) -> None:
     assert not is_there()
     file = put(place)

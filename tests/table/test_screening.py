@@ -84,7 +84,7 @@ def test_classes_that_outgrow_their_bits_are_not_taken_for_others(width, monkeyp
         assert found["runs"].keys() == {prop.name}
 
 
-@pytest.mark.extended
+@pytest.mark.release
 def test_deliveries_on_more_channels_than_one_mask_has_bits():
     model = find("raft").protocol(nodes=7)
     question = Question(model, model.environment, model.promises(), limits=Limits(states=1_500))

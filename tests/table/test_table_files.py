@@ -101,7 +101,7 @@ def assert_alike(question: Question, place: Path, first: int = 20) -> None:
         assert searched(asked) == without
 
 
-@pytest.mark.sampled(0)
+@pytest.mark.sampled(0, rest="release")
 @pytest.mark.parametrize("many", [8, pytest.param(200, marks=pytest.mark.slow)])
 def test_protocols_drawn_at_random(place: Path, many: int) -> None:
     def test(

@@ -360,7 +360,7 @@ def test_result_bits_that_hide_a_violation_are_caught() -> None:
     assert told((run_search(search), search.workspace.monitor)) != expected(question)
 
 
-@pytest.mark.extended
+@pytest.mark.release
 def test_a_stale_rename_table_is_caught(monkeypatch: pytest.MonkeyPatch) -> None:
     def stale(search: Any) -> None:
         table = table_of(search.workspace.tables.storage.arena, "local_images")

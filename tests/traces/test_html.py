@@ -76,7 +76,7 @@ def gallery(tmp_path_factory):
     return {file.parent.name: file for file in site.rglob("*.html")}
 
 
-@pytest.mark.extended
+@pytest.mark.release
 def test_the_stored_gallery_is_current(gallery):
     folder = gallery["raft"].parent.parent
     for file in folder.glob("*/*"):
@@ -112,7 +112,7 @@ def test_pages_open_at_the_violation_and_fit_a_phone(gallery, page):  # noqa: F8
         assert page.locator("body *").evaluate_all(outside) == 0, file.name
 
 
-@pytest.mark.extended
+@pytest.mark.release
 def test_four_nodes_share_a_table_and_undelivered_messages_are_folded(gallery, page):  # noqa: F811
     page.goto(gallery["raft-membership"].as_uri() + "#step-12")
     assert page.locator("table:visible").count() == 1

@@ -107,7 +107,7 @@ def test_the_unchanged_deployments_hold(tmp_path, files):
     assert verdicts(tmp_path, files) == ["holds"]
 
 
-@pytest.mark.extended
+@pytest.mark.release
 @settings(deadline=None, max_examples=80)
 @given(NEW_KEYS)
 def test_an_unrecognised_key_never_holds(tmp_path_factory, insertion):

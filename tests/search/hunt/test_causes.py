@@ -57,7 +57,7 @@ class Jamming(SmallRaft):
 
 @pytest.mark.parametrize(
     "workers",
-    [pytest.param(1, marks=pytest.mark.extended), pytest.param(2, marks=pytest.mark.slow)],
+    [pytest.param(1, marks=pytest.mark.release), pytest.param(2, marks=pytest.mark.slow)],
 )
 def test_each_cause_of_a_symptom_gets_a_trace(monkeypatch, workers):
     monkeypatch.setattr(findings, "EXTRA_WALKS", 0)

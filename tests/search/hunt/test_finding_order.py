@@ -3,6 +3,8 @@
 import re
 from types import SimpleNamespace
 
+import pytest
+
 from splitbrain import Implementation, Recovery, check, invariant, timeout
 from splitbrain.checks import hunt_findings, hunt_groups
 from splitbrain.checks.hunt_findings import Findings
@@ -49,6 +51,7 @@ def printed(command):
     return [re.sub(r"_\d", "", n) for n in re.findall(r"counterexample to (\w+)", command.out)]
 
 
+@pytest.mark.release
 def test_a_violation_precedes_one_trace_for_each_exception_and_stall(command):
     command(*HUNT)
     assert printed(command) == ["terms_are_low", "no_panic", "recovers"]
@@ -109,6 +112,7 @@ def test_stalls_do_not_use_up_the_time_of_a_later_violation(monkeypatch):
     assert seconds.count("election_safety") == 600
 
 
+@pytest.mark.release
 def test_a_saved_run_is_shortened_further(monkeypatch, tmp_path):
     def hunt():
         return check(Faulty.model(), search="hunt", workers=1, walks=100, findings=tmp_path)

@@ -39,6 +39,7 @@ def hunt(command, monkeypatch, tmp_path):
     return hunt
 
 
+@pytest.mark.extended
 def test_a_finding_keeps_only_the_settings_that_it_needs(hunt, command):
     assert hunt("hasty", "--out=run.trace") == 12
     assert "the run of election_safety needs hasty=true parameters that varied" in hunt.text
@@ -58,7 +59,7 @@ def test_a_parameter_that_the_user_sets_stays_fixed(hunt):
     assert "varied: colour parameters that never varied: nodes, hasty, fixed" in hunt.text
 
 
-@pytest.mark.extended
+@pytest.mark.release
 def test_workers_draw_the_same_settings_and_know_the_baseline(hunt, monkeypatch):
     monkeypatch.setattr(hunting, "ALONE_SECONDS", 0)
     monkeypatch.delenv(MARK)
@@ -181,7 +182,7 @@ def test_a_saved_run_passes_after_a_fix_unless_it_cannot_be_followed(hunt):
     assert "cannot be followed (step " in hunt.text
 
 
-@pytest.mark.sampled(1)
+@pytest.mark.sampled(1, rest="release")
 @pytest.mark.parametrize(
     ("known", "later"),
     [
@@ -200,13 +201,14 @@ def test_another_finding_of_an_accepted_property_fails(hunt, known, later):
     assert hunt(later, *options, walks=300) == 12
 
 
-@pytest.mark.extended
+@pytest.mark.release
 def test_a_stuck_cluster_can_be_accepted(hunt):
     options = {"adapter": stores.__file__, "walks": 15}
     assert hunt("", "--set=bug=silent", "--findings=found", "--accept", "--ci", **options) == 0
     assert hunt("", "--set=bug=panics", "--findings=found", "--ci", **options) in (12, 13)
 
 
+@pytest.mark.extended
 def test_wrong_options_and_files_are_errors(hunt, command):
     assert hunt("", "--accept") == 2
     assert command("check", "paxos", "--ci") == 2

@@ -54,7 +54,7 @@ def assert_walks_are_runs(system, walks):
     return kinds
 
 
-@pytest.mark.extended
+@pytest.mark.release
 def test_every_step_is_one_of_the_system_and_every_kind_occurs():
     kinds = set()
     for seed in range(120):
@@ -87,6 +87,7 @@ def replayed(system, start, moves):
     return states
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("row", ["raft/vote-without-log", "paxos/acceptor-loses-disk"])
 def test_a_bug_is_found_among_seven_nodes_and_no_step_can_go(row):
     report = hunted(row, 7)
@@ -113,7 +114,7 @@ def with_workers(monkeypatch):
     monkeypatch.delenv(MARK)
 
 
-@pytest.mark.extended
+@pytest.mark.release
 @pytest.mark.parametrize("until", ["violated", "decided"])
 def test_a_seed_gives_the_same_finding_with_any_number_of_workers(with_workers, capsys, until):
     row, found = "paxos/own-value-beats-accepted", set()

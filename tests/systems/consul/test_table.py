@@ -82,7 +82,7 @@ def test_row(row, values, columns, rule):
     assert violated(row, **values) == dict.fromkeys(columns, f"consul/{rule}")
 
 
-@pytest.mark.extended
+@pytest.mark.release
 def test_interrupted_leave_stops_two_servers():
     assert not violated("restart", nodes=2)
     assert "availability" in violated("restart", nodes=2, leave_on_terminate=True)

@@ -62,7 +62,7 @@ def test_errors(tmp_path, name):
     assert errors(cluster(tmp_path, **given)) == set(rules.split())
 
 
-@pytest.mark.extended
+@pytest.mark.release
 def test_a_cluster_without_any_replica_gets_a_warning(tmp_path):
     judgement = judged(cluster(tmp_path, shards=["1", "2", "3"]))
     assert judgement.exit_code == 0 and "warning: unavailable (node-down)" in judgement.headline

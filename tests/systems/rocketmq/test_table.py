@@ -146,7 +146,7 @@ def test_orderly_stop_writes_the_buffer_out(tmp_path):
     assert {cell.verdict for cell in cells(check, ["rolling-restart"])} == {"holds"}
 
 
-@pytest.mark.extended
+@pytest.mark.release
 def test_dledger_is_asked_while_a_partition_lasts(tmp_path):
     (check,) = checks(tmp_path, compose(*MEMBERS))
     assert cells(check, ["partial-partition"])[2].status == "holds"
