@@ -38,7 +38,11 @@ def build(clone, kind):
 def prepare(source, work):
     """Return the reader's folder, and the URL of the package if it is not in that folder."""
     clone = work / "clone"
-    run("git", "-c", "advice.detachedHead=false", "clone", "--quiet", ROOT, clone)
+    if (ROOT / ".git").exists():
+        run("git", "-c", "advice.detachedHead=false", "clone", "--quiet", ROOT, clone)
+    else:
+        # An exported tree, such as an unpacked sdist.
+        shutil.copytree(ROOT, clone, ignore=shutil.ignore_patterns(".venv", "build", ".*_cache"))
     if source == "clone":
         return clone, None
     folder = work / "reader"
