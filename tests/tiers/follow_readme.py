@@ -53,7 +53,8 @@ def prepare(source, work):
     shutil.copytree(clone / "examples", folder / "examples")
     if source == "wheel":
         return folder, build(clone, source).as_uri()
-    return folder, f"git+{clone.as_uri()}"
+    # Older versions of pip reject a URL without a host.
+    return folder, clone.as_uri().replace("file://", "git+file://localhost")
 
 
 def script(typed):
