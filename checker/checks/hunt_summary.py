@@ -177,7 +177,7 @@ class HuntSummary:
         if any(finding.system and not finding.failure for finding in findings.values()):
             yield "traces were confirmed on long-lived nodes"
         may_save = self.plan.request.search == "hunt" and self.plan.subject.can_export
-        if self.lacked_time and may_save:
+        if self.lacked_time and may_save and not self.plan.continues_a_run:
             yield (
                 "shortening ended early: to continue it, save the runs with --findings DIR and repeat"
                 " that command, which then spends its whole --time-limit on them"

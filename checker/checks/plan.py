@@ -3,7 +3,7 @@
 import os
 import sys
 from collections.abc import Iterator, Mapping, Sequence
-from typing import Any, Literal
+from typing import Any, ClassVar, Literal
 
 import attrs
 
@@ -32,6 +32,9 @@ from splitbrain.spec.views import check_views
 @attrs.frozen
 class Plan:
     """The inputs of a check."""
+
+    #: Whether the search starts at the end of a run, as with `--from`.
+    continues_a_run: ClassVar[bool] = False
 
     model: Model
     protocol: Protocol

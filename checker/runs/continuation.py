@@ -55,6 +55,8 @@ class _ContinuedSystem(System):
 class _ContinuedPlan(Plan):
     """prefix: a run of `whole`, the system with the usual initial states."""
 
+    continues_a_run = True
+
     whole: System
     prefix: Run
 

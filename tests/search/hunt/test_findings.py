@@ -107,6 +107,16 @@ def test_a_model_is_not_advised_to_save_findings(command, monkeypatch):
     assert "--findings" not in command.out
 
 
+@pytest.mark.extended
+def test_a_continued_hunt_is_not_advised_to_save_findings(hunt, monkeypatch):
+    monkeypatch.setattr(hunt_findings.Findings, "lacked_time", True)
+    assert hunt("twice", "--out=run.trace") == 12
+    assert "save the runs with --findings" in hunt.text
+    assert hunt("twice", "--from=run.trace") == 12
+    assert "shortening ended early" in hunt.text
+    assert "--findings" not in hunt.text
+
+
 def test_a_clean_hunt_passes_only_with_the_option(hunt, command):
     assert hunt("", walks=10) == 20
     assert hunt("", "--ci", "--json", walks=10) == 0
