@@ -45,10 +45,13 @@ def _with_release(before: str | None, *arguments: str) -> tuple[Command, Command
 
 def plain(before: str | None) -> Iterator[Comparison]:
     """A newcomer's model, against the hints and options that an expert would add."""
-    scope = "--nodes=5", "--set=ballots=2", "--reduce"
+    # Without a named fault, the short look at faults would take most of the time.
+    no_faults = "--crashes=0"
+    scope = "--nodes=5", "--set=ballots=2", "--reduce", no_faults
     pair = _check(f"{EPAXOS}:Symmetric", *scope), _check(f"{EPAXOS}:Annotated", *scope)
     yield Comparison("five nodes, two ballots: without `fields=` / with", [pair])
-    pair = _check(f"{EPAXOS}:EPaxos"), _check(f"{EPAXOS}:EPaxos", "--reduce")
+    model = f"{EPAXOS}:EPaxos"
+    pair = _check(model, no_faults), _check(model, no_faults, "--reduce")
     yield Comparison("three nodes, three ballots: no option / `--reduce`", [pair])
 
 
