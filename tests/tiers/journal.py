@@ -47,7 +47,7 @@ def files_of_clone(root):
     return sorted(names)
 
 
-def digests_of_inputs(root):
+def digests_of_inputs(root, names):
     """For each test module, a digest of all that can change its results."""
 
     @cache
@@ -58,7 +58,6 @@ def digests_of_inputs(root):
         text = json.dumps([start, {name: digest_of(name) for name in names}])
         return hashlib.sha256(text.encode()).hexdigest()[:16]
 
-    names = files_of_clone(root)
     python = [sys.platform, *sys.version_info[:2]]
     common = combined([name for name in names if not RARELY_READ.fullmatch(name)], python)
     everything = combined(names, python)
@@ -99,9 +98,10 @@ class Journal:
 
     def __init__(self, path, root):
         self.path = path
-        self.files = [root / name for name in files_of_clone(root)]
+        names = files_of_clone(root)
+        self.files = [root / name for name in names]
         self.stamps = stamps_of(self.files)
-        self.digests = digests_of_inputs(root)
+        self.digests = digests_of_inputs(root, names)
         self.reports = defaultdict(list)
         self.pending = []
         self.saved_at = monotonic()

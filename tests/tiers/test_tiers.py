@@ -10,7 +10,7 @@ import pytest
 
 from tests.support.places import ROOT
 from tests.support.systems import write
-from tests.tiers.journal import digests_of_inputs, read_entries
+from tests.tiers.journal import digests_of_inputs, files_of_clone, read_entries
 from tests.tiers.share import DURATIONS, SHARE_SECONDS, durations_of, share_of
 
 CASES = [f"test_a[{number}]" for number in range(100)]
@@ -103,9 +103,9 @@ def clone(tmp_path):
     ],
 )
 def test_an_edit_outdates_the_tests_that_can_read_it(clone, edited, outdated):
-    before = digests_of_inputs(clone)
+    before = digests_of_inputs(clone, files_of_clone(clone))
     write(clone, {edited: "edited"})
-    after = digests_of_inputs(clone)
+    after = digests_of_inputs(clone, files_of_clone(clone))
     changed = {name for name in before if before[name] != after[name]}
     assert changed == {f"tests/test_{name}.py" for name in outdated}
 
@@ -113,7 +113,7 @@ def test_an_edit_outdates_the_tests_that_can_read_it(clone, edited, outdated):
 def test_a_journal_without_git_is_an_error(tmp_path, monkeypatch):
     monkeypatch.setenv("PATH", "")
     with pytest.raises(pytest.UsageError, match="needs Git"):
-        digests_of_inputs(tmp_path)
+        files_of_clone(tmp_path)
 
 
 def run_suite(clone, *options, stop=""):
