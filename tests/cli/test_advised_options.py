@@ -4,6 +4,7 @@ import pytest
 
 from splitbrain.table.encoding.interning import TableLimitError
 from tests.support.cli_samples import write_model
+from tests.support.clock import Clock
 
 
 @pytest.fixture
@@ -46,8 +47,9 @@ def test_advice_for_a_hunt_drops_the_limit_on_states(command, tmp_path):
 
 
 @pytest.mark.parametrize(("options", "is_advised"), [((), True), (("--auto-reduce",), False)])
-def test_only_explicit_auto_reduce_rules_out_a_hunt(command, options, is_advised):
-    assert command("check", "raft", "--time-limit=0.01", *options) == 20
+def test_only_explicit_auto_reduce_rules_out_a_hunt(command, monkeypatch, options, is_advised):
+    Clock(monkeypatch, step=60)
+    assert command("check", "raft", "--time-limit=60", *options) == 20
     assert ("--search hunt" in command.out) == is_advised
 
 

@@ -98,7 +98,7 @@ def test_a_refuted_pass_that_skips_states_decides_nothing(monkeypatch, models):
     assert_agreement(12, models)
 
 
-@pytest.mark.release
+@pytest.mark.extended
 def test_a_tabulated_step_that_no_state_has_decides_nothing():
     case, expected = next(small(80313))
     assert searched(case, ALL).seen > expected.seen
