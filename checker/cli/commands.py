@@ -54,7 +54,7 @@ class Command(click.Command):
             # A long list of choices would otherwise narrow every description.
             formatter.write_dl([row for row in records if row], col_max=20)
         formatter.write_paragraph()
-        formatter.write_text(f"`{ctx.command_path} --help` lists all {len(options)} options.")
+        formatter.write(f"`{ctx.command_path} --help` lists all {len(options)} options.\n")
 
     def _format_all_options(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
         options = [p for p in self.get_params(ctx) if isinstance(p, click.Option)]

@@ -67,7 +67,6 @@ def uses_the_locale(call: ast.Call) -> bool:
     )
 
 
-@pytest.mark.release
 def test_text_is_read_and_written_with_an_explicit_encoding(nodes):
     """Ruff's PLW1514 misses every path whose type it cannot infer."""
     calls = ((file, node) for file, node in nodes if isinstance(node, ast.Call))
