@@ -1,73 +1,17 @@
-"""Records the result of each case, so that a run of many hours can resume.
+"""Records the result of each case, so that a run of many hours can resume."""
 
-A pass counts only while its inputs are unchanged. Those are the case's own module, and every file of
-the clone except other test modules, the manual's pages and the CI scripts. A module that names one of
-these exceptions depends on them all.
-"""
-
-import hashlib
 import json
-import re
-import subprocess
-import sys
 from collections import defaultdict
-from functools import cache
 from time import monotonic
 
 import pytest
 
-#: Files that most tests do not read. No test module imports another (test_house.py).
-RARELY_READ = re.compile(
-    r"""
-    tests/(?!compatibility/releases/)(.*/)?test_\w+\.py
-    | tests/tiers/.*
-    | [^/]+\.md
-    | docs/.*\.(md|svg)
-    | \.ci/.*
-    """,
-    re.VERBOSE,
-)
-NAMES_A_RARELY_READ_FILE = re.compile(rb'\.md\b|"docs|\.ci\b|"tests"|tests\.tiers|support\.readme')
+from tests.tiers.inputs import digests_of_inputs, files_of_clone
+
 #: The name of the property that marks a case which CI does not always run.
 RELEASE_ONLY = "release_only"
 #: Saving compares thousands of files, which would take longer than most cases.
 SAVE_INTERVAL_SECONDS = 10
-
-
-def files_of_clone(root):
-    """The paths that Git tracks or would add."""
-    command = ["git", "ls-files", "-z", "--cached", "--others", "--exclude-standard"]
-    try:
-        listing = subprocess.run(command, cwd=root, capture_output=True, check=True).stdout
-    except (OSError, subprocess.CalledProcessError) as error:
-        raise pytest.UsageError(f"--journal needs Git and a clone: {error}") from error
-    names = [name for name in listing.decode().split("\0") if (root / name).is_file()]
-    if not names:
-        raise pytest.UsageError(f"--journal needs a clone, but Git lists no file in {root}")
-    return sorted(names)
-
-
-def digests_of_inputs(root, names):
-    """For each test module, a digest of all that can change its results."""
-
-    @cache
-    def digest_of(name):
-        return hashlib.sha256((root / name).read_bytes()).hexdigest()
-
-    def combined(names, start):
-        text = json.dumps([start, {name: digest_of(name) for name in names}])
-        return hashlib.sha256(text.encode()).hexdigest()[:16]
-
-    python = [sys.platform, *sys.version_info[:2]]
-    common = combined([name for name in names if not RARELY_READ.fullmatch(name)], python)
-    everything = combined(names, python)
-    digests = {}
-    for name in filter(RARELY_READ.fullmatch, names):
-        if NAMES_A_RARELY_READ_FILE.search((root / name).read_bytes()):
-            digests[name] = everything
-        else:
-            digests[name] = combined([name], common)
-    return digests
 
 
 def stamps_of(files):

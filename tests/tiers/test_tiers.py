@@ -10,7 +10,8 @@ import pytest
 
 from tests.support.places import ROOT
 from tests.support.systems import write
-from tests.tiers.journal import digests_of_inputs, files_of_clone, read_entries
+from tests.tiers.inputs import digests_of_inputs, files_of_clone
+from tests.tiers.journal import read_entries
 from tests.tiers.share import DURATIONS, SHARE_SECONDS, durations_of, share_of
 
 CASES = [f"test_a[{number}]" for number in range(100)]
@@ -95,7 +96,7 @@ def clone(tmp_path):
     [
         ("checker/engine.py", {"code", "pages"}),
         ("tests/support/toys.py", {"code", "pages"}),
-        ("tests/compatibility/releases/1/test_user.py", {"code", "pages"}),
+        ("tests/conftest.py", {"code", "pages"}),
         ("tests/test_code.py", {"code", "pages"}),
         ("tests/test_other.py", {"pages"}),
         ("README.md", {"pages"}),
@@ -108,6 +109,31 @@ def test_an_edit_outdates_the_tests_that_can_read_it(clone, edited, outdated):
     after = digests_of_inputs(clone, files_of_clone(clone))
     changed = {name for name in before if before[name] != after[name]}
     assert changed == {f"tests/test_{name}.py" for name in outdated}
+
+
+@pytest.mark.parametrize(
+    ("edited", "outdated"),
+    [
+        ("tests/systems/files/zoo.cfg", {"systems", "importer", "reader", "indirect"}),
+        ("tests/compatibility/releases/1/test_user.py", {"compatibility"}),
+        ("tests/indirect/helper.py", {"indirect"}),
+    ],
+)
+def test_an_edit_in_a_suite_outdates_only_its_users(clone, edited, outdated):
+    files = {
+        "tests/systems/test_it.py": "",
+        "tests/compatibility/test_it.py": "",
+        "tests/importer/test_it.py": "from tests.systems import outcomes",
+        "tests/reader/test_it.py": 'FILES = ROOT / "tests/systems"',
+        "tests/indirect/test_it.py": "",
+        "tests/indirect/helper.py": 'FILES = ROOT.glob("tests/systems/*")',
+    }
+    write(clone, files)
+    before = digests_of_inputs(clone, files_of_clone(clone))
+    write(clone, {edited: "edited"})
+    after = digests_of_inputs(clone, files_of_clone(clone))
+    changed = {name for name in before if before[name] != after[name]}
+    assert changed == {"tests/test_pages.py", *(f"tests/{name}/test_it.py" for name in outdated)}
 
 
 def test_a_journal_without_git_is_an_error(tmp_path, monkeypatch):
