@@ -20,6 +20,7 @@ ALL, OLD, NEW = "6.x 2.x 1.7 1.3", "2.x 1.7 1.3", "6.x"
 ZEN2 = "zen2"
 LONE_ZEN2 = Expected(0, (1,), ZEN2, "node", "it looks for no other node")
 THREE_ZEN2 = Expected(0, (3,), ZEN2, "holds", "three nodes with one bootstrap list")
+NO_SEEDS = Expected(20, (3,), ZEN2, "seed_hosts is not set", "the nodes may never meet")
 EDGE_1 = "holds with 1 master-eligible node, violated from 2"
 EDGE_3 = "holds up to 3 master-eligible nodes, violated from 4; specify --nodes"
 NOT_SET = "discovery.zen.minimum_master_nodes is not set"
@@ -55,7 +56,7 @@ OWN = {
     "jinja.yml": refused("a Jinja template", "the number stands in no file yet"),
     "erb.yml": refused("an ERB template", "the number stands in no file yet"),
     "go-template.yml": refused("a Go template", "the number stands in no file yet"),
-    "version-7.yml": THREE_ZEN2,
+    "version-7.yml": Expected(20, (3,), ZEN2, "listens only on loopback", "no peer can reach it"),
     "version-8.yml": LONE_ZEN2,
     "opensearch.yml": LONE_ZEN2,
     "plugins-of-opensearch.yml": LONE_ZEN2,
@@ -132,7 +133,7 @@ REAL = {
     "elasticsearch-minimal/old.yml": Expected(
         12, (3,), OLD, "old-election", "mlockall and index. are refused from 5 on"
     ),
-    "elasticsearch-minimal/os.yml": THREE_ZEN2,
+    "elasticsearch-minimal/os.yml": NO_SEEDS,
     "elasticsearch-minimal/other-only.yml": Expected(20, (1, 2), ALL, EDGE_1, "one seed"),
     "elasticsearch-minimal/others.yml": Expected(
         20, (3,), ALL, "version 5 or 6: holds", "itself and two others"
@@ -149,7 +150,10 @@ REAL = {
     "elasticsearch/01.yml": NO_VOTE,
     "elasticsearch/02.yml": refused("NODE_MASTER (node.master", "four of its variables decide"),
     "elasticsearch/04.yml": Expected(20, (1, 2), OLD, EDGE_1, "nobody is listed"),
-    "elasticsearch/05.yml": Expected(20, (1, 2), OLD, EDGE_1, "nobody is listed"),
+    "elasticsearch/05.yml": Expected(
+        20, (1, 2), OLD, "undetermined with 1 master-eligible node, violated from 2",
+        "nobody is listed, and no shard has a replica",
+    ),
     "elasticsearch/07.yml": LONE_ZEN2,
     "elasticsearch/08.yml": Expected(20, (1, 2), NEW, EDGE_1, "it lists itself: the first seed?"),
     "elasticsearch/10.yml": refused("MINIMUM_NUMBER_OF_MASTERS", "its variables decide"),
@@ -189,7 +193,7 @@ REAL = {
         "the hosts are those of the shipped file",
     ),
     "elasticsearch/56.yml": Expected(0, (3,), NEW, "known limit", "2 of 3, version 5 or 6"),
-    "elasticsearch/58.yml": THREE_ZEN2,
+    "elasticsearch/58.yml": NO_SEEDS,
     "elasticsearch/59.yml": Expected(
         20, (3, 4, 5, 6), NEW, "violated from 6", "it lists itself; 3 are enough up to 5"
     ),

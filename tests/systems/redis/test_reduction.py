@@ -45,7 +45,7 @@ def compare(monkeypatch):
     def run(prepared):
         (check,) = prepared.checks
         reduced = verdicts(check)
-        monkeypatch.setattr(sentinel_table, "reduce_sentinels", lambda values, lost: ({}, lost))
+        monkeypatch.setattr(sentinel_table, "reduce_sentinels", lambda values, lost=0: ({}, lost))
         monkeypatch.setattr(cluster_table, "reduce_masters", lambda size, row, lost: (size, lost))
         monkeypatch.setattr(sentinel_table, "reduce_replicas", lambda n, *_: dict(enumerate(n)))
         assert verdicts(check) == reduced
