@@ -9,7 +9,7 @@ from tests.support.systems import configured, judged, write
 from tests.systems.redis.deployments import FILES, MONITOR, assert_values, errors, sentinel
 
 PASSWORDS, AUTH = "requirepass s3cret\nmasterauth s3cret", "sentinel auth-pass orders s3cret"
-ACL = f"user default on #{sha256(b's3cret').hexdigest()} ~* +@all\nmasterauth s3cret"
+ACL = f"user default on #{sha256(b's3cret').hexdigest()} ~* &* +@all\nmasterauth s3cret"
 NEEDS_ONE = "min-replicas-to-write 0\nmin-slaves-to-write 1\n"
 #: name: (lines, parameters, rules of the errors)
 CHANGES = {
@@ -32,7 +32,8 @@ CHANGES = {
     ),
     "max-lag": ({"both": NEEDS_ONE + "min-replicas-max-lag 0"}, {"min_replicas_to_write": 0}, ""),
     "save": ({"master": 'save 1 1\nsave ""'}, {"persistence": "none,rdb"}, "empty-restart"),
-    "replica's save": ({"replica": 'save ""'}, {"persistence": "rdb,none"}, ""),
+    # A rolling restart promotes the replica, and then restarts it.
+    "replica's save": ({"replica": 'save ""'}, {"persistence": "rdb,none"}, "empty-restart"),
     "appendonly": ({"both": 'save ""\nappendonly yes'}, {"appendonly": True, "save": False}, ""),
     "rewrite": (
         {"both": "appendfsync always\nno-appendfsync-on-rewrite yes"},
@@ -99,6 +100,12 @@ def test_parameters(tmp_path, name):
 def test_errors(tmp_path, name):
     lines, _, rules = CHANGES[name]
     assert errors(sentinel(tmp_path, **lines)) == set(rules.split())
+
+
+@pytest.mark.release
+def test_an_acl_without_the_hello_channel_is_undetermined(tmp_path):
+    prepared = sentinel(tmp_path, both=ACL.replace(" &*", ""), sentinels=AUTH)
+    assert judged(prepared).exit_code == 20
 
 
 @pytest.mark.slow
