@@ -406,6 +406,55 @@ def test_any_trace_is_replayed_or_refused(
             told_well(capsys, "replay", str(schedule))
 
 
+@pytest.fixture
+def itf_file(tmp_path):
+    file = tmp_path / "trace.json"
+    stored = ROOT / "models/bully/counterexamples/leader-on-each-side.trace"
+    assert run(["replay", str(stored), "--out", str(file)]) == 0
+    return file
+
+
+def test_a_chosen_parameter_without_a_value_is_ignored(itf_file):
+    trace = json.loads(itf_file.read_bytes())
+    trace["#meta"]["splitbrain"]["chosen"].append("absent")
+    itf_file.write_text(json.dumps(trace))
+    assert run(["replay", str(itf_file)]) == 0
+
+
+@pytest.mark.parametrize(
+    ("name", "value", "reason"),
+    [("cuts", 1, "cuts: 1 is not a tuple"), ("nodes", 1_000_001, "more than 1,000,000")],
+)
+def test_an_impossible_scope_is_named(itf_file, command, name, value, reason):
+    trace = json.loads(itf_file.read_bytes())
+    trace["#meta"]["splitbrain"]["scope"][name] = value
+    itf_file.write_text(json.dumps(trace))
+    assert command("replay", itf_file) == 30
+    assert reason in command.out
+
+
+def places_in(value):
+    """Each member of nested dicts, and the last item of each list, as a container and a key."""
+    if not value or not isinstance(value, dict | list):
+        return
+    keys = list(value) if isinstance(value, dict) else [-1]
+    for key in keys:
+        yield value, key
+        yield from places_in(value[key])
+
+
+@pytest.mark.release
+@pytest.mark.parametrize("odd", ODD, ids=ascii)
+def test_each_member_of_an_itf_trace_may_be_odd(itf_file, capsys, odd):
+    trace = json.loads(itf_file.read_bytes())
+    for container, key in places_in(trace):
+        original = container[key]
+        container[key] = odd
+        itf_file.write_text(json.dumps(trace))
+        told_well(capsys, "replay", str(itf_file))
+        container[key] = original
+
+
 @pytest.mark.parametrize("long", SHORT_AND_LONG)
 def test_any_file_of_any_system_is_read_or_refused(
     tmp_path: Path, capsys: pytest.CaptureFixture[str], random: Random, long: bool

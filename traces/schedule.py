@@ -151,7 +151,7 @@ def dump(trace: Trace, symptom: str = "") -> str:
     head: dict[str, Any] = {
         "version": VERSION,
         "model": trace.model,
-        "set": nodes | {name: known[name] for name in trace.chosen},
+        "set": nodes | {name: known[name] for name in trace.chosen if name in known},
         "default": {name: value for name, value in known.items() if name not in trace.chosen},
         "world": world,
     }

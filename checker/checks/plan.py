@@ -2,7 +2,7 @@
 
 import os
 import sys
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Any, ClassVar, Literal
 
 import attrs
@@ -146,8 +146,8 @@ def change_environment(base: Environment | None, changes: Mapping[str, Any]) -> 
                 f"the fault model has no {name!r}{did_you_mean(name, [*rules, *budgets])}"
             )
     changed = {name: value for name, value in changes.items() if name in rules}
-    if "cuts" in changed:
-        # A list in a catalogue or a trace.
+    if isinstance(changed.get("cuts"), Iterable):
+        # A list in a catalogue or a trace. `Environment` rejects any other value.
         changed["cuts"] = tuple(changed["cuts"])
     spent = {name: value for name, value in changes.items() if name in budgets}
     try:

@@ -37,6 +37,8 @@ from splitbrain.spec.signatures import check_signatures
 from splitbrain.spec.subject import subject_class
 from splitbrain.spec.values import is_dataclass
 
+#: A mistyped size, or one in a damaged trace, would exhaust the memory before any limit applies.
+MAX_NODES = 1_000_000
 #: The prefix of the module names of users' files.
 _USER = "splitbrain_user_"
 #: The classes that have passed `_checked`.
@@ -94,6 +96,9 @@ class Model:
     def build(self, values: Mapping[str, Any]) -> Protocol:
         """Instantiate the model with these parameters: see `values`. Raises UsageError."""
         chosen = self.values(values)
+        nodes = chosen.get("nodes")
+        if isinstance(nodes, int) and nodes > MAX_NODES:
+            raise UsageError(f"nodes: {self.name} cannot have more than {MAX_NODES:,}")
         try:
             with guarding_constructor(self.protocol):
                 protocol = self.protocol(**chosen)
@@ -102,7 +107,7 @@ class Model:
         except (ValueError, TypeError) as error:
             raise UsageError(f"{self.name}: {error}") from error
         # Traces also store the default.
-        given = chosen.get("nodes") not in (None, self.knob("nodes").default)
+        given = nodes not in (None, self.knob("nodes").default)
         if given and has_fixed_processes(protocol):
             names = ", ".join(map(str, protocol.processes()))
             raise UsageError(f"nodes has no effect: {self.name} always has the nodes {names}")
