@@ -154,6 +154,10 @@ def test_real_members_stay_together_only_if_the_flag_goes_first(tmp_path, flags,
             members.start(number, flags=flags)
             assert members.ask(number, "put", "a", "1") == "OK"
             assert len(members.ask(number, "member", "list").splitlines()) == size
+            if flags:
+                # The next member contacts its former peers while it replays its log. If this one
+                # answered in time that it has removed them all, the next one would exit.
+                members.kill(number)
     finally:
         members.kill(*members.running)
 
