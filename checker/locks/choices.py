@@ -9,7 +9,12 @@ from itertools import combinations, product
 from typing import Any, NamedTuple
 
 from splitbrain.locks.program import Program
-from splitbrain.locks.rules import EARLY_CANCELLATION, ORDERED_STARTS, SKEW_EXCEEDS_LEASE
+from splitbrain.locks.rules import (
+    EARLY_CANCELLATION,
+    EARNED_GRACE,
+    ORDERED_STARTS,
+    SKEW_EXCEEDS_LEASE,
+)
 from splitbrain.locks.runtime.calls import Failure, Input, Observation, Reply
 from splitbrain.locks.state import (
     BLOCKED,
@@ -352,6 +357,9 @@ class Choices:
             # The request with which an outage begins can still arrive, just before its timeout.
             if flight.is_dropped and flight.since_ms == state.contenders[flight.sender].fault_ms:
                 times.append(self._steps.transit.timeout_ms(flight) - 1)
+        if EARNED_GRACE.is_in(self._program.rules):
+            # The shortest delay excuses the least, so a longer one cannot stand for it.
+            times += [start_ms + 1 for start_ms in _starts_of_delays_ms(state)]
         delayed = [flight.sender for flight in slow]
         for index, contender in enumerate(state.contenders):
             is_next = contender.timer_ms == next_ms < NEVER
@@ -368,6 +376,18 @@ class Choices:
 def _subsets(items: range, max_size: int) -> Iterator[tuple[int, ...]]:
     for size in range(min(max_size, len(items)) + 1):
         yield from combinations(items, size)
+
+
+def _starts_of_delays_ms(state: LockState) -> Iterator[int]:
+    """When each fault began whose end will start a grace period."""
+    for contender in state.contenders:
+        if contender.status is PAUSED:
+            yield contender.fault_ms
+    for flight in state.flights:
+        sender = state.contenders[flight.sender]
+        began_outage = flight.is_dropped and flight.since_ms == sender.fault_ms
+        if (flight.stage is SLOW or began_outage) and not sender.holds:
+            yield flight.since_ms
 
 
 def _replacements(state: LockState) -> Iterator[Choice]:
