@@ -68,7 +68,7 @@ EDITS = {
         "twice": {"s.voted is not None:": "s.voted == s.id:"},
         "not-durable": VOLATILE_VOTE,
         "stale-vote": {"and msg.term == s.term": "and msg.term <= s.term"},
-        "old-votes-kept": {"s.id, Role.CANDIDATE)": "s.id, Role.CANDIDATE, s.votes)"},
+        "old-votes-kept": {"Role.CANDIDATE, votes=frozenset(),": "Role.CANDIDATE,"},
     },
     "bully-election": {
         "no-owner": {".next(s.id)": ".next()"},
