@@ -5,7 +5,7 @@ from typing import NamedTuple
 
 from splitbrain.locks.habits import learn_habits
 from splitbrain.locks.program import Program
-from splitbrain.locks.rules import LEARNED_HABITS, LONG_TRIALS
+from splitbrain.locks.rules import HIDDEN_EXPIRIES, LEARNED_HABITS, LONG_TRIALS
 from splitbrain.locks.runtime.calls import Failure
 from splitbrain.locks.state import ENDED, Habits, Timing
 from splitbrain.locks.trials import MAX_TRIAL_STEPS, Trial, initial_state
@@ -106,7 +106,18 @@ def calibrate(
     if LEARNED_HABITS.is_in(program.rules):
         habits = _retry_behaviour(program, nodes, seen, timing, runs_once, expires=bool(origin))
         habits = habits._replace(notice_ms=notice_ms, wind_down_ms=stop_ms)
+    if origin and HIDDEN_EXPIRIES.is_in(program.rules) and not _shows_expiry(program, seen):
+        habits = habits._replace(hidden_lease_ms=lease_ms)
     return Calibration(timing, origin, never_held, habits, complaints)
+
+
+def _shows_expiry(program: Program, seen: _Observations) -> bool:
+    """Whether a store is about to let something expire once a contender holds the lock."""
+    return any(
+        store.next_expiry_ms(seen.solos[index].state.data[name]) < NEVER
+        for index in seen.able
+        for name, store in program.stores.items()
+    )
 
 
 def _derived_lease(

@@ -351,6 +351,9 @@ class Choices:
         if min(expiries) >= NEVER:
             # The code may keep a lease that its store does not see.
             times.append(state.fault_ms + self._timing.lease_ms - 1)
+        for expiry in state.hidden_expiries_ms.values():
+            # The code may count the instant itself either way.
+            times += [expiry - 1, expiry + 1]
         slow = [flight for flight in state.flights if flight.stage is SLOW and flight.is_awaited]
         times += [self._steps.transit.timeout_ms(flight) - 1 for flight in slow]
         for flight in state.flights:

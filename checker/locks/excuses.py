@@ -91,7 +91,8 @@ def limit_grace_periods(state: LockState) -> None:
     lease by up to a second, but only at its end.
     """
     holders = [each for each in state.contenders if each.holds and each.status is RUNNING]
-    if len(holders) < 2:
+    has_rival_threads = any(each.doubly_holds_until_ms > state.now_ms for each in holders)
+    if len(holders) < 2 and not has_rival_threads:
         return
     for holder in holders:
         end_ms = state.now_ms + holder.earned_grace_ms

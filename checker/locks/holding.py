@@ -27,6 +27,8 @@ class Holding:
         """Apply the start or the end of a `holding` block, if there is one."""
         holds = contender.holds_until_ms > state.now_ms
         if holds == contender.holds:
+            if contender.doubly_holds_until_ms > state.now_ms:
+                limit_grace_periods(state)
             return
         contender.holds = holds
         contender.has_written = False

@@ -55,6 +55,8 @@ EARLY_CANCELLATION = Rule(2)
 SKEW_EXCEEDS_LEASE = Rule(2)
 #: Late contenders start in the order of their names.
 ORDERED_STARTS = Rule(2)
+#: Time stops one lease after a write, if no store shows when the lock expires.
+HIDDEN_EXPIRIES = Rule(3)
 
 # Calibration.
 

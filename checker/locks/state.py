@@ -62,6 +62,8 @@ class Habits(NamedTuple):
     is_session_lock: bool = False
     #: Whether there are only two contenders, so that a new process of one must stand for a third.
     lacks_third: bool = False
+    #: The lease, if the lock expires although no store shows when.
+    hidden_lease_ms: int | None = None
 
 
 def turn(history: History) -> int:
@@ -230,6 +232,8 @@ class LockState:
     tested_holder: int = -1
     #: The time at which a contender has started to do the work again, or 0.
     later_start_ms: int = 0
+    #: With `Habits.hidden_lease_ms`, when it ends for the latest write of each kind.
+    hidden_expiries_ms: dict[int, int] = field(factory=dict)
 
     def copy(self) -> "LockState":
         """An independent state."""
@@ -240,6 +244,7 @@ class LockState:
         state.flights = list(self.flights)
         state.replicas = dict(self.replicas)
         state.step_counts = dict(self.step_counts)
+        state.hidden_expiries_ms = dict(self.hidden_expiries_ms)
         return state
 
     def mark_event(self) -> None:
@@ -263,8 +268,12 @@ class LockState:
 
     def forget_unused(self) -> None:
         """Reset the fields that no later step reads, so that more states are equal."""
+        expiries = sorted(self.hidden_expiries_ms.items())
+        self.hidden_expiries_ms = {kind: time for kind, time in expiries if time >= self.now_ms}
         if not self.has_pending():
             self.fault_ms = 0
+            if not self.budgets:
+                self.hidden_expiries_ms.clear()
             if not self.budgets and self.races == 0:
                 self.step_counts.clear()
                 self.last_holder = ""

@@ -1,0 +1,67 @@
+"""A delay must end at the instant at which it does the most harm and excuses the least."""
+
+import threading
+import time
+
+import pytest
+
+from tests.locks.support import program, violations
+
+LEASE = 10
+
+
+@pytest.mark.sampled(1)
+@pytest.mark.parametrize("fault", ["pauses", "slow_calls"])
+@pytest.mark.parametrize(("operation", "is_bug"), [("put", True), ("renew", False)])
+def test_a_delay_ends_just_after_an_expiry_that_no_store_shows(fault, operation, is_bug):
+    def main(node):
+        db = node.db()
+        if not db.take(node.name, LEASE):
+            return
+        with node.holding():
+            time.sleep(8)
+        if db.get() == node.name and getattr(db, operation)(node.name, LEASE):
+            with node.holding():
+                time.sleep(6)
+
+    model = program(main, late_starts=1, **{fault: 1})
+    assert ("exclusive" in violations(model)) == is_bug
+
+
+def test_a_delay_ends_just_before_an_expiry_that_no_store_shows():
+    def main(node):
+        db = node.db()
+        end = time.monotonic() + LEASE
+        if not db.take(node.name, LEASE):
+            return
+        with node.holding(end - time.monotonic()):
+            time.sleep(4)
+        if time.monotonic() < end - 5:
+            is_owner = db.get() == node.name
+            assert not (is_owner and end - 1 < time.monotonic() < end), "in the last second"
+        db.release(node.name)
+
+    assert "in the last second" in violations(program(main, slow_calls=1))["no_error"]
+
+
+def test_a_short_pause_does_not_excuse_a_long_overlap_of_two_threads():
+    def main(node):
+        db = node.db()
+        is_busy = False
+
+        def job():
+            nonlocal is_busy
+            if not is_busy and (db.take(node.name, LEASE) or db.renew(node.name, LEASE)):
+                is_busy = True
+                with node.holding():
+                    time.sleep(5)
+                db.release(node.name)
+
+        thread = threading.Thread(target=job)
+        thread.start()
+        time.sleep(0.1)
+        job()
+        thread.join()
+
+    assert "exclusive" not in violations(program(main))
+    assert "another thread" in violations(program(main, pauses=1))["exclusive"]
