@@ -376,7 +376,7 @@ def test_the_table_depends_on_counted_work_alone(monkeypatch):
         return [(row.bounds, row.states) for row in model.check_faults().rows.values()]
 
     keep_rows(monkeypatch, "crash")
-    assert bounds(6000) == bounds(6000) != bounds(0)
+    assert bounds(12_000) == bounds(12_000) != bounds(0)
 
 
 def test_the_table_shows_a_bug_once(monkeypatch):
