@@ -10,6 +10,7 @@ import os
 import sys
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from enum import Enum
+from functools import lru_cache
 from types import CodeType, FunctionType, ModuleType, NoneType
 from typing import Any
 
@@ -105,7 +106,7 @@ class References:
         """
         self.names.update(code.co_names)
         found = []
-        instructions = [*dis.get_instructions(code)]
+        instructions = _instructions(code)
         texts = [
             *texts,
             *(_span(each) for each in instructions if each.opname.startswith("FORMAT_")),
@@ -131,6 +132,12 @@ class References:
             else:
                 found.append(constant)
         return found
+
+
+@lru_cache(maxsize=256)
+def _instructions(code: CodeType) -> tuple[dis.Instruction, ...]:
+    """Properties share their helpers, and disassembly can take longer than a small search."""
+    return tuple(dis.get_instructions(code))
 
 
 def _span(instruction: dis.Instruction) -> Span:

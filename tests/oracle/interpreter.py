@@ -13,6 +13,7 @@ from collections import Counter
 from collections.abc import Mapping
 from dataclasses import fields, is_dataclass, replace
 from enum import Enum
+from functools import cache
 from itertools import combinations, permutations, product
 from math import inf
 from types import SimpleNamespace
@@ -25,19 +26,29 @@ def evolve(record, **changes):
     return (replace if is_dataclass(record) else attrs.evolve)(record, **changes)
 
 
+@cache
+def typed_content(cls):
+    """The function that applies `typed` to the parts of an instance."""
+    if is_dataclass(cls):
+        return typed_fields(fields(cls))
+    if issubclass(cls, Mapping):
+        return lambda value: frozenset(map(typed, value.items()))
+    if attrs.has(cls):
+        return typed_fields(attrs.fields(cls))
+    if issubclass(cls, tuple) and not issubclass(cls, Enum):
+        return lambda value: tuple(map(typed, value))
+    if issubclass(cls, frozenset):
+        return lambda value: frozenset(map(typed, value))
+    return lambda value: value
+
+
+def typed_fields(declared):
+    return lambda value: tuple([typed(getattr(value, field.name)) for field in declared])
+
+
 def typed(value):
     """A hashable image of a value that records the class of every part."""
-    if is_dataclass(value):
-        return type(value), tuple(typed(getattr(value, f.name)) for f in fields(value))
-    if isinstance(value, Mapping):
-        return type(value), frozenset(map(typed, value.items()))
-    if attrs.has(type(value)):
-        return type(value), tuple(typed(getattr(value, f.name)) for f in attrs.fields(type(value)))
-    if isinstance(value, tuple) and not isinstance(value, Enum):
-        return type(value), tuple(map(typed, value))
-    if isinstance(value, frozenset):
-        return type(value), frozenset(map(typed, value))
-    return type(value), value
+    return type(value), typed_content(type(value))(value)
 
 
 class Letter(NamedTuple):
