@@ -148,6 +148,24 @@ def label(lanes: Sequence[str], cut: frozenset[Pair], whole: bool = True) -> str
     return words
 
 
+def pairs_in_label(text: str) -> set[Pair]:
+    """The inverse of `label`. It does not verify that the text is a label, or that its lanes exist."""
+    if " | " in text:
+        return set(_across([island.split() for island in text.split(" | ")]))
+    spokes, _, hub = text.partition(" reach only ")
+    if hub:
+        return set(permutations(spokes.split(), 2))
+    pairs = set[Pair]()
+    links, _, _ = text.partition("; ")
+    for link in links.removesuffix(" blocked").split(", "):
+        is_mutual = "↔" in link
+        sources, _, destinations = link.partition("↔" if is_mutual else "→")
+        pairs.update(product(sources.split(), destinations.split()))
+        if is_mutual:
+            pairs.update(product(destinations.split(), sources.split()))
+    return pairs
+
+
 def _bundles(
     lanes: Sequence[str], cut: frozenset[Pair]
 ) -> list[tuple[tuple[str, ...], tuple[str, ...]]]:

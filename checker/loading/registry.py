@@ -35,10 +35,8 @@ from splitbrain.spec.options import options_of
 from splitbrain.spec.protocol import LATER_METHODS, Protocol, declared_handlers, handlers
 from splitbrain.spec.signatures import check_signatures
 from splitbrain.spec.subject import subject_class
-from splitbrain.spec.values import is_dataclass
+from splitbrain.spec.values import MAX_NODES, is_dataclass
 
-#: A mistyped size, or one in a damaged trace, would exhaust the memory before any limit applies.
-MAX_NODES = 1_000_000
 #: The prefix of the module names of users' files.
 _USER = "splitbrain_user_"
 #: The classes that have passed `_checked`.

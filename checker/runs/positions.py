@@ -1,6 +1,6 @@
 """The immutable tree of runs under a `Simulation`: positions, and the steps that leave them."""
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from functools import cached_property, partial
 from typing import Any
 
@@ -142,8 +142,15 @@ class Position:
         Args:
             only: One of `System.cuts`, to skip the others.
         """
+        return self._cut_steps([only] if only else None)
+
+    def cuts_within(self, blocked: frozenset[Pair]) -> Iterator[Step]:
+        """The `cuts` that block no further pairs than these. The others are not listed."""
+        world = self.state.world
+        return self._cut_steps(self.recorder.system.cuts_within(world, world.blocked | blocked))
+
+    def _cut_steps(self, selection: Sequence[frozenset[Pair]] | None) -> Iterator[Step]:
         seen = set()
-        selection = [only] if only else None
         for action, state in self.recorder.system.cut_moves(self.state, selection):
             if state.world not in seen:
                 # After an earlier partition, two can block the same additional links.
@@ -194,7 +201,7 @@ def retrace(starts: Iterable[Position], run: Run) -> Position | None:
             break
         steps: Iterable[Step]
         if action.kind == "cut":
-            steps = position.cuts()
+            steps = position.cuts_within(state.world.blocked)
         else:
             steps = position.steps_where(partial(_same_event, action))
         step = next(

@@ -28,6 +28,7 @@ from splitbrain.search.runs import Run
 from splitbrain.semantics.state import Action, ClusterState, Move
 from splitbrain.semantics.storage import lag, memory
 from splitbrain.semantics.system import System
+from splitbrain.semantics.world import Pair
 from splitbrain.spec.harness import Harness
 from splitbrain.spec.properties import Fold, Property, folds_of
 from splitbrain.spec.protocol import Envelope, Protocol
@@ -293,20 +294,27 @@ class Recorder:
         """The transitions from a state, their actions as plain data.
 
         Args:
-            like: See `Replayable`.
+            like: See `Replayable`. Without it, partitions are omitted if there are too many to list.
         """
-        moves = self._moves_like(state, like) if like else self.system.successors(state)
+        partitions = None if self.system.partitions.listable else ()
+        moves = self._moves_like(state, like) if like else self.system.successors(state, partitions)
         for action, after in moves:
             yield self.action(action), after
 
     def _moves_like(self, state: ClusterState, stored: plain_trace.Action) -> Iterator[Move]:
         if stored.kind == "cut":
-            return self.system.cut_moves(state)
+            blocked = state.world.blocked | self.pairs_named(stored.pairs)
+            return self.system.cut_moves(state, self.system.cuts_within(state.world, blocked))
 
         def is_wanted(event: Action) -> bool:
             return event.name == stored.name and same_event(stored, self.action(event))
 
         return self.events.moves(state, is_wanted)
+
+    def pairs_named(self, names: Iterable[tuple[str, str]]) -> frozenset[Pair]:
+        """The pairs of processes with these names. Unknown names are skipped."""
+        ids = {str(id): id for id in self.system.ids}
+        return frozenset((ids[a], ids[b]) for a, b in names if a in ids and b in ids)
 
     def find_actions(
         self, stored: plain_trace.Action, before: ClusterState, after: ClusterState

@@ -462,7 +462,11 @@ class Simulation:
         if isinstance(which, str):
             return self._take_one(named_steps(self._position, which), repr(which))
         if which.origin is not self._position:
-            steps = self._position.cuts() if which.kind == "cut" else self._position.steps
+            steps: Iterable[Step]
+            if which.kind == "cut":
+                steps = self._position.cuts_within(which.state.world.blocked)
+            else:
+                steps = self._position.steps
             return self._take_one([step for step in steps if step == which], repr(which.label))
         self._position = self._position.after(which)
         return which
@@ -563,7 +567,8 @@ class Simulation:
         there = [id for id in everyone if id not in here] if other is None else self._ids(other)
         pairs = {*product(here, there), *(() if one_way else product(there, here))}
         blocked = self.state.world.blocked | pairs
-        cuts = (step for step in self._position.cuts() if step.state.world.blocked == blocked)
+        candidates = self._position.cuts_within(blocked)
+        cuts = (step for step in candidates if step.state.world.blocked == blocked)
         sides = (" ".join(map(str, ids)) for ids in (here, there))
         wanted = f"the partition {(' -> ' if one_way else ' | ').join(sides)}"
         return self._take_one([*islice(cuts, 1)], wanted)

@@ -19,11 +19,14 @@ from splitbrain.spec.protocol import Protocol
 from splitbrain.spec.stored_values import restored
 from splitbrain.spec.subject import subject_of
 from splitbrain.traces.matching import is_event, is_outcome
+from splitbrain.traces.partitions import pairs_in_label
 from splitbrain.traces.plain import MODEL_ERROR
 from splitbrain.traces.schedule import CUT, Schedule
 
 #: The most enabled steps among which an error looks for similar ones.
 MAX_COMPARED_STEPS = 1_000
+#: The partitions that it compares in a large cluster, where each has a costly label.
+MAX_EXAMPLE_CUTS = 3
 
 
 def plan_of(schedule: Schedule, model: Model) -> Plan:
@@ -66,12 +69,22 @@ def named_steps(position: Position, line: str) -> list[Step]:
 def _exact_steps(position: Position, line: str) -> list[Step]:
     recorder = position.recorder
     if line.startswith(CUT):
-        for step in position.cuts():
+        for step in _cuts_for(position, line):
             # Earlier releases described every cut as if it were the first.
             if line in (step.label, recorder.line(step.action)):
                 return [step]
     steps = position.steps_where(lambda event: _may_name(line, recorder.event_line(event), event))
     return [step for step in steps if step.label == line][:1]
+
+
+def _cuts_for(position: Position, line: str) -> Iterator[Step]:
+    """The enabled partitions that may have this line."""
+    recorder = position.recorder
+    # A name with a space makes the line ambiguous.
+    if recorder.system.partitions.listable or any(" " in lane for lane in recorder.lanes):
+        return position.cuts()
+    named = pairs_in_label(line.removeprefix(CUT))
+    return position.cuts_within(recorder.pairs_named(named))
 
 
 def _may_name(line: str, event_line: str, event: Action) -> bool:
@@ -125,7 +138,8 @@ def impossible(position: Position, line: str) -> str:
 def _candidates(position: Position, line: str) -> Iterator[Step]:
     # There can be millions of partitions, so they are listed only if the line names one.
     if line.startswith(CUT):
-        yield from position.cuts()
+        is_listable = position.recorder.system.partitions.listable
+        yield from islice(position.cuts(), None if is_listable else MAX_EXAMPLE_CUTS)
     yield from position.steps
 
 

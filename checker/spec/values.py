@@ -34,6 +34,8 @@ from splitbrain.spec.derived import DerivedFromIds, is_plain_form
 _DURABLE = "splitbrain_durable"
 #: Declares a field of a dataclass `durable`, as in `term: int = field(default=0, metadata=DURABLE)`.
 DURABLE: Mapping[str, bool] = {_DURABLE: True}
+#: A mistyped size, or one in a damaged trace, would exhaust the memory before any limit applies.
+MAX_NODES = 1_000_000
 
 T = TypeVar("T")
 
@@ -70,6 +72,8 @@ def ids(kind: str, count: int) -> tuple[Id, ...]:
     Returns:
         The ids, numbered from 1. `ids("rm", 2)` gives `rm1` and `rm2`.
     """
+    if count > MAX_NODES:
+        raise ModelError(f"the role {kind!r} cannot have more than {MAX_NODES:,} processes")
     return tuple(Id(kind, number) for number in range(1, count + 1))
 
 
