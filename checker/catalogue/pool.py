@@ -1,18 +1,28 @@
-"""A process pool that leaves no workers behind."""
+"""A process pool that leaves no workers behind.
+
+KeyboardInterrupt inside `concurrent.futures` can leave a lock held, and then the pool never shuts down.
+So callers use `submit_all` and `result_of`, which defer it.
+"""
 
 import multiprocessing
 import os
 import signal
 import threading
-from collections.abc import Iterator
-from concurrent.futures import ProcessPoolExecutor
-from contextlib import contextmanager
+from collections.abc import Callable, Iterable, Iterator
+from concurrent.futures import Future, ProcessPoolExecutor
+from concurrent.futures import wait as wait_for_futures
+from contextlib import contextmanager, suppress
 from multiprocessing.connection import Connection, wait
-from typing import Any
+from typing import Any, TypeVar
 
 from splitbrain.checks import fallback
 from splitbrain.errors import UsageError
 from splitbrain.host.processors import MOST_WORKERS
+from splitbrain.host.signals import deferring_interrupt
+
+T = TypeVar("T")
+
+_TICK_SECONDS = 0.2
 
 
 @contextmanager
@@ -38,8 +48,33 @@ def worker_pool(processes: int) -> Iterator[ProcessPoolExecutor]:
         except BaseException:
             # No worker consumes the message, so all of them see it.
             stop_writer.send_bytes(b"stop")
+            _close_result_writer(pool)
             pool.shutdown()
             raise
+
+
+def submit_all(
+    pool: ProcessPoolExecutor, function: Callable[..., T], calls: Iterable[tuple[Any, ...]]
+) -> list[Future[T]]:
+    """Submit a function once for each tuple of arguments."""
+    with deferring_interrupt():
+        return [pool.submit(function, *arguments) for arguments in calls]
+
+
+def result_of(future: Future[T], tick: Callable[[], None] = lambda: None) -> T:
+    """Wait for a result, and call `tick` regularly until then."""
+    while True:
+        with deferring_interrupt():
+            if wait_for_futures([future], _TICK_SECONDS).done:
+                return future.result()
+        tick()
+
+
+def _close_result_writer(pool: ProcessPoolExecutor) -> None:
+    """Keep the executor from waiting for the rest of a result whose worker has died."""
+    # The executor has no public way to do this, and drops the queue once it has shut down.
+    with suppress(AttributeError):
+        pool._result_queue._writer.close()  # type: ignore[attr-defined]
 
 
 def _start_worker(stop: Connection, warning: Any) -> None:

@@ -8,7 +8,7 @@ import attrs
 
 from splitbrain.catalogue.catalogue import Bug, Catalogue, Scope, plan_of_bug, plan_of_scope, read
 from splitbrain.catalogue.fixes import fix_of
-from splitbrain.catalogue.pool import worker_pool
+from splitbrain.catalogue.pool import result_of, submit_all, worker_pool
 from splitbrain.checks.check import Report, check
 from splitbrain.checks.planner import plan_searches
 from splitbrain.errors import ModelError, SplitbrainError, UsageError
@@ -74,8 +74,8 @@ def run_all(rows: Iterable[tuple[str, str]], jobs: int, draw: bool = False) -> I
         yield from (run(*pair, draw) for pair in pairs)
         return
     with worker_pool(min(jobs, len(pairs))) as pool:
-        for future in [pool.submit(run, *pair, draw) for pair in pairs]:
-            yield future.result()
+        for future in submit_all(pool, run, [(*pair, draw) for pair in pairs]):
+            yield result_of(future)
 
 
 def _searched(report: Report) -> Report:

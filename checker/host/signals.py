@@ -82,6 +82,22 @@ def interrupt_at_end_of(descriptor: int) -> None:
 
 
 @contextmanager
+def deferring_interrupt() -> Iterator[None]:
+    """Deliver Ctrl-C only after a short block that KeyboardInterrupt would leave half done."""
+    if current_thread() is not main_thread() or not callable(signal.getsignal(signal.SIGINT)):
+        yield
+        return
+    received: list[int] = []
+    previous = signal.signal(signal.SIGINT, lambda number, _: received.append(number))
+    try:
+        yield
+    finally:
+        signal.signal(signal.SIGINT, previous)
+        if received:
+            signal.raise_signal(signal.SIGINT)
+
+
+@contextmanager
 def deferring_termination() -> Iterator[None]:
     """Send a request to terminate again after a block, if `on_interrupt` has handled it there.
 

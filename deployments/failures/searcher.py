@@ -3,14 +3,14 @@
 import math
 import time
 from collections.abc import Callable, Iterable
-from concurrent.futures import ProcessPoolExecutor, wait
+from concurrent.futures import ProcessPoolExecutor
 from concurrent.futures.process import BrokenProcessPool
 from contextlib import ExitStack, suppress
 from typing import TYPE_CHECKING, Any
 
 from attrs import define, evolve, field
 
-from splitbrain.catalogue.pool import worker_pool
+from splitbrain.catalogue.pool import result_of, submit_all, worker_pool
 from splitbrain.errors import SplitbrainError
 from splitbrain.failures import result_cache
 from splitbrain.failures.jobs import Job, JobResult, run_job
@@ -114,12 +114,10 @@ class Searcher:
                 yield _run_until(*call)
             return
         self._pool = self._pool or self._stack.enter_context(worker_pool(self.processes))
-        futures = [self._pool.submit(_run_until, *call) for call in calls]
+        futures = submit_all(self._pool, _run_until, calls)
         for job, future in zip(jobs, futures, strict=True):
-            while wait([future], _TICK).not_done:
-                self.tick()
             try:
-                yield future.result()
+                yield result_of(future, self.tick)
             except BrokenProcessPool:
                 self._pool = None
                 yield JobResult.undetermined(job, "the search was killed: is there enough memory?")
