@@ -358,7 +358,7 @@ class Choices:
         times += [self._steps.transit.timeout_ms(flight) - 1 for flight in slow]
         for flight in state.flights:
             # The request with which an outage begins can still arrive, just before its timeout.
-            if flight.is_dropped and flight.since_ms == state.contenders[flight.sender].fault_ms:
+            if _began_outage(state, flight):
                 times.append(self._steps.transit.timeout_ms(flight) - 1)
         if EARNED_GRACE.is_in(self._program.rules):
             # The shortest delay excuses the least, so a longer one cannot stand for it.
@@ -388,9 +388,12 @@ def _starts_of_delays_ms(state: LockState) -> Iterator[int]:
             yield contender.fault_ms
     for flight in state.flights:
         sender = state.contenders[flight.sender]
-        began_outage = flight.is_dropped and flight.since_ms == sender.fault_ms
-        if (flight.stage is SLOW or began_outage) and not sender.holds:
+        if (flight.stage is SLOW or _began_outage(state, flight)) and not sender.holds:
             yield flight.since_ms
+
+
+def _began_outage(state: LockState, flight: Flight) -> bool:
+    return flight.is_dropped and flight.since_ms == state.contenders[flight.sender].fault_ms
 
 
 def _replacements(state: LockState) -> Iterator[Choice]:
