@@ -232,7 +232,8 @@ def test_random_models(examples):
 def compare_rows(model, states, stride=1):
     for row, (shards, mode) in zip(read(model).rows[::stride], cycle(product(SHARDS, MODES))):
         plan = (plan_of_scope if isinstance(row, Scope) else plan_of_bug)(model, row)
-        properties = tuple(prop for prop in plan.properties if prop.kind != "recoverable")
+        # These need all states in memory; tests/cli/test_spill.py covers their verdict.
+        properties = tuple(prop for prop in plan.properties if not prop.is_progress)
         limits = attrs.evolve(plan.request.limits, states=states)
         question = Question(
             plan.protocol, plan.environment, properties, "bfs", limits, plan.request.symmetry,
