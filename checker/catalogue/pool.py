@@ -18,7 +18,7 @@ from typing import Any, TypeVar
 from splitbrain.checks import fallback
 from splitbrain.errors import UsageError
 from splitbrain.host.processors import MOST_WORKERS
-from splitbrain.host.signals import deferring_interrupt
+from splitbrain.host.signals import deferring_interrupt, deferring_termination
 
 T = TypeVar("T")
 
@@ -58,7 +58,7 @@ def submit_all(
 ) -> list[Future[T]]:
     """Submit a function once for each tuple of arguments."""
     with deferring_interrupt():
-        return [pool.submit(function, *arguments) for arguments in calls]
+        return [pool.submit(_run_in_worker, function, arguments) for arguments in calls]
 
 
 def result_of(future: Future[T], tick: Callable[[], None] = lambda: None) -> T:
@@ -77,10 +77,19 @@ def _close_result_writer(pool: ProcessPoolExecutor) -> None:
         pool._result_queue._writer.close()  # type: ignore[attr-defined]
 
 
+def _run_in_worker(function: Callable[..., T], arguments: tuple[Any, ...]) -> T:
+    # If one worker dies, the executor terminates the others and waits for them. A search handles
+    # that signal, so the worker would live on.
+    with deferring_termination():
+        return function(*arguments)
+
+
 def _start_worker(stop: Connection, warning: Any) -> None:
     fallback.warning = warning
     # Ctrl-C reaches the whole process group; only the parent reports it.
     signal.signal(signal.SIGINT, signal.SIG_DFL)
+    # A forked worker inherits the handler of the calling program.
+    signal.signal(signal.SIGTERM, signal.SIG_DFL)
     threading.Thread(target=_exit_with_parent, args=(stop,), daemon=True).start()
 
 

@@ -104,6 +104,28 @@ except KeyboardInterrupt:
     print("ended")
 """
 
+IDLE_WORKER_KILLED = """\
+import multiprocessing, os, time
+from splitbrain.catalogue.pool import submit_all, worker_pool
+from splitbrain.semantics.watchdog import Watchdog
+
+def search():
+    with Watchdog() as watchdog:
+        os.write(writer, str(os.getpid()).encode())
+        while not watchdog.stop_reason():
+            time.sleep(0.01)
+
+multiprocessing.set_start_method("fork")
+reader, writer = os.pipe()
+with worker_pool(2) as pool:
+    (future,) = submit_all(pool, search, [()])
+    busy_pid = int(os.read(reader, 20))
+    busy, idle = sorted(multiprocessing.active_children(), key=lambda each: each.pid != busy_pid)
+    idle.kill()
+    error = future.exception()
+print(type(error).__name__, busy.exitcode)
+"""
+
 
 def output_of(script):
     return subprocess.check_output([sys.executable, "-c", script], text=True, timeout=HUNG)
@@ -116,3 +138,7 @@ def test_ctrl_c_at_any_moment_ends_the_pool():
 
 def test_ctrl_c_ends_the_pool_while_a_worker_sends_its_result():
     assert output_of(HALF_A_RESULT) == "ended\n"
+
+
+def test_the_death_of_an_idle_worker_ends_one_that_searches():
+    assert output_of(IDLE_WORKER_KILLED) == f"BrokenProcessPool {-signal.SIGTERM}\n"
