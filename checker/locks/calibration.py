@@ -107,7 +107,9 @@ def calibrate(
         habits = _retry_behaviour(program, nodes, seen, timing, runs_once, expires=bool(origin))
         habits = habits._replace(notice_ms=notice_ms, wind_down_ms=stop_ms)
     if origin and HIDDEN_EXPIRIES.is_in(program.rules) and not _shows_expiry(program, seen):
-        habits = habits._replace(hidden_lease_ms=lease_ms)
+        is_exact = origin != "measured"
+        exact_ms = lease_ms if is_exact else _exact_lease_ms(program, nodes, seen, lease_ms)
+        habits = habits._replace(hidden_lease_ms=exact_ms)
     return Calibration(timing, origin, never_held, habits, complaints)
 
 
@@ -267,17 +269,9 @@ def _measured_lease_ms(
     """The time for which a crashed holder excludes another contender; None if that is forever."""
     if not able:
         return None
-    holder = able[0]
-    successor = able[-1]
 
     def succession_ms(start_seconds: int, max_steps: int = MAX_TRIAL_STEPS) -> int | None:
-        trial = Trial(program, nodes)
-        trial.acquires(holder)
-        state = trial.state
-        crash_ms = state.now_ms
-        trial.abandon(holder)
-        trial.skip(1000 * start_seconds)
-        return state.now_ms - crash_ms if trial.acquires(successor, max_steps) else None
+        return _succession_ms(program, nodes, able, 1000 * start_seconds, max_steps)
 
     # Most locks of sessions never expire, which one short trial shows.
     if is_session_lock and succession_ms(MAX_LEASE_SECONDS, MAX_BISECTION_STEPS) is None:
@@ -296,3 +290,31 @@ def _measured_lease_ms(
         max_steps = MAX_BISECTION_STEPS
     earliest = bisect_left(starts, True, key=lambda at: succession_ms(at, max_steps) is not None)
     return succession_ms(earliest)
+
+
+def _exact_lease_ms(program: Program, nodes: int, seen: _Observations, measured_ms: int) -> int:
+    """A measured lease without its rounding up to the next poll or the next second."""
+    acquisition_ms = seen.solos[seen.able[-1]].state.now_ms
+
+    def finds_lock_free(start_ms: int) -> bool:
+        succession_ms = _succession_ms(program, nodes, seen.able, start_ms, MAX_BISECTION_STEPS)
+        return succession_ms is not None and succession_ms <= start_ms + acquisition_ms
+
+    # A successor that times the lease from its own first look always waits.
+    if not finds_lock_free(measured_ms):
+        return measured_ms
+    return bisect_left(range(measured_ms), True, key=finds_lock_free) + acquisition_ms
+
+
+def _succession_ms(
+    program: Program, nodes: int, able: list[int], start_ms: int, max_steps: int
+) -> int | None:
+    """The time from a holder's crash until a successor that starts `start_ms` later has the lock."""
+    holder = able[0]
+    successor = able[-1]
+    trial = Trial(program, nodes)
+    trial.acquires(holder)
+    crash_ms = trial.state.now_ms
+    trial.abandon(holder)
+    trial.skip(start_ms)
+    return trial.state.now_ms - crash_ms if trial.acquires(successor, max_steps) else None

@@ -28,6 +28,27 @@ def test_a_delay_ends_just_after_an_expiry_that_no_store_shows(fault, operation,
     assert ("exclusive" in violations(model)) == is_bug
 
 
+@pytest.mark.sampled(1)
+@pytest.mark.parametrize(("lease", "attempts"), [(10.001, 1), (10.1, 1), (10, 5)])
+@pytest.mark.parametrize(("operation", "is_bug"), [("put", True), ("renew", False)])
+def test_an_expiry_is_not_rounded_to_a_second_or_a_poll(lease, attempts, operation, is_bug):
+    def main(node):
+        db = node.db()
+        for _ in range(attempts):
+            if db.take(node.name, lease):
+                break
+            time.sleep(3)
+        else:
+            return
+        with node.holding():
+            time.sleep(9)
+        if db.get() == node.name and getattr(db, operation)(node.name, lease):
+            with node.holding():
+                time.sleep(1.8)
+
+    assert ("exclusive" in violations(program(main, late_starts=1, pauses=1))) == is_bug
+
+
 def test_a_delay_ends_just_before_an_expiry_that_no_store_shows():
     def main(node):
         db = node.db()
