@@ -27,6 +27,8 @@ def real(tmp_path_factory):
     subprocess.run([*pip, "patroni[etcd3,psycopg2-binary]==4.1.5"], check=True)
     with pytest.MonkeyPatch.context() as patch:
         patch.syspath_prepend(folder)
+        # Patroni has an import cycle, which fails if `patroni.ha` is imported first.
+        import_module("patroni.postgresql")
         yield lambda name: import_module(f"patroni.{name}")
 
 
