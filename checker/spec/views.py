@@ -47,6 +47,9 @@ def users_fields(properties: Sequence[Property]) -> list[tuple[Any, tuple[str, .
 def check_fields(properties: Sequence[Property], views: Iterable[Any]) -> None:
     """Raise ModelError if a user's `fields=` has a name that none of these views has."""
     examples = {type(view): view for view in views}.values()
+    if not examples:
+        # A property of steps sees no view if the model takes no step.
+        return
     known = {name for view in examples for name in dir(view)}
     for function, fields in users_fields(properties):
         for name in fields:

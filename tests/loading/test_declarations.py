@@ -87,6 +87,15 @@ def test_a_history_sees_every_change_of_a_view(engine, fields):
 
 
 @engines
+def test_a_model_without_a_step_may_declare_its_fields(engine):
+    prop = of_each(lambda old, new: new.term >= old.term, "process", ["term"])
+    idle = variant(
+        initial=lambda self, id: Voter(id), tick=lambda self, s: None, properties=(prop,)
+    )
+    assert check(idle(), engine=engine).verdict == "vacuous"
+
+
+@engines
 def test_a_name_that_no_view_has_is_an_error(engine):
     prop = of_each(lambda old, new: getattr(new, "vote", 0) == 0, "process", ["vote"])
     with pytest.raises(ModelError, match=r"'vote', which no view has \(did you mean \"voted\""):
