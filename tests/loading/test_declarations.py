@@ -89,9 +89,7 @@ def test_a_history_sees_every_change_of_a_view(engine, fields):
 @engines
 def test_a_model_without_a_step_may_declare_its_fields(engine):
     prop = of_each(lambda old, new: new.term >= old.term, "process", ["term"])
-    idle = variant(
-        initial=lambda self, id: Voter(id), tick=lambda self, s: None, properties=(prop,)
-    )
+    idle = variant(initial=lambda self, id: Voter(id), tick=lambda self, s: (), properties=(prop,))
     assert check(idle(), engine=engine).verdict == "vacuous"
 
 
