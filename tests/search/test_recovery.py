@@ -103,7 +103,9 @@ def expected(question: Question, prop: Property) -> Expected:
                 waiting.append(after)
         steps = moves(system, state)
         graph.add_edges_from((state, after) for after in steps)
-        spent = "restart" in prop.after and state.world.down and not state.world.budget.restarts
+        # A node that a rollout has stopped restarts without a budget.
+        crashed = state.world.down - {state.world.rollout.process("stopped")}
+        spent = "restart" in prop.after and crashed and not state.world.budget.restarts
         if spent or len(moves(free, state)) > len(steps):
             held.add(state)
     goals = {state for state in graph if met(state)}
