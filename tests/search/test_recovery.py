@@ -60,9 +60,8 @@ class Expected:
 
 def expected(question: Question, prop: Property) -> Expected:
     """The rules themselves, with neither the steps of `System.unaided` nor the engine's sweeps."""
-    system, free = (
-        System(question.protocol, question.environment, question.folds) for _ in range(2)
-    )
+    system = System.checking(question.protocol, question.environment, question.properties)
+    free = System.checking(question.protocol, question.environment, question.properties)
     # In this world no handler has a bound.
     free.model_cache.within_limit = lambda handler, local: True  # type: ignore[method-assign]
 
