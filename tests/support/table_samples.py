@@ -41,7 +41,6 @@ from splitbrain.search.symmetry import Symmetry
 from splitbrain.search.walks import Walker
 from splitbrain.semantics.system import System
 from splitbrain.spec.properties import (
-    Fold,
     Property,
     at_rest,
     folds_of,
@@ -79,11 +78,6 @@ class Question:
         return SearchRequest(
             **{name: getattr(self, name) for name in options if hasattr(self, name)}
         )
-
-    @property
-    def folds(self) -> tuple[Fold, ...]:
-        """The histories that the properties need."""
-        return folds_of(self.properties)
 
     def begin(self) -> tuple[System, Monitor, Symmetry | None]:
         """The objects from which either engine starts."""
