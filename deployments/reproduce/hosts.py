@@ -23,6 +23,7 @@ _SUBNET = "192.0.2"
 #: Counts as local for a server, but is routed between the namespaces like any other subnet.
 _LOOPBACK_SUBNET = "127.0.2"
 _LOCALNET = "/proc/sys/net/ipv4/conf/all/route_localnet"
+_ORPHAN_RETRIES = "/proc/sys/net/ipv4/tcp_orphan_retries"
 #: Covered by a private tmpfs, which the kernel frees with the sandbox.
 _ROOT = Path("/dev/shm")
 MAX_NODES = 32
@@ -130,6 +131,14 @@ class Hosts:
         _ip(
             [f"route add {self._subnet}.0/24 via {self._router} dev eth0 onlink"], self._enter(node)
         )
+
+    def limit_orphan_retries(self, node: str) -> None:
+        """Discard the undelivered data of a closed connection after seconds instead of minutes.
+
+        This lasts until a crash. It has no effect if the kernel lacks or refuses the setting.
+        """
+        with suppress(UsageError):
+            _run(*self._enter(node), "sh", "-c", f"echo 1 > {_ORPHAN_RETRIES}")
 
     def start(
         self, node: str, command: Sequence[str], env: Mapping[str, str] | None = None

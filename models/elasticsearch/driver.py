@@ -230,6 +230,11 @@ class ZenDriver(ElasticsearchServers[Elasticsearch[Node]]):
         minimum = {"discovery.zen.minimum_master_nodes": self.minimum(node)}
         return {**settings, **(minimum if self.minimum(node) > 0 else {}), **self.timeouts}
 
+    def launch(self, node: str, discovery: Mapping[str, object]) -> None:
+        # TCP would outlast the shortened timeouts, and deliver a dropped node's pings after a heal.
+        self.hosts.limit_orphan_retries(node)
+        super().launch(node, discovery)
+
     def start(self, node: str) -> None:
         if not self.model.gateway:
             self.hosts.wipe(node)

@@ -5,6 +5,7 @@ import socket
 import sys
 from functools import partial
 from pathlib import Path
+from unittest.mock import patch
 
 from splitbrain.catalogue import catalogue
 from splitbrain.loading.registry import find_installed
@@ -131,6 +132,43 @@ def one_way(emit):
     emit((hosts.address["b"], within(0.5, lambda: received("a"))))
     hosts.mute([])
     emit(until("the reply arrives", lambda: received("a"), 600))
+
+
+_SEND_AND_CLOSE = """\
+import os, socket, sys, time
+with socket.create_connection((sys.argv[1], 7000)) as connection:
+    open("connected", "w").close()
+    while not os.path.exists("partitioned"):
+        time.sleep(0.01)
+    connection.sendall(b"late")
+while len(open("/proc/net/tcp").readlines()) > 1:
+    time.sleep(0.01)
+open("discarded", "w").close()
+"""
+_LISTEN = "import signal, socket; server = socket.create_server(('', 7000)); signal.pause()"
+
+
+def orphaned(emit):
+    """Whether a connection that is closed in a partition is gone well before Linux's 100 s."""
+    hosts = Hosts(["a", "b"])
+    folder = hosts.folder("a")
+    hosts.limit_orphan_retries("a")
+    hosts.start("b", [sys.executable, "-Sc", _LISTEN])
+    until("b listens", lambda: hosts.listens("b", 7000), 600)
+    hosts.start("a", [sys.executable, "-Sc", _SEND_AND_CLOSE, hosts.address["b"]])
+    until("a connects", (folder / "connected").exists, 600)
+    hosts.block([("a", "b")])
+    (folder / "partitioned").touch()
+    return within(45, (folder / "discarded").exists)
+
+
+def without_orphan_retries(setting, emit):
+    """Whether a server starts if that setting is at a path that cannot be written."""
+    hosts = Hosts(["a"])
+    with patch("splitbrain.reproduce.hosts._ORPHAN_RETRIES", setting):
+        hosts.limit_orphan_retries("a")
+    hosts.start("a", [sys.executable, "-Sc", _LISTEN])
+    return within(600, lambda: hosts.listens("a", 7000))
 
 
 def under_cut(driver, cut, emit):

@@ -85,6 +85,19 @@ def test_a_one_way_cut_passes_a_request_and_loses_its_reply():
     assert events == [("192.0.2.13", False), True]
 
 
+@pytest.mark.extended
+def test_a_closed_connection_can_be_kept_from_outlasting_a_partition():
+    require()
+    assert run_isolated(samples.orphaned)
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize("name", ["absent", "tcp_available_congestion_control"])
+def test_a_server_starts_if_the_limit_on_retries_is_absent_or_read_only(name):
+    require()
+    assert run_isolated(partial(samples.without_orphan_retries, f"/proc/sys/net/ipv4/{name}"))
+
+
 def test_an_internal_error_reaches_the_caller():
     require()
     with pytest.raises(SplitbrainError, match="ValueError: planted"):
