@@ -219,9 +219,8 @@ class Table:
         if self.is_interrupted:
             return "The check was interrupted, and had found no violation within the claim."
         if self.base.verdict is not Verdict.HOLDS:
-            return (
-                f"No violation was found, but the base scope is not shown: {self.rows[0].reason}."
-            )
+            reason = self.rows[0].reason.removesuffix(".")
+            return f"No violation was found, but the base scope is not shown: {reason}."
         if self.unsearched:
             titles = listed([row.title for row in self.unsearched])
             return f"No violation was found, but these were not searched: {titles}. Raise --time-limit."

@@ -128,7 +128,9 @@ def test_a_refused_size_is_shown_and_does_not_fail_the_check(tmp_path):
 def test_a_vacuous_base_scope_does_not_pass(tmp_path):
     body = "@upon(Vote)\ndef count(self, s, msg, src):\n    return Outcome(s)"
     model = build_variant(tmp_path, body, SMALL.format(""))
-    assert deep_check(model, **ONLY_SIZES).verdict == "vacuous"
+    report = deep_check(model, **ONLY_SIZES)
+    assert report.verdict == "vacuous"
+    assert repr(report).endswith("Some node becomes leader.>")
 
 
 def test_an_incomplete_base_scope_does_not_pass(tmp_path, monkeypatch):
