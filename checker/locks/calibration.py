@@ -108,8 +108,8 @@ def calibrate(
         habits = habits._replace(notice_ms=notice_ms, wind_down_ms=stop_ms)
     if origin and HIDDEN_EXPIRIES.is_in(program.rules) and not _shows_expiry(program, seen):
         is_exact = origin != "measured"
-        exact_ms = lease_ms if is_exact else _exact_lease_ms(program, nodes, seen, lease_ms)
-        habits = habits._replace(hidden_lease_ms=exact_ms)
+        exact_ms = (lease_ms,) if is_exact else _exact_leases_ms(program, nodes, seen, lease_ms)
+        habits = habits._replace(hidden_leases_ms=exact_ms)
     return Calibration(timing, origin, never_held, habits, complaints)
 
 
@@ -292,18 +292,26 @@ def _measured_lease_ms(
     return succession_ms(earliest)
 
 
-def _exact_lease_ms(program: Program, nodes: int, seen: _Observations, measured_ms: int) -> int:
-    """A measured lease without its rounding up to the next poll or the next second."""
-    acquisition_ms = seen.solos[seen.able[-1]].state.now_ms
+def _exact_leases_ms(
+    program: Program, nodes: int, seen: _Observations, measured_ms: int
+) -> tuple[int, ...]:
+    """A measured lease without its rounding up to the next poll or the next second.
 
-    def finds_lock_free(start_ms: int) -> bool:
+    An expired lock may take longer to acquire than a free one. The result then has two values: until
+    the first call of the earliest successor that loses no further time, and until it has the lock.
+    """
+
+    def wait_ms(start_ms: int) -> int:
         succession_ms = _succession_ms(program, nodes, seen.able, start_ms, MAX_BISECTION_STEPS)
-        return succession_ms is not None and succession_ms <= start_ms + acquisition_ms
+        return NEVER if succession_ms is None else succession_ms - start_ms
 
-    # A successor that times the lease from its own first look always waits.
-    if not finds_lock_free(measured_ms):
-        return measured_ms
-    return bisect_left(range(measured_ms), True, key=finds_lock_free) + acquisition_ms
+    acquisition_ms = seen.solos[seen.able[-1]].state.now_ms
+    least_wait_ms = max(wait_ms(measured_ms), acquisition_ms)
+    # A successor that times the lease from its own first look always waits for as long.
+    if wait_ms(0) <= least_wait_ms:
+        return (measured_ms,)
+    start_ms = bisect_left(range(measured_ms), True, key=lambda at: wait_ms(at) <= least_wait_ms)
+    return tuple(sorted({start_ms + acquisition_ms, start_ms + least_wait_ms}))
 
 
 def _succession_ms(

@@ -53,9 +53,10 @@ class Serving:
     def _note_write(self, state: LockState, flight: Flight, before: Any) -> None:
         call = flight.call
         state.up_to_date = ()
-        if lease_ms := self._habits.hidden_lease_ms:
+        for lease_ms in self._habits.hidden_leases_ms:
             # Any write may be the one that begins or renews a lease.
-            state.hidden_expiries_ms[self._program.call_kind(call)] = state.now_ms + lease_ms
+            kind = self._program.call_kind(call)
+            state.hidden_expiries_ms[kind, lease_ms] = state.now_ms + lease_ms
         if "outages" in state.budgets and DROPPED_PACKETS.is_in(self._program.rules):
             state.contenders[flight.sender].has_written = True
         if "failovers" in state.budgets and self._program.stores[call.store].loses_writes:

@@ -62,8 +62,8 @@ class Habits(NamedTuple):
     is_session_lock: bool = False
     #: Whether there are only two contenders, so that a new process of one must stand for a third.
     lacks_third: bool = False
-    #: The lease, if the lock expires although no store shows when.
-    hidden_lease_ms: int | None = None
+    #: The possible lengths of the lease, if the lock expires although no store shows when.
+    hidden_leases_ms: tuple[int, ...] = ()
 
 
 def turn(history: History) -> int:
@@ -232,8 +232,8 @@ class LockState:
     tested_holder: int = -1
     #: The time at which a contender has started to do the work again, or 0.
     later_start_ms: int = 0
-    #: With `Habits.hidden_lease_ms`, when it ends for the latest write of each kind.
-    hidden_expiries_ms: dict[int, int] = field(factory=dict)
+    #: For the latest write of each kind and each of `Habits.hidden_leases_ms`, when that lease ends.
+    hidden_expiries_ms: dict[tuple[int, int], int] = field(factory=dict)
 
     def copy(self) -> "LockState":
         """An independent state."""
@@ -268,8 +268,9 @@ class LockState:
 
     def forget_unused(self) -> None:
         """Reset the fields that no later step reads, so that more states are equal."""
-        expiries = sorted(self.hidden_expiries_ms.items())
-        self.hidden_expiries_ms = {kind: time for kind, time in expiries if time >= self.now_ms}
+        if self.hidden_expiries_ms:
+            expiries = sorted(self.hidden_expiries_ms.items())
+            self.hidden_expiries_ms = {key: time for key, time in expiries if time >= self.now_ms}
         if not self.has_pending():
             self.fault_ms = 0
             if not self.budgets:

@@ -5,7 +5,8 @@ import time
 
 import pytest
 
-from tests.locks.support import program, violations
+from splitbrain.stores import Plain
+from tests.locks.support import Lease, program, violations
 
 LEASE = 10
 
@@ -47,6 +48,57 @@ def test_an_expiry_is_not_rounded_to_a_second_or_a_poll(lease, attempts, operati
                 time.sleep(1.8)
 
     assert ("exclusive" in violations(program(main, late_starts=1, pauses=1))) == is_bug
+
+
+class ClearedLease(Lease):
+    """An expired owner stays until a contender clears it."""
+
+    def insert(self, name):
+        return self.owner is None and self.put(name, LEASE)
+
+    def clear(self):
+        self.owner = self.get()
+
+
+def clear_and_wait(db):
+    db.clear()
+    time.sleep(3)
+
+
+def wait_and_clear(db):
+    time.sleep(3)
+    db.clear()
+
+
+def clear_between_waits(db):
+    time.sleep(1.3)
+    db.clear()
+    time.sleep(1.7)
+
+
+@pytest.mark.sampled(1, rest="release")
+@pytest.mark.parametrize("attempts", [2, 7])
+@pytest.mark.parametrize(
+    ("retry", "work"), [(clear_and_wait, 4.2), (wait_and_clear, 1.2), (clear_between_waits, 2.9)]
+)
+@pytest.mark.parametrize(("operation", "is_bug"), [("put", True), ("renew", False)])
+def test_an_expiry_is_exact_if_a_takeover_needs_a_retry(attempts, retry, work, operation, is_bug):
+    def main(node):
+        db = node.db()
+        for _ in range(attempts):
+            if db.insert(node.name):
+                break
+            retry(db)
+        else:
+            return
+        with node.holding():
+            time.sleep(9)
+        if db.get() == node.name and getattr(db, operation)(node.name, LEASE):
+            with node.holding():
+                time.sleep(work)
+
+    model = program(main, {"db": Plain(ClearedLease())}, late_starts=1, pauses=1)
+    assert ("exclusive" in violations(model, properties=["exclusive"])) == is_bug
 
 
 def test_a_delay_ends_just_before_an_expiry_that_no_store_shows():
