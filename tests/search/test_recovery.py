@@ -34,6 +34,7 @@ from splitbrain.table.encoding.packing import RowLayout
 from splitbrain.table.search import expansion, indexed, recovery
 from tests.support.strategies import FEW, NUMBERS, drawn, drawn_from, environments
 from tests.support.table_samples import Question, assert_agreement, few_values
+from tests.support.whispers import Whispering
 
 
 def goal_of(salt: int, rare: int, healed: bool, restarts: bool) -> Property:
@@ -164,7 +165,7 @@ def compare(model: Any, environment: Any, prop: Property) -> None:
     assert (verdict, found.states) == (told.verdict, told.trapped)
     if found.lasso:
         assert found.lasso.trapped == told.nearest
-        assert_lasso(System(model, environment), prop, found.lasso)
+        assert_lasso(System.checking(model, environment, (prop,)), prop, found.lasso)
 
 
 GOALS = st.builds(goal_of, NUMBERS, st.integers(2, 9), st.booleans(), st.booleans())
@@ -206,6 +207,14 @@ def test_the_rules_on_the_whole_graph(many: int) -> None:
     SEEN.clear()
     drawn_from(many, compare, drawn(), environments(), GOALS)
     assert SEEN.get("missed", 0) <= many / 50, SEEN
+
+
+def test_a_lasso_keeps_the_senders_that_a_bound_can_read():
+    model = Whispering(nodes=3, seed=5839, fuel=2, parts=3)
+    SEEN.clear()
+    compare(model, Environment(network="bag"), goal_of(1, 9, True, True))
+    # No state meets this goal, so the lasso begins in the initial state.
+    assert SEEN == {Verdict.VACUOUS: 1}
 
 
 # -- one rule at a time ------------------------------------------------------------------------------
