@@ -43,11 +43,11 @@ def durations_of(entries):
     short_cases = defaultdict(list)
     long_cases = {}
     for entry in entries:
-        if entry["outcome"] != "passed" or not entry[RELEASE_ONLY]:
+        if not entry[RELEASE_ONLY]:
             continue
         if entry["seconds"] > MAX_CASE_SECONDS:
             long_cases[entry["id"]] = entry["seconds"]
-        else:
+        elif entry["outcome"] == "passed":
             short_cases[function_of(entry["id"])].append(entry["seconds"])
     durations = {name: round(mean(seconds), 2) for name, seconds in short_cases.items()}
     for nodeid, seconds in long_cases.items():

@@ -68,6 +68,13 @@ def test_a_long_case_is_recorded_apart_and_a_skipped_one_not_at_all():
     assert durations_of(entries) == {"test_a": 2, "test_a[2]": 100}
 
 
+@pytest.mark.parametrize("outcome", ["failed", "skipped"])
+def test_a_long_case_that_did_not_pass_does_not_get_the_duration_of_short_ones(outcome):
+    short = {"id": CASES[0], "outcome": "passed", "seconds": 1, "release_only": True}
+    long = {"id": CASES[1], "outcome": outcome, "seconds": 2000, "release_only": True}
+    assert share_of(CASES[:2], "a", durations_of([short, long])) == {CASES[0]}
+
+
 def test_each_recorded_duration_belongs_to_a_test():
     durations = json.loads(DURATIONS.read_text(encoding="utf-8"))
     assert durations
