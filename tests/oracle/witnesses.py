@@ -117,7 +117,16 @@ def renamed_transition():
 
 
 def held_step():
-    return Case(type("Held", (Pings,), {"may_ping": lambda self: False}), rests)
+    class Model(Pings):
+        def may_ping(self):
+            return False
+
+        # Without any step, every verdict would be vacuous.
+        @sb.timeout(when=lambda s: s.id == N2 and not s.x)
+        def wake(self, s):
+            return Outcome(evolve(s, x=1))
+
+    return Case(Model, rests)
 
 
 def endless_timer():
