@@ -297,8 +297,8 @@ def _exact_leases_ms(
 ) -> tuple[int, ...]:
     """A measured lease without its rounding up to the next poll or the next second.
 
-    An expired lock may take longer to acquire than a free one. The result then has two values: until
-    the first call of the earliest successor that loses no further time, and until it has the lock.
+    An expired lock may take longer to acquire than a free one. The result then has several values,
+    because any call of the earliest successor that loses no further time may be the one at the expiry.
     """
 
     def wait_ms(start_ms: int) -> int:
@@ -311,13 +311,25 @@ def _exact_leases_ms(
     if wait_ms(0) <= least_wait_ms:
         return (measured_ms,)
     start_ms = bisect_left(range(measured_ms), True, key=lambda at: wait_ms(at) <= least_wait_ms)
-    return tuple(sorted({start_ms + acquisition_ms, start_ms + least_wait_ms}))
+    shortest_ms = start_ms + acquisition_ms
+    times_ms = _succession_times_ms(program, nodes, seen.able, start_ms, MAX_BISECTION_STEPS)
+    return (shortest_ms, *[time_ms for time_ms in times_ms if time_ms > shortest_ms])
 
 
 def _succession_ms(
     program: Program, nodes: int, able: list[int], start_ms: int, max_steps: int
 ) -> int | None:
     """The time from a holder's crash until a successor that starts `start_ms` later has the lock."""
+    return max(_succession_times_ms(program, nodes, able, start_ms, max_steps), default=None)
+
+
+def _succession_times_ms(
+    program: Program, nodes: int, able: list[int], start_ms: int, max_steps: int
+) -> list[int]:
+    """The times from the crash until each call of that successor, and until it has the lock.
+
+    The list is empty if it does not get the lock.
+    """
     holder = able[0]
     successor = able[-1]
     trial = Trial(program, nodes)
@@ -325,4 +337,7 @@ def _succession_ms(
     crash_ms = trial.state.now_ms
     trial.abandon(holder)
     trial.skip(start_ms)
-    return trial.state.now_ms - crash_ms if trial.acquires(successor, max_steps) else None
+    trial.call_times_ms.clear()
+    if not trial.acquires(successor, max_steps):
+        return []
+    return sorted(time_ms - crash_ms for time_ms in {*trial.call_times_ms, trial.state.now_ms})

@@ -51,6 +51,7 @@ class Trial(Listener):
         self.longest_break_ms = 0
         self._last_holder = ""
         self.first_call_ms = 0
+        self.call_times_ms: set[int] = set()
         #: The time of the last call of each kind; see `Program.call_kind`.
         self.last_calls_ms: dict[int, int] = {}
         #: The longest time after which a holder has first made a call, repeated it, or ended its work.
@@ -106,6 +107,7 @@ class Trial(Listener):
         if not self.call_count:
             self.first_call_ms = state.now_ms
         self.call_count += 1
+        self.call_times_ms.add(state.now_ms)
         kind = self._program.call_kind(call)
         self.last_calls_ms[kind] = state.now_ms
         sender = state.contenders[flight.sender]

@@ -117,6 +117,29 @@ def test_a_delay_ends_just_before_an_expiry_that_no_store_shows():
     assert "in the last second" in violations(program(main, slow_calls=1))["no_error"]
 
 
+@pytest.mark.sampled(1, rest="release")
+@pytest.mark.parametrize("retry", [clear_between_waits, clear_and_wait, wait_and_clear])
+def test_a_delay_ends_just_before_an_expiry_if_a_takeover_needs_a_retry(retry):
+    def main(node):
+        db = node.db()
+        for _ in range(2):
+            end = time.monotonic() + LEASE
+            if db.insert(node.name):
+                break
+            retry(db)
+        else:
+            return
+        with node.holding(end - time.monotonic()):
+            time.sleep(4)
+        if time.monotonic() < end - 5:
+            is_owner = db.get() == node.name
+            assert not (is_owner and end - 0.5 < time.monotonic() < end), "about to expire"
+        db.release(node.name)
+
+    model = program(main, {"db": Plain(ClearedLease())}, slow_calls=1)
+    assert "about to expire" in violations(model)["no_error"]
+
+
 def test_a_short_pause_does_not_excuse_a_long_overlap_of_two_threads():
     def main(node):
         db = node.db()
