@@ -67,11 +67,14 @@ def fill_table(
 
 def _fixed_bounds(model: LockModel, given: Collection[str]) -> dict[str, int | None]:
     fields = attrs.fields_dict(LockModel)
-    return {
+    fixed = {
         name: getattr(model, name)
         for name in _BOUNDS
         if name in given or getattr(model, name) != fields[name].default
     }
+    if "late_starts" in fixed:
+        fixed["late_starts"] = min(model.late_starts, model.nodes - 1)
+    return fixed
 
 
 def _least_bounds(model: LockModel, fault: Fault) -> dict[str, int]:

@@ -264,4 +264,6 @@ def least_late_starts(model: LockModel) -> int:
 
 def late_starts_of(model: LockModel) -> int:
     """The bound of a search. The default rises to what the program needs, but 0 stays."""
-    return max(model.late_starts, least_late_starts(model)) if model.late_starts else 0
+    # Time begins when the first contender starts, so that one is never late.
+    late_starts = min(model.late_starts, model.nodes - 1)
+    return max(late_starts, least_late_starts(model)) if late_starts else 0

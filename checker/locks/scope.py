@@ -11,6 +11,10 @@ UNEXPLORED = (
     "not explored: longer runs, other random numbers, and switches between the threads of a"
     " contender except where they wait"
 )
+CHOSEN_INSTANTS = (
+    "n1 starts on a whole second. Other starts and the ends of faults are tried only at events and"
+    " around expiries; if a waiter acts on its own timeout, add instants with --set tick_ms=N"
+)
 PAUSE_CAVEAT = (
     "a paused holder can still overlap the next one, and only fencing prevents the damage"
 )
@@ -72,6 +76,8 @@ def notes(model: LockModel) -> tuple[str, ...]:
         found.append(SESSIONS_END_WITH_MAIN)
         if model.grace is None:
             found.append(GUESSED_GRACE)
+    if habits.hidden_leases_ms:
+        found.append(CHOSEN_INSTANTS)
     if model.nodes == 2:
         found.append(NO_THIRD)
     return (*found, PAUSE_CAVEAT, DISTINCT_TOKENS, UNEXPLORED)

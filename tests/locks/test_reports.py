@@ -10,10 +10,11 @@ import pytest
 from splitbrain import check
 from splitbrain.errors import ModelError
 from splitbrain.locks.runtime import histories
+from splitbrain.locks.scope import CHOSEN_INSTANTS, scope_text
 from splitbrain.locks.subject import LockSubject
 from splitbrain.spec.harness import Harness
 from splitbrain.stores import Plain
-from tests.locks.support import program, violations
+from tests.locks.support import keep_rows, program, violations
 
 
 def after_a_call(code, file=__file__):
@@ -127,3 +128,21 @@ def test_a_trace_has_the_line_of_an_installed_lock_that_calls_a_wrapper(tmp_path
 
     with pytest.raises(AssertionError, match=r"> some_lock\.py:2\s+> some_cache\.py:1"):
         check(program(main), engine="reference").assert_holds()
+
+
+def works_once(node):
+    if node.db().take(node.name, 10):
+        with node.holding():
+            time.sleep(1)
+        node.db().release(node.name)
+
+
+def test_a_verdict_counts_only_the_contenders_that_can_start_late(monkeypatch):
+    assert "; up to 1 late start;" in scope_text(program(works_once, late_starts=2))
+    keep_rows(monkeypatch)
+    (row,) = program(works_once).check_faults(late_starts=2).rows.values()
+    assert row.bounds["late_starts"] == 1
+
+
+def test_a_lease_that_no_store_shows_gets_a_note_on_the_instants_tried():
+    assert CHOSEN_INSTANTS in check(program(works_once)).report.notes
