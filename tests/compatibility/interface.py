@@ -16,6 +16,8 @@ import splitbrain.properties
 from splitbrain.checks import catalogue, registry
 from splitbrain.cli.main import cli
 
+#: Exported by `splitbrain`, but left out of its `__all__`.
+UNLISTED = ["deep_check", "tolerates"]
 #: Documented objects outside `splitbrain.__all__` and `splitbrain.properties`.
 DOCUMENTED = {
     "splitbrain.api": "CheckReport",
@@ -25,6 +27,7 @@ DOCUMENTED = {
     "splitbrain.configuration.schema": "Schema SettingSpec derived ignored",
     "splitbrain.configuration.settings": "boolean items merge require_variables",
     "splitbrain.configuration.system": "CheckSpec Fix ModelSpec SystemSpec",
+    "splitbrain.deep.api": "Violation",
     "splitbrain.errors": "ConfigurationError ModelError SplitbrainError UsageError",
     "splitbrain.locks.fault_table": "Cell FaultTable Grade Row",
     "splitbrain.locks.runtime.node": "Node",
@@ -115,7 +118,7 @@ def _python():
     whole += [f"splitbrain.models.components.{name}" for name in ("clock", "lease", "zookeeper")]
     whole += [model.protocol.__module__ for model in registry.installed()]
     return (
-        {"splitbrain": _members("splitbrain", splitbrain.__all__)}
+        {"splitbrain": _members("splitbrain", splitbrain.__all__ + UNLISTED)}
         | {module: _members(module, names.split()) for module, names in DOCUMENTED.items()}
         | {module: _members(module) for module in whole}
     )

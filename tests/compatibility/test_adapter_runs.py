@@ -7,7 +7,10 @@ import pytest
 from tests.compatibility.frozen import archived
 
 #: Each run as a schedule (.trace), an ITF trace (.json) and an exported run (.jsonl).
-FILES = {release: archived(release, "adapter-runs.tar.xz") for release in ("8ef3e11b", "894fc0d9")}
+FILES = {
+    release: archived(release, "adapter-runs.tar.xz")
+    for release in ("8ef3e11b", "894fc0d9", "8e0d6be5")
+}
 QUICK_RUNS = ["down-without-crashes", "random-exhaustive", "random-hunt", "stale-read"]
 LONG_RUNS = [
     "goal-missed",
@@ -24,6 +27,8 @@ RUNS = [
     *(pytest.param("8ef3e11b", name, marks=pytest.mark.extended) for name in LONG_RUNS),
     ("894fc0d9", "options"),
     *(pytest.param("894fc0d9", name, marks=pytest.mark.slow) for name in FINDINGS),
+    ("8e0d6be5", "failover"),
+    ("8e0d6be5", "leader-stays-down"),
 ]
 
 

@@ -120,6 +120,8 @@ def test_only_the_corrected_module_of_zen_outdates_a_checkpoint(module, released
         ("b48d6fca", "raft", "raft"),
         ("b48d6fca", "kafka", "kafka"),
         ("b48d6fca", "refinement", "transaction_commit.py"),
+        ("8e0d6be5", "election", "elections.py:Durable"),
+        ("8e0d6be5", "raft", "raft"),
     ],
 )
 def test_a_checkpoint_since_0_4_0_resumes_without_starting_again(name, model, project, command):

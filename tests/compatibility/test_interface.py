@@ -20,6 +20,7 @@ INTERFACES = {
         "8ef3e11b",
         "894fc0d9",
         "b48d6fca",
+        "8e0d6be5",
     )
 }
 

@@ -45,7 +45,16 @@ def cases(release):
 
 COMMANDS = [
     case
-    for release in ("34e2fff", "9680424", "7604aed", "0b7b5c48", "8ef3e11b", "894fc0d9", "b48d6fca")
+    for release in (
+        "34e2fff",
+        "9680424",
+        "7604aed",
+        "0b7b5c48",
+        "8ef3e11b",
+        "894fc0d9",
+        "b48d6fca",
+        "8e0d6be5",
+    )
     for case in cases(release)
 ]
 

@@ -1,0 +1,55 @@
+"""Released deep checks keep their verdicts and files. Their scopes, counts and wording may change."""
+
+import json
+import runpy
+import shlex
+
+import pytest
+
+from tests.compatibility.frozen import recorded
+from tests.compatibility.interface import key_paths
+
+pytestmark = pytest.mark.parametrize("release", ["8e0d6be5"])
+
+
+@pytest.fixture
+def table(release):
+    """The output of `check --deep --json --json-trace`, with `--out` for both formats of traces."""
+    return recorded(release, "project/deep/table.json")
+
+
+@pytest.mark.parametrize(
+    "name", ["pass", "violation", "declared_limit", "all_properties", "invalid_argument"]
+)
+def test_a_program_that_calls_deep_check(name, project, monkeypatch):
+    monkeypatch.syspath_prepend(project)
+    program = runpy.run_path("deep_checks.py")
+    program[f"test_{name}"]()
+
+
+def test_the_traces_of_a_stored_table_replay_whole(table, project, command):
+    for finding in table["findings"]:
+        (project / "embedded.json").write_text(json.dumps(finding["trace"]), encoding="utf-8")
+        for file in (*finding["files"], "embedded.json"):
+            result = command.json("replay", file, "--model", table["model"])
+            assert result["replays"], result["reason"]
+            assert result["property"] == finding["property"]
+            assert result["steps"] == finding["trace_length"]
+
+
+def test_the_commands_of_a_stored_table_repeat_its_findings(table, project, command):
+    for finding in table["findings"]:
+        _, *arguments = shlex.split(finding["command"])
+        assert command(*arguments, "--workers", 1) == 12
+
+
+def test_a_new_table_has_the_keys_and_the_violation_of_a_stored_one(table, project, command):
+    options = ("--deep", "--workers", 1, "--json-trace", "--out", "new.trace")
+    new = command.json("check", table["model"], *options)
+    # The keys inside a trace depend on the run that the search finds.
+    promised = {key for key in key_paths(table) if not key.startswith("/findings/trace/")}
+    assert promised <= key_paths(new)
+    for key in ("deep", "verdict", "exit_code", "checked"):
+        assert new[key] == table[key]
+    assert new["findings"][0]["property"] == table["findings"][0]["property"]
+    assert command("replay", "new.trace", "--model", table["model"]) == 0
