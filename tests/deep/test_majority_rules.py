@@ -1,0 +1,37 @@
+"""In which scopes a deep check requires progress only while a majority works."""
+
+import pytest
+
+import splitbrain as sb
+from splitbrain.deep.excuses import excusing
+from splitbrain.deep.space import Scope, Space
+from splitbrain.spec.majority import SUFFIX
+from tests.support.counting import variant
+
+
+@sb.eventually()
+def advances(views):
+    """Some node leaves its first term."""
+    return any(view.term for view in views)
+
+
+@pytest.mark.parametrize(
+    ("nodes", "faults", "may_lose_majority"),
+    [
+        (3, {"crashes": 1}, False),
+        (3, {"crashes": 2}, True),
+        (3, {"partitions": 1}, False),
+        (3, {"partitions": 2}, True),
+        (4, {"partitions": 1}, True),
+        (3, {"partitions": 1, "crashes": 1}, True),
+        (3, {"partitions": 1, "pauses": 1}, True),
+    ],
+)
+def test_progress_assumes_a_majority_only_if_the_faults_can_cost_it(
+    nodes, faults, may_lose_majority
+):
+    model = variant(properties=(advances,))(nodes=nodes)
+    space = Space.around(sb.Simulation(model).plan, ["nodes"], {}, (), all_properties=False)
+    scope = Scope(rules=tuple(faults.items()))
+    (prop,) = excusing(space, scope, ["advances"]).properties
+    assert prop.name.endswith(SUFFIX) == may_lose_majority

@@ -1,0 +1,59 @@
+"""What the prefix of `check --from` contributes to the verdict on the whole run."""
+
+import pytest
+
+import splitbrain as sb
+from splitbrain.runs.continuation import check_from
+from splitbrain.search.api import Limits
+from tests.support.counting import variant
+
+
+def in_term_one(views):
+    """The node is in term 1."""
+    return views[0].term == 1
+
+
+def in_term_zero(views):
+    """The node is in term 0."""
+    return views[0].term == 0
+
+
+UNANSWERED = sb.leads_to(sb.reachable()(in_term_one))(in_term_zero)
+
+
+def continued(prop, *, from_term, **options):
+    """The result for one node whose term rises from 0 to 9."""
+    simulation = sb.Simulation(variant(properties=(prop,))(nodes=1, most=9))
+    for _ in range(from_term):
+        simulation.timeout("n1")
+    plan = simulation.plan.searched(engine="reference", **options)
+    (result,) = check_from(simulation.run, plan).results
+    return result
+
+
+def test_an_eventually_goal_that_only_the_prefix_meets_holds():
+    assert continued(sb.eventually()(in_term_one), from_term=2).verdict == "holds"
+
+
+def test_an_eventually_goal_that_no_state_meets_is_violated():
+    @sb.eventually()
+    def in_term_ten(views):
+        """The node is in term 10."""
+        return views[0].term == 10
+
+    assert continued(in_term_ten, from_term=2).verdict == "violated"
+
+
+@pytest.mark.parametrize("kind", [sb.invariant, sb.at_rest, sb.recoverable])
+def test_other_properties_can_be_violated_after_a_prefix_that_satisfies_them(kind):
+    assert continued(kind()(in_term_zero), from_term=0).verdict == "violated"
+
+
+def test_a_leads_to_violation_begins_at_its_cause_in_the_prefix():
+    result = continued(UNANSWERED, from_term=3)
+    assert (result.verdict, result.lasso.trapped) == ("violated", 1)
+
+
+def test_a_cause_in_the_prefix_is_undetermined_after_an_incomplete_search():
+    result = continued(UNANSWERED, from_term=3, limits=Limits(states=2))
+    assert (result.verdict, result.lasso) == ("undetermined", None)
