@@ -18,7 +18,7 @@ def lint(session: nox.Session) -> None:
 @nox.session
 def types(session: nox.Session) -> None:
     """Check types and the import contracts, which both need a regular install."""
-    session.install(".[test]")
+    session.install(".[test,ci]")
     session.run("mypy")
     session.run("lint-imports", "--no-cache")
 
@@ -26,8 +26,8 @@ def types(session: nox.Session) -> None:
 @nox.session
 def smoke(session: nox.Session) -> None:
     """Run the tests that cover most in a minute."""
-    session.install(".[test]")
-    session.run("pytest", "-m", "smoke", *session.posargs)
+    session.install(".[test,ci]")
+    session.run("pytest", "--tier", "ci", "-m", "smoke", *session.posargs)
 
 
 @nox.session(python=PYTHONS)

@@ -11,7 +11,6 @@ from threading import Lock
 from typing import Any
 
 import pytest
-from hypothesis import HealthCheck, settings
 
 import splitbrain.cli.audit  # noqa: F401  Its help must show the default that `patience` replaces.
 from splitbrain.checks import fallback
@@ -29,9 +28,6 @@ pytest_plugins = ["tests.tiers.plugin"]
 os.environ.pop("PYTHONDONTWRITEBYTECODE", None)
 sys.dont_write_bytecode = False
 
-settings.register_profile("untimed", deadline=None, suppress_health_check=[HealthCheck.too_slow])
-settings.load_profile("untimed")
-
 #: These need signals, limits or namespaces that Windows lacks.
 POSIX_ONLY = [
     "audit/test_limits.py",
@@ -41,6 +37,7 @@ POSIX_ONLY = [
     "reproduce",
     "table/test_checkpoints.py",
     "test_benchmarks.py",
+    "test_mutation.py",
 ]
 collect_ignore = POSIX_ONLY if sys.platform == "win32" else []
 
@@ -119,16 +116,17 @@ def patience(monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 @pytest.fixture(autouse=True)
-def brief_deep_checks(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) -> None:
+def brief_checks(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) -> None:
     """Save seconds in each check of a test's own model, unless the test asks for `full_work`."""
     if "full_work" not in request.fixturenames:
         monkeypatch.setattr("splitbrain.deep.schedule.DEEP_WORK", 150_000)
         monkeypatch.setattr("splitbrain.cli.short_look.short_look", lambda *arguments: None)
+        monkeypatch.setattr("splitbrain.implementation.key_test.LEAST_STEPS", 200)
 
 
 @pytest.fixture
 def full_work() -> None:
-    """Let a deep check, and the short look after a plain one, do what they do for a user."""
+    """Let a deep check, the short look and the test of an adapter's key do as much as for a user."""
 
 
 @pytest.fixture(autouse=True)

@@ -97,7 +97,7 @@ def test_a_missing_tool_is_a_row_that_says_so(tmp_path: Path) -> None:
     assert found.note in report.comparison([found]).rows[0][0]
 
 
-@pytest.mark.sampled(1)
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize(("enough", "runs"), [(1e-6, 1), (300, 3)])
 def test_a_long_run_is_measured_once(
     monkeypatch: pytest.MonkeyPatch, enough: float, runs: int
@@ -225,7 +225,6 @@ def test_the_probe_reports_the_speedup_of_a_second_thread() -> None:
     assert [cells[-1] for cells in report.reads(readings).rows] == ["1.00", "1.50"]
 
 
-@pytest.mark.extended
 def test_a_process_is_measured_with_its_memory(tmp_path: Path) -> None:
     ran = run([sys.executable, "-c", "print(len(bytearray(300_000_000)))"], tmp_path)
     assert (ran.code, ran.out) == (0, "300000000\n")
@@ -235,7 +234,7 @@ def test_a_process_is_measured_with_its_memory(tmp_path: Path) -> None:
     assert ran.cpu > 0 and ran.seconds > 0
 
 
-@pytest.mark.extended
+@pytest.mark.release
 def test_a_real_run_of_the_reference_explorer_and_of_spin() -> None:
     compared = [Splitbrain("reference"), Splitbrain("reference", symmetry=True)]
     size = raft(3, 2)
@@ -244,7 +243,7 @@ def test_a_real_run_of_the_reference_explorer_and_of_spin() -> None:
     assert [r.distinct for r in rows] == [2_855, 505]
 
 
-@pytest.mark.extended
+@pytest.mark.release
 @pytest.mark.skipif(not (shutil.which("spin") and shutil.which("gcc")), reason="no SPIN here")
 @pytest.mark.parametrize("size", [raft(3, 2), two_phase(3), paxos(2)])
 def test_the_promela_models_have_our_state_spaces(
@@ -256,7 +255,7 @@ def test_the_promela_models_have_our_state_spaces(
     assert {r.counts for r in rows} == {Counts(size.distinct, size.transitions)}
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.skipif(not shutil.which("cargo"), reason="cargo is not installed")
 @pytest.mark.parametrize("size", [raft(4, 2), raft(3, 4), two_phase(7)])
 def test_the_rust_models_have_our_state_spaces(size: Size) -> None:
@@ -377,7 +376,6 @@ def test_elasticsearch_has_no_twin() -> None:
     assert not floors(rows)
 
 
-@pytest.mark.extended
 def test_models_are_ranked_by_calls_per_state(monkeypatch, capsys):
     monkeypatch.setattr(model_calls, "MAX_STATES", 1000)
     model_calls.main(["kafka-controller", "paxos", "etcd-locks"])

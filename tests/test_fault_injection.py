@@ -1,7 +1,6 @@
 """Faults put in on purpose: whatever fails, a search ends in the right word, or goes on to it later.
 
-Each test has a short form, and a long one that is marked slow. Random choices follow from a seed,
-which is printed; SPLITBRAIN_SEED sets it.
+Random choices follow from `--seed`.
 """
 
 import errno
@@ -14,13 +13,13 @@ import sys
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
-from random import Random, SystemRandom
+from random import Random
 from tempfile import TemporaryDirectory
 from typing import Any
 
 import attrs
 import pytest
-from hypothesis import HealthCheck, given, settings
+from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from splitbrain import Budget, Environment
@@ -37,11 +36,8 @@ from splitbrain.table.tabulate.tables import SystemTables
 from tests.support.places import ROOT
 from tests.support.strategies import PROPERTIES, drawn, environments
 from tests.support.table_samples import ALL, Drawn, DrawnSeen, Question, told
+from tests.tiers.markers import iterations
 
-SHORT_AND_LONG = [
-    pytest.param(False, id="short", marks=pytest.mark.extended),
-    pytest.param(True, id="long", marks=pytest.mark.slow),
-]
 #: A search of a few hundred states, in which processes fall and come back.
 FALLING = Question(
     Drawn(nodes=3, seed=3, fuel=1), Environment(budget=Budget(crashes=1, restarts=1)), ALL,
@@ -54,11 +50,8 @@ SOURCES = ModelCode(Drawn)
 
 
 @pytest.fixture
-def random() -> Random:
-    """Reproducible random numbers: pytest shows the printed seed if a test fails."""
-    seed = int(os.environ.get("SPLITBRAIN_SEED") or SystemRandom().randrange(2**32))
-    print(f"SPLITBRAIN_SEED={seed}", file=sys.stderr)
-    return Random(seed)
+def random(run_seed: int) -> Random:
+    return Random(run_seed)
 
 
 def answer(question: Question, directory: Path, every: float = 1e9, **more: Any) -> dict[str, Any]:
@@ -91,9 +84,7 @@ ENDS = st.lists(st.integers(1, 400), min_size=1, max_size=3)
 
 
 @pytest.mark.release
-@settings(
-    max_examples=8, deadline=None, derandomize=True, suppress_health_check=[HealthCheck.too_slow]
-)
+@settings(max_examples=8)
 @given(drawn(), environments(), PROPERTIES, st.booleans(), ENDS)
 def test_any_search_goes_on(
     protocol: Any, environment: Any, properties: Any, symmetry: bool, ends: list[int]
@@ -102,7 +93,6 @@ def test_any_search_goes_on(
     go_on(Question(protocol, environment, properties, limits=limits, symmetry=symmetry), ends)
 
 
-@pytest.mark.extended
 def test_a_search_goes_on_where_a_component_was_out_of_reach() -> None:
     """That is written down as a local state that there is not."""
     protocol = DrawnSeen(nodes=2, seed=250, fuel=1, parts=75)
@@ -129,15 +119,14 @@ def refused(at: int) -> Iterator[list[int]]:
         yield made
 
 
-@pytest.mark.release
-@pytest.mark.parametrize("long", SHORT_AND_LONG)
-def test_any_allocation_may_be_refused(tmp_path: Path, random: Random, long: bool) -> None:
+@pytest.mark.parametrize("count", iterations(release=15, soak=150))
+def test_any_allocation_may_be_refused(tmp_path: Path, random: Random, count: int) -> None:
     """The search says so, and a later one goes on to the right end."""
     whole = answer(FALLING, tmp_path / "whole")
     with refused(0) as made:
         answer(FALLING, tmp_path / "counted")
     numbers = range(1, made[0] + 1)
-    for at in numbers if long else sorted(random.sample(numbers, 4)):
+    for at in sorted(random.sample(numbers, count)):
         directory = tmp_path / str(at)
         with refused(at):
             found = answer(FALLING, directory)
@@ -145,7 +134,7 @@ def test_any_allocation_may_be_refused(tmp_path: Path, random: Random, long: boo
         assert resumed(FALLING, directory) == whole, at
 
 
-@pytest.mark.extended
+@pytest.mark.release
 def test_memory_may_run_out_before_rows_are_repacked(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -187,7 +176,7 @@ def failing(place: Any, name: str, at: int) -> Iterator[None]:
         yield
 
 
-@pytest.mark.sampled(0, extended=1, rest="release")
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("place", "name"),
     [(checkpoint_files, "_write"), (os, "fsync"), (Path, "replace"), (Path, "open")],
@@ -240,18 +229,25 @@ def damage(random: Random, files: list[Path]) -> None:
             files[at - 1 if at == len(files) - 1 else at].unlink()
 
 
-@pytest.mark.release
-@pytest.mark.parametrize("long", SHORT_AND_LONG)
-def test_damage_is_found(kept: Path, random: Random, long: bool) -> None:
+@pytest.mark.parametrize("count", iterations(release=150, soak=2_000))
+def test_damage_is_found(kept: Path, random: Random, count: int) -> None:
     files = sorted(kept.iterdir(), key=lambda file: int(file.suffix[1:]))
     good = {file: file.read_bytes() for file in files}
-    for _ in range(5000 if long else 40):
+    for _ in range(count):
         damage(random, list(good))
         with pytest.raises(AssumptionError, match="is damaged"):
             answer(FALLING, kept, resume=True)
         for file, data in good.items():
             file.write_bytes(data)
     assert answer(FALLING, kept, resume=True)["complete"]
+
+
+def test_a_step_that_the_model_lacks_is_damage(kept, monkeypatch):
+    """The search for such a step ends with StopIteration."""
+    restore = "splitbrain.table.search.checkpoint.Checkpoint._restore"
+    monkeypatch.setattr(restore, lambda *_: next(iter(())))
+    with pytest.raises(AssumptionError, match="is damaged"):
+        answer(FALLING, kept, resume=True)
 
 
 #: Values to substitute into a file.
@@ -270,16 +266,15 @@ def mutate(random: Random, value: Any) -> None:
         value = inner
 
 
-@pytest.mark.release
-@pytest.mark.parametrize("long", SHORT_AND_LONG)
-def test_numbers_out_of_range_are_found(tmp_path: Path, random: Random, long: bool) -> None:
+@pytest.mark.parametrize("count", iterations(release=80, soak=1_000))
+def test_numbers_out_of_range_are_found(tmp_path: Path, random: Random, count: int) -> None:
     """Where somebody has made a file with the right digest: no fault, no crash and no endless search.
 
     Like any foreign file, a checkpoint may be untrue, but its numbers must refer to something."""
     answer(attrs.evolve(FALLING, limits=Limits(states=60)), tmp_path)
     good = CheckpointPolicy.part(tmp_path, 0).read_bytes()
     refusals = 0
-    for _ in range(3000 if long else 25):
+    for _ in range(count):
         CheckpointPolicy.part(tmp_path, 0).write_bytes(good)
         chain = Chain(tmp_path)
         (part,) = chain.read()
@@ -309,10 +304,9 @@ def test_numbers_out_of_range_are_found(tmp_path: Path, random: Random, long: bo
 # -- killed ----------------------------------------------------------------------------------------
 
 
-@pytest.mark.release
-@pytest.mark.parametrize("long", SHORT_AND_LONG)
+@pytest.mark.parametrize("count", iterations(release=4, soak=40))
 def test_killed_at_any_moment_it_goes_on(
-    tmp_path: Path, capsys: pytest.CaptureFixture[str], random: Random, long: bool
+    tmp_path: Path, capsys: pytest.CaptureFixture[str], random: Random, count: int
 ) -> None:
     model = [f"{ROOT}/benchmarks/models/raft_election.py:RaftElection", "--nodes", "4", "--json"]
     script = "from splitbrain.cli.main import main; main()"
@@ -324,7 +318,7 @@ def test_killed_at_any_moment_it_goes_on(
 
     run(["check", *model, "--engine", "table"])
     whole = outcome()
-    for number in range(40 if long else 2):
+    for number in range(count):
         directory = tmp_path / str(number)
         for _ in range(2):
             how = "--resume" if CheckpointPolicy.part(directory, 0).exists() else "--checkpoint"
@@ -386,14 +380,13 @@ def scrambled(random: Random, text: str) -> str:
     return "".join(words)
 
 
-@pytest.mark.release
-@pytest.mark.parametrize("long", SHORT_AND_LONG)
+@pytest.mark.parametrize("count", iterations(release=12, soak=100))
 def test_any_trace_is_replayed_or_refused(
-    tmp_path: Path, capsys: pytest.CaptureFixture[str], random: Random, long: bool
+    tmp_path: Path, capsys: pytest.CaptureFixture[str], random: Random, count: int
 ) -> None:
     files = sorted(ROOT.glob("models/**/counterexamples/*.trace"))
     schedule, whole = tmp_path / "x.trace", tmp_path / "x.json"
-    for _ in range(1000 if long else 8):
+    for _ in range(count):
         text = random.choice(files).read_text(encoding="utf-8")
         schedule.write_text(text, encoding="utf-8")
         told_well(capsys, "replay", str(schedule), "--out", str(whole))
@@ -443,7 +436,7 @@ def places_in(value):
         yield from places_in(value[key])
 
 
-@pytest.mark.release
+@pytest.mark.release(cases=5)
 @pytest.mark.parametrize("odd", ODD, ids=ascii)
 def test_each_member_of_an_itf_trace_may_be_odd(itf_file, capsys, odd):
     trace = json.loads(itf_file.read_bytes())
@@ -455,14 +448,14 @@ def test_each_member_of_an_itf_trace_may_be_odd(itf_file, capsys, odd):
         container[key] = original
 
 
-@pytest.mark.parametrize("long", SHORT_AND_LONG)
+@pytest.mark.parametrize("count", iterations(12, release=40, soak=400))
 def test_any_file_of_any_system_is_read_or_refused(
-    tmp_path: Path, capsys: pytest.CaptureFixture[str], random: Random, long: bool
+    tmp_path: Path, capsys: pytest.CaptureFixture[str], random: Random, count: int
 ) -> None:
     """The small files of all systems, each with a few words out of place."""
     files = sorted((ROOT / "tests/systems").glob("*/*/**/*.*"))
     files = [file for file in files if file.is_file() and file.suffix not in (".py", ".pyc")]
-    for _ in range(400 if long else 12):
+    for _ in range(count):
         sample = random.choice(files)
         text = sample.read_text(encoding="utf-8")
         for _ in range(random.randint(1, 3)):
@@ -472,12 +465,11 @@ def test_any_file_of_any_system_is_read_or_refused(
         told_well(capsys, "audit", file, "--time-limit", "0", "--jobs", "1")
 
 
-@pytest.mark.release
-@pytest.mark.parametrize("long", SHORT_AND_LONG)
+@pytest.mark.parametrize("count", iterations(release=20, soak=250))
 def test_any_configuration_is_read_or_refused(
-    tmp_path: Path, capsys: pytest.CaptureFixture[str], random: Random, long: bool
+    tmp_path: Path, capsys: pytest.CaptureFixture[str], random: Random, count: int
 ) -> None:
-    for _ in range(500 if long else 10):
+    for _ in range(count):
         found: dict[str, Any] = json.loads(json.dumps(SETTINGS))
         mutate(random, found)
         # JSON is YAML.

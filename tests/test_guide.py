@@ -23,7 +23,7 @@ def blocks(language: str, page: str = GUIDE) -> list[str]:
     return re.findall(rf"^```{language}\n(.*?)^```$", page, re.M | re.S)
 
 
-@pytest.mark.extended
+@pytest.mark.release
 def test_the_examples_in_python_run(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(ROOT)
     names: dict[str, Any] = {}
@@ -49,12 +49,11 @@ def fixed_election() -> dict[str, Any]:
     return names
 
 
-@pytest.mark.extended
+@pytest.mark.release
 def test_the_fix_of_the_tutorial_works() -> None:
     fixed_election()["test_one_leader"]()
 
 
-@pytest.mark.extended
 def test_the_examples_of_properties_apply_to_the_tutorial() -> None:
     names = fixed_election()
     page = (ROOT / "docs/authors/properties.md").read_text(encoding="utf-8")
@@ -66,7 +65,6 @@ def test_the_examples_of_properties_apply_to_the_tutorial() -> None:
     assert report.verdicts == expected
 
 
-@pytest.mark.extended
 def test_the_catalogue_can_be_blessed(
     capsys: pytest.CaptureFixture[str], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

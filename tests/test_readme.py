@@ -29,7 +29,7 @@ EXAMPLE = re.compile(r"(?m)^# (holds|violated|undetermined): .*\n(splitbrain che
 EXAMPLES = [found for page in PAGES for found in EXAMPLE.findall(page.read_text(encoding="utf-8"))]
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize(("verdict", "line"), EXAMPLES)
 def test_an_example_has_the_verdict_in_its_comment(
     verdict: str,
@@ -52,7 +52,7 @@ def test_an_example_has_the_verdict_in_its_comment(
     assert all(Path(file).exists() for file in re.findall(r"--out (\S+)", line))
 
 
-@pytest.mark.extended
+@pytest.mark.ci
 def test_a_durable_vote_fixes_the_example_with_two_leaders(command, tmp_path):
     model = (ROOT / "examples/two_leaders.py").read_text(encoding="utf-8")
     fixed = model.replace("voted: bool = False", "voted: bool = durable(False)")
@@ -66,6 +66,7 @@ def test_the_catalogue_is_as_large_as_the_readme_says():
     assert len(kinds) > failures and kinds.count("reported-bug") > reported
 
 
+@pytest.mark.ci
 def test_generated_pages_match_the_models() -> None:
     made = runpy.run_path(str(ROOT / "docs" / "make_pages.py"))["made"]
     pages = {page: page.read_text(encoding="utf-8") for page in PAGES}
@@ -74,7 +75,7 @@ def test_generated_pages_match_the_models() -> None:
         assert made(text) == text, f"{page.name}: run python docs/make_pages.py"
 
 
-@pytest.mark.slow
+@pytest.mark.release(soak=["comparison.md"])
 @pytest.mark.parametrize("page", PAGES, ids=lambda page: page.name)
 def test_pages_match_the_output_of_their_commands(page, full_work):
     text = page.read_text(encoding="utf-8")
@@ -111,7 +112,7 @@ def test_the_readme_names_every_system():
     assert [system.title for system in SYSTEMS if system.title not in README] == []
 
 
-@pytest.mark.extended
+@pytest.mark.ci
 def test_four_lines_find_a_bug(
     capsys: pytest.CaptureFixture[str], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -157,7 +158,7 @@ def test_ci_runs_the_test_command_of_the_readme() -> None:
     assert f"\n{command}\n" in ci
 
 
-@pytest.mark.extended
+@pytest.mark.ci(readme=1)
 @pytest.mark.parametrize(
     ("name", "arguments"),
     [

@@ -32,7 +32,6 @@ def test_an_edit_that_does_not_fit_is_an_error(tmp_path, text):
         Edit("a.go", "func f", "x", "").apply(tmp_path, "on")
 
 
-@pytest.mark.extended
 def test_a_finding_is_judged_by_its_replay(monkeypatch):
     plan, _ = plan_of(ROW, 3)
     control, _ = plan_of(ROW, 3, control=True)

@@ -54,7 +54,7 @@ main()
 
 @pytest.mark.skipif(
     (sys.platform, platform.machine()) != ("linux", "x86_64"),
-    reason="psutil and LLVM are needed elsewhere",
+    reason="not on this machine: psutil and LLVM are needed elsewhere",
 )
 @pytest.mark.parametrize("engine", ["reference", "table", "auto"])
 def test_a_search_that_holds_loads_only_necessary_modules(tmp_path: Path, engine: str) -> None:
@@ -81,12 +81,13 @@ def test_help_imports_no_command_and_gives_their_summaries(command: Command) -> 
     assert command("--help") == 0 and command.out == done.stdout
 
 
-@pytest.mark.extended
 def test_an_installed_model_is_found_without_importlib_metadata() -> None:
     assert "importlib.metadata" not in loaded("check", "two-phase-commit", "--nodes", "2", "--json")
 
 
-@pytest.mark.skipif(sys.platform != "linux", reason="threads are counted by files of Linux")
+@pytest.mark.skipif(
+    sys.platform != "linux", reason="not on this machine: threads are counted by files of Linux"
+)
 def test_one_worker_is_the_only_thread(tmp_path: Path) -> None:
     command = [sys.executable, "-c", COUNTED, "check", write_model(tmp_path)]
     command += ["--engine", "table", "--workers", "1", "--json"]

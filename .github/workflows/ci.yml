@@ -16,7 +16,7 @@ jobs:
   # All that must pass before a change lands, as on anybody's own machine.
   complete:
     runs-on: ubuntu-latest
-    timeout-minutes: 60
+    timeout-minutes: 30
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-python@v5
@@ -38,6 +38,6 @@ jobs:
       - uses: actions/setup-python@v5
         with:
           python-version: ${{ matrix.python }}
-      - run: python -m pip install ".[test]"
-      - run: python -m pytest -m smoke
-      - run: python -m pytest -m slow tests/host/test_acceptance.py
+      - run: python -m pip install ".[test,ci]"
+      - run: python -m pytest --tier ci -m smoke
+      - run: python -m pytest --tier release tests/host/test_acceptance.py

@@ -35,7 +35,7 @@ def here(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_healthy_clusters_take_a_line_each_and_share_their_assumptions(command):
     write(Path(), {f"{name}/zk.yaml": ZOOKEEPER % (name, 3) for name in "abc"})
     assert command("audit", "--jobs", 1) == 0
@@ -82,7 +82,7 @@ def test_values_without_a_probe_contradict_the_assumed_gate():
     assert row.checks[0].values["gate"] == "started"
 
 
-@pytest.mark.extended
+@pytest.mark.release
 def test_a_cluster_that_is_undetermined_for_one_reason_takes_one_line(command):
     write(Path(), {"application.properties": FIRST + SECOND})
     assert command("audit", "--jobs", 1) == 20

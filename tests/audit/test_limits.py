@@ -16,7 +16,9 @@ from splitbrain.audit.checking import prepare_all
 from splitbrain.configuration.limits import RULE, ReadLimits
 from tests.support.systems import inventory, write
 
-pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="the limits need Linux")
+pytestmark = pytest.mark.skipif(
+    sys.platform != "linux", reason="not on this machine: the limits need Linux"
+)
 
 NEVER = 1e6
 GOOD = {"good/elasticsearch.yml": "discovery.zen.minimum_master_nodes: 2\n"}
@@ -82,7 +84,6 @@ def test_a_cluster_is_stopped_while_its_checks_are_prepared(monkeypatch):
     assert [problem.rule for problem in prepared.problems] == [RULE]
 
 
-@pytest.mark.extended
 def test_the_timer_ends_a_pattern_that_backtracks_without_end():
     site = f"""
     - hosts: all

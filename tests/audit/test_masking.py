@@ -52,7 +52,6 @@ LIST = ("audit", "compose.yml", "--list", "--verbose")
 CHECK = ("check", "elasticsearch", "--config", "compose.yml", "--workers", 1)
 
 
-@pytest.mark.sampled(1)
 @pytest.mark.parametrize(
     ("name", "value"),
     [
@@ -70,7 +69,7 @@ def test_an_invalid_value_from_the_environment_is_masked(name, value, command, m
     assert "***" in text and not re.search("(?i)zebra|quokka", text)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("source", ["environment", "file"])
 def test_names_in_reports_diagrams_and_file_names_are_masked(source, command, monkeypatch):
     if source == "file":

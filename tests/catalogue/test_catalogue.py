@@ -112,11 +112,11 @@ def test_rewriting_keeps_everything_else(ring: Model) -> None:
     assert rewrite(catalogue, {}) == CATALOGUE
 
 
-@pytest.mark.sampled(4, extended=12, rest="release")
+@pytest.mark.release(ci=16)
 @pytest.mark.parametrize("model", installed(), ids=lambda model: str(model.name))
 def test_the_rows_of_every_installed_model_can_be_run(model: Model) -> None:
     if model.catalogue is None:
-        pytest.skip("has no catalogue yet")
+        pytest.skip("not applicable: the model has no catalogue")
     catalogue = read(model)
     assert catalogue.scopes and catalogue.bugs
     for scope in catalogue.scopes:

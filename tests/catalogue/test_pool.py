@@ -25,8 +25,7 @@ if __name__ == "__main__":
 """
 
 
-@pytest.mark.sampled(1)
-@pytest.mark.parametrize("method", ["fork", pytest.param("forkserver", marks=pytest.mark.slow)])
+@pytest.mark.parametrize("method", ["fork", pytest.param("forkserver", marks=pytest.mark.release)])
 @pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGKILL, signal.SIGINT])
 def test_workers_exit_with_their_parent(number, method, tmp_path):
     (tmp_path / "parent.py").write_text(PARENT)
@@ -131,7 +130,7 @@ def output_of(script):
     return subprocess.check_output([sys.executable, "-c", script], text=True, timeout=HUNG)
 
 
-@pytest.mark.extended
+@pytest.mark.release
 def test_ctrl_c_at_any_moment_ends_the_pool():
     assert int(output_of(INTERRUPTED_EVERYWHERE)) > 20
 

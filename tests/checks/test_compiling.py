@@ -109,7 +109,6 @@ def test_a_first_table_compiles_while_its_files_are_read(monkeypatch, command):
     assert compilation.is_done.call_count == 1 and len(events) == 1
 
 
-@pytest.mark.extended
 @pytest.mark.parametrize("name", ["dfs.push", "dfs.descend", "canonical.write_canonical_form"])
 def test_drafts_with_large_stack_frames_need_no_runtime_on_windows(name):
     llvm.initialize_all_targets()
@@ -129,10 +128,8 @@ def test_the_time_on_drafts_adds_up_if_it_can_be_stored(monkeypatch, tmp_path):
     assert cache.earlier_seconds_on_drafts.__wrapped__() == 3.5
 
 
-@pytest.mark.parametrize(
-    "optimises",
-    [pytest.param(False, marks=pytest.mark.release), pytest.param(True, marks=pytest.mark.slow)],
-)
+@pytest.mark.release
+@pytest.mark.parametrize("optimises", [False, True])
 def test_real_drafts_give_the_published_counts(tmp_path, monkeypatch, optimises):
     (tmp_path / "sitecustomize.py").write_text(FRESH.format(0.1 if optimises else 3600))
     monkeypatch.setenv("PYTHONPATH", str(tmp_path), prepend=os.pathsep)

@@ -361,7 +361,7 @@ def test_a_mapping_is_read_as_the_property_expects(command, write, owns, is_earl
     assert ("reads View.jobs as a set of pairs" in command.err) == is_earlier_form
 
 
-@pytest.mark.extended
+@pytest.mark.ci
 def test_an_iteration_that_changed_its_meaning_gets_a_warning(command, write):
     prop = "@invariant\ndef few(views):\n    return len(set(views[0].jobs)) < 2"
     assert command("check", write(prop, "properties = [few]", WORKER)) == 0

@@ -116,7 +116,6 @@ def test_symmetry_is_suggested_for_the_nodes_that_are_alike(model, groups):
     assert text.partition("def symmetric(self): return ")[2] == groups
 
 
-@pytest.mark.sampled(1)
 @pytest.mark.parametrize(
     "options",
     [["--engine=reference"], ["--engine=table"], ["--engine=table", "--search=dfs"]],
@@ -338,7 +337,7 @@ def test_an_incomplete_search_names_nothing():
     assert inactivity(report) == ([], [], [])
 
 
-@pytest.mark.slow
+@pytest.mark.release(cases=12)
 @pytest.mark.parametrize("name", [model.name for model in installed()])
 def test_shipped_models_get_no_remark(name):
     plan = choose(name, (), None, (), (), all_properties=False).plan

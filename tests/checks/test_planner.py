@@ -12,7 +12,6 @@ from tests.support.places import ROOT
 SERVER = ROOT / "examples/implementations/server.py"
 
 
-@pytest.mark.sampled(1)
 @pytest.mark.parametrize(
     ("options", "reduction", "reason"),
     [

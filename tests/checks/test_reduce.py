@@ -93,7 +93,7 @@ def test_a_pass_that_is_never_confirmed_does_not_hold(engine, monkeypatch):
     assert report.reductions == [] and report.distinct == check(model).distinct
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("model", "nodes", "why"),
     [("multi-paxos", 3, "few nodes"), ("kraft", 4, "few deferred steps"), ("raft", 5, None)],
@@ -116,7 +116,6 @@ def test_a_long_search_gets_the_hint_once(capsys, monkeypatch):
     assert capsys.readouterr().err == "add --reduce\n"
 
 
-@pytest.mark.sampled(1)
 @pytest.mark.parametrize(("args", "hinted"), [(["paxos"], True), (["paxos", "--reduce"], False)])
 def test_the_hint_is_given_where_it_helps(command, monkeypatch, args, hinted):
     monkeypatch.setattr(progress, "HINT", 0)
@@ -124,7 +123,6 @@ def test_the_hint_is_given_where_it_helps(command, monkeypatch, args, hinted):
     assert ("add --reduce (symmetry, dead-messages" in command.err) == hinted
 
 
-@pytest.mark.extended
 def test_a_sweep_reduces_its_large_points(command, monkeypatch):
     monkeypatch.setattr(sweep, "STATES_BEFORE_REDUCTIONS", 5_000)
     assert command("sweep", "paxos", "--over", "ballots=1..2", "--json") == 0
@@ -200,10 +198,11 @@ def reduced(plan):
         yield check_plan(plan.searched(reduce=named_reductions(EVERYTHING[1:]), symmetry=False))
 
 
+@pytest.mark.release(ci=2, cases=30)
 @pytest.mark.parametrize(
     ("found", "row"),
     [
-        pytest.param(c, row, id=name, marks=() if name in SAMPLE else pytest.mark.slow)
+        pytest.param(c, row, id=name, marks=() if name in SAMPLE else pytest.mark.release)
         for c, row in ROWS
         for name in [c.full_name(row)]
         if not row.reduce
@@ -221,7 +220,7 @@ def test_a_catalogue_row_keeps_its_verdicts(found, row):
                 assert rerun(schedule, broken.plan.model).outcome.ok
     for report in reduced(plan):
         if report.exploration.stopped and report.exploration.stopped.kind == "states":
-            pytest.skip("too large")
+            pytest.skip("not applicable: the row is too large")
         assert report.verdict == verdict
 
 

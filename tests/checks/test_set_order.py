@@ -86,13 +86,13 @@ def first_is_fast(*values):
     return [
         values[0],
         *(
-            pytest.param(*(v if type(v) is tuple else (v,)), marks=pytest.mark.slow)
+            pytest.param(*(v if type(v) is tuple else (v,)), marks=pytest.mark.release)
             for v in values[1:]
         ),
     ]
 
 
-@pytest.mark.sampled(1, rest="release")
+@pytest.mark.release(ci=1, cases=10)
 @pytest.mark.parametrize("source", [True, False])
 @pytest.mark.parametrize(
     "expression",
@@ -114,7 +114,6 @@ def test_a_dependence_on_set_order_is_an_error(choosing, expression, source):
         check(choosing(expression, source=source), engine="table" if source else "reference")
 
 
-@pytest.mark.extended
 @pytest.mark.parametrize(
     "expression",
     first_is_fast(
@@ -221,7 +220,7 @@ def test_each_node_comes_first_in_some_order(nodes):
     assert {Order(number)([*members])[0] for number in range(ORDER_COUNT)} == {*members}
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_set_order_is_checked_in_a_function_that_pytest_has_rewritten():
     def tick(self, s):
         assert s.term < 2
@@ -231,7 +230,7 @@ def test_set_order_is_checked_in_a_function_that_pytest_has_rewritten():
         check(variant(tick=tick, ready=lambda self, s: not s.term)())
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @engines
 def test_a_property_may_not_depend_on_it(engine):
     @invariant()
@@ -244,7 +243,6 @@ def test_a_property_may_not_depend_on_it(engine):
         check(variant(properties=(arbitrary,))(), engine=engine)
 
 
-@pytest.mark.extended
 @pytest.mark.parametrize(
     ("constants", "expression"),
     first_is_fast(
@@ -271,12 +269,12 @@ def test_a_constant_built_from_a_set_may_not_decide(
         check(choosing(expression, constants))
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_constant_built_from_a_set_is_fine_otherwise(choosing):
     check(choosing("max(PEERS)", "PEERS = []\nfor p in ALL: PEERS.append(p)")).assert_holds()
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_module_that_was_changed_after_its_import_gets_a_warning(choosing, capsys):
     model = choosing("CHOICE", "CHOICE = Id('n', 1)")
     sys.modules["choosing"].CHOICE = Id("n", 2)
@@ -290,7 +288,7 @@ def test_a_model_that_cannot_be_copied_gets_a_warning(choosing, capsys):
     assert "cannot be sent to a new process" in capsys.readouterr().err
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_the_main_script_is_copied_and_not_run_again(tmp_path):
     script = CHOOSING.format("cached(frozenset(peers))", "open('runs', 'a').write('x')")
     (tmp_path / "choosing.py").write_text(f"{script}\ncheck(Model())")
@@ -309,7 +307,7 @@ def test_the_seeds_put_any_two_nodes_in_both_orders():
     assert {len(set(pair)) for pair in zip(*map(bytes.split, orders), strict=True)} == {2}
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("model", entry_points(group="splitbrain.models"), ids=lambda m: m.name)
 def test_no_shipped_model_depends_on_set_order(model, monkeypatch, capsys):
     monkeypatch.setattr(confirm, "is_shipped_check", lambda *_: False)

@@ -19,6 +19,7 @@ from splitbrain.search.api import Limits
 from splitbrain.search.monitor import Monitor
 from splitbrain.search.request import REDUCTIONS, SearchRequest
 from tests.oracle.quorum_models import QuorumModel, shown
+from tests.tiers.markers import iterations
 
 N1, N2 = sb.ids("n", 2)
 
@@ -188,7 +189,7 @@ def quiescent_views(case, reduce):
     return seen if report.exploration.complete else None
 
 
-@pytest.mark.parametrize("models", [1, pytest.param(60, marks=pytest.mark.slow)])
+@pytest.mark.parametrize("models", iterations(1, release=6, soak=60))
 def test_random_protocols_have_the_same_quiescent_states(models):
     plain = ((case, quiescent_views(case, frozenset())) for case in map(QuorumModel, count()))
     for case, expected in islice((pair for pair in plain if pair[1]), models):

@@ -47,7 +47,6 @@ def test_a_line_for_each_cluster_and_the_worst_on_top(command: Command, folder: 
     assert rest[-1] == "3 files, 2 clusters: 1 violated, 1 holds"
 
 
-@pytest.mark.extended
 def test_clusters_with_one_settings_file_are_told_apart(command: Command, folder: Path) -> None:
     mount = "../b/large.yml:/usr/share/elasticsearch/config/elasticsearch.yml"
     service = {"image": "elasticsearch:6.8.23", "volumes": [mount]}
@@ -60,7 +59,7 @@ def test_clusters_with_one_settings_file_are_told_apart(command: Command, folder
     assert rows == ["(defined in x/compose.yml)", "(defined in y/compose.yml)"]
 
 
-@pytest.mark.extended
+@pytest.mark.release
 def test_all_formats_and_a_picture_are_written_and_not_audited_themselves(
     command: Command, folder: Path
 ) -> None:
@@ -119,7 +118,6 @@ def test_a_path_that_is_missing_or_has_no_cluster(command: Command, folder: Path
     assert "no cluster was found in 0 files" in command.out
 
 
-@pytest.mark.extended
 def test_the_hook_fails_a_commit_that_can_have_two_masters(command: Command, folder: Path) -> None:
     (hook,) = yaml.safe_load((ROOT / ".pre-commit-hooks.yaml").read_text())
     name, *words = [*shlex.split(hook["entry"]), *hook["args"]]

@@ -63,14 +63,12 @@ def test_a_release_needs_its_system(command):
     assert command("bugs", "3.5.2") == 2 and "its system" in command.err
 
 
-@pytest.mark.extended
 def test_the_rows_on_the_page_for_outages_exist(command):
     page = (ROOT / "docs/operators/broken-cluster.md").read_text(encoding="utf-8")
     cited = {*re.findall(r"`([a-z\d-]+/[a-z\d-]+)`", page)}
     assert len(cited) > 25 and cited <= names(command)
 
 
-@pytest.mark.sampled(1)
 @pytest.mark.parametrize("guide", installed_guides(), ids=lambda guide: guide.name)
 def test_every_message_in_a_log_line_finds_its_rows_and_rules(guide):
     known = catalogues(None)

@@ -86,7 +86,6 @@ def test_the_first_violation_ends_a_search(command: Command) -> None:
     assert command(*TWO_LEADERS) == 12 and "--continue searches" in command.out
 
 
-@pytest.mark.extended
 def test_continue_goes_on_after_a_violation(command: Command, tmp_path: Path) -> None:
     """Also where that is asked for only later."""
     found = command.json(*TWO_LEADERS, "--continue")
@@ -401,7 +400,7 @@ def test_another_search_has_no_walks_to_tell_of(command: Command, ring: str) -> 
     assert [found[key] for key in told] == [None] * 4
 
 
-@pytest.mark.sampled(0, rest="release")
+@pytest.mark.release
 @pytest.mark.parametrize("broken", ["false", "true"])
 def test_the_same_walks_whichever_engine_runs(command: Command, broken: str) -> None:
     """The trace and all that is told, but for the time and the engine's name."""
@@ -423,7 +422,6 @@ def test_the_same_walks_whichever_engine_runs(command: Command, broken: str) -> 
     assert found[0]["verdict"] == ("violated" if broken == "true" else "undetermined")
 
 
-@pytest.mark.extended
 def test_phases_are_told_of(
     command: Command, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -491,7 +489,7 @@ def test_the_safe_example_is_read_where_it_stands(command: Command) -> None:
     assert found["settings"]["nodes"] == {"value": 2, "from": "--nodes"}
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_the_safe_example_holds(command: Command) -> None:
     config = "examples/elasticsearch-safe.yml"
     assert command("check", "elasticsearch", "--config", config) == 0

@@ -11,7 +11,6 @@ from tests.support.cli_samples import Command, write_model
 # -- usage: exit 2 ---------------------------------------------------------------------------------
 
 
-@pytest.mark.sampled(8)
 @pytest.mark.parametrize(
     ("args", "message"),
     [

@@ -23,7 +23,7 @@ def starter(command, tmp_path, monkeypatch):
     sys.modules.pop("starter", None)
 
 
-@pytest.mark.extended
+@pytest.mark.release
 def test_the_verdict_is_followed_by_the_table_the_fix_and_a_short_trace(command, monkeypatch):
     monkeypatch.chdir(ROOT)
     monkeypatch.setenv("COLUMNS", "80")
@@ -38,7 +38,6 @@ def test_the_verdict_is_followed_by_the_table_the_fix_and_a_short_trace(command,
     assert command.out.count("a rollout waits") == 1
 
 
-@pytest.mark.extended
 def test_the_first_report_of_the_readme_has_at_most_40_lines(command, monkeypatch, tmp_path):
     (tmp_path / "examples").symlink_to(ROOT / "examples")
     monkeypatch.chdir(tmp_path)
@@ -61,7 +60,6 @@ def test_a_drawn_run_is_abridged_only_if_it_is_long(command, monkeypatch, tmp_pa
     assert "one_leader is violated after step 8" in command.out
 
 
-@pytest.mark.sampled(1)
 @pytest.mark.parametrize("options", [("run.svg", "--verbose"), ("run.trace",), ("folder.svg",)])
 def test_every_step_is_printed_on_request_or_without_a_diagram(
     options, command, monkeypatch, tmp_path
@@ -81,7 +79,6 @@ def test_show_cuts_no_name(columns, command, monkeypatch):
     assert all(row["name"] in command.out for row in facts["bugs"] + facts["properties"])
 
 
-@pytest.mark.extended
 def test_the_test_of_the_starter_needs_the_durable_vote(starter):
     starter.write_text(starter.read_text().replace("durable(None)", "None"))
     with pytest.raises(AssertionError, match="one_leader"):

@@ -18,7 +18,6 @@ def regress(command: Command, blessed: str, *options: str) -> int:
 # -- regress ---------------------------------------------------------------------------------------
 
 
-@pytest.mark.sampled(1)
 @pytest.mark.parametrize("jobs", ["1", "2"])
 def test_rows_as_expected_end_with_0(command: Command, blessed: str, jobs: str) -> None:
     assert command("regress", "--model", blessed, "--jobs", jobs) == 0
@@ -30,7 +29,6 @@ def test_rows_as_expected_end_with_0(command: Command, blessed: str, jobs: str) 
     assert last.startswith("2 as expected, ")
 
 
-@pytest.mark.sampled(2)
 @pytest.mark.parametrize(
     ("changes", "problems"),
     [
@@ -219,7 +217,6 @@ def test_bless_adds_numbers_that_are_not_there_yet(
     assert text.startswith("# The catalogue of the ring.\n")
 
 
-@pytest.mark.sampled(1)
 @pytest.mark.parametrize("what", ["missing", "garbage", "stale"])
 def test_bless_writes_the_trace_anew(
     command: Command, blessed: str, tmp_path: Path, what: str

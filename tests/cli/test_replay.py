@@ -249,7 +249,9 @@ def test_half_a_character_is_told(command: Command, stored: Path, where: str) ->
     assert "contains a lone surrogate" in command.err
 
 
-@pytest.mark.skipif(not Path("/dev/zero").exists(), reason="there is no endless device")
+@pytest.mark.skipif(
+    not Path("/dev/zero").exists(), reason="not on this machine: there is no endless device"
+)
 def test_a_file_without_an_end_is_not_read_to_it(command: Command) -> None:
     assert command("replay", "/dev/zero") == 2
     assert "/dev/zero: larger than 32 MB, the limit for a trace" in command.err

@@ -101,7 +101,7 @@ def file(tmp_path):
     return tmp_path / "scoped.py"
 
 
-@pytest.mark.sampled(3, extended=5, rest="release")
+@pytest.mark.release(ci=8)
 @pytest.mark.parametrize(
     "name", [f.name for c in (Budget, Environment) for f in attrs.fields(c) if f.name != "budget"]
 )

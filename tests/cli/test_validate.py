@@ -51,13 +51,12 @@ def test_the_log_of_real_etcd_servers_is_accepted(command, tmp_path):
     VALIDATOR.validate(found)
 
 
-@pytest.mark.extended
 def test_the_run_replays_on_the_model(command, tmp_path):
     assert command("validate", "raft", *FILES, *SCOPE, "--out", tmp_path / "run.trace") == 0
     assert command("replay", tmp_path / "run.trace") == 0
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.skipif(not shutil.which("etcd"), reason="needs etcd")
 def test_a_new_recording_is_accepted(command, tmp_path):
     subprocess.run([sys.executable, LOGS / "record_etcd.py", tmp_path, "5"], check=True)
@@ -96,7 +95,7 @@ def without_time(events):
     return [{key: event[key] for key in ("node", "state")} for event in events]
 
 
-@pytest.mark.sampled(1, extended=1, rest="release")
+@pytest.mark.release(ci=2)
 @pytest.mark.parametrize("merged", [True, False], ids=["one file", "a file per node"])
 @pytest.mark.parametrize("name", CORRUPTIONS)
 def test_a_corruption_is_rejected_at_its_line(command, tmp_path, name, merged):
@@ -141,14 +140,13 @@ def test_a_node_without_lines_is_unobserved(validate, command):
     assert "n2 RequestVote ← n1 (term 1, last_index 0, last_term 0)  [unobserved]" in command.out
 
 
-@pytest.mark.extended
 def test_gaps_allow_missing_lines(validate):
     sampled = [role("n2", "follower", 0), role("n3", "follower", 0), role("n1", "leader", 2)]
     assert validate(sampled, "--requests", 0) == 12
     assert validate(sampled, "--requests", 0, "--gaps") == 0
 
 
-@pytest.mark.sampled(1, rest="release")
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("network", ["set", "bag", "fifo"])
 def test_events_match_by_name_sender_and_fields(validate, network):
     ask = {"node": "n2", "event": "RequestVote", "from": "n1", "message": {"term": 1}}
@@ -167,7 +165,6 @@ def test_events_match_by_name_sender_and_fields(validate, network):
     assert validate([*begin, ask, ask], *options) == (0 if network == "set" else 12)
 
 
-@pytest.mark.extended
 def test_a_crash_needs_no_line_but_a_budget(validate, command):
     restart = role("n1", "follower", 1) | {"event": "restart"}
     faults = "--crashes", 1, "--restarts", 1, "--requests", 0
@@ -183,7 +180,6 @@ def test_a_very_late_message_is_no_rejection(validate):
     assert validate([ELECTION[0], *waiting, vote("n2", "n1", 1)], *SCOPE) == 0
 
 
-@pytest.mark.extended
 def test_the_states_searched_grow_with_the_lines(command, tmp_path):
     def states(terms):
         events = [

@@ -11,8 +11,11 @@ FILES = {
     release: archived(release, "adapter-runs.tar.xz")
     for release in ("8ef3e11b", "894fc0d9", "8e0d6be5")
 }
-QUICK_RUNS = ["down-without-crashes", "random-exhaustive", "random-hunt", "stale-read"]
-LONG_RUNS = [
+QUICK_RUNS = [
+    "down-without-crashes",
+    "random-exhaustive",
+    "random-hunt",
+    "stale-read",
     "goal-missed",
     "no-leader",
     "not-accepted",
@@ -24,9 +27,8 @@ LONG_RUNS = [
 FINDINGS = ["panic", "second-stall", "stale-read", "stall", "two-leaders"]
 RUNS = [
     *(("8ef3e11b", name) for name in QUICK_RUNS),
-    *(pytest.param("8ef3e11b", name, marks=pytest.mark.extended) for name in LONG_RUNS),
     ("894fc0d9", "options"),
-    *(pytest.param("894fc0d9", name, marks=pytest.mark.slow) for name in FINDINGS),
+    *(pytest.param("894fc0d9", name, marks=pytest.mark.release) for name in FINDINGS),
     ("8e0d6be5", "failover"),
     ("8e0d6be5", "leader-stays-down"),
 ]
@@ -39,7 +41,6 @@ def replay(command, release, run, file, output):
     assert result["written"] == [output]
 
 
-@pytest.mark.sampled(2)
 @pytest.mark.parametrize("suffix", [".trace", ".json"])
 @pytest.mark.parametrize(("release", "run"), RUNS)
 def test_a_stored_run_has_the_same_steps_and_recovery_phase(release, run, suffix, project, command):
@@ -52,7 +53,6 @@ def test_a_stored_run_has_the_same_steps_and_recovery_phase(release, run, suffix
     assert exported.splitlines() == FILES[release][f"{run}.jsonl"].splitlines()
 
 
-@pytest.mark.sampled(1)
 @pytest.mark.parametrize("release", ["8ef3e11b"])
 @pytest.mark.parametrize("run", QUICK_RUNS)
 def test_a_converted_run_keeps_its_result(release, run, project, command):

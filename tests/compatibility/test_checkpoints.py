@@ -7,7 +7,6 @@ from splitbrain.search.checkpoint import REVISION
 from splitbrain.search.model_code import ModelCode
 
 
-@pytest.mark.sampled(1)
 @pytest.mark.parametrize(
     ("release", "model", "name"),
     [
@@ -30,7 +29,6 @@ def test_resume(model, name, project, command):
     assert {file: file.read_bytes() for file in before} == before
 
 
-@pytest.mark.sampled(1)
 @pytest.mark.parametrize("release", ["7604aed"])
 @pytest.mark.parametrize("name", ["memory", "spill", "cluster", "shipped"])
 def test_resume_with_the_same_search_rules(name, project, command):
@@ -47,7 +45,7 @@ def test_resume_with_the_same_search_rules(name, project, command):
     assert {file: file.read_bytes() for file in before} == before
 
 
-@pytest.mark.sampled(1)
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("release", ["0b7b5c48"])
 @pytest.mark.parametrize(
     ("name", "model", "mode"),
@@ -105,7 +103,6 @@ def test_only_the_corrected_module_of_zen_outdates_a_checkpoint(module, released
     assert (change is None) == is_compatible
 
 
-@pytest.mark.sampled(2)
 @pytest.mark.parametrize(
     ("release", "name", "model"),
     [
@@ -114,8 +111,8 @@ def test_only_the_corrected_module_of_zen_outdates_a_checkpoint(module, released
         ("8ef3e11b", "raft", "raft"),
         ("8ef3e11b", "paxos", "paxos"),
         ("894fc0d9", "memory", "counters.py"),
-        pytest.param("894fc0d9", "raft", "raft", marks=pytest.mark.extended),
-        pytest.param("894fc0d9", "paxos", "paxos", marks=pytest.mark.slow),
+        ("894fc0d9", "raft", "raft"),
+        pytest.param("894fc0d9", "paxos", "paxos", marks=pytest.mark.release),
         ("b48d6fca", "selecting", "selecting.py"),
         ("b48d6fca", "raft", "raft"),
         ("b48d6fca", "kafka", "kafka"),
@@ -136,7 +133,6 @@ def test_a_checkpoint_since_0_4_0_resumes_without_starting_again(name, model, pr
     )
 
 
-@pytest.mark.sampled(1)
 @pytest.mark.parametrize(
     ("release", "name", "model"),
     [

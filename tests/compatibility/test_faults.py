@@ -52,7 +52,6 @@ class RackedRaft(Raft):
 """
 
 
-@pytest.mark.sampled(2)
 @pytest.mark.parametrize(
     ("release", "model"), [(release, model) for release in MODELS for model in MODELS[release]]
 )

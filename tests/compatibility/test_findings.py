@@ -22,10 +22,10 @@ def violations(command, adapter, folder):
     ("adapter", "violated"),
     [
         ("WithOptions", "no_panic"),
-        pytest.param("ReadsLocally", "linearizable", marks=pytest.mark.extended),
-        pytest.param("Panics", "no_panic", marks=pytest.mark.slow),
-        pytest.param("VotesTwice", "election_safety", marks=pytest.mark.slow),
-        pytest.param("IgnoresRejections", "recovers", marks=pytest.mark.slow),
+        ("ReadsLocally", "linearizable"),
+        pytest.param("Panics", "no_panic", marks=pytest.mark.release),
+        pytest.param("VotesTwice", "election_safety", marks=pytest.mark.release),
+        pytest.param("IgnoresRejections", "recovers", marks=pytest.mark.release),
     ],
 )
 def test_an_open_finding_fails_until_it_is_accepted(adapter, violated, project, command):
@@ -36,7 +36,7 @@ def test_an_open_finding_fails_until_it_is_accepted(adapter, violated, project, 
     assert violations(command, adapter, folder) == []
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_the_generated_test_passes_only_with_its_accepted_findings(project, command, monkeypatch):
     monkeypatch.syspath_prepend(project / "my_raft")
     generated_test = import_module("test_my_raft").test_a_hunt_finds_nothing_new

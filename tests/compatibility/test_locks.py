@@ -18,14 +18,16 @@ QUICK_FILES = (
 )
 
 
-def runs(release, mark):
+def runs(release):
     for name in FILES[release]:
-        yield pytest.param(release, name, marks=[] if name in QUICK_FILES else [mark])
+        yield pytest.param(
+            release, name, marks=[] if name in QUICK_FILES else [pytest.mark.release]
+        )
 
 
 @pytest.mark.parametrize(
     ("release", "name"),
-    [*runs("894fc0d9", pytest.mark.slow), *runs("b48d6fca", pytest.mark.release)],
+    [*runs("894fc0d9"), *runs("b48d6fca")],
 )
 def test_a_stored_run_shows_the_same_violation(release, name, project, command, request):
     if name.startswith("kubernetes"):
@@ -46,14 +48,14 @@ def test_contenders_share_the_globals_of_their_file(project, monkeypatch):
     import_module("shared_globals").test_only_long_work_overlaps()
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("release", FILES)
 def test_the_generated_test_passes(project, monkeypatch):
     monkeypatch.syspath_prepend(project)
     import_module("test_my_lock").test_each_fault()
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.usefixtures("installed")
 @pytest.mark.parametrize("release", ["b48d6fca"])
 def test_the_generated_test_for_postgres_passes(project, monkeypatch):

@@ -47,7 +47,6 @@ def test_ordinary_runs_do_not_load_compat(project):
     assert python(source + "print('splitbrain.compat' in sys.modules)").endswith("False")
 
 
-@pytest.mark.extended
 def test_the_trace_of_a_subclass_records_removed_values(project, command):
     options = "--set", "one_vote=false", "--property", "one_vote_per_term", "--out", "new.trace"
     assert command("check", "own_raft.py", *options) == 12
@@ -70,7 +69,6 @@ def test_consensus_properties_read_the_old_fields():
     assert not ballots_never_fall.is_local, "a cache keyed by `ballot` would miss changes of `term`"
 
 
-@pytest.mark.extended
 def test_a_plan_takes_search_options(project):
     script = (project / "script.py").read_text().replace("]))", "]), 'dfs', limits=Limits(2))")
     imports = "import splitbrain.compat.imports\nfrom checker.reference import Limits\n"

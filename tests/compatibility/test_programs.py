@@ -11,33 +11,26 @@ from splitbrain.reproduce import jobs, staging, symptoms, waiting
 from tests.compatibility.frozen import recorded
 from tests.compatibility.hunts import assert_new_findings_replay, assert_stay_accepted
 from tests.compatibility.interface import key_paths
+from tests.tiers.markers import SOAK
 
-EXTENDED = re.compile(
-    "raft/|converted_views.*hunt|"
-    "prove|check elasticsearch|own_bully|own_raft|shared_volume|audit (site|examples/infrastructure)"
-)
 #: Whole failure tables, and long searches with the reference engine.
 RELEASE = re.compile(
     "audit examples/infrastructure|unsafe.yml --out|own_bully.*reference|implementations/server.py"
     "|(redis_locks|postgres_locks|my_lock|my_job).py"
+    # Fault tables, hunts, and a proof like that of 0.5.0.
+    "|^894fc0d9 .*(late_starts|--ci|prove)"
 )
-#: Fault tables, hunts, and a proof like that of 0.5.0. Other tests sample the same programs.
-SLOW = re.compile("894fc0d9 .*(late_starts|--ci|prove)")
 #: This now fills a whole failure table with the reference engine, which takes minutes.
 WHOLE_TABLE = "check elasticsearch --config examples/elasticsearch-unsafe.yml --engine reference"
 
 
 def cases(release):
     for old in recorded(release, "commands.json"):
-        marks = [pytest.mark.extended] if EXTENDED.search(old["command"]) else []
-        if RELEASE.search(old["command"]):
+        marks = []
+        if RELEASE.search(f"{release} {old['command']}"):
             marks = [pytest.mark.release]
-        if SLOW.match(f"{release} {old['command']}"):
-            marks = [pytest.mark.slow]
         if old["command"].startswith(WHOLE_TABLE):
-            yield pytest.param(
-                release, old, id=f"{release} {old['command']}", marks=pytest.mark.slow
-            )
+            yield pytest.param(release, old, id=f"{release} {old['command']}", marks=SOAK)
             # A fault option selects one search, as the release ran.
             old = old | {"command": f"{old['command']} --partitions 1"}
         yield pytest.param(release, old, id=f"{release} {old['command']}", marks=marks)
@@ -59,7 +52,6 @@ COMMANDS = [
 ]
 
 
-@pytest.mark.sampled(10)
 @pytest.mark.parametrize(("release", "old"), COMMANDS)
 def test_command(release, old, project, command, monkeypatch, request):
     if any(project.glob("*.dist-info")):
@@ -106,7 +98,6 @@ def test_the_readme_of_34e2fff_may_choose_storage_without_crashes(command):
     assert command("check", "raft", "--nodes", 3, "--storage", "write-back") == 0
 
 
-@pytest.mark.sampled(1)
 @pytest.mark.parametrize("release", ["9680424", "7604aed"])
 def test_programs_in_the_docs(project, monkeypatch):
     monkeypatch.syspath_prepend(project)
@@ -116,7 +107,6 @@ def test_programs_in_the_docs(project, monkeypatch):
     runpy.run_path("docs/guide.py")["test_one_leader"]()
 
 
-@pytest.mark.extended
 @pytest.mark.parametrize("release", ["0b7b5c48"])
 def test_simulation_scripts(project):
     assert "one_leader" in runpy.run_path("docs/stepping.py")["sim"].violations
@@ -126,7 +116,6 @@ def test_simulation_scripts(project):
     figure_8["test_counting_replicas_loses_a_committed_entry"]()
 
 
-@pytest.mark.extended
 @pytest.mark.parametrize("release", ["0b7b5c48"])
 def test_a_settings_file_still_applies(project, command):
     """Its image, variables and exclusion are all needed to find this cluster and no other."""
@@ -148,7 +137,6 @@ def test_installed_reader_plugin(project, command, monkeypatch):
     assert command("check", "ballot", "--config", "ballot/b/ballot.yml") == 0
 
 
-@pytest.mark.extended
 @pytest.mark.parametrize("release", ["7604aed"])
 def test_installed_system_plugin(project, command, monkeypatch):
     monkeypatch.syspath_prepend(project)

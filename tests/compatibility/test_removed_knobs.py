@@ -15,7 +15,7 @@ UNCORRECTED = {"zab": {"discovery_timeout": False}}
 EXACT = [old for old in recorded("34e2fff", "knobs.json") if INEXACT.isdisjoint(old["set"])]
 
 
-@pytest.mark.sampled(5, extended=15, rest="release")
+@pytest.mark.release(ci=20)
 @pytest.mark.parametrize("old", EXACT, ids=lambda old: f"{old['model']} {old['set']}")
 def test_states_per_level(old):
     model, knobs = find(old["model"]).upgrade(old["set"])

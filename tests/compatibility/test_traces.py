@@ -38,7 +38,7 @@ def test_an_itf_trace_of_a_changed_model(name, command, tmp_path):
     test_stored_trace(f"7604aed/models/{name}.itf.json", command, tmp_path)
 
 
-@pytest.mark.sampled(3, extended=59, rest="release")
+@pytest.mark.release(ci=62)
 @pytest.mark.parametrize("name", list(DISTINCT))
 def test_stored_trace(name, command, tmp_path):
     file = tmp_path / "stored"

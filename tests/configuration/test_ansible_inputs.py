@@ -53,7 +53,7 @@ def test_a_sample_stands_for_an_absent_file_of_variables(tmp_path, name):
     assert prepared.target.cluster.guesses
 
 
-@pytest.mark.sampled(2)
+@pytest.mark.ci(readme=2)
 @pytest.mark.parametrize("override", ["group_vars", "set_fact"])
 @pytest.mark.parametrize("behaviour", ["merge", '"merge"', "replace"])
 def test_hash_behaviour(tmp_path, behaviour, override):

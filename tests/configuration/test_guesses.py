@@ -157,7 +157,7 @@ UNREAD = {
 }
 
 
-@pytest.mark.sampled(2)
+@pytest.mark.ci(readme=2)
 @pytest.mark.parametrize("files", UNREAD.values(), ids=UNREAD)
 def test_no_verdict(tmp_path, files):
     rows, unread = with_unread(write(tmp_path, files))
@@ -198,7 +198,7 @@ def test_a_mounted_file_replaces_the_one_of_the_chart(tmp_path):
     assert row.checks[0].values["bootstrap_expect"] in ("1", "all")
 
 
-@pytest.mark.extended
+@pytest.mark.release
 @pytest.mark.parametrize("options", [[], ["--crashes", "0", "--partitions", "0"]])
 def test_no_kind_of_check_holds_with_a_guess(tmp_path, capsys, options):
     folder = write(tmp_path, ENCRYPTED)

@@ -66,7 +66,7 @@ UNRELATED = {
 }
 
 
-@pytest.mark.sampled(7)
+@pytest.mark.ci(readme=7)
 @pytest.mark.parametrize("name", UNREAD)
 def test_an_unread_deployment_is_reported_once(tmp_path, name):
     write(tmp_path, {name: UNREAD[name]})

@@ -69,14 +69,13 @@ def count(self, s, msg, src):
     assert rows["nodes=4"]["grade"] in ("holds", "sampled")
 
 
-@pytest.mark.extended
 def test_compare_marks_the_counterexample(command, tmp_path):
     fixed = write_variant(tmp_path)
     assert command("check", TUTORIAL, "--deep", *FEW_ROWS, "--compare", fixed) == 12
     assert "Variant instead of Election" in command.out
 
 
-@pytest.mark.extended
+@pytest.mark.release
 @pytest.mark.parametrize("can_start", [True, False])
 def test_the_result_does_not_depend_on_the_workers(command, monkeypatch, can_start):
     arguments = ("check", TUTORIAL, "--deep", *FEW_ROWS, "--restarts", 0)
@@ -114,7 +113,7 @@ def test_an_option_for_one_search_is_refused(command, option):
     assert f"{option[0]} cannot be combined with --deep" in command.err
 
 
-@pytest.mark.extended
+@pytest.mark.release
 def test_the_short_look_changes_only_the_verdict_line(command, full_work):
     assert command("check", TUTORIAL) == 0
     line = command.out.splitlines()[-1]
@@ -152,7 +151,7 @@ def test_every_shipped_model_has_a_valid_declaration(model):
     Claim(Space(model, model.build({}), {}, {}, (), all_properties=False))
 
 
-@pytest.mark.slow
+@pytest.mark.release(soak=["raft:CountsEarlierTerms"])
 @pytest.mark.parametrize("variant", ["raft:CountsEarlierTerms", "paxos:AdoptsAnyValue"])
 def test_a_bug_that_needs_higher_bounds_is_found(command, variant, full_work):
     result = command.json("check", variant, "--deep")
@@ -160,7 +159,6 @@ def test_a_bug_that_needs_higher_bounds_is_found(command, variant, full_work):
     assert repeats(command, result["findings"][0]["command"])
 
 
-@pytest.mark.extended
 def test_a_command_omits_the_rule_of_a_fault_that_shrinking_has_removed(command, tmp_path):
     body = "environment = Environment(budget=Budget(partitions=1))"
     name = write_variant(tmp_path, body, base=DURABLE.replace("durable(None)", "None"))
@@ -168,7 +166,7 @@ def test_a_command_omits_the_rule_of_a_fault_that_shrinking_has_removed(command,
     assert repeats(command, result["findings"][0]["command"])
 
 
-@pytest.mark.extended
+@pytest.mark.release
 def test_a_handler_that_runs_in_no_scope_is_named(command, tmp_path):
     body = """\
 @timeout(when=lambda s: len(s.votes) > 9)

@@ -44,7 +44,6 @@ def test_the_command_of_random_walks_allows_as_many_as_were_needed(command):
     assert command(*words[:-1], int(words[-1]) - 1) == 20
 
 
-@pytest.mark.extended
 def test_random_walks_do_the_same_work_on_both_engines():
     space = space_of("paxos")
     trial = Trial(space.scope({}, {"crashes": 1}), ("agreement",), 8_000, "random")

@@ -90,13 +90,11 @@ def test_a_single_node_is_one_line(audit, command):
     assert command("audit", ".", "--require", "availability") == 20
 
 
-@pytest.mark.extended
 def test_each_command_reruns_its_cell(audit, command):
     for entry in audit(TWO + "fencing: no\n")["scenarios"][:9]:
         assert command.json(*shlex.split(entry["command"])[1:])["verdict"] == entry["verdict"]
 
 
-@pytest.mark.extended
 def test_check_prints_the_table_of_audit(audit, command):
     cluster = audit(THREE + "sync: no\n")
     checked = command.json("check", "ledger", "--config", "ledger.yml")

@@ -12,7 +12,7 @@ from tests.support.places import ROOT
 from tests.support.processes import HUNG
 from tests.support.readme import blocks, first_check
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.release
 
 
 @pytest.fixture

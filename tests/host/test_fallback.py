@@ -26,7 +26,7 @@ def run(tmp_path, monkeypatch, broken, *args):
     return subprocess.run(command, capture_output=True, encoding="utf-8", check=False)
 
 
-@pytest.mark.sampled(0, extended=1)
+@pytest.mark.release
 @pytest.mark.parametrize("broken", BREAKS)
 def test_auto_continues_with_one_warning(tmp_path, monkeypatch, broken):
     done = run(tmp_path, monkeypatch, broken, "check", "paxos", "--verbose")
@@ -43,7 +43,6 @@ def test_the_workers_of_a_pool_warn_once_together(tmp_path, monkeypatch):
     assert (done.returncode, done.stderr.count("slower reference engine")) == (0, 1)
 
 
-@pytest.mark.extended
 @pytest.mark.parametrize("broken", BREAKS)
 def test_the_table_engine_fails_with_the_reason(tmp_path, monkeypatch, broken):
     done = run(tmp_path, monkeypatch, broken, "check", "paxos", "--engine", "table")

@@ -35,10 +35,7 @@ def symbols(code):
 
 @pytest.mark.parametrize(
     "name",
-    [
-        pytest.param(name, marks=pytest.mark.extended if name in SAMPLE else pytest.mark.slow)
-        for name in kernels()
-    ],
+    [pytest.param(name, marks=() if name in SAMPLE else pytest.mark.release) for name in kernels()],
 )
 @pytest.mark.parametrize("draft", [False, True])
 def test_a_kernel_compiles_for_arm64_apple_darwin(name, draft):

@@ -80,7 +80,7 @@ def test_limits_of_all_groups_around_it_count(
     assert list(group_room(tmp_path / "nothing", tmp_path)) == []
 
 
-@pytest.mark.skipif(sys.platform == "win32", reason="there is no ulimit")
+@pytest.mark.skipif(sys.platform == "win32", reason="not on this machine: there is no ulimit")
 def test_a_limit_on_the_process_counts() -> None:
     """Asked of a process of its own, for the limit cannot be taken back."""
     script = (

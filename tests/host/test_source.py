@@ -7,7 +7,6 @@ import pytest
 
 from tests.support.places import ROOT
 
-pytestmark = pytest.mark.extended
 #: Imports and calls that differ between platforms.
 FACILITY = re.compile(
     r"(fcntl|msvcrt|psutil|pwd|resource|select|selectors|termios)\b.*|sys\.platform|mmap\.MA[DP].*"

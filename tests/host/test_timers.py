@@ -31,7 +31,6 @@ def spin():
         pass
 
 
-@pytest.mark.sampled(1)
 def test_an_endless_loop_is_stopped(monkeypatch):
     monkeypatch.setattr("splitbrain.semantics.watchdog.GRACE", 0)
     with pytest.raises(Stopped, match="time"), Watchdog(seconds=0):

@@ -62,7 +62,6 @@ def test_a_check_builds_once_and_shows_the_output(check, command, tmp_path, opti
     assert (tmp_path / "builds").read_text() == "compiling\n"
 
 
-@pytest.mark.extended
 def test_workers_do_not_build(check, tmp_path, monkeypatch):
     monkeypatch.setattr(hunting, "ALONE_SECONDS", 0)
     monkeypatch.delenv(MARK)
@@ -84,7 +83,6 @@ def test_a_build_does_not_count_against_the_time_limit(check, command, tmp_path,
     assert json.loads(command.out)["walks"] == 3
 
 
-@pytest.mark.extended
 def test_a_silent_build_shows_progress(check, command, monkeypatch):
     monkeypatch.setattr(builds, "PROGRESS_SECONDS", 0)
     assert check(build_command=["cp", "source", "driver.py"]) == 21

@@ -32,7 +32,6 @@ class Scripted(Subprocess):
     def read(self, operation): ...
 
 
-@pytest.mark.extended
 def test_a_stale_read_is_exported_and_replayed(command, tmp_path):
     trace, run = tmp_path / "run.trace", tmp_path / "run.jsonl"
     options = "--search", "hunt", "--walks", 100, "--workers", 1, "--property", "linearizable"

@@ -78,7 +78,7 @@ def write_pinger(leads):
 
 
 @pytest.mark.parametrize("mode", ["continues", "stateless"])
-@pytest.mark.parametrize("per_node", [False, pytest.param(True, marks=pytest.mark.slow)])
+@pytest.mark.parametrize("per_node", [False, pytest.param(True, marks=pytest.mark.release)])
 def test_each_step_has_only_its_own_lines(command, mode, per_node):
     write_ticker(mode)
     with open("adapter.py", "a") as file:
@@ -101,7 +101,6 @@ def test_only_the_driver_that_repeats_a_finding_is_asked_for_a_log(command, monk
     assert repeating == "1"
 
 
-@pytest.mark.extended
 def test_the_log_includes_the_step_that_ends_the_driver(command):
     write_ticker("panics")
     assert command(*HUNT) == 12
@@ -221,7 +220,6 @@ def test_a_driver_that_ignores_the_end_of_input_is_killed(tmp_path, monkeypatch)
     assert not waits
 
 
-@pytest.mark.extended
 def test_the_driver_of_a_worker_exits_normally(command, tmp_path, monkeypatch):
     monkeypatch.delenv(MARK)
     monkeypatch.setattr(hunting, "ALONE_SECONDS", 0)
@@ -230,7 +228,6 @@ def test_the_driver_of_a_worker_exits_normally(command, tmp_path, monkeypatch):
     assert len(list(tmp_path.glob("*.exited"))) == 2
 
 
-@pytest.mark.extended
 def test_the_command_ends_its_driver_before_it_exits(command, tmp_path):
     write_ticker("continues")
     assert command(*HUNT) == 12

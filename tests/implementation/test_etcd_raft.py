@@ -11,7 +11,7 @@ from benchmarks.recall.faults import VARIABLE, read_faults
 from tests.support.places import ROOT
 from tests.support.toolchains import ENVIRONMENT, require, run
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.release
 STORE = ROOT / "examples/implementations/etcd_raft/store"
 MAIN = sys.executable, "-c", "from splitbrain.cli.main import main; main()"
 HUNT = "--search hunt --workers 1 --time-limit 3600"

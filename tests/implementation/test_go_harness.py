@@ -9,8 +9,6 @@ import pytest
 from tests.support.places import ROOT
 from tests.support.toolchains import ENVIRONMENT, require, run
 
-pytestmark = pytest.mark.extended
-
 STARTER = ROOT / "examples/implementations/starters/go_threads"
 START = {"type": "start"}
 ACT = {"type": "timeout", "name": "act"}
@@ -64,6 +62,7 @@ def draws(folder, *requests):
     return [json.loads(line)["sends"][0]["label"] for line in result.stdout.splitlines()]
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("search", ["hunt", "random"])
 @pytest.mark.parametrize("action", ["pooled_timer", "pooled_channel", "stored_time"])
 def test_correct_code_has_no_finding(check, action, search):
@@ -157,17 +156,19 @@ def go_test(folder, path):
     return run(["go", "test", "-vet=off", "-args", path], folder).stdout
 
 
+@pytest.mark.release
 def test_an_exported_run_of_0_5_0_replays(folder):
     assert "one_leader is violated" in go_test(folder, "draw_after_restart.jsonl")
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_the_clock_of_0_5_0_can_be_turned_off(folder, monkeypatch):
     monkeypatch.setitem(ENVIRONMENT, "SPLITBRAIN_GO_CLOCK", "continue")
     assert "PASS" in go_test(folder, "draw_after_restart.jsonl")
 
 
-@pytest.mark.parametrize("search", ["hunt", pytest.param("random", marks=pytest.mark.slow)])
+@pytest.mark.release
+@pytest.mark.parametrize("search", ["hunt", "random"])
 def test_a_new_run_replays(folder, check, command, tmp_path, search):
     out = f"--out={tmp_path}/run.trace", f"--out={tmp_path}/run.jsonl"
     assert check("draw_after_restart", *RESTART, *out, search=search, walks=200) == 12

@@ -16,7 +16,7 @@ import pytest
 from tests.support.places import ROOT
 from tests.support.toolchains import ENVIRONMENT, copy_example, require, run
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.release
 EXAMPLES = ROOT / "examples/implementations"
 TRACES = ROOT / "tests/implementation/library_traces"
 RESTART = "--crashes 1 --restarts 1"
@@ -70,6 +70,7 @@ def violations(found):
     return {p["name"]: p["trace_length"] for p in broken}
 
 
+@pytest.mark.release(soak=["commit-stays", "two-batches", "one-batch"])
 @pytest.mark.parametrize(
     ("version", "options", "expected"),
     [
@@ -123,6 +124,7 @@ def test_pysyncobj_recovers_with_one_batch(release):
     assert (found["exit_code"], found["tallies"]["recovered"]) == (20, 50)
 
 
+@pytest.mark.release(soak=["two-terms"])
 @pytest.mark.parametrize(
     ("options", "expected"),
     [

@@ -84,7 +84,7 @@ class VoterModel(Protocol):
         return LeaderView(id=s.id, leads=bool(s.votes), term=int(bool(s.voted)))
 
 
-@pytest.mark.sampled(0, extended=1, rest="release")
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize(
     "faults",
     [{}, {"crashes": 1, "restarts": 1}, {"network": "fifo", "drops": 1}, {"duplicates": 1}],
@@ -97,7 +97,6 @@ def test_has_the_states_of_the_equivalent_model(faults):
     assert ours.distinct == theirs.distinct
 
 
-@pytest.mark.extended
 def test_a_lost_disk_is_empty():
     report = check(Voter, crashes=1, restarts=1, lost_disks=1, properties=("election_safety",))
     kinds = [step.action.kind for step in report.traces["election_safety"].steps[1:]]
@@ -105,7 +104,6 @@ def test_a_lost_disk_is_empty():
     assert "disk-lost" in kinds
 
 
-@pytest.mark.extended
 def test_messages_of_the_constructor_are_in_flight():
     class Eager(Voter):
         def __init__(self, id, peers, disk, send):
@@ -164,7 +162,6 @@ class Patient(Voter):
             self.leads = True
 
 
-@pytest.mark.extended
 def test_hidden_state_that_takes_several_inputs_to_matter_is_an_error(monkeypatch):
     with pytest.raises(ModelError, match="incomplete state key"):
         check(Patient, nodes=2)
@@ -197,7 +194,6 @@ def test_an_ignored_attribute_in_the_view_is_an_error():
         check(Ignoring)
 
 
-@pytest.mark.extended
 def test_an_interrupted_key_test_is_no_verdict(monkeypatch):
     def stop(histories):
         raise Stopped(StopReason("time", 1))
@@ -228,7 +224,6 @@ def test_a_counterexample_that_only_an_incomplete_key_allows_is_an_error():
         check(Cautious)
 
 
-@pytest.mark.extended
 def test_a_real_counterexample_is_confirmed_and_shows_views_and_labels():
     report = check(Forgetful, crashes=1, restarts=1)
     assert report.report.notes == ("traces were confirmed on long-lived nodes",)
@@ -328,7 +323,6 @@ def stamping(stamp):
     return Stamping
 
 
-@pytest.mark.sampled(0)
 @pytest.mark.parametrize(
     "stamp", [lambda: time.time_ns(), lambda: monotonic(), lambda: random.uniform(1, 2)]
 )
@@ -342,7 +336,6 @@ def test_the_clock_and_random_numbers_are_controlled(stamp):
     assert (random.getstate(), time.time_ns, monotonic, random.uniform) == (state, *real)
 
 
-@pytest.mark.sampled(1)
 @pytest.mark.parametrize(
     ("stamp", "hint"),
     [
@@ -390,7 +383,6 @@ def test_a_thread_is_an_error_even_if_the_code_catches_it():
 # -- crashes ------------------------------------------------------------------------------------
 
 
-@pytest.mark.extended
 def test_a_crashed_node_is_seen_as_its_disk_has_it():
     class Forgets(Forgetful):
         properties = (terms_never_fall,)
@@ -406,7 +398,6 @@ def test_a_crashed_node_is_seen_as_its_disk_has_it():
     assert check(Forgets, crashes=1, restarts=1).traces["terms_never_fall"].length == 2
 
 
-@pytest.mark.extended
 def test_an_exception_is_a_trace_with_its_line_and_inputs():
     class Failing(Voter):
         def count(self, src):
@@ -519,7 +510,6 @@ def test_a_search_from_a_stored_run_confirms_the_whole_run(command, tmp_path):
     assert "confirmed on long-lived nodes" in command.out
 
 
-@pytest.mark.extended
 def test_the_explorer_steps_and_searches():
     simulation = Simulation(Forgetful.model(), crashes=1, restarts=1)
     explorer = ExplorerApp(Runs(simulation, {}), (0,), "", Limits())
@@ -536,7 +526,6 @@ def test_the_explorer_steps_and_searches():
     assert "← n1 ask" in ask("/run.trace", found["run"]).text
 
 
-@pytest.mark.extended
 def test_no_other_process_is_asked_to_repeat_calls(monkeypatch, capsys):
     monkeypatch.delenv(MARK)
     report = check(Voter, nodes=2)

@@ -85,7 +85,7 @@ def test_a_panic_in_a_plan_can_be_accepted(hunt, tmp_path):
     assert "accepted findings that still occur: 1" in output
 
 
-@pytest.mark.extended
+@pytest.mark.release
 def test_workers_sample_their_walks_too(hunt, monkeypatch):
     monkeypatch.setattr("splitbrain.checks.hunting.ALONE_SECONDS", 0)
     monkeypatch.delenv(MARK)
@@ -96,7 +96,6 @@ def test_workers_sample_their_walks_too(hunt, monkeypatch):
     assert "the driver ran" in output
 
 
-@pytest.mark.extended
 @pytest.mark.usefixtures("only_samples")
 def test_a_driver_offers_plans_only_if_the_checker_asks(hunt, adapter, monkeypatch):
     request = {"id": "n1", "nodes": ["n1"], "parameters": {}, "inputs": [{"type": "start"}]}

@@ -47,7 +47,7 @@ def test_a_finding_has_the_final_views_and_the_steps_that_repeat():
         Simulation.from_trace(trace, Store.__protocol__()).assert_holds()
 
 
-@pytest.mark.sampled(2, extended=2, rest="release")
+@pytest.mark.release(ci=4)
 @pytest.mark.parametrize(
     "options",
     [{}, {"network": "fifo"}, {"network": "set"}, {"timing": "synchronous"}, {"partitions": 1},
@@ -60,7 +60,6 @@ def test_a_correct_cluster_recovers_but_never_holds(options):
     assert tallies["recovered"] == tallies["recovery_phases"] > 0
 
 
-@pytest.mark.extended
 def test_the_phase_loses_no_message_that_the_fault_model_keeps():
     assert hunt(bug="silent", network="fifo", drops=0, crashes=0).verdict == "undetermined"
 
@@ -86,7 +85,6 @@ def test_a_core_must_be_a_quorum_of_the_declared_voters():
     assert hunt(declaring(recovery=fixed), walks=40).verdict == "undetermined"
 
 
-@pytest.mark.extended
 def test_only_a_hunt_has_the_phase():
     assert "recovers" not in check(Store.model(), all_properties=True).verdicts
     with pytest.raises(UnsoundError, match="only --search hunt"):
@@ -124,7 +122,7 @@ def test_a_report_names_a_property_that_was_never_evaluated(monkeypatch):
     assert any("A read sees a write" in note for note in hunt(requests=0).report.notes)
 
 
-@pytest.mark.extended
+@pytest.mark.release
 def test_a_hunt_keeps_the_budgets_that_are_set_and_names_the_others():
     diskless = declaring(environment=Environment(budget=Budget(crashes=0, requests=1)))
     report = hunt(diskless, walks=1).report

@@ -44,7 +44,6 @@ class Pinger(Implementation):
         return LeaderView(id=self.id, term=self.term)
 
 
-@pytest.mark.extended
 @pytest.mark.parametrize(
     ("script", "start", "end"),
     [
@@ -99,7 +98,6 @@ def test_only_allowed_faults_are_listed_as_never_reached(
     assert "put(x)" in report.missing
 
 
-@pytest.mark.extended
 def test_the_counts_of_repeating_steps_name_their_period() -> None:
     report = check(Store.model(bug="silent"), search="hunt", walks=15, properties=("recovers",))
     _, period, first, *_ = recovery_lines(story(report.traces["recovers"]))

@@ -8,7 +8,7 @@ import pytest
 from tests.support.places import ROOT
 from tests.support.toolchains import copy_example, require, run
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.release
 
 EXAMPLES = ROOT / "examples/implementations"
 

@@ -41,7 +41,6 @@ def adapter(tmp_path, monkeypatch):
     assert_ended(tmp_path / "pids")
 
 
-@pytest.mark.extended
 def test_verdicts(adapter, command):
     faults = "--crashes", 1, "--restarts", 1
     assert command("check", adapter, *faults) == 0
@@ -51,7 +50,6 @@ def test_verdicts(adapter, command):
     assert found["notes"] == ["traces were confirmed on long-lived nodes"]
 
 
-@pytest.mark.sampled(1)
 @pytest.mark.parametrize(
     ("fault", "message"), [("short-key", "incomplete state key"), ("chance", "not deterministic")]
 )
@@ -60,7 +58,6 @@ def test_an_unsound_key_is_an_error(adapter, command, fault, message):
     assert message in command.err
 
 
-@pytest.mark.sampled(2)
 @pytest.mark.parametrize(
     ("fault", "message"),
     [
@@ -83,7 +80,6 @@ def test_a_failure_names_the_inputs(adapter, command, fault, message):
     assert "inputs of n1: 1. start 2. stand 3. yes from n2" in printed
 
 
-@pytest.mark.extended
 def test_a_hang_is_an_error(adapter, command, monkeypatch):
     # The deadline passes once the driver hangs, however slow the machine is.
     hung = adapter.with_name("pids.hung")
@@ -101,7 +97,7 @@ def test_a_missing_program_is_an_error(tmp_path, command):
     assert f"./absent cannot be started in {tmp_path}" in command.err
 
 
-@pytest.mark.sampled(0, extended=1, rest="release")
+@pytest.mark.release
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGKILL])
 def test_no_process_outlives_the_checker(adapter, number):
     main = "from splitbrain.cli.main import main; main()"

@@ -101,7 +101,6 @@ def test_a_worker_keeps_testing_after_findings_that_do_not_repeat(
     assert json.loads(command.out)["tallies"]["unrepeated_findings"] >= least
 
 
-@pytest.mark.extended
 def test_a_worker_describes_a_finding_that_does_not_repeat(adapter, command, monkeypatch):
     monkeypatch.setattr(hunting, "ALONE_SECONDS", 0)
     monkeypatch.delenv(MARK)
@@ -112,7 +111,6 @@ def test_a_worker_describes_a_finding_that_does_not_repeat(adapter, command, mon
     assert " receives " in example
 
 
-@pytest.mark.sampled(0)
 @pytest.mark.parametrize("fault", ["fall", "panic"])
 def test_a_divergence_does_not_shorten_a_finding(hunt, tmp_path, monkeypatch, fault):
     confirm = RealCode.confirm
@@ -129,13 +127,11 @@ def test_a_divergence_does_not_shorten_a_finding(hunt, tmp_path, monkeypatch, fa
     assert last_line(tmp_path / "run.jsonl")["step"] == 6
 
 
-@pytest.mark.extended
 def test_a_repetition_that_diverges_is_tried_again(hunt, command):
     assert hunt(bug="panic", lapse="send", launch=2) == 12
     assert "did not repeat" not in command.out
 
 
-@pytest.mark.sampled(1)
 @pytest.mark.parametrize(
     ("faults", "code", "text"),
     [
@@ -164,7 +160,6 @@ def test_other_searches_refuse_a_divergence(adapter, command, search):
     assert "deterministic" in command.out + command.err
 
 
-@pytest.mark.extended
 def test_a_panic_that_ends_the_driver_is_one_finding_that_replays(adapter, hunt, command, tmp_path):
     out = f"--out={tmp_path}/run.trace", f"--out={tmp_path}/run.jsonl"
     assert hunt("--continue", *out, bug="panic") == 12
@@ -206,7 +201,7 @@ def starter(tmp_path, monkeypatch):
     return folder
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("planted", "failure"),
     [("s.votes++", "election_safety is violated"), ('panic("a vote")', "panic: a vote")],
@@ -225,13 +220,8 @@ def test_an_exported_run_fails_as_a_go_test_until_the_fix(starter, command, plan
     assert run(["go", "test", "-vet=off"], starter).returncode == 0
 
 
-@pytest.mark.parametrize(
-    "planted",
-    [
-        pytest.param("for {}", marks=pytest.mark.release),
-        pytest.param("s.mutex.Lock()", marks=pytest.mark.slow),
-    ],
-)
+@pytest.mark.release
+@pytest.mark.parametrize("planted", ["for {}", "s.mutex.Lock()"])
 def test_a_goroutine_that_never_blocks_is_named_and_ended(starter, command, monkeypatch, planted):
     edit(starter, "s.votes++", planted)
     build(starter)
@@ -252,7 +242,7 @@ def test_a_goroutine_that_never_blocks_is_named_and_ended(starter, command, monk
     assert len(stuck) == 1 and not psutil.pid_exists(stuck[0])
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_the_go_test_refuses_runs_that_it_cannot_judge(starter):
     assert "there is no run" in run(["go", "test", "-vet=off"], starter).stdout
     header = '{"format": "splitbrain-run", "version": 1, "property": "agreement"}\n'
@@ -285,7 +275,7 @@ def test_no_overlay_remains_without_a_working_toolchain(go, tmp_path, monkeypatc
     assert not (tmp_path / "overlay/overlay.json").exists()
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_the_overlay_makes_select_and_small_maps_repeatable(starter, monkeypatch):
     chance = """ready := make(chan int); close(ready); term := 0
         for range 20 { select { case <-ready: term *= 2; case <-ready: term = 2*term + 1 } }
@@ -345,7 +335,7 @@ def test_hashicorp_raft_is_built_with_the_overlay_or_a_warning(
     assert ("will not repeat" in output) != has_overlay
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_hunt_in_hashicorp_raft_repeats(hashicorp, command):
     require([sys.executable, STARTER / "overlay.py"], hashicorp)
     build_as_declared(hashicorp)
@@ -359,7 +349,7 @@ def test_a_hunt_in_hashicorp_raft_repeats(hashicorp, command):
     assert hunt() == hunt()
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_hashicorp_raft_serves_clients_and_recovers(hashicorp, command):
     build_as_declared(hashicorp)
     options = "--walks=30", "--set=changes=0", "--set=trailing=10240", "--json"
@@ -369,7 +359,7 @@ def test_hashicorp_raft_serves_clients_and_recovers(hashicorp, command):
     assert tallies["answered"] > 30 and tallies["recovered"] > 15
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_hunt_finds_a_forgotten_vote_in_hashicorp_raft(hashicorp, command, monkeypatch):
     monkeypatch.setattr("splitbrain.search.hunt.findings.EXTRA_WALKS", 0)
     build_as_declared(hashicorp)

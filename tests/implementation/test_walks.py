@@ -69,7 +69,6 @@ def test_an_exhaustive_search_needs_a_key(adapter, command, search):
     assert command("simulate", adapter, "--steps", 3) == 0
 
 
-@pytest.mark.extended
 def test_a_panic_is_one_shortened_finding_that_replays(adapter, command, tmp_path):
     files = [tmp_path / f"run.{kind}" for kind in ("trace", "json", "jsonl", "html")]
     out = [f"--out={file}" for file in files]
@@ -90,7 +89,6 @@ def test_a_panic_is_one_shortened_finding_that_replays(adapter, command, tmp_pat
     assert command("replay", files[0], "--model", adapter) == 30
 
 
-@pytest.mark.extended
 def test_a_driver_that_dies_shows_a_request_that_repeats_it(adapter, command):
     assert command("check", adapter, *HUNT, "--set", "fault=exit") == 75
     assert "stderr: out of luck" in command.out
@@ -201,7 +199,6 @@ def test_event_loops_are_not_read_and_are_closed(caplog):
     assert "destroyed" not in caplog.text
 
 
-@pytest.mark.extended
 def test_an_export_has_crashes_and_pickles_messages_that_json_cannot_hold(tmp_path):
     class Tagged(Forgetful):
         def __init__(self, id, peers, disk, send):

@@ -133,7 +133,6 @@ def test_a_declared_fault_without_effect_is_reported(command: Command, tmp_path:
     assert idle == {"requests": "the model has no handler with @request"}
 
 
-@pytest.mark.extended
 def test_every_catalogued_fault_model_has_an_effect(capsys) -> None:
     """So the commands that `bugs show` prints are accepted."""
     rows = 0

@@ -60,7 +60,7 @@ def test_the_example_is_violated(command, monkeypatch):
     assert command(*shlex.split(cells["failover"]["command"])[1:]) == 12
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_the_starter_releases_atomically_and_passes(command):
     assert command("new", "redis", "--adapter", "lock") == 2
     assert command("new", "mine", "--adapter", "lock") == 0
@@ -70,7 +70,6 @@ def test_the_starter_releases_atomically_and_passes(command):
     assert "holds. No bug for 3 contenders over 26 s" in command.out
 
 
-@pytest.mark.extended
 def test_main_imports_a_module_beside_it_and_has_a_state_graph(command):
     Path("beside_the_lock.py").write_text("SECONDS = 2")
     Path("job.py").write_text(EXAMPLE.replace("(2)", "(__import__('beside_the_lock').SECONDS)"))
@@ -78,14 +77,13 @@ def test_main_imports_a_module_beside_it_and_has_a_state_graph(command):
     assert command("graph", "job.py", *SMALLEST, "--out", "graph.dot") == 0
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_the_test_of_the_starter_passes(command, monkeypatch):
     assert command("new", "my_lock", "--adapter", "lock") == 0
     monkeypatch.syspath_prepend(".")
     runpy.run_path("test_my_lock.py")["test_each_fault"]()
 
 
-@pytest.mark.extended
 @pytest.mark.parametrize(("method", "code"), [("write", 12), ("write_fenced", 0)])
 def test_only_a_fencing_token_protects_the_resource(command, method, code):
     text = (ROOT / "examples/fenced_job.py").read_text()
@@ -93,8 +91,7 @@ def test_only_a_fencing_token_protects_the_resource(command, method, code):
     assert command("check", "job.py", "--pauses=1", "--nodes=2", *SMALLEST) == code
 
 
-@pytest.mark.extended
-@pytest.mark.sampled(1, rest="slow")
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("module", ["greenlet", "fakeredis", "lupa"])
 def test_a_missing_extra_is_named(module):
     script = f"import runpy, sys; sys.modules[{module!r}] = None; from splitbrain import *;"

@@ -7,7 +7,7 @@ from tests.support.event_graphs import parsed
 from tests.support.places import ROOT
 
 
-@pytest.mark.extended
+@pytest.mark.release
 def test_the_store_orders_the_calls_but_not_a_paused_contender(command, tmp_path):
     file = tmp_path / "run.dot"
     scope = ("--pauses=1", "--set=races=0", "--set=late_starts=0", "--set=repeats=1")

@@ -111,7 +111,6 @@ def trusts_its_name(node, is_fixed):
     ],
 )
 @pytest.mark.usefixtures("short_trials")
-@pytest.mark.sampled(1)
 def test_a_bug_needs_its_fault_and_its_fix_holds(main, fault, violated):
     faulty = program(lambda node: main(node, False), seconds=10)
     assert violations(faulty) == {}
@@ -121,7 +120,6 @@ def test_a_bug_needs_its_fault_and_its_fix_holds(main, fault, violated):
 
 @pytest.mark.parametrize("is_fixed", [False, True])
 @pytest.mark.usefixtures("short_trials")
-@pytest.mark.extended
 def test_a_cancellation_during_the_acquisition_orphans_a_lock(is_fixed):
     async def main(node):
         db = node.db(aio=True)
@@ -139,7 +137,6 @@ def test_a_cancellation_during_the_acquisition_orphans_a_lock(is_fixed):
     assert list(found) == ([] if is_fixed else ["taken_over"])
 
 
-@pytest.mark.extended
 def test_a_blocked_waiter_is_woken_unless_the_holder_crashes():
     def main(node):
         client = node.redis(socket_timeout=None)
@@ -153,7 +150,6 @@ def test_a_blocked_waiter_is_woken_unless_the_holder_crashes():
     assert list(violations(model, crashes=1)) == ["taken_over"]
 
 
-@pytest.mark.extended
 def test_the_table_separates_limits_from_bugs():
     def main(node):
         db = node.db()
@@ -196,7 +192,6 @@ def test_a_bug_without_a_fault_is_no_limit_in_any_row():
         table.assert_holds()
 
 
-@pytest.mark.extended
 def test_bounds_rise_until_a_race_shows(monkeypatch):
     keep_rows(monkeypatch)
     model = program(lambda node: checks_first(node, False), races=1, lease=3, seconds=1)

@@ -83,9 +83,9 @@ def test_two_contenders_show_that_a_loser_releases_the_lock(is_blind, violated, 
     assert NO_THIRD in notes(model)
 
 
+@pytest.mark.release(ci=2)
 @pytest.mark.parametrize("fault", ["pauses", "slow_calls"])
 @pytest.mark.parametrize(("is_blind", "violated"), [(False, []), (True, ["exclusive"])])
-@pytest.mark.sampled(2, rest="release")
 def test_two_contenders_show_a_late_release(is_blind, violated, fault):
     def main(node):
         db = node.db()
@@ -345,7 +345,6 @@ def polls(lease, work_seconds, attempts=FOREVER, patience=FOREVER, **parameters)
     return program(main, lease=lease, **parameters)
 
 
-@pytest.mark.extended
 def test_the_search_of_a_long_lease_takes_no_more_steps(monkeypatch):
     monkeypatch.setattr(polling, "MAX_ATTEMPTS", 20)
     short, long = (polls(lease, 5, crashes=1) for lease in (30, 3600))
@@ -368,7 +367,7 @@ def test_skipping_polls_hides_no_overlap(options):
     assert bool(model.calibration.habits.polling_paths) == ("attempts" not in options)
 
 
-@pytest.mark.extended
+@pytest.mark.release
 def test_the_table_depends_on_counted_work_alone(monkeypatch):
     def bounds(total_work):
         monkeypatch.setattr(deepening, "TOTAL_WORK", total_work)

@@ -18,7 +18,6 @@ def client():
     return pytest.importorskip("kubernetes.client")
 
 
-@pytest.mark.extended
 def test_writes_use_optimistic_concurrency(client):
     def status(method, *arguments, **options):
         try:
@@ -48,7 +47,6 @@ def test_writes_use_optimistic_concurrency(client):
     assert client.Configuration._default is None
 
 
-@pytest.mark.extended
 def test_a_list_is_refused(client):
     with pytest.raises(ModelError, match=r"test_kubernetes\.py:.* does not simulate"):
         run_alone(
@@ -56,7 +54,7 @@ def test_a_list_is_refused(client):
         )
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_the_elector_survives_an_outage_unless_its_deadline_exceeds_the_lease(client):
     from kubernetes.leaderelection import electionconfig, leaderelection
     from kubernetes.leaderelection.resourcelock.leaselock import LeaseLock

@@ -178,7 +178,6 @@ def test_an_installed_lock_is_guarded(address):
         registry._load(EntryPoint("job", "job:Job"))
 
 
-@pytest.mark.extended
 def test_a_worker_is_guarded(address):
     write(connecting(address))
     files = {name: os.path.abspath(f"{name}.py") for name in ("shop", "job")}
@@ -272,7 +271,6 @@ def assert_only_python_connects(connection_count, words="into main"):
     assert connection_count() > before
 
 
-@pytest.mark.extended
 @pytest.mark.skipif(not shutil.which("redis-server"), reason="redis-server is not installed")
 def test_a_real_redis_is_not_reached():
     redis = pytest.importorskip("redis")
@@ -299,7 +297,6 @@ def postgres():
         yield server
 
 
-@pytest.mark.extended
 @pytest.mark.parametrize(
     "call",
     [

@@ -213,7 +213,6 @@ def test_only_finalisers_lose_a_real_address_after_the_check(port):
     assert socket.getaddrinfo("127.0.0.1", port)
 
 
-@pytest.mark.extended
 @pytest.mark.parametrize("loader", ["load_config", "load_incluster_config", "load_kube_config"])
 def test_the_loaders_of_kubernetes_lead_to_the_store(write, loader):
     client = pytest.importorskip("kubernetes.client")
@@ -230,7 +229,7 @@ def test_the_loaders_of_kubernetes_lead_to_the_store(write, loader):
     assert results(main, {"k8s": Kubernetes()}) == {"default"}
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("package", ["kubernetes.aio", "kubernetes_asyncio"])
 def test_an_async_loader_leads_to_the_store(package):
     client = pytest.importorskip(f"{package}.client")
@@ -247,13 +246,12 @@ def test_an_async_loader_leads_to_the_store(package):
     assert results(lambda node: asyncio.run(create(node.name)), stores) == {"n1", "n2"}
 
 
-@pytest.mark.extended
 @pytest.mark.parametrize(
     ("backend", "outcomes"),
     [
         ("django.core.cache.backends.redis.RedisCache", {True, False}),
         ("django.core.cache.backends.locmem.LocMemCache", {True}),
-        pytest.param("django_redis.cache.RedisCache", {True, False}, marks=pytest.mark.slow),
+        pytest.param("django_redis.cache.RedisCache", {True, False}, marks=pytest.mark.release),
     ],
 )
 def test_only_a_django_cache_on_redis_is_shared(write, backend, outcomes, port):
@@ -272,7 +270,7 @@ def test_only_a_django_cache_on_redis_is_shared(write, backend, outcomes, port):
     assert results(main, {"redis": Redis()}) == outcomes
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("library", "decorator"),
     [
@@ -295,7 +293,7 @@ def test_each_process_registers_its_own_functions(write, library, decorator):
     assert results(lambda node: import_module("shop").work() == node.name) == {True}
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_the_id_of_a_celery_app_repeats_for_one_contender():
     celery = pytest.importorskip("celery")
     assert len(results(lambda node: celery.Celery().oid)) == 2

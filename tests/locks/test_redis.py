@@ -159,7 +159,7 @@ def server_path():
                 server.terminate()
 
 
-@pytest.mark.sampled(1, extended=5)
+@pytest.mark.release(ci=6, cases=40)
 @pytest.mark.parametrize("seed", range(200))
 def test_random_commands_get_the_replies_of_a_real_server(seed, server_path):
     protocol = 2 + seed % 2

@@ -215,7 +215,6 @@ def test_a_saved_clock_is_an_error(clock):
 @pytest.mark.parametrize(
     "body", [lambda node: None, lambda node: time.sleep(0), lambda node: node.db().get()]
 )
-@pytest.mark.sampled(1)
 def test_an_endless_loop_is_an_error(body, monkeypatch):
     monkeypatch.setattr("splitbrain.locks.runtime.guards.STEP_SECONDS", 0.1)
     monkeypatch.setattr("splitbrain.locks.runtime.guards.TICK_SECONDS", 0.02)
@@ -227,8 +226,10 @@ def test_an_endless_loop_is_an_error(body, monkeypatch):
     assert "endless loop" in refusal(main)
 
 
-@pytest.mark.extended
-@pytest.mark.skipif(sys.platform == "win32", reason="a signal does not interrupt a lock")
+@pytest.mark.release
+@pytest.mark.skipif(
+    sys.platform == "win32", reason="not on this machine: a signal does not interrupt a lock"
+)
 def test_blocking_on_a_real_lock_is_an_error(monkeypatch):
     monkeypatch.setattr("splitbrain.locks.runtime.guards.BLOCKED_SECONDS", 1)
     with (real := threading.Lock()):

@@ -358,7 +358,7 @@ def test_a_holder_with_a_heartbeat_may_finish_its_round(main):
 
 
 @pytest.mark.parametrize(
-    "rounds", [pytest.param(lambda: repeat([15]), marks=pytest.mark.extended), lambda: 2 * [[5]]]
+    "rounds", [pytest.param(lambda: repeat([15]), marks=pytest.mark.ci), lambda: 2 * [[5]]]
 )
 @pytest.mark.usefixtures("short_trials")
 def test_a_holder_must_not_ignore_its_heartbeat(rounds):
@@ -443,7 +443,7 @@ def test_a_cancellation_does_not_end_the_sessions_that_main_leaves_open(main):
 
 
 @pytest.mark.parametrize("end", ["frees", "closes", "exits", "frees in another task"])
-@pytest.mark.sampled(1)
+@pytest.mark.ci(readme=1)
 def test_a_cancelled_contender_that_cleans_up_neither_holds_nor_waits(end):
     async def free_later(client):
         await asyncio.sleep(1)

@@ -11,7 +11,7 @@ def violated(model):
 
 
 # The violation of the first program needs a fault that ends at a deadline.
-@pytest.mark.sampled(1, extended=1)
+@pytest.mark.release(ci=1, cases=16, keep=["16"])
 @pytest.mark.parametrize("seed", [*range(16, 200), *range(16)])
 def test_branching_at_every_poll_and_tick_finds_no_further_violation(seed):
     unbounded = random_program(seed, repeats=None, tick_ms=500)
@@ -40,7 +40,7 @@ def reachable_symptoms(model):
     return {graph.states[key].symptoms(model.calibration.timing) for key in visited}
 
 
-@pytest.mark.sampled(1, extended=1)
+@pytest.mark.release(ci=2, cases=8)
 @pytest.mark.parametrize("seed", range(40))
 def test_joining_forced_steps_and_merging_states_hides_no_symptom(seed, monkeypatch):
     joined = reachable_symptoms(random_program(seed))

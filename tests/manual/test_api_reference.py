@@ -14,13 +14,7 @@ from tests.support.places import ROOT
 
 PAGE = (ROOT / "docs/authors/api-reference.md").read_text(encoding="utf-8")
 #: The marks of the examples that take long.
-MARKS = {
-    "Contenders": pytest.mark.extended,
-    "Implementation": pytest.mark.extended,
-    "Subprocess": pytest.mark.extended,
-    "render": pytest.mark.extended,
-    "prove": pytest.mark.slow,
-}
+MARKS = {"prove": pytest.mark.release}
 #: The methods in these packages have a typed signature and a sentence, but no list of parameters.
 BRIEF_PACKAGES = ("splitbrain.models.", "splitbrain.reproduce.")
 

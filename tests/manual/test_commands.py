@@ -69,8 +69,7 @@ def folder(page, tmp_path, monkeypatch):
     return tmp_path
 
 
-@pytest.mark.slow
-@pytest.mark.release
+@pytest.mark.release(soak=["README", "index"])
 @each_page
 def test_commands_run_in_order(page, folder, command, monkeypatch):
     for words, codes in commands(page):

@@ -54,13 +54,11 @@ def test_both_guarantees_of_zab_hold_and_are_not_vacuous():
     assert check(example("zab"), workers=1).verdict == "holds"
 
 
-@pytest.mark.extended
 def test_a_vote_by_id_loses_a_committed_proposal():
     report = check(example("zab_by_id"), properties=["committed_is_never_lost"], workers=1)
     assert report.verdict == "violated"
 
 
-@pytest.mark.extended
 def test_a_vote_by_zxid_revives_a_skipped_proposal_as_drawn(command, tmp_path, monkeypatch):
     monkeypatch.chdir(ROOT)
     picture = tmp_path / "zab-by-zxid.svg"
@@ -69,14 +67,13 @@ def test_a_vote_by_zxid_revives_a_skipped_proposal_as_drawn(command, tmp_path, m
     assert picture.read_bytes() == (ROOT / "docs/images" / picture.name).read_bytes()
 
 
-@pytest.mark.extended
 @pytest.mark.parametrize(("name", "verdict"), [("bully", "holds"), ("bully_meek", "violated")])
 def test_bully_must_reject_a_late_victory(name, verdict):
     # With two restarts, a node can receive two victories in the wrong order.
     assert check(example(name), crashes=2, restarts=2, workers=1).verdict == verdict
 
 
-@pytest.mark.slow
+@pytest.mark.release(soak=["zab-0"])
 @pytest.mark.parametrize(
     ("name", "code"),
     [("bully", 0), ("bully_meek", 12), ("zab", 0), ("zab_by_id", 12), ("zab_by_zxid", 12)],

@@ -69,7 +69,7 @@ def test_each_bug_is_found_and_fixed(tmp_path):
     assert "100 of 100 phases made progress" in printed
 
 
-@pytest.mark.slow
+@pytest.mark.release(cases=3)
 @pytest.mark.parametrize("line", GO_FINDINGS)
 def test_a_go_command_of_the_table_shows_its_bug(line, tmp_path):
     for name in ("etcd_raft", "hashicorp_raft", "starters"):

@@ -46,7 +46,7 @@ def test_the_overview_has_a_thumbnail_for_each_entry_of_the_gallery() -> None:
     assert "(#acksall-means-that-a-record-is-replicated)" in overview
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_the_fix_of_the_example_cluster_works(command: Command, tmp_path: Path) -> None:
     page = (DOCS / "operators/check-my-cluster.md").read_text(encoding="utf-8")
     ((number, name),) = re.findall(r"line (\d+) of `(.*?)`", page)

@@ -107,14 +107,13 @@ def plans_of(model):
 
 
 @pytest.mark.parametrize("name", MODELS)
-@pytest.mark.sampled(8)
 def test_a_subclass_takes_the_same_steps_under_faults(name):
     plan = next(plans_of(MODELS[name]))
     budget = attrs.evolve(plan.environment.budget, **FAULTS)
     compare_walks(plan.protocol, attrs.evolve(plan.environment, budget=budget), walks=2)
 
 
-@pytest.mark.release
+@pytest.mark.release(cases=12)
 @pytest.mark.parametrize("name", MODELS)
 def test_a_subclass_takes_the_same_steps_in_each_catalogue_row(name):
     for plan in plans_of(MODELS[name]):

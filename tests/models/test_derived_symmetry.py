@@ -17,7 +17,7 @@ LOST_DISK = {"partitions": 0, "requests": 0, "crashes": 1, "restarts": 1, "lost_
 
 
 def slow(*values):
-    return pytest.param(*values, marks=pytest.mark.slow)
+    return pytest.param(*values, marks=pytest.mark.release)
 
 
 @pytest.mark.parametrize(

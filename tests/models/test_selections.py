@@ -11,6 +11,7 @@ from splitbrain.models.kafka_failover.model import KafkaFailover
 from splitbrain.search.model_code import ModelCode
 from splitbrain.semantics.handlers import ModelCache
 from splitbrain.spec.protocol import handlers
+from tests.tiers.markers import SOAK
 
 RESTART = {"crashes": 1, "restarts": 1}
 #: The digests that checkpoints of version 0.3.0 store.
@@ -23,8 +24,8 @@ RELEASED = {
 }
 
 
-@pytest.mark.sampled(0, extended=3, rest="release")
-@pytest.mark.parametrize("states", [2_000, pytest.param(30_000, marks=pytest.mark.slow)])
+@pytest.mark.release(ci=3)
+@pytest.mark.parametrize("states", [2_000, pytest.param(30_000, marks=SOAK)])
 @pytest.mark.parametrize(
     ("model", "faults"),
     [

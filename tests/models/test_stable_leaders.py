@@ -43,7 +43,6 @@ def test_every_election_model_offers_the_property():
     assert lacking == EXCEPTIONS.keys()
 
 
-@pytest.mark.sampled(1)
 @pytest.mark.parametrize(
     ("model", "faults", "verdict"),
     [

@@ -16,6 +16,7 @@ from splitbrain.search.request import SearchRequest
 from tests.oracle import fairness
 from tests.oracle.interpreter import Interpreter, TooLargeError
 from tests.oracle.random_models import RandomModel, Rule, signed, with_healing
+from tests.tiers.markers import iterations
 
 MOST_STATES = 120
 KINDS = ("eventually", "leads_to", "infinitely_often", "eventually_always")
@@ -116,21 +117,20 @@ def deterministic(monkeypatch):
     )
 
 
-@pytest.mark.extended
 def test_a_seeded_share():
     assert_agreement(0, 15)
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize("batch", range(1, 13))
-def test_three_thousand_models(batch):
-    assert_agreement(batch * 10_000, 250)
+@pytest.mark.release(cases=2)
+@pytest.mark.parametrize("batch", range(1, 61))
+def test_batches_of_random_models(batch, run_seed):
+    assert_agreement(run_seed + batch * 10_000, 50)
 
 
 def test_the_oracle_imports_nothing_from_the_checker():
     assert "splitbrain" not in Path(fairness.__file__).read_text()
 
 
-@pytest.mark.parametrize("models", [3, pytest.param(150, marks=pytest.mark.slow)])
-def test_restricted_healing(models):
-    assert_agreement(models * 1_000, models, with_healing(FairModel))
+@pytest.mark.parametrize("models", iterations(3, release=15, soak=150))
+def test_restricted_healing(models, run_seed):
+    assert_agreement(run_seed + models * 1_000, models, with_healing(FairModel))

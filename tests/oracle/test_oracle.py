@@ -20,6 +20,7 @@ from tests.oracle.interpreter import Interpreter, TooLargeError
 from tests.oracle.ordinary_models import OrdinaryModel
 from tests.oracle.plain_models import STYLES, PlainModel
 from tests.oracle.random_models import OperatedModel, RandomModel, with_healing
+from tests.tiers.markers import iterations
 
 MOST_STATES = 200
 REFUSED = "a wrong declaration was reported"
@@ -61,35 +62,32 @@ def assert_agreement(first_seed, models, kind=RandomModel):
             )
 
 
-@pytest.mark.parametrize("models", [12, pytest.param(40, marks=pytest.mark.extended)])
+@pytest.mark.parametrize("models", [12, pytest.param(40, marks=pytest.mark.ci)])
 def test_a_seeded_share(models):
     assert_agreement(0, models)
 
 
-@pytest.mark.sampled(0)
-@pytest.mark.parametrize("models", [10, pytest.param(400, marks=pytest.mark.slow)])
-def test_ordinary_python(models):
-    assert_agreement(models * 1_000, models, OrdinaryModel)
+@pytest.mark.release(ci=1)
+@pytest.mark.parametrize("models", iterations(10, release=40, soak=400))
+def test_ordinary_python(models, run_seed):
+    assert_agreement(run_seed + models * 1_000, models, OrdinaryModel)
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize("batch", range(1, 21))
-def test_five_thousand_models(batch):
-    assert_agreement(batch * 10_000, 250)
+@pytest.mark.release(cases=2)
+@pytest.mark.parametrize("batch", range(1, 101))
+def test_batches_of_random_models(batch, run_seed):
+    assert_agreement(run_seed + batch * 10_000, 50)
 
 
-@pytest.mark.parametrize(
-    "models",
-    [pytest.param(20, marks=pytest.mark.release), pytest.param(400, marks=pytest.mark.slow)],
-)
-def test_rollouts_and_one_way_cuts(models):
-    assert_agreement(models * 1_000, models, OperatedModel)
+@pytest.mark.parametrize("models", iterations(release=20, soak=400))
+def test_rollouts_and_one_way_cuts(models, run_seed):
+    assert_agreement(run_seed + models * 1_000, models, OperatedModel)
 
 
 @pytest.mark.parametrize("kind", [RandomModel, OperatedModel])
-@pytest.mark.parametrize("models", [3, pytest.param(100, marks=pytest.mark.slow)])
-def test_restricted_healing(models, kind):
-    assert_agreement(models * 1_000, models, with_healing(kind))
+@pytest.mark.parametrize("models", iterations(3, release=10, soak=100))
+def test_restricted_healing(models, kind, run_seed):
+    assert_agreement(run_seed + models * 1_000, models, with_healing(kind))
 
 
 def undo(fix, monkeypatch):
@@ -128,7 +126,7 @@ FIXES = {
 }
 
 
-@pytest.mark.sampled(2)
+@pytest.mark.ci(readme=2)
 @pytest.mark.parametrize(("fix", "seed"), FIXES.items())
 def test_the_oracle_notices_when_a_fix_is_undone(fix, seed, monkeypatch):
     case, expected = next(solved(seed))
@@ -146,7 +144,7 @@ def identity_is_allowed(monkeypatch):
     monkeypatch.setattr(f"{confirm}._verify_set_order", lambda *_: ())
 
 
-@pytest.mark.parametrize("models", [len(STYLES), pytest.param(700, marks=pytest.mark.slow)])
+@pytest.mark.parametrize("models", iterations(len(STYLES), release=70, soak=700))
 @pytest.mark.usefixtures("identity_is_allowed")
 def test_plain_properties(models):
     assert_agreement(0, models, PlainModel)

@@ -16,6 +16,7 @@ from splitbrain.search.request import REDUCTIONS, SearchRequest
 from tests.oracle.quorum_models import QuorumModel
 from tests.oracle.random_models import with_healing
 from tests.oracle.side_conditions import CONDITIONS
+from tests.tiers.markers import iterations
 
 ALL = frozenset(REDUCTIONS)
 
@@ -92,30 +93,30 @@ def test_a_seeded_share():
     assert_agreement(0, 10)
 
 
-@pytest.mark.parametrize("models", [2, pytest.param(300, marks=pytest.mark.slow)])
+@pytest.mark.parametrize("models", iterations(2, release=20, soak=300))
 def test_a_refuted_pass_that_skips_states_decides_nothing(monkeypatch, models):
     monkeypatch.setattr("splitbrain.search.deferred.explorer.STATES_BEFORE_SURVEY", 0)
     assert_agreement(12, models)
 
 
-@pytest.mark.extended
+@pytest.mark.release
 def test_a_tabulated_step_that_no_state_has_decides_nothing():
     case, expected = next(small(80313))
     assert searched(case, ALL).seen > expected.seen
     assert not disagreement(case, expected)
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize("batch", range(1, 21))
-def test_five_thousand_models(batch):
-    assert_agreement(batch * 10_000, 250)
+@pytest.mark.release(cases=2)
+@pytest.mark.parametrize("batch", range(1, 101))
+def test_batches_of_random_models(batch, run_seed):
+    assert_agreement(run_seed + batch * 10_000, 50)
 
 
 def verdicts_of(plan):
     return {result.property.name: result.verdict for result in check(plan).results}
 
 
-@pytest.mark.parametrize("models", [3, pytest.param(300, marks=pytest.mark.slow)])
+@pytest.mark.parametrize("models", iterations(3, release=20, soak=300))
 def test_a_change_to_reductions_keeps_the_verdicts(monkeypatch, models):
     monkeypatch.setattr(SizeTest, "is_large", lambda self, totals: totals[-1] >= 8)
     for case, _ in islice(small(0), models):
@@ -149,7 +150,7 @@ def is_noticed(case, expected):
         return True
 
 
-@pytest.mark.sampled(0, extended=10, rest="release")
+@pytest.mark.release(ci=10)
 @pytest.mark.parametrize("name", CONDITIONS)
 def test_each_side_condition_is_needed(name, monkeypatch):
     case = CONDITIONS[name].case()
@@ -159,12 +160,12 @@ def test_each_side_condition_is_needed(name, monkeypatch):
     assert is_noticed(case, expected)
 
 
-@pytest.mark.parametrize("models", [3, pytest.param(150, marks=pytest.mark.slow)])
-def test_restricted_healing(models):
-    assert_agreement(models * 1_000, models, with_healing(QuorumModel))
+@pytest.mark.parametrize("models", iterations(3, release=10, soak=150))
+def test_restricted_healing(models, run_seed):
+    assert_agreement(run_seed + models * 1_000, models, with_healing(QuorumModel))
 
 
-@pytest.mark.parametrize("models", [4, pytest.param(150, marks=pytest.mark.slow)])
+@pytest.mark.parametrize("models", iterations(4, release=10, soak=150))
 def test_reduced_searches_without_declarations(models, monkeypatch):
     solved = [*islice(small(0), models)]
     monkeypatch.setattr("splitbrain.spec.properties.declared_fields", lambda fields: None)

@@ -15,7 +15,7 @@ from tests.support.output_schema import VALIDATOR
 MAJORITY = "2 * len(votes) > self.nodes"
 
 
-@pytest.mark.extended
+@pytest.mark.release
 def test_a_proof_is_written_and_checked_again(command, tmp_path):
     out = tmp_path / "bully.proof"
     assert command("prove", "bully-election", "--out", out) == 0
@@ -48,7 +48,7 @@ def test_a_violation_gives_the_usual_trace(command, tmp_path):
     assert not out.exists() and "was not written" in command.err
 
 
-@pytest.mark.extended
+@pytest.mark.release
 def test_a_fault_beyond_the_samples_gives_a_counterexample_to_induction(command, tmp_path):
     file = load(tmp_path, edited(EXAMPLE, {MAJORITY: f"{MAJORITY} or len(votes) >= 50"})).__file__
     assert command("prove", file, "--proof", EXAMPLE_PROOF) == 20
@@ -56,7 +56,7 @@ def test_a_fault_beyond_the_samples_gives_a_counterexample_to_induction(command,
         assert part in command.out
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_inference_gives_up_on_a_fault_beyond_the_samples(command, tmp_path):
     file = load(tmp_path, edited(EXAMPLE, {MAJORITY: f"{MAJORITY} or len(votes) >= 50"})).__file__
     result = command.json("prove", file)
@@ -70,7 +70,6 @@ def test_a_refusal_has_its_own_exit_code(command):
     assert "no disk is lost" in command.err
 
 
-@pytest.mark.extended
 @pytest.mark.parametrize(
     ("arguments", "message"),
     [

@@ -14,6 +14,7 @@ from splitbrain.proofs.walks import Move, State
 from splitbrain.semantics.invoke import Effect
 from tests.proofs.programs import program, property_program
 from tests.proofs.support import load
+from tests.tiers.markers import SOAK
 
 INPUTS = 6
 NUMBERS = (-1, 0, 1, 2, 3)
@@ -85,8 +86,8 @@ def compare(folder, seed):
     "seeds",
     [
         range(8),
-        pytest.param(range(8, 20), marks=pytest.mark.release),
-        *(pytest.param(range(at, at + 100), marks=pytest.mark.slow) for at in range(100, 600, 100)),
+        pytest.param(range(8, 40), marks=pytest.mark.release),
+        *(pytest.param(range(at, at + 100), marks=SOAK) for at in range(100, 600, 100)),
     ],
     ids=str,
 )
@@ -128,7 +129,8 @@ def compare_property(folder, seed):
     "seeds",
     [
         range(10),
-        *(pytest.param(range(at, at + 200), marks=pytest.mark.slow) for at in range(100, 700, 200)),
+        pytest.param(range(10, 50), marks=pytest.mark.release),
+        *(pytest.param(range(at, at + 200), marks=SOAK) for at in range(100, 700, 200)),
     ],
     ids=str,
 )

@@ -99,12 +99,11 @@ LARGE = ("raft-election", "raft", "kraft", "two-phase-commit")
 @pytest.mark.parametrize(
     ("base", "name"),
     [
-        pytest.param(base, name, marks=[pytest.mark.slow] * (base in LARGE))
+        pytest.param(base, name, marks=[pytest.mark.release] * (base in LARGE))
         for base, edits in EDITS.items()
         for name in edits
     ],
 )
-@pytest.mark.sampled(6)
 def test_an_edited_model_is_proved_only_if_it_is_correct(tmp_path, base, name):
     path, cls, prop, proof = BASES[base]
     model = getattr(load(tmp_path, edited(path, EDITS[base][name])), cls)()
@@ -121,7 +120,7 @@ def catalogued_bugs():
                 yield pytest.param(model, prop, bug, id=f"{model}/{bug['name']}")
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize(("name", "prop", "bug"), list(catalogued_bugs()))
 def test_no_catalogued_bug_is_proved(name, prop, bug):
     found = find(name).variant(bug["variant"]) if "variant" in bug else find(name)
@@ -136,7 +135,7 @@ def test_no_catalogued_bug_is_proved(name, prop, bug):
     assert core_verdict(model, prop, proof, write_back) != "proved"
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_bug_that_only_a_history_shows_keeps_election_safety():
     """Its leader steps down when it votes for another, so the two leaders of a term never overlap."""
     model = find("raft").variant("ForgetsOwnVote").protocol(terms=1)

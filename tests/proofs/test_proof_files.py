@@ -16,12 +16,7 @@ from tests.proofs.support import EXAMPLE, EXAMPLE_PROOF, core_verdict, invariant
 from tests.support.places import ROOT
 
 #: Only a release verifies the other stored proofs.
-MARKS = {
-    "majority-vote": (),
-    "bully-election": (),
-    "raft-election": pytest.mark.extended,
-    "raft": pytest.mark.extended,
-}
+QUICK = ("majority-vote", "bully-election")
 
 
 @pytest.fixture(scope="module")
@@ -38,7 +33,7 @@ def model_of(case):
 
 @pytest.mark.parametrize(
     "name",
-    [pytest.param(name, marks=MARKS.get(name, pytest.mark.release)) for name in CASES],
+    [pytest.param(name, marks=() if name in QUICK else pytest.mark.release) for name in CASES],
 )
 def test_each_stored_proof_is_valid(name):
     case = CASES[name]
@@ -52,29 +47,31 @@ def test_each_shipped_file_is_tested():
     assert {path.name for path in SHIPPED.iterdir()} <= {case.file.name for case in CASES.values()}
 
 
-@pytest.mark.parametrize(
-    "name",
-    [
-        pytest.param(
-            name, marks=pytest.mark.release if name == "bully-election" else pytest.mark.slow
-        )
-        for name in CASES
-    ],
+@pytest.mark.release(
+    soak=[
+        "raft-election",
+        "two-phase-commit",
+        "kraft",
+        "raft-vote-record",
+        "raft-write-back",
+        "raft-pre-vote",
+    ]
 )
+@pytest.mark.parametrize("name", CASES)
 def test_each_stored_proof_can_be_inferred(name):
     case = CASES[name]
     report = prove(model_of(case), case.property, infer=True, **case.world)
     assert (report.verdict, report.source) == (Verdict.PROVED, "inferred")
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_cvc5_confirms_the_exported_obligations():
     pytest.importorskip("cvc5")
     report = prove(find(str(EXAMPLE)).protocol(), proof=EXAMPLE_PROOF)
     assert cvc5_answers(report.smtlib) == {"unsat": report.obligations}
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_no_lemma_of_a_minimised_proof_can_be_omitted(example):
     lemmas = read_lemmas(EXAMPLE_PROOF)
     for at in range(0, len(lemmas), 4):

@@ -195,7 +195,6 @@ FEATURES = {
 }
 
 
-@pytest.mark.sampled(12)
 @pytest.mark.parametrize("name", FEATURES)
 def test_a_fault_behind_a_feature_is_not_proved(tmp_path, name):
     module = load(tmp_path, edited(EXAMPLE, FEATURES[name]))

@@ -123,8 +123,8 @@ def assert_python_raises(module, leaders):
     assert not walker.satisfies(State(tuple(nodes), frozenset(), ()), module.one_leader)
 
 
+@pytest.mark.release(ci=6)
 @pytest.mark.parametrize("check", RAISING)
-@pytest.mark.sampled(6, rest="slow")
 def test_a_property_that_raises_from_six_nodes_is_not_proved(tmp_path, check):
     module = subject(tmp_path, check, quorum=f"{MAJORITY} or len(votes) >= 3")
     assert_python_raises(module, leaders=2)
@@ -134,8 +134,8 @@ def test_a_property_that_raises_from_six_nodes_is_not_proved(tmp_path, check):
     assert core_verdict(module.MajorityVote(), "one_leader", empty) == "not proved"
 
 
+@pytest.mark.release(ci=2)
 @pytest.mark.parametrize("view", RAISING_VIEWS)
-@pytest.mark.sampled(2, rest="slow")
 def test_a_view_that_raises_prevents_a_proof(tmp_path, view):
     module = subject(tmp_path, view=view)
     assert_python_raises(module, leaders=1)
@@ -143,8 +143,8 @@ def test_a_view_that_raises_prevents_a_proof(tmp_path, view):
 
 
 # The lemmas do not suffice for the three that pick from a collection which may be empty.
+@pytest.mark.release(ci=2)
 @pytest.mark.parametrize("check", RAISING[:8] + RAISING[11:12] + HARMLESS)
-@pytest.mark.sampled(2, rest="slow")
 def test_an_unreachable_exception_allows_a_proof(tmp_path, check):
     view = "x = [entry.ok for entry in s.log[: len(s.log) - 1]]"
     assert verdict(subject(tmp_path, f"{check}\nassert not two", view)) == "proved"

@@ -131,7 +131,6 @@ def test_a_proof_says_if_the_property_was_never_exercised(build, about, leads):
         ("leads", {"leads": "s.term * s.term < 0"}, "no translation"),
     ],
 )
-@pytest.mark.sampled(1)
 def test_a_stored_proof_fails_with_the_line(build, command, tmp_path, part, parts, cause):
     module = build(**parts)
     proof = tmp_path / "old.proof"
@@ -144,7 +143,6 @@ def test_a_stored_proof_fails_with_the_line(build, command, tmp_path, part, part
 
 @pytest.mark.parametrize("storage", ["write-through", "write-back"])
 @pytest.mark.parametrize("check", [PARTS["check"], ASSERTING])
-@pytest.mark.sampled(1)
 def test_a_sampled_violation_beyond_a_limit_has_a_short_trace(build, check, storage):
     report = prove(build(check=check, leads="s.term > 0").Subject(), storage=storage)
     assert (report.verdict, report.trace.length) == (Verdict.VIOLATED, 4)

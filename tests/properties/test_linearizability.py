@@ -89,15 +89,15 @@ def histories(draw: Any, operations: list[Any], answers: list[Any]) -> list[Even
 REGISTER = [Read(), Write(1), Write(2), CompareAndSet(0, 1), CompareAndSet(1, 2)]
 
 
-@pytest.mark.extended
-@settings(max_examples=150, deadline=None, derandomize=True)
+@pytest.mark.release
+@settings(max_examples=150)
 @given(histories(REGISTER, [0, 1, 2, True, False]))
 def test_a_register_is_judged_as_the_definition_has_it(events: list[Event]) -> None:
     assert seen_of(events, 0, register) == is_linearizable(events, 0, register)
 
 
-@pytest.mark.extended
-@settings(max_examples=80, deadline=None, derandomize=True)
+@pytest.mark.ci
+@settings(max_examples=80)
 @given(histories([Read(), Append("a"), Append("b")], [1, 2, (), ("a",), ("b",), ("a", "b")]))
 def test_a_log_is_judged_as_the_definition_has_it(events: list[Event]) -> None:
     assert seen_of(events, (), log) == is_linearizable(events, (), log)

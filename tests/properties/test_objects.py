@@ -61,6 +61,7 @@ def random_history(service, arities, random):
         yield Operation(name, arguments, begin, *answer)
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("service", "arities"),
     [
@@ -100,9 +101,10 @@ def test_unanswered_appends_do_not_multiply_the_orders():
         is_linearizable(Log(), history, limit=10)
 
 
+@pytest.mark.release(readme=1)
 @pytest.mark.parametrize(
     ("write_back", "verdict"),
-    [(False, "violated"), pytest.param(True, "holds", marks=pytest.mark.extended)],
+    [(False, "violated"), pytest.param(True, "holds", marks=pytest.mark.ci)],
 )
 def test_a_model_uses_the_same_objects(write_back, verdict):
     @frozen
@@ -132,7 +134,7 @@ def test_ordinary_data_matches_only_its_own_answer(through_json):
 
 
 @pytest.mark.parametrize(
-    "result", [70, pytest.param(80, marks=pytest.mark.extended)], ids=["stale", "future"]
+    "result", [70, pytest.param(80, marks=pytest.mark.ci)], ids=["stale", "future"]
 )
 def test_a_long_history_is_explained_with_limited_work(result):
     class Counting(Register):

@@ -8,7 +8,7 @@ from tests.support.cli_samples import Command
 from tests.support.places import ROOT
 
 
-@pytest.mark.extended
+@pytest.mark.ci
 def test_a_register_is_linearizable_only_if_reads_are_written_back(
     command: Command, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

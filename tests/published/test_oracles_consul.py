@@ -10,7 +10,7 @@ import pytest
 from splitbrain.failures.jobs import Job, run_job
 from splitbrain.search.request import SearchRequest
 
-COUNTS = [(2, 2_610), pytest.param(3, 15_291, marks=pytest.mark.slow)]
+COUNTS = [(2, 2_610), pytest.param(3, 15_291, marks=pytest.mark.release)]
 
 
 @pytest.mark.parametrize(("terms", "states"), COUNTS)
@@ -20,7 +20,7 @@ def test_model_has_the_states_of_the_promela_model(terms, states):
     assert (result.distinct, str(result.properties["election_safety"].verdict)) == (states, "holds")
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.skipif(not (shutil.which("spin") and shutil.which("gcc")), reason="needs SPIN")
 @pytest.mark.parametrize(("terms", "states"), COUNTS)
 def test_spin_counts(terms, states, tmp_path):

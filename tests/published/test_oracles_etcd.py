@@ -13,7 +13,7 @@ from splitbrain.models.etcd.model import Etcd
 from splitbrain.models.raft.model import NOOP, Raft
 from tests.published.states import reachable
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.release
 
 
 @frozen

@@ -21,7 +21,7 @@ from tests.published.oracle_prisoners import Prisoners, all_are_counted
 from tests.published.oracle_token_ring import TokenRing, stabilises
 
 HOLDS, STUTTERS, CYCLES = "holds", "violated by stuttering", "violated by a cycle"
-EXTENDED, SLOW = pytest.mark.extended, pytest.mark.slow
+RELEASE = pytest.mark.release
 
 FED = [does_not_starve(seat) for seat in range(5)]
 OBTAIN = [will_obtain(client, resource) for client in range(3) for resource in sorted(RESOURCES)]
@@ -95,8 +95,8 @@ def marks_of(name, engine):
     if name in QUICK:
         return ()
     if name in LONG:
-        return SLOW
-    return EXTENDED if engine == "table" else pytest.mark.release
+        return RELEASE
+    return () if engine == "table" else RELEASE
 
 
 def cases():
@@ -115,9 +115,8 @@ def test_verdicts_and_states_are_those_of_tlc(name, engine):
     assert report.exploration.counts.distinct == distinct
 
 
-@pytest.mark.parametrize(
-    "engine", [pytest.param("reference", marks=SLOW), pytest.param("table", marks=EXTENDED)]
-)
+@pytest.mark.release
+@pytest.mark.parametrize("engine", [pytest.param("reference", marks=RELEASE), "table"])
 def test_a_state_constraint_leaves_undetermined_a_property_that_tlc_accepts(engine):
     """AsyncTerminationDetection. TLC ignores the states outside the constraint, and reports "holds"."""
     report = checked(AsyncTermination(4), [termination_is_announced], engine)

@@ -28,21 +28,20 @@ def question(model: Protocol, **more: Any) -> Question:
     return Question(model, model.environment, model.properties, until="explored", **more)
 
 
-SLOW = pytest.mark.slow
+RELEASE = pytest.mark.release
 COUNTS = [
     (ReliableBroadcast(), 14_424, 7),
     (ReliableBroadcast(nodes=10, bearable=3, faults=2, heard=False), 45, 1),
     (Logless(terms=2, versions=2), 947, 10),
-    pytest.param(Logless(), 11_141, 14, marks=SLOW),
+    pytest.param(Logless(), 11_141, 14, marks=RELEASE),
     (EWD998(nodes=2), 2_360, 24),
-    pytest.param(EWD998(), 321_370, 47, marks=SLOW),
+    pytest.param(EWD998(), 321_370, 47, marks=RELEASE),
     (Zen(terms=1, versions=1, any_config=True), 3_511, 16),
-    pytest.param(Zen(terms=1, any_config=True), 22_375, 22, marks=SLOW),
-    pytest.param(Zen(), 176_577, 27, marks=SLOW),
+    pytest.param(Zen(terms=1, any_config=True), 22_375, 22, marks=RELEASE),
+    pytest.param(Zen(), 176_577, 27, marks=RELEASE),
 ]
 
 
-@pytest.mark.sampled(0)
 @pytest.mark.parametrize(("model", "distinct", "depth"), COUNTS, ids=shown)
 def test_states_are_as_many_as_published(model: Protocol, distinct: int, depth: int) -> None:
     answer = told(question(model, symmetry=isinstance(model, Logless)).tables())
@@ -52,7 +51,7 @@ def test_states_are_as_many_as_published(model: Protocol, distinct: int, depth: 
     assert set(map(str, answer["verdicts"].values())) <= {"holds"}
 
 
-@pytest.mark.sampled(1, extended=1, rest="release")
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize(
     "model",
     [
@@ -90,7 +89,6 @@ class Generous(Zen):
         return tuple(Outcome(o.state, to(self.processes(), o.sends[0].message)) for o in first)
 
 
-@pytest.mark.sampled(0)
 @pytest.mark.parametrize(
     ("model", "broken"),
     [
@@ -122,7 +120,7 @@ def test_an_end_that_is_none_is_found_where_nodes_have_no_colour() -> None:
     assert len(state.flight) > 1 or any(node.active for node in state.locals)
 
 
-@pytest.mark.extended
+@pytest.mark.release
 def test_a_livelock_is_reported(command: Command) -> None:
     """Without its rule of whitening, EWD 840 still has runs that end well, and others that never do."""
     answer = assert_agreement(question(EWD840(), livelocks=True))

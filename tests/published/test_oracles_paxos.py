@@ -9,10 +9,9 @@ from tests.published.oracles import Coarse, broken_by, counted, counted_by, show
 
 ENGINES = ["reference", "table"]
 #: For cases that take the reference engine more than a second or two.
-PATIENT = [pytest.param("reference", marks=pytest.mark.slow), "table"]
+PATIENT = [pytest.param("reference", marks=pytest.mark.release), "table"]
 
 
-@pytest.mark.sampled(1)
 @pytest.mark.parametrize(
     ("model", "symmetric", "distinct", "depth"),
     [
@@ -35,7 +34,7 @@ def test_the_specifications_that_paxos_refines(
     ("model", "distinct", "depth"),
     [
         (Simplified(), 1_207, 22),
-        pytest.param(Simplified(ballots=5, fast=(1, 3)), 25_617, 22, marks=pytest.mark.slow),
+        pytest.param(Simplified(ballots=5, fast=(1, 3)), 25_617, 22, marks=pytest.mark.release),
     ],
     ids=shown,
 )
@@ -69,7 +68,6 @@ LARGER = [
 ]
 
 
-@pytest.mark.sampled(1)
 @pytest.mark.parametrize("engine", PATIENT)
 @pytest.mark.parametrize(("model", "symmetry", "distinct", "depth"), LARGER, ids=shown)
 def test_paxos_in_larger_scopes(
@@ -90,7 +88,6 @@ BROKEN = [
 ]
 
 
-@pytest.mark.sampled(2)
 @pytest.mark.parametrize("engine", PATIENT)
 @pytest.mark.parametrize(("model", "depth"), BROKEN, ids=shown)
 def test_a_broken_rule_breaks_agreement(engine: str, model: Protocol, depth: int) -> None:
@@ -99,7 +96,7 @@ def test_a_broken_rule_breaks_agreement(engine: str, model: Protocol, depth: int
 
 BROKEN_LATER = [
     (Paxos(any_report=True, last=2), 18),
-    pytest.param(Paxos(accept_does_not_promise=True, last=2), 18, marks=pytest.mark.slow),
+    pytest.param(Paxos(accept_does_not_promise=True, last=2), 18, marks=pytest.mark.release),
 ]
 
 
@@ -109,7 +106,7 @@ def test_some_broken_rules_need_three_ballots(engine: str, model: Protocol, dept
     assert broken_by(engine, model, agreement, symmetry=True) == depth
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_three_ballots_break_nothing() -> None:
     """The control of the two above. There is no published count."""
     counted_by("table", Paxos(last=2), (agreement,), symmetry=True)

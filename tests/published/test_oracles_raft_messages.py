@@ -18,7 +18,7 @@ from tests.published.oracles import broken_by, counted_by, shown
 
 ENGINES = ["reference", "table"]
 #: For cases that take the reference engine more than a second or two.
-PATIENT = [pytest.param("reference", marks=pytest.mark.slow), "table"]
+PATIENT = [pytest.param("reference", marks=pytest.mark.release), "table"]
 PROPERTIES = (election_safety, state_machine_safety, committed_durable)
 
 COUNTS = [
@@ -43,7 +43,6 @@ LARGER = [
 ]
 
 
-@pytest.mark.sampled(1)
 @pytest.mark.parametrize("engine", PATIENT)
 @pytest.mark.parametrize(("model", "symmetry", "distinct", "depth"), LARGER, ids=shown)
 def test_raft_in_two_terms_or_with_two_entries(
@@ -91,7 +90,6 @@ LATER = [
 ]
 
 
-@pytest.mark.sampled(1)
 @pytest.mark.parametrize("engine", PATIENT)
 @pytest.mark.parametrize(("model", "broken", "depth"), LATER, ids=shown)
 def test_some_broken_rules_need_two_terms(

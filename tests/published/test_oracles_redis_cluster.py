@@ -18,7 +18,7 @@ class OneCrash(Model):
 
 @pytest.mark.parametrize(
     ("masters", "replicas", "elections"),
-    [(3, 1, 1), (3, 1, 2), (2, 1, 2), (4, 1, 1), pytest.param(3, 2, 1, marks=pytest.mark.slow)],
+    [(3, 1, 1), (3, 1, 2), (2, 1, 2), (4, 1, 1), pytest.param(3, 2, 1, marks=pytest.mark.release)],
 )
 def test_as_many_states(masters: int, replicas: int, elections: int) -> None:
     model = OneCrash(nodes=masters, replicas=replicas, elections=elections)

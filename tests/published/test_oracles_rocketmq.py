@@ -13,7 +13,7 @@ from splitbrain.models.rocketmq_controller.model import RocketMQController
 from splitbrain.models.rocketmq_dledger.model import RocketMQDLedger
 from tests.published.states import reachable
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.release
 
 
 @pytest.mark.skipif(not (shutil.which("spin") and shutil.which("gcc")), reason="needs SPIN and gcc")

@@ -63,7 +63,6 @@ INCONSISTENT = [
 ]
 
 
-@pytest.mark.sampled(2)
 @pytest.mark.parametrize("engine", ENGINES)
 @pytest.mark.parametrize(("model", "depth"), INCONSISTENT, ids=shown)
 def test_a_broken_rule_breaks_consistency(engine: str, model: Protocol, depth: int) -> None:

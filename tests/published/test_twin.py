@@ -180,7 +180,6 @@ SCOPES = [
 ]
 
 
-@pytest.mark.sampled(3)
 @pytest.mark.parametrize(("n", "terms", "kind", "faults"), SCOPES)
 def test_both_forms_have_the_same_states(
     n: int, terms: int, kind: str, faults: dict[str, int]
@@ -191,7 +190,6 @@ def test_both_forms_have_the_same_states(
     assert (counts.distinct, counts.transitions, counts.depth) == twin(n, terms, kind, faults)
 
 
-@pytest.mark.extended
 def test_both_forms_have_the_same_successors_of_every_state() -> None:
     """Not only as many: each state, written as the twin's, has the successors of the twin's."""
     faults = {"crashes": 2, "restarts": 1, "drops": 1}

@@ -8,9 +8,25 @@ from tests.reproduce.samples import bug
 from tests.support.servers import require
 
 ROWS = [rows.full_name(row) for rows in catalogues(None) for row in rows.bugs if row.reproduced_on]
+#: The release tier has a quick row of each server. That of Elasticsearch 6 also guards its driver
+#: against connections that outlast a partition.
+RELEASE_ROWS = (
+    "consul-reads/follower-read-is-stale",
+    "elasticsearch/healed-cluster-stays-split",
+    "elasticsearch-zen2/each-node-bootstraps-itself",
+    "etcd-reads/serializable-read-is-stale",
+    "eureka/peer-taken-for-oneself",
+    "kafka/acks-1",
+    "mongodb/w1-rollback",
+    "patroni/asynchronous-failover",
+    "redis-cluster/restart-without-data",
+    "redis-sentinel/isolated-master",
+    "rocketmq/async-master",
+    "zab/weight-in-one-file",
+)
 
 
-@pytest.mark.sampled(0, extended=6, rest="release")
+@pytest.mark.release(ci=6)
 @pytest.mark.parametrize("model", sorted({name.partition("/")[0] for name in ROWS}))
 def test_rows_and_controls_can_be_staged(model):
     for example, row in (bug(name) for name in ROWS if name.startswith(f"{model}/")):
@@ -29,7 +45,9 @@ def test_bugs_show_names_the_server(command):
     assert "splitbrain reproduce redis-sentinel/no-raft" in command.out
 
 
-@pytest.mark.slow
+@pytest.mark.release(
+    cases=0, keep=[f"{name}-{run}" for name in RELEASE_ROWS for run in ("bug", "control")]
+)
 @pytest.mark.parametrize(
     ("options", "code"), [((), 12), (("--control",), 0)], ids=["bug", "control"]
 )

@@ -88,7 +88,6 @@ def trace(tmp_path):
     return write
 
 
-@pytest.mark.extended
 def test_the_report_shows_steps_added_faults_and_swapped_roles(command, tmp_path):
     assert command("reproduce", "no-raft", "--out", tmp_path / "out") == 12
     assert "1 redis1 write" in " ".join(command.out.split())
@@ -127,7 +126,6 @@ def test_a_control_gets_its_acknowledgement(command):
     assert result["reason"].endswith("step1, base intact")
 
 
-@pytest.mark.extended
 def test_two_writers(command, trace):
     assert command("reproduce", trace("isolated-master")) == 12
     assert command("reproduce", trace("isolated-master"), "--set", "min-replicas-to-write=1") == 0

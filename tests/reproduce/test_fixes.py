@@ -25,7 +25,7 @@ from tests.support.servers import require
 from tests.support.systems import write
 
 CASES = (*RISKY, elasticsearch_minimum, sentinel_persistence)
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.release
 
 
 def by_case(cases):
@@ -52,12 +52,15 @@ def server_name(driver, program, emit):
 
 
 @by_case(RISKY)
-@pytest.mark.skipif(bool({"ETCD", "KAFKA"} & {*os.environ}), reason="another release was selected")
+@pytest.mark.skipif(
+    bool({"ETCD", "KAFKA"} & {*os.environ}), reason="not applicable: another release was selected"
+)
 def test_the_server_has_the_release_for_which_the_steps_are_printed(case):
     name = run_isolated(partial(server_name, driver_of(case), program_of(case)))
     assert f" {case.RELEASE}." in name
 
 
+@pytest.mark.release(soak=["kafka"])
 @by_case(CASES)
 def test_the_printed_steps_keep_the_data_and_change_the_value(case, command, tmp_path):
     command("audit", write(tmp_path, case.files()), "--jobs", 1, "--format", "json")
@@ -71,6 +74,7 @@ def test_the_printed_steps_keep_the_data_and_change_the_value(case, command, tmp
         assert followed == advice.commands
 
 
+@pytest.mark.release(soak=["kafka", "elasticsearch"])
 @by_case(CASES)
 def test_editing_the_files_is_enough_only_for_elasticsearch(case):
     outcome = run_isolated(partial(case.trial, program_of(case), None))

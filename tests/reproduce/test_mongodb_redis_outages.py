@@ -19,13 +19,14 @@ from tests.reproduce.conformance import conform
 from tests.support.servers import require
 from tests.systems.redis.deployments import sentinel
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.release
 NO_FAULT = {"crashes": 0, "partitions": 0, "requests": 2}
 ROLLOUT = NO_FAULT | {"rollouts": 1, "gate": "rejoined"}
 ONE_CUT = NO_FAULT | {"partitions": 1}
 MONGODB = {"primary": 1, "terms": 5}
 
 
+@pytest.mark.release(cases=2)
 @pytest.mark.parametrize(
     ("model", "parameters", "faults"),
     [

@@ -25,7 +25,7 @@ def races(example):
     return racing_steps(example.system, example.states)
 
 
-@pytest.mark.sampled(0)
+@pytest.mark.release
 @pytest.mark.parametrize(
     "arguments",
     [
@@ -63,7 +63,6 @@ def test_premature_timeouts_are_excluded():
     assert (trace.knobs["timers"], reproducible(trace).knobs["timers"]) == ("free", "detector")
 
 
-@pytest.mark.extended
 def test_a_trace_that_cannot_be_staged_is_not_offered(search):
     lost = search(
         f"{SENTINEL} --set persistence=aof-everysec --crashes redis=1 --restarts 1 --requests 1"

@@ -17,7 +17,7 @@ from tests.support.places import ROOT
 from tests.support.servers import require
 from tests.support.systems import configured
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.release
 FILES = {
     "etcd": ROOT / "tests/systems/etcd/contract/recommended-3/etcd.conf.yml",
     "consul": ROOT / "tests/systems/consul/contract/recommended-3",
@@ -39,6 +39,7 @@ def cells(system, row, **settings):
     return Evaluator(check, Searcher(), Policy()).evaluate(next(check.cases()), [row]).cells
 
 
+@pytest.mark.release(cases=1)
 @pytest.mark.parametrize(
     ("system", "row", "settings"),
     [
@@ -55,6 +56,7 @@ def test_a_violated_cell_reproduces(system, row, settings):
     assert outcome.verdict == "reproduced", outcome
 
 
+@pytest.mark.release(cases=1)
 @pytest.mark.parametrize("system", FILES)
 def test_a_rollout_that_holds_keeps_a_writer_and_its_keys(system):
     require(system)
@@ -72,6 +74,7 @@ def test_partial_partitions_hold(system):
     assert {cell.verdict for cell in cells(system, "partial-partition")} == {"holds"}
 
 
+@pytest.mark.release(cases=2)
 @pytest.mark.parametrize("cut", CUTS)
 @pytest.mark.parametrize("system", FILES)
 def test_writes_resume_during_a_partial_partition(system, cut):

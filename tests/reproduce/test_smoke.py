@@ -1,16 +1,10 @@
 """One trace each on Redis and etcd. Neither waits for a failover."""
 
-import os
-
 import pytest
 
 from tests.support.servers import require
 
 
-@pytest.mark.skipif(
-    not os.environ.get("SPLITBRAIN_SERVERS"),
-    reason="tests on real servers: use tests/reproduce/run",
-)
 @pytest.mark.parametrize(
     ("name", "node"),
     [("redis-sentinel/empty-master", "redis1"), ("etcd-reads/serializable-read-is-stale", "n2")],

@@ -94,7 +94,6 @@ def test_a_history_and_only_the_empty_field_that_is_read_are_shown():
         assert "padding" not in text
 
 
-@pytest.mark.sampled(2)
 @pytest.mark.parametrize(
     ("name", "step", "kind", "fixed"),
     [
@@ -173,7 +172,7 @@ def test_a_model_without_a_catalogued_defect_has_no_fix():
     assert [*catalogued_fixes(plan, "election_safety")] == []
 
 
-@pytest.mark.slow
+@pytest.mark.release(cases=12)
 @pytest.mark.parametrize("model", sorted(entry_points()))
 def test_each_bug_has_its_plan_and_control_by_name_and_by_trace(model):
     catalogue = read(find(model))

@@ -163,7 +163,7 @@ def differing_after_the_second(one, other):
     return [index for index in differing(one, other) if index >= 2]
 
 
-@pytest.mark.sampled(1)
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("rule", [differing, differing_before_a_match, differing_after_the_second])
 def test_only_conflicting_entries_of_random_logs_are_marked(rule):
     """A rule lists the indexes at which two logs conflict."""

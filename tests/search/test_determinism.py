@@ -157,7 +157,6 @@ class First(Steady):
         return next(iter(s.heard)).number if s.heard else s.x + 1
 
 
-@pytest.mark.sampled(2)
 @pytest.mark.parametrize(
     ("model", "name"),
     [
@@ -260,7 +259,6 @@ def lucky(views: Any, seen: int) -> bool:
     return True
 
 
-@pytest.mark.sampled(1)
 @pytest.mark.parametrize("prop", [invariant()(drawn), lucky])
 def test_properties_and_histories_are_asked_again_too(prop: Property) -> None:
     for _ in range(TIMES):
@@ -331,7 +329,6 @@ def test_a_search_that_is_led_astray_is_the_fault_of_the_model(
         said(Steady())
 
 
-@pytest.mark.extended
 def test_thousands_of_beginnings_are_not_asked_for_over_and_over() -> None:
     asked = []
 

@@ -40,6 +40,7 @@ from tests.support.table_samples import (
     not_all_at_two,
     told,
 )
+from tests.tiers.markers import iterations
 
 LINES = Path(__file__).read_text().splitlines()
 #: The parts of a model that may fail.
@@ -147,7 +148,7 @@ def compare(
     assert tables == reference
 
 
-@pytest.mark.parametrize("many", [FEW, pytest.param(500, marks=pytest.mark.slow)])
+@pytest.mark.parametrize("many", iterations(FEW, release=50, soak=500))
 def test_both_engines_fail_alike(many: int) -> None:
     drawn_from(
         many,
@@ -308,7 +309,6 @@ def mute(text: str) -> tuple[tuple[str, str], ...]:
     return tuple((old, new.replace("{}", text)) for old, new in MUTE)
 
 
-@pytest.mark.sampled(0)
 @pytest.mark.parametrize(
     ("changes", "steps", "what", "kind"),
     [

@@ -17,8 +17,9 @@ from splitbrain.semantics.system import System
 from splitbrain.spec.properties import at_rest
 from splitbrain.table.search import expansion
 from tests.support.cli_samples import Command
-from tests.support.strategies import FEW, NUMBERS, drawn_from, environments
+from tests.support.strategies import NUMBERS, drawn_from, environments
 from tests.support.table_samples import Question, assert_agreement
+from tests.tiers.markers import iterations
 
 
 @at_rest()
@@ -134,8 +135,8 @@ def compare(model: Any, environment: Any, workers: int, symmetry: bool) -> None:
         state = after
 
 
-@pytest.mark.sampled(0, rest="release")
-@pytest.mark.parametrize("many", [FEW, pytest.param(300, marks=pytest.mark.slow)])
+@pytest.mark.release
+@pytest.mark.parametrize("many", iterations(release=30, soak=300))
 def test_both_engines_find_the_existing_livelocks(many: int) -> None:
     models = st.builds(Wander, seed=NUMBERS)
     drawn_from(many, compare, models, environments(), st.integers(1, 2), st.booleans())

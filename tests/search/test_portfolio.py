@@ -54,7 +54,6 @@ def early(monkeypatch):
     monkeypatch.setattr(portfolio, "projected", lambda totals: float("inf"))
 
 
-@pytest.mark.extended
 def test_walks_find_a_violation_that_the_search_would_find_late(early):
     reports = [
         check(unsafe(engine="reference")),
@@ -90,7 +89,7 @@ def own_walks(monkeypatch):
     return numbers
 
 
-@pytest.mark.sampled(0, rest="release")
+@pytest.mark.release
 @pytest.mark.parametrize("states", [None, 200])
 def test_walks_that_overlap_the_next_level_give_the_same_result(
     early, delegating, own_walks, states
@@ -102,7 +101,6 @@ def test_walks_that_overlap_the_next_level_give_the_same_result(
     assert found(report) == found(check(plan))
 
 
-@pytest.mark.sampled(1)
 @pytest.mark.parametrize(
     "code",
     [None, "pass", "import time; time.sleep(3600)"],
@@ -126,7 +124,6 @@ def test_the_searches_of_a_check_take_each_walk_once(early, own_walks, monkeypat
     assert own_walks == [*range(len(own_walks))]
 
 
-@pytest.mark.extended
 def test_a_finding_of_a_walk_serves_a_search_of_fewer_properties(early, command, tmp_path):
     trace = tmp_path / "run.trace"
     options = "--nodes=5", "--reduce", "--max-states=300", "--workers=1"
@@ -142,7 +139,6 @@ def all_is_well(views: object) -> bool:
     return True
 
 
-@pytest.mark.sampled(1)
 @pytest.mark.parametrize("engine", ["reference", "table"])
 def test_a_violation_in_a_walk_ends_the_search_though_other_properties_are_open(
     early, monkeypatch, engine
@@ -199,7 +195,6 @@ def test_a_nearly_finished_search_takes_no_walks(early, monkeypatch):
     assert len(check(unsafe(engine="table")).results[0].run) - 1 == DEPTH
 
 
-@pytest.mark.sampled(1)
 @pytest.mark.parametrize("reductions", [["dead-messages"], True], ids=["dead messages", "all"])
 def test_a_reduced_search_is_accompanied_too(early, reductions):
     plan = plan_of("paxos/own-value-beats-accepted", 5)[0]
@@ -208,7 +203,6 @@ def test_a_reduced_search_is_accompanied_too(early, reductions):
     assert "dead-messages" in report.reductions
 
 
-@pytest.mark.extended
 def test_a_plain_check_of_a_large_cluster_finds_a_deep_bug():
     report = check(plan_of("paxos/own-value-beats-accepted", 7)[0])
     assert (report.verdict, [*report.exploration.walked]) == ("violated", ["agreement"])

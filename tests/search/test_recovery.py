@@ -32,9 +32,10 @@ from splitbrain.spec.properties import Property
 from splitbrain.table.encoding.capacities import NORMAL, TINY
 from splitbrain.table.encoding.packing import RowLayout
 from splitbrain.table.search import expansion, indexed, recovery
-from tests.support.strategies import FEW, NUMBERS, drawn, drawn_from, environments
-from tests.support.table_samples import Question, assert_agreement, few_values
+from tests.support.strategies import NUMBERS, drawn, drawn_from, environments
+from tests.support.table_samples import DrawnSeen, Question, assert_agreement, few_values
 from tests.support.whispers import Whispering
+from tests.tiers.markers import iterations
 
 
 def goal_of(salt: int, rare: int, healed: bool, restarts: bool) -> Property:
@@ -190,8 +191,8 @@ def agree(
         assert_agreement(question)
 
 
-@pytest.mark.sampled(0, rest="release")
-@pytest.mark.parametrize("many", [FEW, pytest.param(1000, marks=pytest.mark.slow)])
+@pytest.mark.release
+@pytest.mark.parametrize("many", iterations(release=40, soak=1000))
 def test_both_engines_say_the_same(many: int) -> None:
     goals = st.lists(GOALS, min_size=1, max_size=2, unique_by=lambda prop: prop.name)
     sizes = st.sampled_from((50, 400))
@@ -201,12 +202,28 @@ def test_both_engines_say_the_same(many: int) -> None:
     )  # fmt: skip
 
 
-@pytest.mark.sampled(0, rest="release")
-@pytest.mark.parametrize("many", [FEW, pytest.param(1000, marks=pytest.mark.slow)])
+@pytest.mark.release
+@pytest.mark.parametrize("many", iterations(release=40, soak=1000))
 def test_the_rules_on_the_whole_graph(many: int) -> None:
     SEEN.clear()
     drawn_from(many, compare, drawn(), environments(), GOALS)
     assert SEEN.get("missed", 0) <= many / 50, SEEN
+
+
+def test_a_node_that_a_rollout_has_stopped_restarts_without_a_budget():
+    model = DrawnSeen(nodes=3, seed=27, fuel=1, parts=3)
+    SEEN.clear()
+    compare(
+        model, Environment(budget=Budget(rollouts=1)), goal_of(1, 6, healed=False, restarts=True)
+    )
+    assert SEEN and "missed" not in SEEN
+
+
+def test_traps_are_counted_among_the_states_that_a_bound_tells_apart():
+    model = Whispering(nodes=3, seed=493, fuel=2, parts=3)
+    SEEN.clear()
+    compare(model, Environment(network="bag"), goal_of(4, 9, healed=True, restarts=True))
+    assert SEEN and "missed" not in SEEN
 
 
 def test_a_lasso_keeps_the_senders_that_a_bound_can_read():

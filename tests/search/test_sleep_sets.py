@@ -10,18 +10,22 @@ from splitbrain.search.api import Limits
 from splitbrain.search.exhaustive import Explorer
 from splitbrain.search.monitor import Monitor
 from splitbrain.search.request import Until
+from splitbrain.search.sleep_sets import may_sleep
 from splitbrain.table.encoding.capacities import NORMAL, TINY, Capacities
 from splitbrain.table.explorer import TableExplorer
 from splitbrain.table.search.bfs import BreadthFirst
 from tests.search.sleeping import SleepingExplorer
-from tests.support.strategies import FEW, UNTIL, drawn, drawn_from
+from tests.support.strategies import UNTIL, drawn, drawn_from
 from tests.support.table_samples import (
+    Drawn,
+    DrawnShared,
     Question,
     not_all_at_two,
     quiet_at_zero,
     somebody_is_at_two,
     told,
 )
+from tests.tiers.markers import iterations
 
 #: Neither has a history, nor speaks of steps: with such a property nothing sleeps.
 PROPERTIES = (somebody_is_at_two, not_all_at_two, quiet_at_zero)
@@ -34,7 +38,7 @@ WORLDS = st.builds(
     budget=st.sampled_from((Budget(), Budget(requests=1), Budget(partitions=1), Budget(pauses=1))),
 )
 
-MANY = pytest.mark.parametrize("many", [FEW, pytest.param(500, marks=pytest.mark.slow)])
+MANY = pytest.mark.parametrize("many", iterations(release=50, soak=500))
 
 
 class Recorder(Monitor):
@@ -79,7 +83,7 @@ def compare_in_reference(protocol: Any, world: Environment, until: Until) -> Non
     assert answer(question, sleep_sets=True)[:2] == answer(question, sleep_sets=False)[:2]
 
 
-@pytest.mark.sampled(0, rest="release")
+@pytest.mark.release
 @MANY
 def test_the_reference_explorer_finds_the_same(many: int) -> None:
     drawn_from(many, compare_in_reference, drawn(), WORLDS, UNTIL)
@@ -97,8 +101,15 @@ def compare_engines(
     assert slept == answer(question, sleep_sets=True)[2]
 
 
-@pytest.mark.sampled(0, rest="release")
+@pytest.mark.release
 @MANY
 def test_the_same_steps_sleep_in_both_engines(many: int) -> None:
     capacities = st.sampled_from((NORMAL, TINY))
     drawn_from(many, compare_engines, drawn(), WORLDS, UNTIL, st.integers(1, 2), capacities)
+
+
+@pytest.mark.parametrize(("kind", "sleeps"), [(Drawn, True), (DrawnShared, False)])
+def test_no_step_sleeps_if_components_are_shared(kind, sleeps):
+    question = Question(kind(nodes=2, seed=250, fuel=1), Environment(), PROPERTIES)
+    system, monitor, _ = question.begin()
+    assert may_sleep(system, monitor.properties, question.request) == sleeps

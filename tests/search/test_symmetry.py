@@ -151,7 +151,7 @@ SYSTEMS = [
 ]
 
 
-@pytest.mark.sampled(3)
+@pytest.mark.ci(readme=3)
 @pytest.mark.parametrize(("model", "environment"), SYSTEMS)
 @pytest.mark.parametrize("search", ["bfs", "dfs"])
 def test_keys_are_equal_just_for_states_of_one_orbit(
@@ -396,6 +396,7 @@ class Pointing(Protocol):
         return tuple(Outcome(Pointer(s.id, other)) for other in self.others(s))
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("table", [False, True])
 def test_ties_between_processes_that_are_not_twins(table) -> None:
     """The orbits are the mappings of n unlabelled points to themselves."""

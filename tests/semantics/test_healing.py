@@ -6,11 +6,12 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 import splitbrain as sb
-from splitbrain.errors import SplitbrainError, UsageError
+from splitbrain.errors import ModelError, SplitbrainError, UsageError
 from splitbrain.search.api import Limits
 from splitbrain.table.encoding.capacities import NORMAL, TINY
 from tests.support.strategies import SOME, drawn, environments
-from tests.support.table_samples import Question, assert_agreement
+from tests.support.table_samples import Question, assert_agreement, quiet_at_zero
+from tests.tiers.markers import iterations
 
 ENGINES = ("reference", "table")
 
@@ -189,10 +190,7 @@ def test_bad_options(command, options, message):
     assert message in command.err
 
 
-@pytest.mark.parametrize(
-    "examples",
-    [pytest.param(8, marks=pytest.mark.release), pytest.param(300, marks=pytest.mark.slow)],
-)
+@pytest.mark.parametrize("examples", iterations(release=20, soak=300))
 def test_the_engines_agree(examples):
     @settings(SOME, max_examples=examples)
     @given(drawn(), environments(), st.randoms(use_true_random=True))
@@ -209,3 +207,14 @@ def test_the_engines_agree(examples):
         )  # fmt: skip
 
     agree()
+
+
+def test_an_error_in_an_initial_state_is_not_blamed_on_a_limit():
+    @frozen
+    class FailsAtOnce(Pair):
+        def initial(self, id):
+            raise ValueError("no beginning")
+
+    environment = evolve(Pair.environment, heal="at-rest")
+    with pytest.raises(ModelError, match="no beginning"):
+        Question(FailsAtOnce(2), environment, (quiet_at_zero,)).tables()

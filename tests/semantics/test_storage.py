@@ -261,7 +261,7 @@ def test_orbits_are_counted_exactly() -> None:
         assert report.exploration.counts.distinct == expected
 
 
-@pytest.mark.sampled(0)
+@pytest.mark.ci
 @pytest.mark.parametrize("sync", [False, True])
 @pytest.mark.parametrize("search", ["bfs", "dfs"])
 def test_both_engines_agree(sync: bool, search: Any) -> None:
@@ -271,7 +271,7 @@ def test_both_engines_agree(sync: bool, search: Any) -> None:
 
 
 @pytest.mark.release
-@settings(max_examples=10, deadline=None, derandomize=True)
+@settings(max_examples=10)
 @given(st.integers(0, 2**16), st.sampled_from(("bag", "set", "fifo")), st.booleans(), st.booleans())
 def test_both_engines_agree_at_random(
     seed: int, network: Any, synchronous: bool, symmetry: bool
@@ -323,7 +323,7 @@ def test_write_through_is_the_default_and_is_not_shown() -> None:
     assert "still on disk" not in Recorder(report.system, ()).state(state).processes["n1"]
 
 
-@pytest.mark.extended
+@pytest.mark.ci
 def test_the_command_line_takes_it(capsys: pytest.CaptureFixture[str]) -> None:
     command = Command(capsys)
     vote = "examples/majority_vote.py:MajorityVote"

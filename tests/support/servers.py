@@ -1,7 +1,5 @@
 """Skips tests for which this machine lacks the sandbox or a server."""
 
-import os
-
 import pytest
 
 from splitbrain.errors import UsageError
@@ -11,14 +9,17 @@ from splitbrain.reproduce.servers import driver_for, locate
 
 
 def require(model=None):
-    """Skip without the sandbox or the model's server; fail if SPLITBRAIN_SERVERS=required."""
+    """Skip without the sandbox or the model's server."""
     try:
-        if model is None:
-            check_platform()
-        else:
-            found = find_installed(model)
-            locate(driver_for(found, found.build({})).server)
+        check_platform()
     except UsageError as error:
-        (pytest.fail if os.environ.get("SPLITBRAIN_SERVERS") == "required" else pytest.skip)(
-            str(error)
-        )
+        # A missing program can be installed, but a kernel that refuses namespaces cannot.
+        lacks_program = "is not on PATH" in str(error)
+        pytest.skip(str(error) if lacks_program else f"not on this machine: {error}")
+    if model is None:
+        return
+    found = find_installed(model)
+    try:
+        locate(driver_for(found, found.build({})).server)
+    except UsageError as error:
+        pytest.skip(str(error))

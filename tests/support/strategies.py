@@ -4,7 +4,7 @@ from inspect import isfunction
 from typing import Any, get_args
 
 import attrs
-from hypothesis import HealthCheck, Phase, given, settings
+from hypothesis import Phase, given, settings
 from hypothesis import strategies as st
 
 from splitbrain import Budget, Environment, Protocol
@@ -18,9 +18,7 @@ from tests.support.wide_properties import WIDE
 NUMBERS = st.integers(0, 2**16)
 #: How many examples the normal tests draw; the slow ones draw hundreds and more of the same.
 FEW = 15
-SOME = settings(
-    max_examples=FEW, deadline=None, derandomize=True, suppress_health_check=[HealthCheck.too_slow]
-)
+SOME = settings(max_examples=FEW)
 
 
 def drawn_from(many: int, test: Any, *strategies: Any) -> None:

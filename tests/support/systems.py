@@ -17,7 +17,9 @@ from splitbrain.loading.registry import find
 from tests.support.places import SHARED
 
 SYSTEMS = installed_systems()
-needs_corpus = pytest.mark.skipif(not SHARED.is_dir(), reason="the corpus of real files is absent")
+needs_corpus = pytest.mark.skipif(
+    not SHARED.is_dir(), reason="not on this machine: the corpus of real files is absent"
+)
 
 
 def write(folder: Path, files: dict[str, str]) -> Path:

@@ -34,7 +34,7 @@ def cases(*prefixes, quick=lambda folder: True):
         pytest.param(
             folder,
             id=f"{folder.parts[-3]}/{folder.name}",
-            marks=() if quick(folder) else pytest.mark.slow,
+            marks=() if quick(folder) else pytest.mark.release,
         )
         for folder in FOLDERS
         if folder.name.startswith(prefixes)
@@ -59,7 +59,6 @@ def test_each_system_has_contract_deployments(name):
         assert any(folder.startswith(wanted) for folder in present), wanted
 
 
-@pytest.mark.sampled(9)
 @pytest.mark.parametrize("folder", cases(""))
 def test_checks_are_plain_data_and_cover_every_cell(folder):
     for check in cluster_in(folder).checks:
@@ -87,7 +86,7 @@ def test_unknown_input_on_one_node_prevents_a_verdict(folder):
     assert (judgement.exit_code, judgement.place) == (10, last.place)
 
 
-@pytest.mark.sampled(0, extended=5, rest="release")
+@pytest.mark.release
 @pytest.mark.parametrize("folder", cases("recommended", quick=lambda f: f.name == "recommended-3"))
 def test_recommended_deployment_passes(folder):
     judgement = judged(cluster_in(folder))
@@ -96,14 +95,16 @@ def test_recommended_deployment_passes(folder):
     assert "holds" in statuses and statuses <= {"holds", "known limit", "not applicable"}
 
 
-@pytest.mark.slow
+@pytest.mark.release(
+    cases=4, soak=["consul/recommended-3", "kafka/recommended-3", "redis/recommended-3"]
+)
 @pytest.mark.parametrize("folder", cases("recommended-3"))
 def test_deep_table_of_recommended_deployment_is_decided(folder):
     judgement = judged(cluster_in(folder), deep=True)
     assert judgement.exit_code == 0, judgement.headline
 
 
-@pytest.mark.sampled(1, extended=12, rest="release")
+@pytest.mark.release(ci=13)
 @pytest.mark.parametrize("folder", cases("recommended"))
 def test_recommended_deployment_survives_two_voters_down_from_five(folder):
     for check in cluster_in(folder).checks:
@@ -117,12 +118,22 @@ def test_recommended_deployment_survives_two_voters_down_from_five(folder):
                 assert cell.status in ("holds", "known limit"), cell
 
 
+@pytest.mark.release(
+    cases=3,
+    soak=[
+        "etcd-node-down",
+        "consul-two-down",
+        "kafka-node-down",
+        "kafka-two-down",
+        "redis-two-down",
+    ],
+)
 @pytest.mark.parametrize(
     ("name", "row"),
     [
         pytest.param("mongodb", "startup", marks=pytest.mark.release),
         *(
-            pytest.param(name, row, marks=pytest.mark.slow)
+            pytest.param(name, row, marks=pytest.mark.release)
             for name in ("etcd", "mongodb", "consul", "kafka", "redis")
             for row in ("node-down", TWO_DOWN)
         ),
@@ -140,7 +151,7 @@ def test_deep_searches_five_voters_as_five_with_the_reduced_verdicts(name, row):
     assert real.notes[0] == f"searched at the real size: {row}"
 
 
-@pytest.mark.slow
+@pytest.mark.release(soak=["elasticsearch/contract/recommended-5", "consul/contract/recommended-5"])
 @pytest.mark.parametrize(
     "folder",
     [
@@ -160,7 +171,7 @@ def test_deep_partitions_five_voters_without_healing(folder):
     assert all(word in real.cells[0].job.command for word in ("--nodes 5", "--heal never"))
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("folder", cases(*QUESTIONS))
 def test_column_is_violated_and_the_advice_works(folder, command):
     prepared = cluster_in(folder)

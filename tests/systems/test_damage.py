@@ -261,12 +261,12 @@ def test_a_saved_nodes_conf_shows_no_outage(tmp_path):
         pytest.param("etcd-two-down-table", "warning", marks=pytest.mark.release),
         pytest.param("kafka-one-down", "warning", marks=pytest.mark.release),
         pytest.param("sentinel-replicas-down", "violated", marks=pytest.mark.release),
-        pytest.param("etcd-one-down-stdout", "holds", marks=pytest.mark.slow),
-        pytest.param("consul-one-down-json", "warning", marks=pytest.mark.slow),
-        pytest.param("zookeeper-one-down", "warning", marks=pytest.mark.slow),
-        pytest.param("mongodb-one-down", "warning", marks=pytest.mark.slow),
-        pytest.param("opensearch-one-down", "warning", marks=pytest.mark.slow),
-        pytest.param("kraft-one-down", "warning", marks=pytest.mark.slow),
+        pytest.param("etcd-one-down-stdout", "holds", marks=pytest.mark.release),
+        pytest.param("consul-one-down-json", "warning", marks=pytest.mark.release),
+        pytest.param("zookeeper-one-down", "warning", marks=pytest.mark.release),
+        pytest.param("mongodb-one-down", "warning", marks=pytest.mark.release),
+        pytest.param("opensearch-one-down", "warning", marks=pytest.mark.release),
+        pytest.param("kraft-one-down", "warning", marks=pytest.mark.release),
     ],
 )
 def test_the_table_shows_the_next_failure(name, label):
@@ -297,7 +297,7 @@ def test_a_piped_outage_is_an_error_in_every_mode(command, monkeypatch):
     assert command("check", "kafka", "--config", path, "--crashes", 0, "--workers", 1) == 20
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("name", "down"), [("etcd-two-down-table", "n4=1,n5=1"), ("etcd-one-down-stdout", "n5=1")]
 )

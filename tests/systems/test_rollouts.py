@@ -118,7 +118,6 @@ def test_an_update_may_stop_several_pods(tmp_path, files, parallel):
     assert bool(parallel_rollout(prepared(tmp_path, files).target.cluster)) == parallel
 
 
-@pytest.mark.extended
 def test_nothing_holds_in_a_rollout_that_was_not_searched(tmp_path):
     (table,) = judged(prepared(tmp_path, chart(json.dumps(rolling(2))[1:-1]))).tables
     undetermined = [cell for cell in table.cells if cell.verdict == "undetermined"]

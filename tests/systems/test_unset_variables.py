@@ -107,12 +107,12 @@ def suspects():
     return found
 
 
-@pytest.mark.slow
+@pytest.mark.release(cases=25)
 @pytest.mark.parametrize("name", suspects())
 def test_no_value_of_a_failing_deployment_gives_a_pass_when_it_is_unset(tmp_path, name):
     files = suspects()[name]
     if passes(tmp_path / "original", files):
-        pytest.skip("its fault is only a warning")
+        pytest.skip("not applicable: its fault is only a warning")
     assert false_passes(tmp_path, variants(files)) == []
 
 

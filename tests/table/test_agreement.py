@@ -33,7 +33,7 @@ def rows() -> list[Any]:
         for row in read(model).rows:
             # Where a goal is only suspected to be out of reach, walks beyond the bounds take long.
             slow = row.slow or (isinstance(row, Scope) and row.verdict == "undetermined")
-            marks = [pytest.mark.slow] if slow else []
+            marks = [pytest.mark.release] if slow else []
             where = f"{model.name}-{row.name}"
             found.append(pytest.param(model.name, row.name, id=where, marks=marks))
     return found
@@ -56,7 +56,7 @@ def lengths(found: dict[str, Any]) -> list[int]:
     return [len(run) - 1 for run in found["runs"].values()]
 
 
-@pytest.mark.sampled(16, extended=20, rest="release")
+@pytest.mark.release(readme=16, ci=36)
 @pytest.mark.parametrize(("model", "name"), rows())
 def test_rows_of_the_catalogues(model: str, name: str) -> None:
     """Results within the state limit match the row; `splitbrain regress` searches all states."""
@@ -70,7 +70,7 @@ def test_rows_of_the_catalogues(model: str, name: str) -> None:
     assert lengths(found) in ([], [row.depth])
 
 
-@pytest.mark.slow
+@pytest.mark.release(cases=46)
 @pytest.mark.parametrize(("model", "name"), rows())
 def test_more_states_of_the_catalogues(model: str, name: str) -> None:
     catalogue = read(find(model))
@@ -93,7 +93,7 @@ PEERS = [
 ]
 
 
-@pytest.mark.sampled(1, extended=4, rest="release")
+@pytest.mark.release(readme=1, ci=5)
 @pytest.mark.smoke
 @pytest.mark.parametrize("model", PEERS, ids=str)
 @pytest.mark.parametrize("search", ["bfs", "dfs"])
@@ -107,9 +107,11 @@ def test_protocols_of_the_peers(model: Any, search: Any, symmetry: bool) -> None
 #: Seven resource managers are counted in test_capacities.py.
 BIG = [
     pytest.param(RaftElection(nodes=4), 82_093, 387_172, 14),
-    pytest.param(RaftElection(nodes=3, max_term=4), 705_171, 2_906_394, 16, marks=pytest.mark.slow),
-    pytest.param(TwoPhase(nodes=8), 1_745_408, 11_657_217, 25, marks=pytest.mark.slow),
-    pytest.param(RaftElection(nodes=5), 4_144_275, 25_028_915, 18, marks=pytest.mark.slow),
+    pytest.param(
+        RaftElection(nodes=3, max_term=4), 705_171, 2_906_394, 16, marks=pytest.mark.release
+    ),
+    pytest.param(TwoPhase(nodes=8), 1_745_408, 11_657_217, 25, marks=pytest.mark.release),
+    pytest.param(RaftElection(nodes=5), 4_144_275, 25_028_915, 18, marks=pytest.mark.release),
 ]
 
 
@@ -132,7 +134,7 @@ def test_orbits_that_tlc_counts(model: Any, orbits: int) -> None:
     assert asked.tables()[0].counts.distinct == orbits
 
 
-@pytest.mark.sampled(0, extended=2, rest="release")
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("workers", [2, 3])
 @pytest.mark.parametrize("model", [RaftElection(max_term=2), *PEERS[1:]], ids=str)
 def test_any_number_of_workers(model: Any, workers: int, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -264,7 +266,7 @@ def rests(views: Any) -> bool:
     return True
 
 
-@pytest.mark.sampled(2)
+@pytest.mark.ci(readme=2)
 @pytest.mark.parametrize("search", ["bfs", "dfs"])
 @pytest.mark.parametrize(("stops", "verdict"), [(0, "vacuous"), (1, "vacuous"), (2, "holds")])
 def test_a_property_of_rest_is_vacuous_where_nothing_rests(

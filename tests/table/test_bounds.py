@@ -57,7 +57,7 @@ def strict(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(Kernel, "__call__", call)
 
 
-@pytest.mark.sampled(1, extended=2, rest="release")
+@pytest.mark.release(ci=3)
 @pytest.mark.parametrize("search", ["bfs", "dfs", "random"])
 @pytest.mark.parametrize("symmetry", [False, True], ids=["plain", "symmetric"])
 def test_no_kernel_leaves_its_arrays(search: Search, symmetry: bool) -> None:

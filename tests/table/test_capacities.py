@@ -27,14 +27,14 @@ def test_nothing_begins_larger_than_it_must() -> None:
     assert all(getattr(TINY, name) < size for name, size in normal.items() if name != "gradual")
 
 
-@pytest.mark.sampled(0, extended=2, rest="release")
+@pytest.mark.release(ci=2)
 @pytest.mark.parametrize("search", ["bfs", "dfs", "random"])
 @pytest.mark.parametrize("symmetry", [False, True])
 def test_a_small_search(search: Search, symmetry: bool) -> None:
     assert_agreement(asked(RAFT, search, symmetry=symmetry))
 
 
-@pytest.mark.sampled(0, extended=1, rest="release")
+@pytest.mark.release
 @pytest.mark.parametrize("symmetry", [False, True])
 def test_recoverability(symmetry: bool) -> None:
     asked_for = attrs.evolve(asked(RAFT, symmetry=symmetry), properties=RAFT.properties)
@@ -42,13 +42,11 @@ def test_recoverability(symmetry: bool) -> None:
     assert_agreement(asked_for)
 
 
-@pytest.mark.sampled(0)
 @pytest.mark.parametrize("workers", [2, 3])
 def test_several_workers(workers: int) -> None:
     assert_agreement(asked(RAFT, workers=workers))
 
 
-@pytest.mark.sampled(1)
 @pytest.mark.parametrize(
     ("name", "search"),
     [("elasticsearch", "bfs"), ("bully", "dfs"), ("bully", "random"), ("zab", "bfs")],
@@ -71,7 +69,7 @@ def test_beyond_a_hundred_thousand_states(search: Search) -> None:
     assert found["complete"]
 
 
-@pytest.mark.slow
+@pytest.mark.release(cases=2)
 @pytest.mark.parametrize("search", ["bfs", "dfs", "random"])
 @pytest.mark.parametrize("symmetry", [False, True])
 def test_beyond_a_hundred_thousand_states_of_the_reference(search: Search, symmetry: bool) -> None:

@@ -9,7 +9,7 @@ import pytest
 
 from tests.support.places import ROOT
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.release
 
 #: Looks at `count` entries of a part of an array that has four.
 PLANTED = """
@@ -40,5 +40,5 @@ def test_no_search_leaves_its_arrays():
         "search/test_recovery", "search/test_livelock", "oracle/test_oracle",
         "table/shards/test_compression", "table/shards/test_equivalence",
     )  # fmt: skip
-    done = python("-m", "pytest", "-qx", *(f"tests/{name}.py" for name in names))
+    done = python("-m", "pytest", "-qx", "--tier=ci", *(f"tests/{name}.py" for name in names))
     assert done.returncode == 0, done.stdout[-2000:] + done.stderr[:2000]

@@ -36,7 +36,7 @@ def error(capsys: pytest.CaptureFixture[str], *args: Any, code: int = 2) -> str:
     return capsys.readouterr().err
 
 
-@pytest.mark.sampled(1, extended=1, rest="release")
+@pytest.mark.release(ci=2)
 @pytest.mark.parametrize(
     ("states", "broken", "symmetry"),
     [
@@ -64,7 +64,6 @@ def test_a_resumed_search_ends_like_an_uninterrupted_one(
         assert part == whole
 
 
-@pytest.mark.sampled(0)
 @pytest.mark.parametrize("symmetry", ["--symmetry", "--no-symmetry"])
 def test_a_search_with_two_word_states_resumes_to_the_same_result(
     capsys: pytest.CaptureFixture[str], tmp_path: Path, symmetry: str
@@ -146,7 +145,7 @@ class Slow(Protocol):
 '''
 
 
-@pytest.mark.sampled(0, extended=1, rest="release")
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM, signal.SIGHUP])
 def test_a_signal_leaves_a_checkpoint(
     capsys: pytest.CaptureFixture[str], tmp_path: Path, number: signal.Signals
@@ -173,7 +172,7 @@ def test_a_signal_leaves_a_checkpoint(
     assert (found["distinct"], found["transitions"], found["depth"]) == (301, 300, 300)
 
 
-@pytest.mark.sampled(0, extended=1, rest="release")
+@pytest.mark.release
 @pytest.mark.parametrize(("depth", "symmetry"), [(0, "--no-symmetry"), (4, "--symmetry")])
 def test_a_search_resumes_from_its_depth_limit(capsys, tmp_path, depth, symmetry):
     scope, resumed = (symmetry, "--engine", "table"), ("--resume", tmp_path)
@@ -186,7 +185,6 @@ def test_a_search_resumes_from_its_depth_limit(capsys, tmp_path, depth, symmetry
     assert checked(capsys, *scope, *resumed) == checked(capsys, *scope)
 
 
-@pytest.mark.extended
 def test_another_search_is_refused(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None:
     checked(capsys, "--max-states", 500, "--checkpoint", tmp_path)
     resumed = ("--resume", tmp_path)
@@ -213,7 +211,6 @@ def rewritten(directory: Path, change: Callable[[dict[str, Any], dict[str, Any]]
     chain.close()
 
 
-@pytest.mark.extended
 def test_another_version_is_refused(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None:
     resumed = ("--resume", tmp_path)
     checked(capsys, "--max-states", 500, "--checkpoint", tmp_path)
@@ -227,7 +224,6 @@ def test_another_version_is_refused(capsys: pytest.CaptureFixture[str], tmp_path
     assert "the model behaves differently" in error(capsys, *resumed)
 
 
-@pytest.mark.extended
 def test_an_event_that_nobody_joins_is_reported_as_damage(
     capsys: pytest.CaptureFixture[str], tmp_path: Path
 ) -> None:
@@ -299,7 +295,6 @@ def test_a_changed_helper_module_is_reported(tmp_path: Path) -> None:
     assert ended("--resume", str(tmp_path / "kept")) == (0, "")
 
 
-@pytest.mark.extended
 def test_a_missing_or_damaged_checkpoint_is_reported(
     capsys: pytest.CaptureFixture[str], tmp_path: Path
 ) -> None:
@@ -374,7 +369,6 @@ def test_symmetry_is_checked_on_calls_from_before_the_checkpoint(
         assert "property the_second_is_not_first" in capsys.readouterr().err
 
 
-@pytest.mark.extended
 def test_a_checkpoint_of_the_same_search_is_not_replaced(
     capsys: pytest.CaptureFixture[str], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -391,7 +385,6 @@ def test_a_checkpoint_of_the_same_search_is_not_replaced(
     assert (tmp_path / "restarted/checkpoint.0").exists()
 
 
-@pytest.mark.extended
 def test_another_search_there_is_neither_overwritten_nor_disturbed(
     capsys: pytest.CaptureFixture[str], tmp_path: Path
 ) -> None:

@@ -90,7 +90,7 @@ def test_a_damaged_file_counts_as_missing(place: Path) -> None:
     assert not is_there()
 
 
-@pytest.mark.extended
+@pytest.mark.release
 def test_code_that_others_may_have_written_is_not_read(
     monkeypatch: pytest.MonkeyPatch, place: Path
 ) -> None:
@@ -106,7 +106,10 @@ def test_code_that_others_may_have_written_is_not_read(
     assert is_there() == (os.getuid() == 0)
 
 
-@pytest.mark.skipif(os.name != "posix" or os.geteuid() != 0, reason="only root gives files away")
+@pytest.mark.skipif(
+    os.name != "posix" or os.geteuid() != 0,
+    reason="not on this machine: only root gives files away",
+)
 def test_code_of_another_user_is_not_read(place: Path) -> None:
     file = put(place)
     for planted in (file, place):
@@ -140,8 +143,11 @@ def test_the_kernel_cache_avoids_unsuitable_folders(
         kernel_cache.folders.cache_clear()
 
 
-@pytest.mark.slow
-@pytest.mark.skipif(os.name != "posix" or os.geteuid() != 0, reason="only root gives files away")
+@pytest.mark.release
+@pytest.mark.skipif(
+    os.name != "posix" or os.geteuid() != 0,
+    reason="not on this machine: only root gives files away",
+)
 def test_where_nothing_can_be_kept_code_serves_one_run(tmp_path: Path) -> None:
     for folder in ("checker", "deployments", "properties", "traces"):
         place = tmp_path / "splitbrain" / (folder if folder in ("properties", "traces") else "")
@@ -166,7 +172,6 @@ def test_compiling_can_be_ended(place: Path) -> None:
     assert compilation._process.returncode == -signal.SIGKILL and not list(place.glob("*.part"))
 
 
-@pytest.mark.extended
 def test_a_compilation_failure_is_reported(monkeypatch: pytest.MonkeyPatch, place: Path) -> None:
     monkeypatch.setattr(compiling, "_list", lambda: "0123456789abcdef.kernels")
     with pytest.raises(SplitbrainError, match="source changed during compilation"):
@@ -251,7 +256,6 @@ def test_another_processor_has_other_files(monkeypatch: pytest.MonkeyPatch, plac
     assert before[0] != after[0] and before[1] != after[1]
 
 
-@pytest.mark.sampled(0)
 @pytest.mark.parametrize("search", ["bfs", "dfs", "random"])
 def test_a_search_loads_only_kernels_that_it_needs(tmp_path: Path, search: str) -> None:
     """Others would be compiled while it waits."""

@@ -90,13 +90,11 @@ def stale_rename(search: BreadthFirst) -> None:
         ops[begin + 3 :][:3] = ops[table[0, 0] + 3 :][:3]
 
 
-@pytest.mark.sampled(1)
 @pytest.mark.parametrize("question", [PLAIN, SYMMETRIC], ids=["plain", "symmetric"])
 def test_unspoilt_it_agrees(question: Question) -> None:
     assert spoilt(question, nothing) == expected(question)
 
 
-@pytest.mark.sampled(2)
 @pytest.mark.parametrize("room", [1, 2, 7])
 @pytest.mark.parametrize("question", [PLAIN, SYMMETRIC], ids=["plain", "symmetric"])
 def test_it_agrees_where_few_needs_can_be_noted(question: Question, room: int) -> None:
@@ -145,7 +143,6 @@ def test_a_stale_rename_table_is_caught() -> None:
     assert spoilt(SYMMETRIC, stale_rename) != expected(SYMMETRIC)
 
 
-@pytest.mark.sampled(1)
 @pytest.mark.parametrize("local", [False, True])
 def test_result_bits_that_hide_a_violation_are_caught(local) -> None:
     model = RaftElection(nodes=3, max_term=1, broken=True)

@@ -50,7 +50,6 @@ def before(copied: Path) -> dict[str, str]:
 STEPS = "table/kernels/local_steps.py"
 
 
-@pytest.mark.extended
 @pytest.mark.parametrize(
     ("file", "old", "new", "changed"),
     [

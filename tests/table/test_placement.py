@@ -7,7 +7,9 @@ import pytest
 from splitbrain.table.search.workers import WorkerPool
 
 ALLOWED = os.sched_getaffinity(0) if hasattr(os, "sched_getaffinity") else set()
-pytestmark = pytest.mark.skipif(len(ALLOWED) < 2, reason="needs Linux and two processors")
+pytestmark = pytest.mark.skipif(
+    len(ALLOWED) < 2, reason="not on this machine: needs Linux and two processors"
+)
 
 
 @pytest.fixture

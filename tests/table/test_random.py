@@ -3,7 +3,7 @@
 from typing import Any
 
 import pytest
-from hypothesis import Phase, given, settings
+from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from splitbrain import recoverable
@@ -11,8 +11,9 @@ from splitbrain.search.api import Limits
 from splitbrain.search.request import Until
 from splitbrain.table.encoding.capacities import NORMAL, TINY
 from splitbrain.table.search import expansion
-from tests.support.strategies import PROPERTIES, SOME, UNTIL, drawn, environments
+from tests.support.strategies import PROPERTIES, SOME, UNTIL, drawn, drawn_from, environments
 from tests.support.table_samples import Question, assert_agreement
+from tests.tiers.markers import iterations
 
 
 @recoverable(after=("restart",))
@@ -38,7 +39,7 @@ def test_breadth_first(
         )  # fmt: skip
 
 
-@pytest.mark.extended
+@pytest.mark.release
 @SOME
 @given(drawn(), environments(), PROPERTIES, UNTIL, st.sampled_from((None, 2, 4)))
 def test_depth_first(
@@ -48,7 +49,6 @@ def test_depth_first(
     assert_agreement(Question(protocol, environment, properties, "dfs", limits, until=until))
 
 
-@pytest.mark.extended
 @SOME
 @given(drawn(), environments(), PROPERTIES, UNTIL, st.integers(0, 4))
 def test_breadth_first_within_a_depth(
@@ -58,7 +58,7 @@ def test_breadth_first_within_a_depth(
     assert_agreement(Question(protocol, environment, properties, limits=limits, until=until))
 
 
-@pytest.mark.extended
+@pytest.mark.release
 @SOME
 @given(drawn(), environments(), PROPERTIES, st.sampled_from(("bfs", "dfs")))
 def test_symmetry(protocol: Any, environment: Any, properties: Any, search: Any) -> None:
@@ -69,7 +69,7 @@ def test_symmetry(protocol: Any, environment: Any, properties: Any, search: Any)
     )
 
 
-@pytest.mark.extended
+@pytest.mark.release
 @settings(SOME, max_examples=12)
 @given(drawn(), environments(), st.booleans())
 def test_recoverability_and_livelocks(protocol: Any, environment: Any, livelocks: bool) -> None:
@@ -82,27 +82,30 @@ def test_recoverability_and_livelocks(protocol: Any, environment: Any, livelocks
     )  # fmt: skip
 
 
-@pytest.mark.slow
-@settings(SOME, max_examples=10_000, derandomize=False, phases=[Phase.generate])
-@given(
-    drawn(),
-    environments(),
-    PROPERTIES,
-    UNTIL,
-    st.sampled_from(("bfs", "dfs", "random")),
-    st.booleans(),
-    st.integers(1, 3),
-    st.sampled_from((TINY, NORMAL)),
-    st.integers(0, 2**64),
-)
-def test_ten_thousand_protocols(
+def compare_all_options(
     protocol: Any, environment: Any, properties: Any, until: Until, search: Any, symmetry: bool,
     workers: int, capacities: Any, seed: int,
 ) -> None:  # fmt: skip
-    """Everything at once, other ones in each run."""
     assert_agreement(
         Question(
             protocol, environment, properties, search, Limits(states=300, walks=5, depth=40),
             symmetry, until, seed, workers=workers if search == "bfs" else 1, capacities=capacities,
         )
     )  # fmt: skip
+
+
+@pytest.mark.parametrize("many", iterations(release=150, soak=2_000))
+def test_all_options_at_once(many):
+    drawn_from(
+        many,
+        compare_all_options,
+        drawn(),
+        environments(),
+        PROPERTIES,
+        UNTIL,
+        st.sampled_from(("bfs", "dfs", "random")),
+        st.booleans(),
+        st.integers(1, 3),
+        st.sampled_from((TINY, NORMAL)),
+        st.integers(0, 2**64),
+    )

@@ -9,7 +9,9 @@ from splitbrain.table.encoding.capacities import NORMAL
 from splitbrain.table.search.sleep_sets import SleepSets
 
 
-@pytest.mark.skipif(sys.platform != "linux", reason="only Linux enforces the limit")
+@pytest.mark.skipif(
+    sys.platform != "linux", reason="not on this machine: only Linux enforces the limit"
+)
 def test_two_levels_fit_into_a_small_address_space():
     masks = SleepSets(NORMAL, enabled=True)
     with growth_limit(40 << 20):

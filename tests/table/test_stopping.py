@@ -74,7 +74,7 @@ def counts_by_expansions() -> list[tuple[int, int, int]]:
     return counts
 
 
-@pytest.mark.sampled(1)
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("workers", [1, 2])
 def test_wherever_a_search_stops_it_has_expanded_whole_states(
     workers: int, monkeypatch: pytest.MonkeyPatch

@@ -37,6 +37,7 @@ from tests.support.purity import outside_of
 from tests.support.strategies import PROPERTIES, UNTIL, drawn, drawn_from, environments
 from tests.support.table_samples import ALL, Drawn, DrawnRoles, Question, told
 from tests.support.wide_properties import WIDE
+from tests.tiers.markers import iterations
 
 NAME = "0123456789abcdef.tables"
 RAFT = RaftElection(nodes=3, max_term=2)
@@ -101,8 +102,8 @@ def assert_alike(question: Question, place: Path, first: int = 20) -> None:
         assert searched(asked) == without
 
 
-@pytest.mark.sampled(0, rest="release")
-@pytest.mark.parametrize("many", [8, pytest.param(200, marks=pytest.mark.slow)])
+@pytest.mark.release
+@pytest.mark.parametrize("many", iterations(release=20, soak=200))
 def test_protocols_drawn_at_random(place: Path, many: int) -> None:
     def test(
         protocol: Any, environment: Any, properties: Any, until: Until, search: Any, workers: int,
@@ -129,11 +130,11 @@ def rows() -> Iterator[Any]:
     """The first row of each catalogue; the others are slow."""
     for model in installed():
         for at, row in enumerate(read(model).rows):
-            marks = [pytest.mark.slow] if at else []
+            marks = [pytest.mark.release] if at else []
             yield pytest.param(model.name, row, id=f"{model.name}-{row.name}", marks=marks)
 
 
-@pytest.mark.sampled(3, extended=5, rest="release")
+@pytest.mark.release(ci=8, cases=60)
 @pytest.mark.parametrize(("model", "row"), [*rows()])
 def test_rows_of_the_catalogues(place: Path, model: str, row: Any) -> None:
     of_scope = isinstance(row, Scope)
@@ -239,7 +240,6 @@ def test_reports_of_the_command_line(
     assert report(*options, "--no-cache") == first and runs() == asked
 
 
-@pytest.mark.extended
 def test_tables_that_may_not_be_read_are_computed_again(
     place: Path, runs: Callable[[], int]
 ) -> None:
@@ -264,7 +264,6 @@ def test_tables_that_may_not_be_read_are_computed_again(
         assert_anew()
 
 
-@pytest.mark.extended
 def test_a_search_begins_anew_where_a_model_answers_otherwise(
     place: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -374,7 +373,6 @@ def test_models_that_ask_for_more_than_their_arguments(
     assert outside_of({"model": text}) != ""
 
 
-@pytest.mark.extended
 def test_our_models_ask_for_nothing_else() -> None:
     """Their settings are read from files, before a search begins: these are among the knobs."""
     texts = {

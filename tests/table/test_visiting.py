@@ -90,12 +90,11 @@ def numbered(store: StateStore, rows: Any) -> list[int]:
     return found
 
 
-@pytest.mark.sampled(1)
 @pytest.mark.parametrize(
     ("workers", "words"),
     [
         # Each number once; the others take seconds each.
-        pytest.param(workers, words, marks=[pytest.mark.slow] if (workers + words) % 3 else [])
+        pytest.param(workers, words, marks=[pytest.mark.release] if (workers + words) % 3 else [])
         for workers in (1, 2, 3)
         for words in (1, 2, 3)
     ],

@@ -1,50 +1,106 @@
-"""Assigns each case to a tier, by its markers. CONTRIBUTING.md describes the tiers."""
+"""Assigns each case to the first tier that runs it. CONTRIBUTING.md describes the tiers."""
 
-from collections import defaultdict
+from enum import IntEnum
 
 import pytest
 
 
-def function_of(nodeid):
-    """The id of a test without its parameters."""
-    return nodeid.partition("[")[0]
+class Tier(IntEnum):
+    """Each tier includes those before it."""
+
+    README = 0
+    CI = 1
+    RELEASE = 2
+    SOAK = 3
 
 
-def is_release_only(item):
-    """Whether CI runs a case only when it is in the commit's share."""
-    return bool(item.get_closest_marker("release") or item.get_closest_marker("slow"))
+#: For a `pytest.param` that is too long for the release tier.
+SOAK = pytest.mark.release(cases=0)
+
+KEYWORDS = {"ci": {"readme"}, "release": {"readme", "ci", "cases", "keep", "soak"}}
 
 
-def without_sample(items, size):
-    """All but `size` evenly spaced items."""
-    sample = {len(items) * number // size for number in range(size)}
-    return [item for number, item in enumerate(items) if number not in sample]
+class MarkerError(Exception):
+    """The markers of a test are invalid, or break a rule of the tiers."""
 
 
-def mark_unsampled(cases, size, options):
-    """Move the cases of one test that are not in its sample out of the default suite."""
-    others = without_sample(cases, size)
-    count = options.get("extended", 0 if "rest" in options else len(others))
-    rest = set(without_sample(others, count))
-    for item in others:
-        if not item.get_closest_marker("release"):
-            item.add_marker(options.get("rest", "slow") if item in rest else "extended")
+def tiers_of(cases, file_tier):
+    """Map all cases of one test function to their tiers. None is earlier than that of their file."""
+    sampling = sampling_mark(cases)
+    earliest = {}
+    for case in cases:
+        limits = [first_tier(mark) for mark in tier_marks(case) if mark != sampling]
+        earliest[case] = max([file_tier, *limits])
+    tiers = sample(earliest, sampling) if sampling else earliest
+    if min(tiers.values()) is Tier.SOAK:
+        raise MarkerError("only the soak would run this test; keep a case in the release tier")
+    return tiers
 
 
-def apply_samples(items):
-    """Turn each `sampled` marker into markers on single cases."""
-    cases = defaultdict(list)
-    for item in items:
-        if (mark := item.get_closest_marker("sampled")) and not item.get_closest_marker("slow"):
-            cases[function_of(item.nodeid), mark.args[0]].append(item)
-    for (_, size), group in cases.items():
-        mark_unsampled(group, size, group[0].get_closest_marker("sampled").kwargs)
+def tier_marks(case):
+    return [mark for mark in case.iter_markers() if mark.name in KEYWORDS]
 
 
-def hide_from_default_suite(config, items):
-    """Unless the command names paths, `extended` and `release` tests are slow too."""
-    if config.args_source is pytest.Config.ArgsSource.ARGS:
-        return
-    for item in items:
-        if item.get_closest_marker("extended") or item.get_closest_marker("release"):
-            item.add_marker("slow")
+def sampling_mark(cases):
+    """The marker that divides the cases among the tiers, if there is one."""
+    marks = [mark for case in cases for mark in tier_marks(case)]
+    samplings = [mark for mark in marks if mark.kwargs and mark != SOAK.mark]
+    if not samplings:
+        return None
+    if samplings != [samplings[0]] * len(cases):
+        raise MarkerError("only one marker can have keywords, and it must apply to the whole test")
+    return samplings[0]
+
+
+def sample_sizes(mark):
+    """How many of the marked cases each tier runs in all. None stands for every case."""
+    if mark.args or not mark.kwargs.keys() <= KEYWORDS[mark.name]:
+        allowed = ", ".join(sorted(KEYWORDS[mark.name]))
+        raise MarkerError(f"`{mark.name}` takes only these keywords: {allowed}")
+    readme = mark.kwargs.get("readme", 0)
+    return {
+        Tier.README: readme,
+        Tier.CI: None if mark.name == "ci" else mark.kwargs.get("ci", readme),
+        Tier.RELEASE: mark.kwargs.get("cases"),
+        Tier.SOAK: None,
+    }
+
+
+def first_tier(mark):
+    return min(tier for tier, size in sample_sizes(mark).items() if size != 0)
+
+
+def sample(earliest, mark):
+    """Fill each tier up to its size, from the cases that may run so early."""
+    earliest = earliest | dict.fromkeys(named(earliest, mark.kwargs.get("soak", ())), Tier.SOAK)
+    tiers = {}
+    for tier, size in sample_sizes(mark).items():
+        chosen = [case for case in earliest if case not in tiers and earliest[case] <= tier]
+        if size is not None:
+            chosen = evenly_spaced(chosen, size - len(tiers))
+        tiers |= dict.fromkeys(chosen, tier)
+    for case in named(earliest, mark.kwargs.get("keep", ())):
+        tiers[case] = min(tiers[case], Tier.RELEASE)
+    return tiers
+
+
+def evenly_spaced(cases, count):
+    count = min(count, len(cases))
+    return [cases[len(cases) * number // count] for number in range(count)]
+
+
+def named(cases, ids):
+    """The cases with these ids. A renamed case must not change its tier in silence."""
+    by_id = {case.callspec.id: case for case in cases if hasattr(case, "callspec")}
+    if unknown := [id for id in ids if id not in by_id]:
+        raise MarkerError(f"its marker names cases that it does not have: {unknown}")
+    return [by_id[id] for id in ids]
+
+
+def iterations(*early, release, soak):
+    """The parameters of a random test that runs longer in the later tiers."""
+    return [
+        *early,
+        pytest.param(release, marks=pytest.mark.release),
+        pytest.param(soak, marks=SOAK),
+    ]

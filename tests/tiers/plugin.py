@@ -1,75 +1,134 @@
-"""The pytest options with which `.ci/run` and `.ci/release` select their cases."""
+"""The pytest options that select a tier. CONTRIBUTING.md describes the tiers."""
 
-import json
-from pathlib import Path
+from random import SystemRandom
 
 import pytest
+from hypothesis import HealthCheck, settings
 
-from tests.tiers.journal import RELEASE_ONLY, Journal
-from tests.tiers.markers import apply_samples, function_of, hide_from_default_suite, is_release_only
-from tests.tiers.share import DURATIONS, share_of
+from tests.tiers import skips
+from tests.tiers.budgets import BudgetReport
+from tests.tiers.markers import MarkerError, Tier, tiers_of
+from tests.tiers.readme_files import is_in_readme_tier
+from tests.tiers.soak import Soak, is_seeded, rotated
+
+TIER = pytest.StashKey[Tier]()
 
 
 def pytest_addoption(parser):
+    names = [tier.name.lower() for tier in Tier]
     group = parser.getgroup("tiers")
     group.addoption(
-        "--share",
-        metavar="SEED",
-        help="with -m '': run the extended tests, and this seed's share of the release tier",
+        "--tier",
+        choices=names,
+        help="run this tier, which includes the earlier ones (default: readme, or ci with a path)",
+    )
+    group.addoption("--after", choices=names, help="leave out the cases of this tier")
+    group.addoption(
+        "--strict-skips", action="store_true", help="fail if a program or a package is missing"
     )
     group.addoption(
-        "--journal",
-        metavar="FILE",
-        type=Path,
-        help="record results here, and omit the cases that have passed with the same files",
+        "--soak",
+        metavar="MINUTES",
+        type=float,
+        help="for this long, run random tests and the cases that the release tier leaves out",
     )
-
-
-def pytest_configure(config):
-    if config.option.journal and not hasattr(config, "workerinput"):
-        # Tests change the working directory.
-        journal = Journal(config.option.journal.absolute(), config.rootpath)
-        config.pluginmanager.register(journal, "journal")
+    group.addoption(
+        "--seed", type=int, help="the seed of random tests (default: 0, or a new one with --soak)"
+    )
 
 
 @pytest.hookimpl(tryfirst=True)
-def pytest_collection_modifyitems(config, items):
-    apply_samples(items)
-    if config.option.share is not None:
-        keep_only(config, items, selected_for_ci(items, config.option.share))
-    if config.option.journal:
-        for item in filter(is_release_only, items):
-            item.user_properties.append((RELEASE_ONLY, True))
-        put_one_case_of_each_test_first(items)
-        keep_only(config, items, {item.nodeid for item in items} - passed_before(config))
-    hide_from_default_suite(config, items)
-
-
-def selected_for_ci(items, seed):
-    release_only = {item.nodeid for item in items if is_release_only(item)}
-    extended = {item.nodeid for item in items if item.get_closest_marker("extended")}
-    durations = json.loads(DURATIONS.read_text(encoding="utf-8"))
-    return (extended - release_only) | share_of(release_only, seed, durations)
-
-
-def passed_before(config):
+def pytest_configure(config):
+    option = config.option
+    is_soak = option.soak is not None
     if hasattr(config, "workerinput"):
-        return set(config.workerinput["passed"])
-    return set(config.pluginmanager.get_plugin("journal").passed)
+        option.seed = config.workerinput["seed"]
+    elif option.seed is None:
+        option.seed = SystemRandom().randrange(1, 10**6) if is_soak else 0
+    configure_hypothesis(option)
+    if option.strict_skips:
+        config.pluginmanager.register(skips)
+    if is_soak:
+        config.pluginmanager.register(Soak(option.soak, option.seed))
+    config.pluginmanager.register(BudgetReport(selected_tiers(config)))
 
 
-def put_one_case_of_each_test_first(items):
-    """Find a broken test early, because its fix may outdate all results so far."""
-    first_cases = {}
-    for item in items:
-        first_cases.setdefault(function_of(item.nodeid), item)
-
-    def can_wait(item):
-        return is_release_only(item) and item is not first_cases[function_of(item.nodeid)]
-
-    items.sort(key=can_wait)
+@pytest.hookimpl(optionalhook=True)
+def pytest_configure_node(node):
+    node.workerinput["seed"] = node.config.option.seed
 
 
-def keep_only(config, items, nodeids):
-    config.hook.pytest_deselected(items=[item for item in items if item.nodeid not in nodeids])
-    items[:] = [item for item in items if item.nodeid in nodeids]
+def configure_hypothesis(option):
+    """Without a seed, each run draws the same examples, so that no gate fails by chance."""
+    if option.seed:
+        option.hypothesis_seed = str(option.seed)
+    settings.register_profile(
+        "untimed",
+        deadline=None,
+        derandomize=option.hypothesis_seed is None,
+        suppress_health_check=[HealthCheck.too_slow],
+    )
+    settings.load_profile("untimed")
+
+
+@pytest.fixture
+def run_seed(pytestconfig):
+    """0, except in a soak, which repeats every test that uses this fixture."""
+    return pytestconfig.option.seed
+
+
+def last_tier(config):
+    if config.option.soak is not None:
+        return Tier.SOAK
+    if config.option.tier:
+        return Tier[config.option.tier.upper()]
+    return Tier.CI if config.args_source is pytest.Config.ArgsSource.ARGS else Tier.README
+
+
+def selected_tiers(config):
+    first = Tier[config.option.after.upper()] + 1 if config.option.after else Tier.README
+    return [tier for tier in Tier if first <= tier <= last_tier(config)]
+
+
+def file_tier(path, config):
+    tests = config.rootpath / "tests"
+    if path.is_relative_to(tests) and is_in_readme_tier(path.relative_to(tests).as_posix()):
+        return Tier.README
+    return Tier.CI
+
+
+def pytest_ignore_collect(collection_path, config):
+    """The README's tier does not import the other files, whose packages may be missing."""
+    is_test_file = collection_path.match("test_*.py")
+    if is_test_file and file_tier(collection_path, config) > last_tier(config):
+        return True
+    return None
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_pycollect_makeitem(collector, name):
+    """This hook sees all cases of a test, even if the command selects only some."""
+    cases = yield
+    if isinstance(cases, list) and cases:
+        try:
+            tiers = tiers_of(cases, file_tier(collector.path, collector.config))
+        except MarkerError as error:
+            raise collector.CollectError(f"{collector.nodeid}::{name}: {error}") from None
+        for case, tier in tiers.items():
+            case.stash[TIER] = tier
+    return cases
+
+
+def pytest_collection_modifyitems(config, items):
+    if config.option.soak is None:
+        tiers = selected_tiers(config)
+        chosen = [case for case in items if case.stash[TIER] in tiers]
+    else:
+        chosen = [case for case in items if case.stash[TIER] is Tier.SOAK or is_seeded(case)]
+        chosen = rotated(chosen, config.option.seed)
+    config.hook.pytest_deselected(items=list(set(items) - set(chosen)))
+    items[:] = chosen
+
+
+def pytest_report_header(config):
+    return f"tier: {last_tier(config).name.lower()} (--tier selects another)"

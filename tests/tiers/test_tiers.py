@@ -1,193 +1,176 @@
-"""CI's share is repeatable and bounded, and a resumed release run omits only what has passed."""
+"""The plugin that selects the tiers, on small suites of its own."""
 
-import json
 import os
-import shutil
+import re
+import shlex
 import subprocess
 import sys
+from fnmatch import fnmatch
 
 import pytest
 
 from tests.support.places import ROOT
 from tests.support.systems import write
-from tests.tiers.inputs import digests_of_inputs, files_of_clone
-from tests.tiers.journal import read_entries
-from tests.tiers.share import DURATIONS, SHARE_SECONDS, durations_of, share_of
+from tests.tiers.budgets import FAMILIES, TIER_SECONDS, BudgetReport, family_of
+from tests.tiers.markers import Tier
+from tests.tiers.readme_files import PATTERNS
 
-CASES = [f"test_a[{number}]" for number in range(100)]
-SUITE = """
-import os
-import pytest
+HEADER = "import pytest\nfrom tests.tiers.markers import SOAK\n"
+MARKED = """
+def test_plain(): pass
 
-@pytest.fixture
-def bad_teardown():
-    yield
-    raise OSError
+@pytest.mark.ci
+def test_ci(): pass
 
-def test_passes(): pass
-def test_fails(): assert False
-def test_skips(): pytest.skip()
-def test_bad_teardown(bad_teardown): pass
+@pytest.mark.release(readme=1, ci=2, cases=3, keep=["7"], soak=["2"])
+@pytest.mark.parametrize("n", [pytest.param(0, marks=SOAK), *range(1, 8)])
+def test_n(n): pass
+"""
+SKIPPING = """
+def test_package(): pytest.importorskip("no_such_package")
 
-@pytest.mark.extended
-def test_extended(): pass
+@pytest.mark.skipif(True, reason="needs a program")
+def test_program(): pass
 
-@pytest.mark.extended
-@pytest.mark.slow
-def test_slow(): pass
+def test_kernel(): pytest.skip("not on this machine: needs another kernel")
+"""
+RANDOM = """
+def test_fixed(): pass
 
-def test_stops():
-    if os.environ.get("STOP") == "interrupt":
-        raise KeyboardInterrupt
-    if os.environ.get("STOP") == "kill":
-        os._exit(1)
-    if os.environ.get("STOP") == "edit":
-        os.utime(__file__, (0, 0))
+@pytest.mark.parametrize("n", [0, pytest.param(1, marks=SOAK)])
+def test_n(n): pass
+
+@pytest.mark.parametrize("name", ["it's odd"])
+def test_seeded(name, run_seed):
+    assert not run_seed, f"drew {run_seed}."
+"""
+DRAWING = """
+from hypothesis import given, settings, strategies
+
+@settings(max_examples=5)
+@given(strategies.integers())
+def test_draws(n): print(f"drew {n}.")
 """
 
 
-def test_a_share_depends_on_its_seed_and_not_on_the_order_of_cases():
-    share = share_of(CASES, "a", {"test_a": 10})
-    assert len(share) == SHARE_SECONDS // 10
-    assert share == share_of(reversed(CASES), "a", {"test_a": 10})
-    assert share != share_of(CASES, "b", {"test_a": 10})
-
-
-def test_the_shares_of_many_seeds_cover_all_but_long_and_unmeasured_cases():
-    durations = {"test_a": 10, "test_a[0]": 31}
-    shares = [share_of([*CASES, "test_new"], seed, durations) for seed in range(200)]
-    assert set().union(*shares) == set(CASES[1:])
-
-
-def test_a_long_case_is_recorded_apart_and_a_skipped_one_not_at_all():
-    results = [("passed", 1), ("passed", 3), ("passed", 100), ("skipped", 0)]
-    entries = [
-        {"id": CASES[number], "outcome": outcome, "seconds": seconds, "release_only": True}
-        for number, (outcome, seconds) in enumerate(results)
-    ]
-    assert durations_of(entries) == {"test_a": 2, "test_a[2]": 100}
-
-
-@pytest.mark.parametrize("outcome", ["failed", "skipped"])
-def test_a_long_case_that_did_not_pass_does_not_get_the_duration_of_short_ones(outcome):
-    short = {"id": CASES[0], "outcome": "passed", "seconds": 1, "release_only": True}
-    long = {"id": CASES[1], "outcome": outcome, "seconds": 2000, "release_only": True}
-    assert share_of(CASES[:2], "a", durations_of([short, long])) == {CASES[0]}
-
-
-def test_each_recorded_duration_belongs_to_a_test():
-    durations = json.loads(DURATIONS.read_text(encoding="utf-8"))
-    assert durations
-    for nodeid in durations:
-        file, *_, name = nodeid.partition("[")[0].split("::")
-        assert f"def {name}(" in (ROOT / file).read_text(encoding="utf-8"), nodeid
-
-
 @pytest.fixture
-def clone(tmp_path):
-    if not shutil.which("git"):
-        pytest.skip("git is not installed")
-    files = {
-        ".gitignore": "__pycache__\n.pytest_cache\njournal\n",
-        "pytest.ini": "[pytest]\naddopts = --import-mode=importlib\n",
-        "tests/test_code.py": SUITE,
-        "tests/test_pages.py": "PAGE = 'README.md'\n",
-    }
-    write(tmp_path, files)
-    subprocess.run(["git", "init", "--quiet", tmp_path], check=True)
-    return tmp_path
+def suite(tmp_path):
+    """Run pytest with the project's settings, on a file of the README's tier and one of CI's."""
+
+    def run(source, *arguments, other=""):
+        files = {
+            "setup.cfg": (ROOT / "setup.cfg").read_text(encoding="utf-8"),
+            "tests/test_some_rules.py": HEADER + source,
+            "tests/test_other.py": HEADER + other,
+        }
+        write(tmp_path, files)
+        command = [sys.executable, "-m", "pytest", "-p", "tests.tiers.plugin", "-rA", *arguments]
+        return subprocess.run(
+            command,
+            cwd=tmp_path,
+            env=os.environ | {"PYTHONPATH": str(ROOT)},
+            capture_output=True,
+            encoding="utf-8",
+        )
+
+    return run
+
+
+def cases(result, outcome="PASSED"):
+    return set(re.findall(rf"(?m)^(?:{outcome}) \S+::test_(\S+)", result.stdout))
 
 
 @pytest.mark.parametrize(
-    ("edited", "outdated"),
+    ("arguments", "expected"),
     [
-        ("checker/engine.py", {"code", "pages"}),
-        ("tests/support/toys.py", {"code", "pages"}),
-        ("tests/conftest.py", {"code", "pages"}),
-        ("tests/test_code.py", {"code", "pages"}),
-        ("tests/test_other.py", {"pages"}),
-        ("README.md", {"pages"}),
-        ("journal", set()),
+        ("", "plain n[1]"),
+        ("tests", "plain n[1] ci other n[3]"),
+        ("--tier release --after ci", "n[4] n[7]"),
+        ("--tier soak --after release", "n[0] n[2] n[5] n[6]"),
+        ("--tier ci tests/test_some_rules.py::test_n[4]", ""),
     ],
 )
-def test_an_edit_outdates_the_tests_that_can_read_it(clone, edited, outdated):
-    before = digests_of_inputs(clone, files_of_clone(clone))
-    write(clone, {edited: "edited"})
-    after = digests_of_inputs(clone, files_of_clone(clone))
-    changed = {name for name in before if before[name] != after[name]}
-    assert changed == {f"tests/test_{name}.py" for name in outdated}
+def test_each_case_has_one_first_tier(suite, arguments, expected):
+    result = suite(MARKED, *arguments.split(), other="def test_other(): pass")
+    assert cases(result) == set(expected.split())
+    assert result.returncode == (0 if expected else pytest.ExitCode.NO_TESTS_COLLECTED)
+
+
+def test_the_readme_tier_does_not_import_the_other_files(suite):
+    assert suite(MARKED, other="import no_such_package").returncode == 0
 
 
 @pytest.mark.parametrize(
-    ("edited", "outdated"),
+    ("marker", "message"),
     [
-        ("tests/systems/files/zoo.cfg", {"systems", "importer", "reader", "indirect"}),
-        ("tests/compatibility/releases/1/test_user.py", {"compatibility"}),
-        ("tests/indirect/helper.py", {"indirect"}),
+        ("SOAK", "only the soak would run this test"),
+        ("pytest.mark.release(soak=['0', '1'])", "only the soak would run this test"),
+        ("pytest.mark.release(keep=['2'])", "names cases that it does not have: ['2']"),
+        ("pytest.mark.ci(1)", "takes only these keywords: readme"),
+        ("pytest.mark.ci(readme=1)\n@pytest.mark.release(ci=1)", "only one marker"),
     ],
 )
-def test_an_edit_in_a_suite_outdates_only_its_users(clone, edited, outdated):
-    files = {
-        "tests/systems/test_it.py": "",
-        "tests/compatibility/test_it.py": "",
-        "tests/importer/test_it.py": "from tests.systems import outcomes",
-        "tests/reader/test_it.py": 'FILES = ROOT / "tests/systems"',
-        "tests/indirect/test_it.py": "",
-        "tests/indirect/helper.py": 'FILES = ROOT.glob("tests/systems/*")',
-    }
-    write(clone, files)
-    before = digests_of_inputs(clone, files_of_clone(clone))
-    write(clone, {edited: "edited"})
-    after = digests_of_inputs(clone, files_of_clone(clone))
-    changed = {name for name in before if before[name] != after[name]}
-    assert changed == {"tests/test_pages.py", *(f"tests/{name}/test_it.py" for name in outdated)}
+def test_a_wrong_marker_is_an_error(suite, marker, message):
+    result = suite(f"@{marker}\n@pytest.mark.parametrize('n', [0, 1])\ndef test_n(n): pass")
+    assert result.returncode == pytest.ExitCode.INTERRUPTED
+    assert "test_some_rules.py::test_n: " in result.stdout
+    assert message in result.stdout
 
 
-def test_a_journal_without_git_is_an_error(tmp_path, monkeypatch):
-    monkeypatch.setenv("PATH", "")
-    with pytest.raises(pytest.UsageError, match="needs Git"):
-        files_of_clone(tmp_path)
+def test_strict_skips_fail_unless_the_machine_cannot_run_the_case(suite):
+    assert suite(SKIPPING).returncode == 0
+    assert cases(suite(SKIPPING, "--strict-skips"), "FAILED|ERROR") == {"package", "program"}
 
 
-def run_suite(clone, *options, stop=""):
-    """Run pytest with a journal. Return its exit code, and the names of the tests that ended."""
-    journal = clone / "journal"
-    journal.touch()
-    start = journal.stat().st_size
-    command = [sys.executable, "-m", "pytest", "-p", "tests.tiers.plugin", "--journal=journal"]
-    settings = {"PYTHONPATH": str(ROOT), "STOP": stop, "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1"}
-    ended = subprocess.run([*command, *options], cwd=clone, env=os.environ | settings)
-    lines = journal.read_bytes()[start:].strip().splitlines()
-    return ended.returncode, {json.loads(line)["id"].partition("::test_")[2] for line in lines}
+def test_strict_skips_reject_a_skipped_file(suite):
+    result = suite(
+        MARKED, "tests", "--strict-skips", other="pytest.importorskip('no_such_package')"
+    )
+    assert result.returncode == pytest.ExitCode.INTERRUPTED
 
 
-@pytest.mark.extended
-@pytest.mark.parametrize(
-    ("stop", "options"), [("interrupt", []), ("kill", ["-p", "xdist.plugin", "-n", "1"])]
-)
-def test_a_resumed_run_repeats_all_that_has_not_passed(clone, stop, options):
-    run_suite(clone, *options, stop=stop)
-    with (clone / "journal").open("a") as journal:
-        journal.write('{"id": "half a li')
-    assert run_suite(clone, *options) == (1, {"fails", "skips", "bad_teardown", "stops"})
-    entries = read_entries(clone / "journal").values()
-    release_only = [entry["id"] for entry in entries if entry["release_only"]]
-    assert release_only == ["tests/test_code.py::test_slow"]
+def test_a_failure_of_the_soak_repeats_with_the_printed_command(suite):
+    soak = suite(RANDOM, "--soak", "60", "-n", "1")
+    assert cases(soak) == {"n[1]"}
+    (arguments,) = re.findall("to repeat: python -m pytest (.*)", soak.stdout)
+    repeated = suite(RANDOM, *shlex.split(arguments))
+    assert re.search(r"drew \d+\.", soak.stdout)[0] in repeated.stdout
 
 
-@pytest.mark.extended
-def test_a_pass_is_kept_until_the_code_changes(clone):
-    assert run_suite(clone, "-k", "test_passes") == (0, {"passes"})
-    assert run_suite(clone, "-k", "test_passes") == (pytest.ExitCode.NO_TESTS_COLLECTED, set())
-    write(clone, {"engine.py": ""})
-    assert run_suite(clone, "-k", "test_passes") == (0, {"passes"})
+def test_the_soak_starts_no_case_after_its_time(suite):
+    assert "2 skipped" in suite(RANDOM, "--soak", "0").stdout
 
 
-@pytest.mark.extended
-def test_no_pass_is_recorded_after_a_file_has_changed(clone):
-    assert run_suite(clone, "-k", "test_stops", stop="edit") == (2, set())
+@pytest.mark.release
+def test_the_seed_decides_what_hypothesis_draws(suite):
+    def drawn(*arguments):
+        return re.findall(r"drew \S+", suite(DRAWING, *arguments).stdout)
+
+    assert drawn() == drawn() != drawn("--seed", "1") == drawn("--seed", "1", "--soak", "60")
 
 
-@pytest.mark.extended
-def test_ci_adds_the_extended_tests_to_its_share(clone):
-    assert run_suite(clone, "--share", "1") == (0, {"extended"})
+def test_an_endless_test_fails(suite):
+    result = suite("def test_endless():\n    while True: pass", "-ofaulthandler_timeout=0.01")
+    assert result.returncode == 1
+    assert "Timeout" in result.stderr
+
+
+def test_the_report_names_the_longest_test_of_a_family_over_its_budget():
+    budget = family_of("tests/locks/test_a.py::test_long").budgets[Tier.CI]
+    report = BudgetReport([Tier.CI])
+    report.seconds["tests/locks/test_a.py::test_long"] = budget
+    assert [line.split() for line in report.lines()] == [["locks", str(budget), "of", str(budget)]]
+    report.seconds["tests/locks/test_a.py::test_short"] = 1
+    (line,) = report.lines()
+    assert line.endswith("over budget; its longest test is tests/locks/test_a.py::test_long")
+
+
+def test_the_budgets_of_the_families_fit_into_their_tiers():
+    for tier, seconds in TIER_SECONDS.items():
+        assert sum(family.budgets[tier] for family in FAMILIES) <= seconds
+
+
+def test_each_pattern_of_the_readme_tier_matches_a_file():
+    tests = ROOT / "tests"
+    files = [path.relative_to(tests).as_posix() for path in tests.rglob("test_*.py")]
+    assert [each for each in PATTERNS if not any(fnmatch(file, each) for file in files)] == []

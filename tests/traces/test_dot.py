@@ -60,7 +60,7 @@ def exported_histories(trace):
     }
 
 
-@pytest.mark.sampled(3, extended=8)
+@pytest.mark.release(ci=11)
 @pytest.mark.parametrize("file", STORED, ids=lambda file: f"{file.parts[-3]}/{file.stem}")
 def test_a_stored_counterexample_has_its_order(file):
     trace = stored_trace(file)

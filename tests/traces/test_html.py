@@ -35,7 +35,7 @@ def step(tab):
     return number
 
 
-@pytest.mark.extended
+@pytest.mark.release
 def test_stepping(visit):
     tab = visit(split_brain(), "#step-4")
     assert step(tab) == 4
@@ -54,7 +54,7 @@ def test_stepping(visit):
     assert step(tab) == 2
 
 
-@pytest.mark.extended
+@pytest.mark.release
 def test_markup_stays_text_in_a_narrow_window(visit):
     trace = evolve(rename(split_brain(), {"n1": MARKUP}), model=MARKUP, reason=f"{MARKUP}\x1b")
     tab = visit(trace, "#step-999")
@@ -95,7 +95,7 @@ def test_a_thumbnail_begins_and_ends_with_the_names_of_the_lanes():
     assert height - 30 < float(texts[-1].get("y")) < height
 
 
-@pytest.mark.extended
+@pytest.mark.release
 def test_a_cycle_folds_no_message(gallery):
     text = gallery["paxos-election"].read_text(encoding="utf-8")
     assert "flight)" in text and "not delivered: Accept" not in text

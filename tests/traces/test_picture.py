@@ -39,7 +39,7 @@ def test_samples_are_clean(name: str) -> None:
     assert_clean(draw(SAMPLES[name]()))
 
 
-@pytest.mark.sampled(25, extended=40, rest="release")
+@pytest.mark.release(ci=65)
 @pytest.mark.parametrize("path", STORED, ids=lambda path: path.stem)
 def test_stored_counterexamples_are_clean_and_mark_the_culprits(path: Path) -> None:
     trace = stored_trace(path)
@@ -50,21 +50,18 @@ def test_stored_counterexamples_are_clean_and_mark_the_culprits(path: Path) -> N
     assert rings or unavailable, "the reason names no process"
 
 
-@pytest.mark.extended
 @settings(max_examples=30, deadline=None, phases=PHASES)
 @given(random_runs())
 def test_labels_never_overlap(run: Run) -> None:
     assert_clean(draw(run.trace(*run.lanes[:2], knobs={"x" * 90: 1}, sentence="word " * 60)))
 
 
-@pytest.mark.extended
 @settings(max_examples=30, deadline=None, phases=PHASES)
 @given(random_runs(keeps=True))
 def test_labels_never_overlap_where_messages_stay(run: Run) -> None:
     assert_clean(draw(run.trace()))
 
 
-@pytest.mark.extended
 @settings(max_examples=30, deadline=None, phases=PHASES)
 @given(trapped_runs())
 def test_labels_never_overlap_where_a_run_ends_in_a_trap(trace: Trace) -> None:
@@ -183,7 +180,6 @@ def test_dot_holds_any_text() -> None:
     assert 'label="a\\\\lb\\l"' in source
 
 
-@pytest.mark.extended
 @settings(max_examples=20, deadline=None, phases=PHASES)
 @given(random_runs())
 def test_both_formats_show_the_same_labels(run: Run) -> None:

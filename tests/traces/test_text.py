@@ -117,7 +117,6 @@ def test_a_long_run_of_many_processes_is_short() -> None:
 
 
 # A failing run is looked at as it is: making it smaller takes minutes.
-@pytest.mark.extended
 @settings(max_examples=10, deadline=None, phases=(Phase.explicit, Phase.reuse, Phase.generate))
 @given(random_runs())
 def test_any_run_can_be_written(run: Run) -> None:

@@ -134,7 +134,7 @@ UNDECIDED = {
 }
 
 
-@pytest.mark.sampled(3)
+@pytest.mark.ci(readme=3)
 @pytest.mark.parametrize("name", READ)
 def test_parameters(tmp_path, name):
     files, expected = READ[name]
@@ -143,7 +143,7 @@ def test_parameters(tmp_path, name):
     assert prepared.checks[0].values.items() >= {"nodes": 3, **expected}.items()
 
 
-@pytest.mark.sampled(2)
+@pytest.mark.ci(readme=2)
 @pytest.mark.parametrize("name", UNDECIDED)
 def test_no_verdict(tmp_path, name):
     clusters = audited(write(tmp_path, UNDECIDED[name]))

@@ -100,7 +100,7 @@ def guesses(prepared):
     return [note for note in prepared.target.cluster.notes if isinstance(note, Guess)]
 
 
-@pytest.mark.sampled(3)
+@pytest.mark.ci(readme=3)
 @pytest.mark.parametrize("name", READ)
 def test_three_members(tmp_path, name):
     (prepared,) = audited(write(tmp_path, READ[name]))

@@ -81,7 +81,7 @@ REFUSED = {
 }
 
 
-@pytest.mark.sampled(2)
+@pytest.mark.ci(readme=2)
 @pytest.mark.parametrize(("files", "nodes", "expect"), READ.values(), ids=READ)
 def test_a_stack_gives_one_cluster(tmp_path, files, nodes, expect):
     (cluster,) = audited(write(tmp_path, files))

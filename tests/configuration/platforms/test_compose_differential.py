@@ -10,7 +10,7 @@ import pytest
 from tests.configuration.platforms.projects import errors, load_compose, variables, words
 
 TOOL = shutil.which("docker-compose")
-SEEDS = [*range(6), *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(6, 200))]
+SEEDS = [*range(6), *(pytest.param(seed, marks=pytest.mark.release) for seed in range(6, 200))]
 TEXTS = [
     "x",
     "a b",
@@ -126,7 +126,7 @@ def generate(rng):
     return files | {name: override()}
 
 
-@pytest.mark.sampled(2)
+@pytest.mark.release(readme=2, ci=6, cases=50)
 @pytest.mark.skipif(not TOOL, reason="docker-compose is not installed")
 @pytest.mark.parametrize("seed", SEEDS)
 def test_agrees_with_docker_compose(tmp_path, seed):

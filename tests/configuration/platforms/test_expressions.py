@@ -184,7 +184,7 @@ def run(folder, *command, text=""):
     return done.stdout
 
 
-@pytest.mark.extended
+@pytest.mark.ci
 @pytest.mark.skipif(not shutil.which("ruby"), reason="ruby is not installed")
 def test_ruby_agrees(tmp_path):
     required = [*cases(RUBY), *(text.replace("${", "#{") for text in generated())]
@@ -199,7 +199,7 @@ def test_ruby_agrees(tmp_path):
     assert differences(texts, required, ours, real) == []
 
 
-@pytest.mark.extended
+@pytest.mark.ci
 @pytest.mark.skipif(not shutil.which("tofu"), reason="tofu is not installed")
 def test_tofu_agrees(tmp_path):
     required = [*cases(TERRAFORM), *generated()]

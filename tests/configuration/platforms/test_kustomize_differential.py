@@ -19,7 +19,7 @@ from tests.configuration.platforms.projects import (
 )
 
 TOOL = shutil.which("kustomize")
-SEEDS = [*range(6), *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(6, 200))]
+SEEDS = [*range(6), *(pytest.param(seed, marks=pytest.mark.release) for seed in range(6, 200))]
 KINDS = {"db": "StatefulSet", "web": "Deployment"}
 CONTAINER = "/spec/template/spec/containers/0"
 
@@ -155,7 +155,7 @@ def evaluate(container, objects):
     return found, list(map(expand, container["command"] + (container.get("args") or [])))
 
 
-@pytest.mark.sampled(0)
+@pytest.mark.release(ci=6, cases=40)
 @pytest.mark.skipif(not TOOL, reason="kustomize is not installed")
 @pytest.mark.parametrize("seed", SEEDS)
 def test_agrees_with_kustomize(tmp_path, seed):

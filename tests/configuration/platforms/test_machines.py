@@ -443,7 +443,7 @@ REFUSED = {
 }
 
 
-@pytest.mark.sampled(5)
+@pytest.mark.ci(readme=5)
 @pytest.mark.parametrize(("files", "nodes", "expect"), READ.values(), ids=READ)
 def test_machines_give_one_cluster(tmp_path, files, nodes, expect):
     write(tmp_path, files)
@@ -456,7 +456,7 @@ def test_machines_give_one_cluster(tmp_path, files, nodes, expect):
     )
 
 
-@pytest.mark.sampled(9)
+@pytest.mark.ci(readme=9)
 @pytest.mark.parametrize("files", REFUSED.values(), ids=REFUSED)
 def test_an_unevaluated_construct_gives_no_verdict(tmp_path, files):
     write(tmp_path, files)

@@ -11,12 +11,13 @@ import pytest
 from splitbrain.configuration.diagnostics import UnknownValueError
 from tests.configuration.shell import generated
 from tests.configuration.shell.harness import run
+from tests.tiers.markers import iterations
 
 pytestmark = pytest.mark.skipif(
     sys.platform != "linux" or not all(map(shutil.which, ("bash", "sed", "awk", "rev"))),
     reason="needs Bash and the GNU utilities",
 )
-SEEDS = [range(25), pytest.param(range(25, 400), marks=pytest.mark.slow)]
+SEEDS = iterations(range(25), release=range(25, 100), soak=range(100, 400))
 
 
 def real(script, folder, **variables):
@@ -42,7 +43,7 @@ def covers(source, text):
     return re.fullmatch(pattern, text)
 
 
-@pytest.mark.extended
+@pytest.mark.ci
 @pytest.mark.parametrize("seeds", SEEDS)
 def test_decidable_scripts_write_the_same_files(seeds, tmp_path):
     for seed in seeds:
@@ -50,7 +51,7 @@ def test_decidable_scripts_write_the_same_files(seeds, tmp_path):
         assert [file.text for file in interpreted(script)] == real(script, tmp_path), script
 
 
-@pytest.mark.sampled(0)
+@pytest.mark.release
 @pytest.mark.parametrize("seeds", SEEDS)
 def test_undecidable_scripts_cover_every_real_outcome(seeds, tmp_path):
     compared = 0

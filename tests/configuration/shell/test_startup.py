@@ -214,6 +214,7 @@ def test_a_path_below_a_variable_of_the_image():
     assert process.files.read(process.argv[1].text).text == "id=1\n"
 
 
+@pytest.mark.ci
 def test_damaged_scripts_are_read_or_located():
     for seed in range(100):
         chance, script = random.Random(seed), generated.script(seed)

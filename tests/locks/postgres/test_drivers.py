@@ -18,7 +18,7 @@ from splitbrain.stores import Postgres
 from tests.locks.postgres.support import SCHEMA
 from tests.locks.support import program, run_alone, violations
 
-pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("installed")]
+pytestmark = [pytest.mark.release, pytest.mark.usefixtures("installed")]
 STORES = {"db": Postgres(SCHEMA)}
 URL = "postgresql://app:secret@db.invalid/app"
 LOCK = "SELECT pg_advisory_lock(1)"
@@ -313,7 +313,7 @@ def test_no_address_leads_to_another_server(driver, source, elsewhere, monkeypat
 def test_no_address_leads_to_a_tcp_port(driver, source, monkeypatch):
     module = pytest.importorskip(driver)
     if driver == "asyncpg" and source == "hostaddr":
-        pytest.skip("asyncpg has no such option")
+        pytest.skip("not applicable: asyncpg has no such option")
     with socket.create_server(("127.0.0.1", 0)) as listener:
         host, port = listener.getsockname()
         monkeypatch.setenv("PGHOST", host)

@@ -83,12 +83,13 @@ class Faulty(Driven):
     rules = bugs.ElectsStaleCandidate()
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("scope", "states"),
     [
         ({"terms": 1, "versions": 1, "any_config": True}, 3_511),
-        pytest.param({"terms": 1, "any_config": True}, 22_375, marks=pytest.mark.slow),
-        pytest.param({}, 176_577, marks=pytest.mark.slow),
+        pytest.param({"terms": 1, "any_config": True}, 22_375, marks=pytest.mark.release),
+        pytest.param({}, 176_577, marks=pytest.mark.release),
     ],
 )
 def test_the_rules_give_the_states_and_invariants_of_the_specification(scope, states):
@@ -96,6 +97,6 @@ def test_the_rules_give_the_states_and_invariants_of_the_specification(scope, st
     assert (str(report.verdict), report.distinct) == ("holds", states)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_the_comparison_detects_a_faulty_rule():
     assert check(Faulty()).distinct != 176_577

@@ -24,7 +24,7 @@ def verdict(variant, parameters, properties, world):
     return splitbrain.check(model(nodes=2, **parameters), properties=properties, **world).verdict
 
 
-@pytest.mark.sampled(1, rest="slow")
+@pytest.mark.release(readme=1)
 @pytest.mark.parametrize("row", ROWS, ids=lambda row: row.name)
 def test_two_servers_have_the_verdicts_of_the_catalogue(row):
     if isinstance(row, Scope):
@@ -64,11 +64,11 @@ def observations(states):
     ("scope", "omitted"),
     [
         # Both servers fall back to the old data only if both have a heartbeat in flight.
-        pytest.param({"nodes": 2}, [(Entry(1, 1), Entry(1, 1))], marks=pytest.mark.extended),
+        pytest.param({"nodes": 2}, [(Entry(1, 1), Entry(1, 1))], marks=pytest.mark.ci),
         pytest.param(
-            {"nodes": 2, "max_threads_for_peer_replication": 1}, [], marks=pytest.mark.slow
+            {"nodes": 2, "max_threads_for_peer_replication": 1}, [], marks=pytest.mark.release
         ),
-        pytest.param({"nodes": 3, "timestamps": 1}, [], marks=pytest.mark.slow),
+        pytest.param({"nodes": 3, "timestamps": 1}, [], marks=pytest.mark.release),
     ],
 )
 def test_the_states_are_a_subset_with_nearly_all_registries(scope, omitted):
@@ -78,13 +78,13 @@ def test_the_states_are_a_subset_with_nearly_all_registries(scope, omitted):
     assert [entries for _, entries in observations(full) - observations(reduced)] == omitted
 
 
-@pytest.mark.extended
+@pytest.mark.ci
 def test_a_repeated_timestamp_after_a_404_only_adds_states():
     scope = {"sticky": True, "reconnects": 1}
     assert reachable(Eureka(advances_after_404=True, **scope)) < reachable(Eureka(**scope))
 
 
-@pytest.mark.sampled(0, extended=1, rest="release")
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize(
     ("model", "nodes", "is_advised"),
     [

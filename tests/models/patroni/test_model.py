@@ -166,7 +166,7 @@ def test_settings_that_patroni_does_not_run_with_are_rejected(settings):
         Patroni(**settings)
 
 
-@pytest.mark.sampled(2)
+@pytest.mark.ci(readme=2)
 @pytest.mark.parametrize(
     ("settings", "partitions", "parameter", "longest"),
     [
@@ -187,7 +187,7 @@ def test_the_search_finds_the_longest_safe_duration(settings, partitions, parame
     assert verdicts == ["holds", "violated"]
 
 
-@pytest.mark.extended
+@pytest.mark.ci
 def test_failsafe_mode_has_limits_with_two_partitions():
     faults = {"partitions": 2, "restarts": 1, "requests": 0}
     traces = check(Patroni(nodes=2, failsafe_mode=True), go_on=True, **faults).traces
@@ -195,12 +195,12 @@ def test_failsafe_mode_has_limits_with_two_partitions():
     assert "restart" in [step.action.kind for step in traces["one_primary"].steps[1:]]
 
 
-@pytest.mark.extended
+@pytest.mark.ci
 def test_a_node_with_a_lost_disk_does_not_lose_a_synchronous_commit():
     check(evolve(STRICT, nodes=2), restarts=1, lost_disks=1, partitions=0).assert_holds()
 
 
-@pytest.mark.extended
+@pytest.mark.ci
 @pytest.mark.parametrize("model", [MODEL, evolve(SYNC, nodes=4)])
 def test_the_replicas_are_symmetric(model):
     reduced = check(model, symmetry=True, partitions=0)

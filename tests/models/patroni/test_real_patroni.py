@@ -12,7 +12,7 @@ import pytest
 from splitbrain import ids
 from splitbrain.models.patroni.model import DCS, MIB, Dcs, Node, Patroni, Status
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.release
 N1, N2, N3 = ids("n", 3)
 WAL = ((N1, 1), (N1, 2))
 #: No reply, a primary, and a replica at each WAL position.

@@ -261,6 +261,7 @@ CATALOGUE = read(find("paxos"))
 ROWS = {row.name: row for row in CATALOGUE.rows}
 
 
+@pytest.mark.ci
 def test_acceptors_are_interchangeable_unless_quorums_name_them() -> None:
     assert MODEL.symmetric() == (ACCEPTORS,)
     assert Paxos(phase1_quorums="a1+a2").symmetric() == ()
@@ -271,6 +272,7 @@ def test_acceptors_are_interchangeable_unless_quorums_name_them() -> None:
     assert report.exploration.counts.distinct == 3308
 
 
+@pytest.mark.ci
 def test_a_false_claim_of_symmetry_is_refused() -> None:
     @attrs.frozen
     class Claims(Paxos):

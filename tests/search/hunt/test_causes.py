@@ -55,10 +55,8 @@ class Jamming(SmallRaft):
             super().propose(value, id)
 
 
-@pytest.mark.parametrize(
-    "workers",
-    [pytest.param(1, marks=pytest.mark.release), pytest.param(2, marks=pytest.mark.slow)],
-)
+@pytest.mark.release
+@pytest.mark.parametrize("workers", [1, 2])
 def test_each_cause_of_a_symptom_gets_a_trace(monkeypatch, workers):
     monkeypatch.setattr(findings, "EXTRA_WALKS", 0)
     monkeypatch.setattr(hunting, "ALONE_SECONDS", 0)

@@ -109,7 +109,7 @@ def test_a_settled_leader_crashes_if_the_scope_allows_it(adapter, crashes, is_st
     assert phase.has_tested_failover == is_tested
 
 
-@pytest.mark.extended
+@pytest.mark.ci
 @pytest.mark.parametrize("name", ["run.trace", "run.json"])
 def test_a_failed_failover_replays(command, tmp_path, name):
     model = f"{__file__}:Loyal"

@@ -39,7 +39,6 @@ def hunt(command, monkeypatch, tmp_path):
     return hunt
 
 
-@pytest.mark.extended
 def test_a_finding_keeps_only_the_settings_that_it_needs(hunt, command):
     assert hunt("hasty", "--out=run.trace") == 12
     assert "the run of election_safety needs hasty=true parameters that varied" in hunt.text
@@ -107,7 +106,6 @@ def test_a_model_is_not_advised_to_save_findings(command, monkeypatch):
     assert "--findings" not in command.out
 
 
-@pytest.mark.extended
 def test_a_continued_hunt_is_not_advised_to_save_findings(hunt, monkeypatch):
     monkeypatch.setattr(hunt_findings.Findings, "lacked_time", True)
     assert hunt("twice", "--out=run.trace") == 12
@@ -192,7 +190,7 @@ def test_a_saved_run_passes_after_a_fix_unless_it_cannot_be_followed(hunt):
     assert "cannot be followed (step " in hunt.text
 
 
-@pytest.mark.sampled(1, rest="release")
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize(
     ("known", "later"),
     [
@@ -218,7 +216,6 @@ def test_a_stuck_cluster_can_be_accepted(hunt):
     assert hunt("", "--set=bug=panics", "--findings=found", "--ci", **options) in (12, 13)
 
 
-@pytest.mark.extended
 def test_wrong_options_and_files_are_errors(hunt, command):
     assert hunt("", "--accept") == 2
     assert command("check", "paxos", "--ci") == 2

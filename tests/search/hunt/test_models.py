@@ -66,7 +66,6 @@ def test_every_step_is_one_of_the_system_and_every_kind_occurs():
     }  # fmt: skip
 
 
-@pytest.mark.sampled(4)
 @pytest.mark.parametrize("name", [model.name for model in installed()])
 def test_every_step_of_a_shipped_model_is_one_of_the_system(name):
     protocol = find(name).build({})
@@ -87,7 +86,6 @@ def replayed(system, start, moves):
     return states
 
 
-@pytest.mark.extended
 @pytest.mark.parametrize("row", ["raft/vote-without-log", "paxos/acceptor-loses-disk"])
 def test_a_bug_is_found_among_seven_nodes_and_no_step_can_go(row):
     report = hunted(row, 7)
@@ -101,7 +99,7 @@ def test_a_bug_is_found_among_seven_nodes_and_no_step_can_go(row):
         assert any(map(monitor.on_state, states)) == (at == len(moves))
 
 
-@pytest.mark.sampled(2, extended=6)
+@pytest.mark.release(ci=8)
 @pytest.mark.parametrize("row", TUNED_ROWS)
 def test_a_control_is_never_violated_and_never_holds(row):
     report = hunted(row, 5, walks=40, control=True)
@@ -135,7 +133,6 @@ def test_the_walks_of_a_lost_worker_are_taken(with_workers, monkeypatch, capsys,
     assert "warning: " in capsys.readouterr().err
 
 
-@pytest.mark.extended
 @pytest.mark.parametrize("model", ["majority_vote.py", "implementations/server.py"])
 def test_workers_load_the_code_of_a_user(with_workers, command, model):
     found = command.json(
@@ -161,7 +158,6 @@ def test_a_finding_replays(command, tmp_path):
     assert command("replay", tmp_path / "found.trace") == 0
 
 
-@pytest.mark.extended
 def test_continue_reports_each_property(command):
     words = "raft:VotesWithoutLog", "--set", "start=settled", "--search", "hunt", "--walks", 300
     words += "--workers", 1
@@ -239,7 +235,6 @@ def test_the_depth_limits_a_walk():
     assert checked(Counting(), prop, search="hunt", walks=200, depth=8).verdict == "undetermined"
 
 
-@pytest.mark.sampled(1)
 @pytest.mark.parametrize("row", ["raft/counting-commits-earlier-term", "raft/vote-by-length-only"])
 def test_rivals_find_bugs_that_need_several_terms(row):
     plan, _ = plan_of(row, 9)

@@ -26,7 +26,6 @@ def test_a_new_directory_is_empty(tmp_path, source):
     assert "added by hand" in " ".join(cluster.target.cluster.servers[0].workload.notes)
 
 
-@pytest.mark.sampled(4)
 @pytest.mark.parametrize(
     "files",
     [

@@ -20,7 +20,6 @@ def compose(service, more=""):
     return "services:\n" + "".join(f"  c{n}: {service}\n" for n in (1, 2, 3)) + more
 
 
-@pytest.mark.sampled(2)
 @pytest.mark.parametrize(
     ("arguments", "expected"),
     [
@@ -75,7 +74,6 @@ def test_a_role_default_is_a_guess(tmp_path, more, expected):
     assert any(isinstance(note, Guess) for note in notes) == bool(expected)
 
 
-@pytest.mark.sampled(2)
 @pytest.mark.parametrize(
     ("block", "expected"),
     [

@@ -96,7 +96,7 @@ SIZES = {
 }
 
 
-@pytest.mark.sampled(5)
+@pytest.mark.ci(readme=5)
 @pytest.mark.parametrize(("files", "nodes", "expect"), SIZES.values(), ids=SIZES)
 def test_size_and_bootstrap(tmp_path, files, nodes, expect):
     assert not problems(write(tmp_path, files))
@@ -131,7 +131,7 @@ def test_parameters(tmp_path, files, expected):
     assert prepared.checks[0].values.items() >= expected.items()
 
 
-@pytest.mark.sampled(7)
+@pytest.mark.ci(readme=7)
 @pytest.mark.parametrize(
     ("files", "line", "message"),
     [

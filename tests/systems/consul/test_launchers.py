@@ -85,7 +85,6 @@ def test_agents_of_unknown_roles_are_not_counted(tmp_path, services, size):
     assert describe(cluster).nodes == size
 
 
-@pytest.mark.sampled(2)
 @pytest.mark.parametrize(
     "body",
     [

@@ -33,10 +33,10 @@ def search(faults, name, **knobs):
 
 
 def slow(*values):
-    return pytest.param(*values, marks=pytest.mark.slow)
+    return pytest.param(*values, marks=pytest.mark.release)
 
 
-@pytest.mark.sampled(0, extended=4, rest="release")
+@pytest.mark.release(ci=4)
 @pytest.mark.parametrize(
     ("row", "values", "columns", "rule"),
     [
@@ -95,7 +95,7 @@ def test_pre_vote_keeps_an_isolated_server_from_campaigning():
     assert verdicts == ["vacuous", "holds"]
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize(
     "text",
     [
@@ -123,7 +123,7 @@ def test_reduced_bootstrap_splits_like_the_real_one(text):
         assert verdict == ("violated" if can_split(real) else "holds")
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("nodes", "row"),
     [(4, "node-down"), (4, "restart"), (4, "partition"), (5, "node-down"), (5, "restart")],

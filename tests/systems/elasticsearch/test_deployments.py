@@ -171,7 +171,7 @@ REFUSED = {
 }
 
 
-@pytest.mark.sampled(7)
+@pytest.mark.ci(readme=7)
 @pytest.mark.parametrize("name", READ)
 def test_parameters(name):
     text, expected = READ[name]
@@ -179,7 +179,7 @@ def test_parameters(name):
     assert {key: values[key] for key in expected} == expected
 
 
-@pytest.mark.sampled(5)
+@pytest.mark.ci(readme=5)
 @pytest.mark.parametrize("problem", REFUSED)
 def test_no_verdict(problem):
     message = refusal(REFUSED[problem])
@@ -230,7 +230,7 @@ def test_replicas_of_a_single_node_are_separate_clusters():
     assert check_of(f"{CHART}extraEnvs: {variables}").values[LISTS] == "self"
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("version", ["6.8.0", "8.15.0"])
 @pytest.mark.parametrize(
     ("counts", "status"),
@@ -243,7 +243,7 @@ def test_a_zone_with_a_majority_is_a_single_point_of_failure(version, counts, st
     assert {*cells.values()} <= {"holds", "known limit", status}
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("name", "rule"),
     [

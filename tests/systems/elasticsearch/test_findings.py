@@ -40,7 +40,6 @@ def stored(every=(), last=(), **keys):
     return compose(every, last, **{"volumes": [f"data-@:{DATA}"], **keys})
 
 
-@pytest.mark.sampled(5)
 @pytest.mark.parametrize(
     ("text", "severity", "phrase"),
     [

@@ -9,7 +9,7 @@ from splitbrain.models.systems.elasticsearch.zen_scenarios import FAULTS, availa
 from tests.support.systems import judged
 from tests.systems.elasticsearch.reading import read
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.release
 
 
 def violated_cells(text, **given):

@@ -18,7 +18,7 @@ ONE_DATA_NODE = {
         for number, row in enumerate(("mr *", "mr -", "mr -", "hs -", "r -"))
     ),
 }
-slow = pytest.mark.slow
+slow = pytest.mark.release
 
 
 def violations(check, row, **changes):
@@ -28,7 +28,6 @@ def violations(check, row, **changes):
     return {cell.question: cell.finding.rule.partition("/")[2] for cell in cells if cell.finding}
 
 
-@pytest.mark.sampled(1)
 @pytest.mark.parametrize("text", ONE_DATA_NODE.values(), ids=ONE_DATA_NODE)
 def test_writes_stop_with_the_only_data_node(text):
     check = check_of(text)
@@ -36,7 +35,6 @@ def test_writes_stop_with_the_only_data_node(text):
     assert "availability" not in violations(check, "node-down", shard_copies=2)
 
 
-@pytest.mark.extended
 def test_cluster_without_a_data_node_accepts_no_document():
     assert violations(check_of(compose(MASTER)), "startup") == {"availability": "no-shard-copy"}
 
@@ -76,7 +74,6 @@ def test_gate_of_a_chart(values, gate):
     assert check_of(values.replace("path: ", "path: '").replace("}}", "'}}")).values["gate"] == gate
 
 
-@pytest.mark.sampled(1)
 @pytest.mark.parametrize(("release", "checks_disk"), [("7.8.1", False), ("7.9.0", True)])
 def test_cluster_outlives_a_read_only_disk(release, checks_disk):
     check = check_of(compose(image=f"elasticsearch:{release}"))
@@ -84,7 +81,6 @@ def test_cluster_outlives_a_read_only_disk(release, checks_disk):
     assert violations(check, "disk-stall") == {}
 
 
-@pytest.mark.extended
 def test_two_voters_do_not_outlive_a_read_only_disk():
     assert violations(check_of(compose()), "disk-stall", nodes=2) == {"availability": "no-quorum"}
 

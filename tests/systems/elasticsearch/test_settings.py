@@ -24,7 +24,7 @@ def size(*texts):
     return found.least, found.most
 
 
-@pytest.mark.sampled(2, extended=4)
+@pytest.mark.release(ci=6)
 @pytest.mark.parametrize(
     ("files", "without", "setting", "with_it"),
     [
@@ -276,7 +276,7 @@ VALUES = [
 FILE = st.dictionaries(st.sampled_from(NAMES), st.sampled_from(VALUES), min_size=1)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @settings(deadline=None, max_examples=100, suppress_health_check=list(HealthCheck))
 @given(st.lists(FILE, min_size=1, max_size=3))
 def test_any_settings_give_a_located_error_or_searches(files):

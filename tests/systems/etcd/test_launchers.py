@@ -43,7 +43,6 @@ STARTED = {
 }
 
 
-@pytest.mark.sampled(2)
 @pytest.mark.parametrize("name", STARTED)
 def test_listed_commands(tmp_path, name):
     (prepared,) = audited(write(tmp_path, {name: STARTED[name]}))

@@ -242,7 +242,7 @@ REJECTED = {
 }
 
 
-@pytest.mark.sampled(11)
+@pytest.mark.ci(readme=11)
 @pytest.mark.parametrize("name", READ)
 def test_parameters(tmp_path, name):
     files, expected = READ[name]
@@ -257,7 +257,7 @@ def problems_of(path):
         return str(error)
 
 
-@pytest.mark.sampled(9)
+@pytest.mark.ci(readme=9)
 @pytest.mark.parametrize("message", REJECTED)
 def test_errors_have_a_location(tmp_path, message):
     (name,) = files = REJECTED[message]

@@ -63,7 +63,6 @@ CLIENTS = "--listen-client-urls http://0.0.0.0:2379 --advertise-client-urls http
 FIXED = {"networks": {"n": {"ipv4_address": "10.0.0.#"}}}
 
 
-@pytest.mark.sampled(5)
 @pytest.mark.parametrize(
     ("files", "expected"),
     [

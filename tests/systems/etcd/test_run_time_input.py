@@ -135,7 +135,6 @@ UNDECIDED = {
 }
 
 
-@pytest.mark.sampled(4)
 @pytest.mark.parametrize("name", READ)
 def test_parameters(tmp_path, name):
     files, expected = READ[name]

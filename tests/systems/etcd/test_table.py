@@ -12,7 +12,7 @@ from splitbrain.models.systems.etcd.scenarios import scenarios
 from tests.support.systems import configured, judged
 
 FILE = Path(__file__).parent / "contract/recommended-3/etcd.conf.yml"
-slow = partial(pytest.param, marks=pytest.mark.slow)
+slow = partial(pytest.param, marks=pytest.mark.release)
 
 
 def row(scenario, largest=3, **settings):
@@ -26,7 +26,7 @@ def initials(cells):
     return "".join(cell.status[0] for cell in cells)
 
 
-@pytest.mark.sampled(2, extended=6)
+@pytest.mark.release(ci=8)
 @pytest.mark.parametrize(
     ("scenario", "settings", "expected", "rule"),
     [
@@ -85,7 +85,7 @@ def test_cells(scenario, settings, expected, rule):
     assert {cell.finding.rule for cell in cells if cell.finding} == {rule} - {None}
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize(
     "settings",
     [
@@ -103,7 +103,7 @@ def test_errors_have_a_verified_fix(settings):
     assert "undetermined" not in {cell.status for cell in table.cells}
 
 
-@pytest.mark.slow
+@pytest.mark.release(cases=5)
 @pytest.mark.parametrize(
     ("scenario", "settings"),
     [

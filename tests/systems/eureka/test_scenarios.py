@@ -24,7 +24,7 @@ def violated(scenario, changes, largest=3):
     return " ".join(cell.question for cell in cells if cell.verdict == "violated")
 
 
-@pytest.mark.sampled(1, extended=4)
+@pytest.mark.release(ci=5)
 @pytest.mark.parametrize(
     ("scenario", "changes", "expected"),
     [
@@ -55,7 +55,7 @@ def test_each_fact_changes_its_cell(scenario, changes, expected):
     assert violated(scenario, changes) == expected
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("scenario", ["startup", "node-down", "restart"])
 @pytest.mark.parametrize("peers", ["", "2/3/4/1", "2,3,4/1,3,4/1,2,4/1,2"])
 def test_reduced_and_real_clusters_agree(scenario, peers):

@@ -45,7 +45,7 @@ def at(host, port=8761):
     return f"eureka.instance.hostname: {host}\nserver.port: {port}\n"
 
 
-@pytest.mark.sampled(5)
+@pytest.mark.ci(readme=5)
 @pytest.mark.parametrize(
     ("text", "nodes", "peers_found"),
     [

@@ -96,7 +96,6 @@ def test_every_file_has_an_expectation():
     assert {path.name for path in CONTROLLERS.iterdir()} == {*QUORUMS, *REJECTED_QUORUMS}
 
 
-@pytest.mark.sampled(5)
 @pytest.mark.parametrize("name", READ)
 def test_parameters(name):
     prepared = configured("kafka", BROKERS / name)
@@ -104,7 +103,7 @@ def test_parameters(name):
     assert {case["version"] for case in prepared.checks[0].cases()} == set(READ[name][2].split())
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("name", READ)
 def test_verdict(name):
     judgement, (code, line) = judged(configured("kafka", BROKERS / name)), READ[name][3:]
@@ -119,7 +118,6 @@ def test_single_broker(name):
     assert prepared.checks[0].spec.single and rules(prepared) == SINGLE[name]
 
 
-@pytest.mark.sampled(7)
 @pytest.mark.parametrize(
     ("model", "name"), [("kafka", n) for n in REJECTED] + [("kraft", n) for n in REJECTED_QUORUMS]
 )

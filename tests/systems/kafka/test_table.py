@@ -17,7 +17,7 @@ from tests.support.systems import configured
 
 RECOMMENDED = Path(__file__).parent / "contract" / "recommended-3" / "compose.yml"
 MINIMUM, UNCLEAN = "min_insync_replicas", "unclean_leader_election_enable"
-slow = partial(pytest.param, marks=pytest.mark.slow)
+slow = partial(pytest.param, marks=pytest.mark.release)
 
 
 def violations(model, scenario, changes, largest=3):
@@ -30,7 +30,7 @@ def violations(model, scenario, changes, largest=3):
     return {cell.question: cell.finding.rule.partition("/")[2] for cell in cells if cell.finding}
 
 
-@pytest.mark.sampled(1, extended=5)
+@pytest.mark.release(ci=6)
 @pytest.mark.parametrize(
     ("scenario", "changes", "expected"),
     [
@@ -75,7 +75,6 @@ def test_topic(scenario, changes, expected):
     assert violations("kafka", scenario, changes) == expected
 
 
-@pytest.mark.sampled(0)
 @pytest.mark.parametrize(
     ("scenario", "changes", "questions", "rule"),
     [
@@ -101,7 +100,6 @@ def test_quorum(scenario, changes, questions, rule):
     assert violations("kraft", scenario, changes) == dict.fromkeys(questions.split(), rule)
 
 
-@pytest.mark.extended
 @pytest.mark.parametrize(("version", "rules"), [("3.7", ["kraft/no-pre-vote"]), ("4.0", [])])
 def test_a_release_without_pre_vote_gets_a_warning(version, rules):
     (found,) = configured("kraft", RECOMMENDED, version=version).checks
@@ -111,7 +109,7 @@ def test_a_release_without_pre_vote_gets_a_warning(version, rules):
     assert [part.finding.rule for part in parts if part.finding] == rules
 
 
-@pytest.mark.slow
+@pytest.mark.release(cases=7)
 @pytest.mark.parametrize("minimum", [1, 2, 3, 4])
 @pytest.mark.parametrize(
     ("scenario", "changes"),
@@ -126,20 +124,20 @@ def test_reduced_topic_agrees(scenario, changes, minimum):
     assert violations("kafka", scenario, changes) == violations("kafka", scenario, changes, 4)
 
 
-@pytest.mark.slow
+@pytest.mark.release(cases=2)
 @pytest.mark.parametrize(("nodes", "down"), [(4, 1), (4, 2), (4, 3), (5, 2), (5, 3)])
 def test_reduced_quorum_agrees(nodes, down):
     row = "kraft", "host-down", {"nodes": nodes, "per_host": down, "epochs": 1}
     assert violations(*row) == violations(*row, nodes)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_reduced_quorum_misses_no_effect_of_a_lost_disk():
     row = "kraft", "restart", {"nodes": 4, "ephemeral": True}
     assert {"data-loss"} == set(violations(*row, 4)) <= set(violations(*row))
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_current_release_holds_at_the_bound_that_breaks_older_ones():
     assert check(KafkaFailover(epochs=4)).verdict == "holds"
 

@@ -230,7 +230,7 @@ REFUSED = {
 }
 
 
-@pytest.mark.sampled(11)
+@pytest.mark.ci(readme=11)
 @pytest.mark.parametrize("name", READ)
 def test_parameters(name, tmp_path):
     files, expected = READ[name]
@@ -240,7 +240,7 @@ def test_parameters(name, tmp_path):
     assert {key: check.values.get(key) for key in expected} == expected
 
 
-@pytest.mark.sampled(6)
+@pytest.mark.ci(readme=6)
 @pytest.mark.parametrize("message", REFUSED)
 def test_no_verdict(message, tmp_path):
     (prepared,) = audited(write(tmp_path, REFUSED[message]))

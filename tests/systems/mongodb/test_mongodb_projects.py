@@ -32,7 +32,6 @@ def values(folder, files, key="members"):
     return [[check.values.get(key) for check in p.checks] for p in audited(write(folder, files))]
 
 
-@pytest.mark.sampled(6)
 @pytest.mark.parametrize(
     ("files", "expected"),
     [

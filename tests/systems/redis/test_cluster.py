@@ -55,7 +55,7 @@ def test_parameters(tmp_path, name):
     assert_values(checks[0], **parameters)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("name", CHANGES)
 def test_errors(tmp_path, name):
     given, _, rules = CHANGES[name]
@@ -71,7 +71,7 @@ def test_a_cluster_without_any_replica_gets_a_warning(tmp_path):
 RESTART = "replicated_updates_survive --partitions=0 --restarts=1 --requests=1"
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("line", "options", "without", "with_it"),
     [

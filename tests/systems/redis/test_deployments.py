@@ -42,7 +42,7 @@ def test_bystanders_are_no_cluster(tmp_path, files):
     assert checks_in(tmp_path, files) == []
 
 
-@pytest.mark.sampled(3)
+@pytest.mark.ci(readme=3)
 @pytest.mark.parametrize(
     ("master", "expected"),
     [
@@ -128,7 +128,7 @@ data: {redis-additional.conf: min-replicas-to-write 1}
 BITNAMI = "architecture: replication\nsentinel: {enabled: true}\n"
 
 
-@pytest.mark.sampled(5)
+@pytest.mark.ci(readme=5)
 @pytest.mark.parametrize(
     ("text", "expected"),
     [

@@ -103,7 +103,6 @@ def rows(kind):
     )
 
 
-@pytest.mark.sampled(7)
 @rows(str)
 def test_rejected_with_its_location(model, path, expected):
     with pytest.raises(ConfigurationError, match=expected) as error:
@@ -111,7 +110,6 @@ def test_rejected_with_its_location(model, path, expected):
     assert path.name in str(error.value)
 
 
-@pytest.mark.sampled(9)
 @rows(tuple)
 def test_sizes(model, path, expected):
     _, voters, replicas = expected
@@ -121,7 +119,7 @@ def test_sizes(model, path, expected):
         ]
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @rows(tuple)
 def test_exit_code(model, path, expected):
     assert judged(configured(model, path)).exit_code == expected[0]

@@ -20,7 +20,7 @@ def cell(prepared, row, question):
     return one.status, one.finding and one.finding.rule
 
 
-@pytest.mark.sampled(1, extended=2)
+@pytest.mark.release(ci=3)
 @pytest.mark.parametrize(
     ("lines", "row", "question", "expected"),
     [
@@ -40,18 +40,18 @@ def test_cluster(tmp_path, lines, row, question, expected):
 @pytest.mark.parametrize(
     ("given", "row", "expected"),
     [
-        pytest.param({"replicas": 1}, "disk-stall", ("holds", None), marks=pytest.mark.extended),
+        ({"replicas": 1}, "disk-stall", ("holds", None)),
         pytest.param(
             {"replicas": 1, "replica": "replica-priority 0"},
             "disk-stall",
             ("error", "redis/replica-priority"),
-            marks=pytest.mark.slow,
+            marks=pytest.mark.release,
         ),
         pytest.param(
             {"replicas": 2, "both": "min-replicas-to-write 1"},
             "partition",
             ("warning", "redis/min-replicas"),
-            marks=pytest.mark.slow,
+            marks=pytest.mark.release,
         ),
     ],
 )
@@ -59,7 +59,7 @@ def test_availability_with_sentinel(tmp_path, given, row, expected):
     assert cell(sentinel(tmp_path, **given), row, "availability") == expected
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_quorum_1_gets_one_warning_with_a_trace(tmp_path):
     findings = judged(sentinel(tmp_path, quorum=1, replicas=1)).findings
     (warning,) = (f for f in findings if f.diagnostic.rule == "redis/sentinel-low-quorum")
@@ -82,7 +82,6 @@ def test_an_orderly_stop_saves_the_writes_that_a_crash_loses(model, master):
     assert verdict(model, name, requests=1, crashes=master, restarts=1) == "violated"
 
 
-@pytest.mark.extended
 def test_no_replica_syncs_from_a_master_that_restarts_as_an_empty_replica():
     model = RedisSentinel(
         replicas=1,
@@ -95,7 +94,6 @@ def test_no_replica_syncs_from_a_master_that_restarts_as_an_empty_replica():
     assert verdict(model, "the_data_set_survives", crashes="redis1=1", restarts=1) == "holds"
 
 
-@pytest.mark.extended
 @pytest.mark.parametrize(("lines", "stops"), [("", False), (ALWAYS, True)])
 def test_the_table_says_whether_a_failed_disk_stops_the_process(tmp_path, lines, stops):
     (found,) = cluster(tmp_path, lines).checks

@@ -1,4 +1,4 @@
-"""The reader rejects the lines on which the server exits. A slow test asks the real server."""
+"""The reader rejects the lines on which the server exits. A release test asks the real server."""
 
 import shutil
 import subprocess
@@ -59,14 +59,13 @@ def test_accepted(tmp_path, line):
     assert configured(*settings(tmp_path, line)).checks
 
 
-@pytest.mark.sampled(8)
 @pytest.mark.parametrize("line", REJECTED)
 def test_rejected(tmp_path, line):
     with pytest.raises(ConfigurationError, match=r"redis\.conf:2: "):
         configured(*settings(tmp_path, line))
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.skipif(not shutil.which("redis-server"), reason="redis-server is not installed")
 @pytest.mark.parametrize("line", sorted({*ACCEPTED, *REJECTED}.difference(LATE)))
 def test_the_server_agrees(tmp_path, line):

@@ -44,7 +44,7 @@ def cells(check, rows, **values):
     return evaluator.evaluate(check.complete(check.values | values), rows).cells
 
 
-@pytest.mark.sampled(2, extended=3, rest="release")
+@pytest.mark.release(ci=5)
 @pytest.mark.parametrize(
     ("safe", "unsafe", "cell", "rule"),
     [
@@ -133,7 +133,6 @@ def test_one_change_violates_a_cell(tmp_path, safe, unsafe, cell, rule):
     assert after.finding.rule == f"rocketmq/{rule}"
 
 
-@pytest.mark.sampled(1)
 @pytest.mark.parametrize("files", [pair(), controlled(), compose(*MEMBERS)])
 def test_master_with_a_full_disk_is_not_replaced(tmp_path, files):
     *safety, available = cells(checks(tmp_path, files)[0], ["disk-stall"])
@@ -176,7 +175,7 @@ def test_old_dledger_has_an_unstable_leader(tmp_path, version, warned):
     ] * warned
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_three_dledger_members_survive_crashes_and_a_partition(tmp_path):
     rows = ("startup", "node-down", "restart", "partition", "restart-all")
     assert {cell.verdict for cell in cells(*checks(tmp_path, compose(*MEMBERS)), rows)} == {"holds"}
@@ -201,7 +200,7 @@ def instances():
     yield compose(*MEMBERS), ("host-down",), {"per_host": 2}
 
 
-@pytest.mark.slow
+@pytest.mark.release(cases=7)
 @pytest.mark.parametrize(("files", "rows", "values"), list(instances()))
 def test_reduced_instance_has_the_verdicts_of_four_brokers(tmp_path, files, rows, values):
     reduced = checks(tmp_path, files)[0]

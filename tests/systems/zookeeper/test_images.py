@@ -30,7 +30,6 @@ def test_an_image_of_both_systems_is_one_broker(tmp_path):
     assert row.target.system.title == "Kafka" and row.checks[0].spec.single
 
 
-@pytest.mark.sampled(1)
 @pytest.mark.parametrize(
     ("scripts", "variables", "synced"),
     [

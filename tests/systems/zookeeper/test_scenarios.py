@@ -16,7 +16,7 @@ from tests.support.systems import configured
 
 THREE = Path(__file__).parent / "contract/recommended-3/zoo.cfg"
 GROWING = "1:2:3/1:2:3" + "/1:2:3:4:5" * 3
-slow = partial(pytest.param, marks=pytest.mark.slow)
+slow = partial(pytest.param, marks=pytest.mark.release)
 
 
 def violated(scenario, changes, largest=3):
@@ -28,7 +28,7 @@ def violated(scenario, changes, largest=3):
     return " ".join(cell.question for cell in cells if cell.verdict == "violated")
 
 
-@pytest.mark.sampled(1, extended=5)
+@pytest.mark.release(ci=6)
 @pytest.mark.parametrize(
     ("scenario", "changes", "expected"),
     [
@@ -62,7 +62,7 @@ def test_each_fact_changes_its_cell(scenario, changes, expected):
     assert violated(scenario, changes) == expected
 
 
-@pytest.mark.slow
+@pytest.mark.release(cases=3)
 @pytest.mark.parametrize(
     ("scenario", "changes"),
     [

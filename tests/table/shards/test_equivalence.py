@@ -33,6 +33,7 @@ from splitbrain.table.shards.transfer import reduce_block
 from tests.support.sharded import MODES, SHARDS, copied, in_memory, on_disk
 from tests.support.strategies import PROPERTIES, UNTIL, drawn, drawn_from, environments
 from tests.support.table_samples import Drawn, Question
+from tests.tiers.markers import iterations
 
 each_mode = pytest.mark.parametrize("mode", MODES)
 
@@ -41,7 +42,7 @@ def question_of(model, **options):
     return Question(model, model.environment, model.properties[:1], **options)
 
 
-@pytest.mark.sampled(1, extended=2, rest="release")
+@pytest.mark.release(ci=3)
 @each_mode
 @pytest.mark.parametrize("shards", SHARDS)
 def test_any_number_of_shards(mode, shards):
@@ -53,7 +54,6 @@ def test_any_number_of_shards(mode, shards):
         assert mode(question, shards, task_size=64) == in_memory(question)
 
 
-@pytest.mark.sampled(2)
 @each_mode
 @pytest.mark.parametrize(
     "options",
@@ -70,7 +70,6 @@ def test_options(mode, options):
     assert mode(question, threshold=30, task_size=512) == in_memory(question)
 
 
-@pytest.mark.extended
 @each_mode
 def test_healing_at_rest(mode):
     model = find("elasticsearch").build({"minimum_master_nodes": 2, "established": 1})
@@ -164,7 +163,6 @@ def all_reach_four(views):
     return min(views) == 4
 
 
-@pytest.mark.sampled(3)
 @each_mode
 @pytest.mark.parametrize(
     ("fails_at", "prop", "ending"),
@@ -222,8 +220,8 @@ def compare_random(protocol, environment, properties, until, random):
     assert random.choice(MODES)(question, *sizes, capacities=capacities) == in_memory(question)
 
 
-@pytest.mark.sampled(0, rest="release")
-@pytest.mark.parametrize("examples", [8, pytest.param(400, marks=pytest.mark.slow)])
+@pytest.mark.release
+@pytest.mark.parametrize("examples", iterations(release=20, soak=400))
 def test_random_models(examples):
     randoms = st.randoms(use_true_random=True)
     drawn_from(examples, compare_random, drawn(), environments(), PROPERTIES, UNTIL, randoms)
@@ -247,7 +245,7 @@ def test_some_catalogue_rows():
     compare_rows(find("raft"), 300, stride=5)
 
 
-@pytest.mark.slow
+@pytest.mark.release(cases=8)
 @pytest.mark.parametrize("model", installed(), ids=lambda model: model.name)
 def test_catalogue_rows(model):
     compare_rows(model, 2_000)

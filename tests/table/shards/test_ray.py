@@ -9,7 +9,7 @@ import pytest
 from benchmarks.isolated_ray import PYTHON
 
 
-@pytest.mark.slow
+@pytest.mark.release(soak=["lost_node", "shard_counts"])
 @pytest.mark.parametrize(
     "scenario",
     [
@@ -26,6 +26,6 @@ def test_on_ray(scenario, tmp_path, pytestconfig):
     if find_spec("ray") is None:
         pytest.skip("Ray is not installed")
     if not shutil.which(PYTHON[0]) or subprocess.run([*PYTHON, "-c", ""], check=False).returncode:
-        pytest.skip("cannot create the namespaces that isolate Ray")
+        pytest.skip("not on this machine: cannot create the namespaces that isolate Ray")
     command = [*PYTHON, "-m", "tests.support.ray_scenarios", scenario, tmp_path]
     subprocess.run(command, cwd=pytestconfig.rootpath, check=True, timeout=900)

@@ -1,0 +1,33 @@
+"""The files of the README's tier. A test in any other file first runs in CI."""
+
+from fnmatch import fnmatch
+
+#: Below tests/. These files may need no package beyond the extra `test`.
+PATTERNS = (
+    # The rules that grant a pass.
+    "*_rules.py",
+    # The core.
+    "spec/*",
+    "semantics/*",
+    "properties/*",
+    "models/*/*",
+    "search/test_reference.py",
+    "search/test_symmetry.py",
+    "test_api.py",
+    # The readers: the shared layer, and the settings of each system.
+    "configuration/*",
+    "systems/*/test_*inputs.py",
+    "systems/*/test_read*.py",
+    "systems/*/test_settings.py",
+    "systems/*/test_deployments.py",
+    # The engines, compared with each other and with an interpreter.
+    "table/test_agreement.py",
+    "oracle/test_oracle.py",
+    # The README's first check, and rows of the catalogues.
+    "test_readme.py",
+    "catalogue/test_rows.py",
+)
+
+
+def is_in_readme_tier(file):
+    return any(fnmatch(file, pattern) for pattern in PATTERNS)
