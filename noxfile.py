@@ -27,7 +27,7 @@ def types(session: nox.Session) -> None:
 def smoke(session: nox.Session) -> None:
     """Run the tests that cover most in a minute."""
     session.install(".[test,ci]")
-    session.run("pytest", "--tier", "ci", "-m", "smoke", *session.posargs)
+    session.run("pytest", "--tier", "release", "-m", "smoke", *session.posargs)
 
 
 @nox.session(python=PYTHONS)

@@ -4,7 +4,8 @@ A record has everything that `audit` knows before it searches, and the searches 
 Equal searches give equal verdicts, so a restructuring must leave the record unchanged.
 
     python -m benchmarks.snapshot clone inputs
-    SNAPSHOT_INPUTS=inputs python -m pytest -p benchmarks.snapshot tests/systems tests/configuration
+    SNAPSHOT_INPUTS=inputs python -m pytest --tier release -p benchmarks.snapshot \\
+        tests/systems tests/configuration
     python -m benchmarks.snapshot record inputs/* examples/infrastructure > after.jsonl
     python -m benchmarks.snapshot compare before.jsonl after.jsonl
 

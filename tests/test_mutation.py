@@ -67,3 +67,5 @@ def test_only_a_test_that_passes_without_a_fault_can_catch_it(tmp_path, monkeypa
         "votes >= 1": "caught",
         "votes": "unreached",
     }
+    failing_anyway = trials.try_fault(package, mutations[0], checkout, failing, [])
+    assert failing_anyway == ("unreliable", failing[0])

@@ -39,5 +39,5 @@ jobs:
         with:
           python-version: ${{ matrix.python }}
       - run: python -m pip install ".[test,ci]"
-      - run: python -m pytest --tier ci -m smoke
+      - run: python -m pytest --tier release -m smoke
       - run: python -m pytest --tier release tests/host/test_acceptance.py

@@ -17,7 +17,7 @@ import click
 
 from benchmarks.mutation.faults import Mutation
 
-Fate = Literal["caught", "endless", "survived", "unreached"]
+Fate = Literal["caught", "endless", "survived", "unreached", "unreliable"]
 
 #: Most faults fail one of the first cases, so those run before the files of the others are imported.
 _FIRST_CASES = 25
@@ -48,7 +48,15 @@ def try_fault(
     with _copied(package) as folder:
         file = folder / package.name / mutation.file
         file.write_bytes(mutation.planted(file.read_bytes()))
-        return _try_cases(folder, checkout, cases, options)
+        fate, failed = _try_cases(folder, checkout, cases, options)
+    if fate == "caught":
+        # These cases have passed only in another order, so repeat them without the fault.
+        repeated = cases[: cases.index(failed) + 1] if failed else cases
+        with _copied(package) as folder:
+            control, _ = _try_cases(folder, checkout, repeated, options)
+        if control != "survived":
+            return "unreliable", failed
+    return fate, failed
 
 
 @contextmanager

@@ -1,7 +1,7 @@
 """Every pair of search features gives the recorded result, through the command and through `check()`.
 
-`RECORD=1 python -m pytest tests/checks/test_combinations.py` rewrites `combinations/`. Explain each
-changed line in the changelog.
+`RECORD=1 python -m pytest --tier soak tests/checks/test_combinations.py` rewrites `combinations/`.
+Explain each changed line in the changelog.
 """
 
 import json

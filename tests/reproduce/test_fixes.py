@@ -60,7 +60,6 @@ def test_the_server_has_the_release_for_which_the_steps_are_printed(case):
     assert f" {case.RELEASE}." in name
 
 
-@pytest.mark.release(soak=["kafka"])
 @by_case(CASES)
 def test_the_printed_steps_keep_the_data_and_change_the_value(case, command, tmp_path):
     command("audit", write(tmp_path, case.files()), "--jobs", 1, "--format", "json")
@@ -74,7 +73,7 @@ def test_the_printed_steps_keep_the_data_and_change_the_value(case, command, tmp
         assert followed == advice.commands
 
 
-@pytest.mark.release(soak=["kafka", "elasticsearch"])
+@pytest.mark.release(soak=["kafka"])
 @by_case(CASES)
 def test_editing_the_files_is_enough_only_for_elasticsearch(case):
     outcome = run_isolated(partial(case.trial, program_of(case), None))

@@ -4,6 +4,7 @@ from random import SystemRandom
 
 import pytest
 from hypothesis import HealthCheck, settings
+from hypothesis.internal.conjecture import providers
 
 from tests.tiers import skips
 from tests.tiers.budgets import BudgetReport
@@ -20,7 +21,7 @@ def pytest_addoption(parser):
     group.addoption(
         "--tier",
         choices=names,
-        help="run this tier, which includes the earlier ones (default: readme, or ci with a path)",
+        help="run this tier and the earlier ones (default: readme; ci for a path; release for a test)",
     )
     group.addoption("--after", choices=names, help="leave out the cases of this tier")
     group.addoption(
@@ -60,6 +61,9 @@ def pytest_configure_node(node):
 
 def configure_hypothesis(option):
     """Without a seed, each run draws the same examples, so that no gate fails by chance."""
+    # Hypothesis also draws the constants of all imported local modules, and has no setting against it.
+    # A test would then get other examples when it is repeated alone.
+    providers.is_local_module_file = lambda path: False
     if option.seed:
         option.hypothesis_seed = str(option.seed)
     settings.register_profile(
@@ -82,7 +86,11 @@ def last_tier(config):
         return Tier.SOAK
     if config.option.tier:
         return Tier[config.option.tier.upper()]
-    return Tier.CI if config.args_source is pytest.Config.ArgsSource.ARGS else Tier.README
+    if config.args_source is not pytest.Config.ArgsSource.ARGS:
+        return Tier.README
+    # A test that the command names must run, and only the release tier has every test.
+    names_a_test = any("::" in argument for argument in config.args)
+    return Tier.RELEASE if names_a_test else Tier.CI
 
 
 def selected_tiers(config):

@@ -47,7 +47,7 @@ def test_seeded(name, run_seed):
 DRAWING = """
 from hypothesis import given, settings, strategies
 
-@settings(max_examples=5)
+@settings(max_examples=200)
 @given(strategies.integers())
 def test_draws(n): print(f"drew {n}.")
 """
@@ -87,6 +87,7 @@ def cases(result, outcome="PASSED"):
         ("tests", "plain n[1] ci other n[3]"),
         ("--tier release --after ci", "n[4] n[7]"),
         ("--tier soak --after release", "n[0] n[2] n[5] n[6]"),
+        ("tests/test_some_rules.py::test_n", "n[1] n[3] n[4] n[7]"),
         ("--tier ci tests/test_some_rules.py::test_n[4]", ""),
     ],
 )
@@ -147,6 +148,14 @@ def test_the_seed_decides_what_hypothesis_draws(suite):
         return re.findall(r"drew \S+", suite(DRAWING, *arguments).stdout)
 
     assert drawn() == drawn() != drawn("--seed", "1") == drawn("--seed", "1", "--soak", "60")
+
+
+@pytest.mark.release
+def test_hypothesis_draws_the_same_whatever_else_is_imported(suite, tmp_path):
+    write(tmp_path, {"ports.py": f"PORTS = {list(range(73_500, 73_600))}"})
+    alone = suite(DRAWING, "tests").stdout
+    together = suite(DRAWING, "tests", other="import ports").stdout
+    assert re.findall(r"drew \S+", alone) == re.findall(r"drew \S+", together) != []
 
 
 def test_an_endless_test_fails(suite):

@@ -1,4 +1,4 @@
-"""The example and the starter, through the command. .ci/run runs these tests."""
+"""The example and the starter, through the command."""
 
 from pathlib import Path
 

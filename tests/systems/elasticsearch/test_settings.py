@@ -217,6 +217,7 @@ def test_files_are_nodes_if_they_are_named_or_several_vote():
     assert check_of(*(vote + name for name in named)).spec.hosts == ("n0", "n1", "n2", "n3")
 
 
+@pytest.mark.ci
 def test_a_list_shorter_than_the_minimum_has_only_some_nodes():
     assert unspecified(f"{NEW}{TWO}{MINIMUM}: 3") == {"nodes": [3, 4, 5, 6]}
     judgement = judged(read(*(f"{NEW}node.name: {name}\n{MINIMUM}: 3" for name in "ab")))

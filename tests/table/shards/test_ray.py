@@ -9,7 +9,7 @@ import pytest
 from benchmarks.isolated_ray import PYTHON
 
 
-@pytest.mark.release(soak=["lost_node", "shard_counts"])
+@pytest.mark.release(soak=["shard_counts"])
 @pytest.mark.parametrize(
     "scenario",
     [
@@ -25,7 +25,9 @@ from benchmarks.isolated_ray import PYTHON
 def test_on_ray(scenario, tmp_path, pytestconfig):
     if find_spec("ray") is None:
         pytest.skip("Ray is not installed")
-    if not shutil.which(PYTHON[0]) or subprocess.run([*PYTHON, "-c", ""], check=False).returncode:
+    if not shutil.which(PYTHON[0]):
+        pytest.skip(f"{PYTHON[0]} is not installed")
+    if subprocess.run([*PYTHON, "-c", ""], check=False).returncode:
         pytest.skip("not on this machine: cannot create the namespaces that isolate Ray")
     command = [*PYTHON, "-m", "tests.support.ray_scenarios", scenario, tmp_path]
     subprocess.run(command, cwd=pytestconfig.rootpath, check=True, timeout=900)
