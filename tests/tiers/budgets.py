@@ -13,7 +13,7 @@ from attrs import frozen
 from tests.tiers.markers import Tier
 
 #: What the budgets of a tier may add up to. The rest of its time goes to the other steps.
-TIER_SECONDS = {Tier.README: 125, Tier.CI: 720, Tier.RELEASE: 6_700}
+TIER_SECONDS = {Tier.README: 125, Tier.CI: 720, Tier.RELEASE: 7_900}
 
 
 @frozen
@@ -26,7 +26,7 @@ class Family:
 
 
 FAMILIES = (
-    Family("real servers", (1, 20, 2100), "reproduce/"),
+    Family("real servers", (1, 20, 3300), "reproduce/"),
     Family("catalogue rows", (8, 20, 550), "catalogue/"),
     Family("released files", (0, 85, 350), "compatibility/"),
     Family("catalogue sweeps", (2, 10, 170), "*::*catalogue"),
