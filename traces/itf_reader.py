@@ -17,8 +17,8 @@ _CONTAINERS = ("#tup", "#set", "#map", "#bigint")
 #: The values of each field of `harness` that this release can replay.
 HARNESS_VALUES: dict[str, tuple[Any, ...]] = {
     "random": ("repeated", "varied"),
-    "recovery": (1, 2, 3),
-    "locks": (1, 2, 3),
+    "recovery": (1, 2, 3, 4),
+    "locks": (1, 2, 3, 4),
 }
 
 

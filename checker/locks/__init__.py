@@ -7,7 +7,8 @@
   (`holding.py`) and grace periods (`excuses.py`).
 - Trial runs (`trials.py`) find the lease and the horizon (`calibration.py`), whether contenders
   give up or run once (`habits.py`), the polls that may be skipped (`polling.py`), and how long a
-  holder may go on after a failed query (`wind_down.py`).
+  holder may go on after a failed query (`wind_down.py`). They also show when a lease ends
+  (`succession.py`), and whether the code rounds its timestamps (`rounding.py`).
 - `long_waits.py` explains a wait without a deadline, and `intent.py` has the declarations without
   which a cell is unknown.
 - `faults.py` lists the rows of the table, and `deepening.py` searches them with rising bounds.

@@ -5,15 +5,15 @@ from typing import NamedTuple
 
 from splitbrain.locks.habits import learn_habits
 from splitbrain.locks.program import Program
-from splitbrain.locks.rules import HIDDEN_EXPIRIES, LEARNED_HABITS, LONG_TRIALS
+from splitbrain.locks.rounding import with_further_beginnings
+from splitbrain.locks.rules import HIDDEN_EXPIRIES, LATE_IN_A_SECOND, LEARNED_HABITS, LONG_TRIALS
 from splitbrain.locks.runtime.calls import Failure
 from splitbrain.locks.state import ENDED, Habits, Timing
+from splitbrain.locks.succession import MAX_BISECTION_STEPS, Successions
 from splitbrain.locks.trials import MAX_TRIAL_STEPS, Trial, initial_state
 from splitbrain.locks.units import NEVER, to_ms
 from splitbrain.locks.wind_down import wind_down_ms
 
-#: The steps of each trial in a bisection. A contender that needs more is tried again later.
-MAX_BISECTION_STEPS = 200
 #: The run of all contenders ends this many leases after its last new step.
 MAX_TRIAL_LEASES = 20
 #: A long job or a long timeout lasts for more leases. The run therefore continues for this time, as
@@ -106,10 +106,16 @@ def calibrate(
     if LEARNED_HABITS.is_in(program.rules):
         habits = _retry_behaviour(program, nodes, seen, timing, runs_once, expires=bool(origin))
         habits = habits._replace(notice_ms=notice_ms, wind_down_ms=stop_ms)
+    successions = Successions(program, nodes, able)
     if origin and HIDDEN_EXPIRIES.is_in(program.rules) and not _shows_expiry(program, seen):
         is_exact = origin != "measured"
-        exact_ms = (lease_ms,) if is_exact else _exact_leases_ms(program, nodes, seen, lease_ms)
+        acquisition_ms = solos[able[-1]].state.now_ms if able else 0
+        exact_ms = (
+            (lease_ms,) if is_exact else successions.exact_leases_ms(lease_ms, acquisition_ms)
+        )
         habits = habits._replace(hidden_leases_ms=exact_ms)
+    if able and LATE_IN_A_SECOND.is_in(program.rules):
+        habits = with_further_beginnings(habits, successions)
     return Calibration(timing, origin, never_held, habits, complaints)
 
 
@@ -271,7 +277,7 @@ def _measured_lease_ms(
         return None
 
     def succession_ms(start_seconds: int, max_steps: int = MAX_TRIAL_STEPS) -> int | None:
-        return _succession_ms(program, nodes, able, 1000 * start_seconds, max_steps)
+        return Successions(program, nodes, able).duration_ms(1000 * start_seconds, max_steps)
 
     # Most locks of sessions never expire, which one short trial shows.
     if is_session_lock and succession_ms(MAX_LEASE_SECONDS, MAX_BISECTION_STEPS) is None:
@@ -290,54 +296,3 @@ def _measured_lease_ms(
         max_steps = MAX_BISECTION_STEPS
     earliest = bisect_left(starts, True, key=lambda at: succession_ms(at, max_steps) is not None)
     return succession_ms(earliest)
-
-
-def _exact_leases_ms(
-    program: Program, nodes: int, seen: _Observations, measured_ms: int
-) -> tuple[int, ...]:
-    """A measured lease without its rounding up to the next poll or the next second.
-
-    An expired lock may take longer to acquire than a free one. The result then has several values,
-    because any call of the earliest successor that loses no further time may be the one at the expiry.
-    """
-
-    def wait_ms(start_ms: int) -> int:
-        succession_ms = _succession_ms(program, nodes, seen.able, start_ms, MAX_BISECTION_STEPS)
-        return NEVER if succession_ms is None else succession_ms - start_ms
-
-    acquisition_ms = seen.solos[seen.able[-1]].state.now_ms
-    least_wait_ms = max(wait_ms(measured_ms), acquisition_ms)
-    # A successor that times the lease from its own first look always waits for as long.
-    if wait_ms(0) <= least_wait_ms:
-        return (measured_ms,)
-    start_ms = bisect_left(range(measured_ms), True, key=lambda at: wait_ms(at) <= least_wait_ms)
-    shortest_ms = start_ms + acquisition_ms
-    times_ms = _succession_times_ms(program, nodes, seen.able, start_ms, MAX_BISECTION_STEPS)
-    return (shortest_ms, *[time_ms for time_ms in times_ms if time_ms > shortest_ms])
-
-
-def _succession_ms(
-    program: Program, nodes: int, able: list[int], start_ms: int, max_steps: int
-) -> int | None:
-    """The time from a holder's crash until a successor that starts `start_ms` later has the lock."""
-    return max(_succession_times_ms(program, nodes, able, start_ms, max_steps), default=None)
-
-
-def _succession_times_ms(
-    program: Program, nodes: int, able: list[int], start_ms: int, max_steps: int
-) -> list[int]:
-    """The times from the crash until each call of that successor, and until it has the lock.
-
-    The list is empty if it does not get the lock.
-    """
-    holder = able[0]
-    successor = able[-1]
-    trial = Trial(program, nodes)
-    trial.acquires(holder)
-    crash_ms = trial.state.now_ms
-    trial.abandon(holder)
-    trial.skip(start_ms)
-    trial.call_times_ms.clear()
-    if not trial.acquires(successor, max_steps):
-        return []
-    return sorted(time_ms - crash_ms for time_ms in {*trial.call_times_ms, trial.state.now_ms})

@@ -162,14 +162,15 @@ class Choices:
             options = [(skew_ms, -skew_ms) if i in skewed else (0,) for i in range(count)]
             skews += list(product(*options))
         first_late = max(1, count - self._bounds.late_starts)
-        for late in _subsets(range(first_late, count), count):
+        beginnings_ms = (0, *self._habits.further_beginnings_ms)
+        for begin_ms, late in product(beginnings_ms, _subsets(range(first_late, count), count)):
             if self._limits_starts and late != tuple(range(count - len(late), count)):
                 continue
             for skews_ms in skews:
-                yield Choice(LockSteps.begin, (late, skews_ms))
+                yield Choice(LockSteps.begin, (late, skews_ms, False, begin_ms))
                 # Only simultaneous calls race, which a random sleep at the start would prevent.
                 if state.races != 0 and len(set(self._habits.startup_ms.values())) > 1:
-                    yield Choice(LockSteps.begin, (late, skews_ms, True))
+                    yield Choice(LockSteps.begin, (late, skews_ms, True, begin_ms))
 
     def _preview(self, state: LockState, index: int, given: Input) -> Observation:
         history = state.contenders[index].history
@@ -276,7 +277,7 @@ class Choices:
             if timer_ms < next_ms:
                 next_ms = timer_ms
                 is_deadline = False
-        if next_ms > self._end_ms(state) + state.later_start_ms:
+        if next_ms > state.begin_ms + self._end_ms(state) + state.later_start_ms:
             return self._later_starts(state)
         return [Choice(LockSteps.advance, (next_ms, is_deadline, tuple(late_timers_ms)))]
 

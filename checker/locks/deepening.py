@@ -111,6 +111,8 @@ class _Deepening:
         self._time_limit = plan.request.limits.seconds
         #: The work of the last search of each row whose bounds can still rise.
         self._costs: dict[str, int] = {}
+        #: Whether no trial run, and no search so far, has had a holder.
+        self._has_no_holder = len(model.calibration.never_held) == model.nodes
         self._model = model
         self._plan = plan
         self._on_first_bug = on_first_bug
@@ -127,9 +129,24 @@ class _Deepening:
         )
 
     def run(self) -> FaultTable:
-        rows = self._table.rows
-        baseline, *others = rows.values()
+        baseline, *others = self._table.rows.values()
         self._deepen(baseline, REQUIRED_WORK)
+        if self._has_no_holder:
+            self._skip(others)
+        else:
+            self._deepen_all(baseline, others)
+        self._table.notes = (*self._raised_bounds(), *notes(self._model))
+        return self._table
+
+    def _skip(self, rows: list[Row]) -> None:
+        """No fault can test a lock that nobody gets."""
+        reason = "not searched, because no contender gets the lock even without a fault"
+        for row in rows:
+            for name, cell in row.cells.items():
+                if cell.grade is not Grade.BUG:
+                    row.cells[name] = Cell(Grade.VACUOUS, reason)
+
+    def _deepen_all(self, baseline: Row, others: list[Row]) -> None:
         # A bug that needs no fault is the cheapest to look for, and would show in every row.
         while baseline.fault.name in self._costs and baseline.bounds["races"] == 0:
             self._deepen(baseline, self._remaining_work())
@@ -139,11 +156,9 @@ class _Deepening:
             name = min(self._costs, key=self._priority)
             may_finish = self._remaining_work() > _LEAST_GROWTH * self._costs[name]
             if may_finish or self._time_limit is not None:
-                self._deepen(rows[name], self._remaining_work())
+                self._deepen(self._table.rows[name], self._remaining_work())
             else:
                 del self._costs[name]
-        self._table.notes = (*self._raised_bounds(), *notes(self._model))
-        return self._table
 
     def _has_bug(self) -> bool:
         return any(self._table.graded(Grade.BUG))
@@ -181,6 +196,9 @@ class _Deepening:
             model.state_graph.max_work = start + max_work
         plan = attrs.evolve(self._plan, protocol=model, properties=properties)
         exploration = self._decide(row, plan, parameters).exploration
+        if self._has_no_holder:
+            states = model.state_graph.states.values()
+            self._has_no_holder = all(len(each.never_held) == model.nodes for each in states)
         if exploration.complete:
             row.bounds = level
             row.states = exploration.counts.distinct

@@ -184,7 +184,11 @@ class Graph:
 
 
 def _beginning_text(
-    names: Sequence[str], late: Sequence[int], skews_ms: Sequence[int], is_aligned: bool = False
+    names: Sequence[str],
+    late: Sequence[int],
+    skews_ms: Sequence[int],
+    is_aligned: bool,
+    begin_ms: int,
 ) -> str:
     parts = ["start " + " ".join(name for index, name in enumerate(names) if index not in late)]
     for name, skew_ms in zip(names, skews_ms, strict=True):
@@ -192,4 +196,6 @@ def _beginning_text(
             parts.append(f"{name} {skew_text(skew_ms)}")
     if is_aligned:
         parts.append("with simultaneous first calls")
+    if begin_ms:
+        parts.append(f"{seconds_text(begin_ms)} after a whole second")
     return ", ".join(parts)

@@ -96,7 +96,7 @@ class LongWaits:
         state.newcomer = -1
         state.tested_holder = -1
         end_ms = state.now_ms + duration_ms
-        timing = self._timing._replace(horizon_ms=end_ms - state.later_start_ms)
+        timing = self._timing._replace(horizon_ms=end_ms - state.later_start_ms - state.begin_ms)
         habits = self._habits._replace(must_run_again=False)
         choices = Choices(self._program, timing, Bounds(), habits)
         for _ in range(MAX_STEPS):

@@ -1,7 +1,7 @@
 """The rules in which the releases differ when they run a lock.
 
 A trace stores only its choices and the version of the rules (`Harness.locks`), under which it replays.
-A new check has every rule. Version 1 is release 0.6.0, and version 2 is release 0.7.0.
+A new check has every rule. Versions 1, 2 and 3 are releases 0.6.0, 0.7.0 and 0.8.0.
 """
 
 from typing import NamedTuple
@@ -57,6 +57,8 @@ SKEW_EXCEEDS_LEASE = Rule(2)
 ORDERED_STARTS = Rule(2)
 #: Time stops one lease after a write, if no store shows when the lock expires.
 HIDDEN_EXPIRIES = Rule(3)
+#: A run of code that rounds its timestamps can also begin late in a second.
+LATE_IN_A_SECOND = Rule(4)
 
 # Calibration.
 

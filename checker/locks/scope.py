@@ -12,8 +12,8 @@ UNEXPLORED = (
     " contender except where they wait"
 )
 CHOSEN_INSTANTS = (
-    "n1 starts on a whole second. Other starts and the ends of faults are tried only at events and"
-    " around expiries; if a waiter acts on its own timeout, add instants with --set tick_ms=N"
+    "late starts and the ends of faults are tried only at events and around expiries; if a waiter"
+    " acts on its own timeout, add instants with --set tick_ms=N"
 )
 PAUSE_CAVEAT = (
     "a paused holder can still overlap the next one, and only fencing prevents the damage"
@@ -76,6 +76,9 @@ def notes(model: LockModel) -> tuple[str, ...]:
         found.append(SESSIONS_END_WITH_MAIN)
         if model.grace is None:
             found.append(GUESSED_GRACE)
+    if habits.further_beginnings_ms:
+        times = listed([seconds_text(time_ms) for time_ms in habits.further_beginnings_ms])
+        found.append(f"the code depends on fractions of a second, so runs also begin at {times}")
     if habits.hidden_leases_ms:
         found.append(CHOSEN_INSTANTS)
     if model.nodes == 2:

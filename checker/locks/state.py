@@ -64,6 +64,8 @@ class Habits(NamedTuple):
     lacks_third: bool = False
     #: The possible lengths of the lease, if the lock expires although no store shows when.
     hidden_leases_ms: tuple[int, ...] = ()
+    #: The times besides 0 at which a run begins; see `rounding.py`.
+    further_beginnings_ms: tuple[int, ...] = ()
 
 
 def turn(history: History) -> int:
@@ -234,6 +236,8 @@ class LockState:
     later_start_ms: int = 0
     #: For the latest write of each kind and each of `Habits.hidden_leases_ms`, when that lease ends.
     hidden_expiries_ms: dict[tuple[int, int], int] = field(factory=dict)
+    #: The time at which the run has begun, from which its horizon counts.
+    begin_ms: int = 0
 
     def copy(self) -> "LockState":
         """An independent state."""

@@ -81,25 +81,31 @@ class LockSteps:
         late: tuple[int, ...],
         skews_ms: tuple[int, ...],
         is_aligned: bool = False,
+        begin_ms: int = 0,
     ) -> None:
         """Set the wall clocks, and start all contenders but the late ones.
 
         is_aligned: whether their first calls coincide, instead of their starts.
         """
         state.has_begun = True
+        state.begin_ms = begin_ms
+        state.now_ms = begin_ms
         if self._habits.gives_up:
             state.possible_newcomers = self._habits.able
         state.budgets.pop("clock_skews", None)
         startup_ms = self._habits.startup_ms if is_aligned else {}
         first_call_ms = max(startup_ms.values(), default=0)
         for index, contender in enumerate(state.contenders):
+            # A late start at this very time would only be a race.
+            contender.fault_ms = begin_ms
             if skew_ms := skews_ms[index]:
                 state.has_fault = True
                 contender.identity = contender.identity._replace(skew_ms=skew_ms)
                 announce(self._listener, state, contender, skew_text(skew_ms), is_fault=True)
             if index not in late:
                 self._running.launch(contender)
-                contender.timer_ms = first_call_ms - startup_ms.get(index, first_call_ms)
+                delay_ms = first_call_ms - startup_ms.get(index, first_call_ms)
+                contender.timer_ms = begin_ms + delay_ms
 
     def start(self, state: LockState, index: int) -> None:
         """Start a late contender, or restart a crashed one."""
@@ -112,7 +118,7 @@ class LockSteps:
             text = "restarts"
         early_ms = 0
         if contender.status is LATE:
-            early_ms = min(state.now_ms, self._habits.startup_ms.get(index, 0))
+            early_ms = min(state.now_ms - state.begin_ms, self._habits.startup_ms.get(index, 0))
         self._running.launch(contender)
         if early_ms:
             self._running.start_up(contender, state.now_ms - early_ms, state.now_ms)
@@ -153,7 +159,7 @@ class LockSteps:
         contender = state.contenders[index]
         contender.identity = contender.identity._replace(restarts=contender.identity.restarts + 1)
         self._running.launch(contender)
-        start_ms = max(0, state.now_ms - self._habits.startup_ms.get(index, 0))
+        start_ms = max(state.begin_ms, state.now_ms - self._habits.startup_ms.get(index, 0))
         self._running.start_up(contender, start_ms, state.now_ms)
         announce(self._listener, state, contender, "starts anew, in place of a third contender")
 

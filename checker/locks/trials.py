@@ -27,13 +27,14 @@ def initial_state(program: Program, nodes: int) -> LockState:
 class Trial(Listener):
     """A run without faults or races."""
 
-    def __init__(self, program: Program, nodes: int) -> None:
+    def __init__(self, program: Program, nodes: int, begin_ms: int = 0) -> None:
         self._program = program
         self._choices = Choices(program, Timing(), Bounds())
         self._known: set[object] = set()
         self.steps = LockSteps(program, Timing(), self)
         self.state = initial_state(program, nodes)
         self.state.has_begun = True
+        self.state.now_ms = begin_ms
         for contender in self.state.contenders:
             contender.status = ENDED
         #: The leases that the stores have seen.

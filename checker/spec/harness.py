@@ -4,10 +4,12 @@ from typing import Any, Literal
 
 import attrs
 
+from splitbrain.spec.view_forms import PRESENT, ViewForm
+
 #: The version of the recovery phase that new hunts use.
-NEWEST_RECOVERY = 3
+NEWEST_RECOVERY = 4
 #: The version of the rules under which new checks run a lock.
-NEWEST_LOCKS = 3
+NEWEST_LOCKS = 4
 
 
 @attrs.frozen
@@ -21,11 +23,13 @@ class Harness:
     recovery: int = 1
     #: The version of the processes and choices of a lock. A trace stores only the choices taken.
     locks: int = 1
+    #: No trace stores this, so a replay tries the earlier forms if it has a reason to.
+    view_form: ViewForm = PRESENT
 
     def stored(self) -> dict[str, Any]:
         """The value of `harness` in a trace file. It is empty for the defaults."""
         if self.locks > 1:
             return {"locks": self.locks}
-        if self == Harness():
+        if self == Harness(view_form=self.view_form):
             return {}
         return {"random": self.random, "recovery": self.recovery}

@@ -1,0 +1,31 @@
+"""The forms in which releases have given the views of real code to properties.
+
+Up to 0.7.0, annotations hardly mattered: a mapping was a set of pairs, and bytes were text. 0.8.0 kept
+the pairs for a field that some property used as such.
+"""
+
+import attrs
+
+
+@attrs.frozen
+class ViewForm:
+    """How the data in a view is converted. The default is the present form."""
+
+    #: Whether all fields are converted as in 0.7.0.
+    is_untyped: bool = False
+    #: The fields that ignore their annotation, each as in "View.jobs".
+    untyped_fields: frozenset[str] = frozenset()
+
+
+PRESENT = ViewForm()
+UNTYPED = ViewForm(is_untyped=True)
+
+
+@attrs.define
+class FormEvidence:
+    """What the calls of an adapter's functions have shown about the form that they expect."""
+
+    #: The fields whose present form has made a function raise, while their earlier form has not.
+    untyped_fields: set[str] = attrs.field(factory=set)
+    #: The names of the properties and histories that have had another result in the form of 0.7.0.
+    ambiguous: set[str] = attrs.field(factory=set)
