@@ -124,7 +124,7 @@ class CheckReport:
                 The message has the counterexample or the reason.
         """
         self._raise_violation()
-        self._warn_of_unlisted()
+        self._warn_of_doubts()
         if self.verdict is not Verdict.HOLDS:
             failed = [r for r in self.report.results if r.verdict is not Verdict.HOLDS]
             lines = [f"{r.property.name} is {r.verdict}: {r.reason}" for r in failed]
@@ -150,7 +150,7 @@ class CheckReport:
         __tracebackhide__ = True
         if self.report.plan.request.search != "hunt":
             raise UsageError('assert_passes() needs search="hunt": otherwise use assert_holds()')
-        self._warn_of_unlisted()
+        self._warn_of_doubts()
         _, reasons, shortfall = gate(self.report)
         if shortfall:
             warnings.warn(f"the hunt is incomplete: {shortfall}", stacklevel=2)
@@ -181,11 +181,13 @@ class CheckReport:
             warnings.warn(advice, DeprecationWarning, stacklevel=2)
         self._raise_violation()
 
-    def _warn_of_unlisted(self) -> None:
+    def _warn_of_doubts(self) -> None:
         """A test that passes prints no report."""
         from splitbrain.checks.summary import unlisted_text
 
         if text := unlisted_text(self.report.plan):
+            warnings.warn(text, stacklevel=3)
+        for text in self.report.warnings:
             warnings.warn(text, stacklevel=3)
 
     def _raise_violation(self) -> None:

@@ -122,11 +122,12 @@ def brief_checks(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch
         monkeypatch.setattr("splitbrain.deep.schedule.DEEP_WORK", 150_000)
         monkeypatch.setattr("splitbrain.cli.short_look.short_look", lambda *arguments: None)
         monkeypatch.setattr("splitbrain.implementation.key_test.LEAST_STEPS", 200)
+        monkeypatch.setattr("splitbrain.spec.recovery.SLOW_ELECTION_ROUNDS", 600)
 
 
 @pytest.fixture
 def full_work() -> None:
-    """Let a deep check, the short look and the test of an adapter's key do as much as for a user."""
+    """Let a deep check, the short look, a slow election and the test of a key work as for a user."""
 
 
 @pytest.fixture(autouse=True)

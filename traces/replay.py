@@ -24,8 +24,12 @@ class Replayable(Protocol[S]):
             like: Those of any other event may be left out.
         """
 
-    def state(self, state: S) -> State:
-        """The state as a trace writes it."""
+    def state(self, state: S, like: State | None = None) -> State:
+        """The state as a trace writes it.
+
+        Args:
+            like: A value that has several forms gets the one that it has here.
+        """
 
 
 #: Says why a run does not show what is claimed, or "" if it does. It gets the claim and the states of
@@ -72,7 +76,7 @@ class _Run(Generic[S]):
 def replay(trace: Trace, system: Replayable[S], objection: Objection[S]) -> Replay:
     """Follow the steps of `trace` from the initial states of `system`, and check its claim."""
     stored = trace.steps[0].state
-    starts = [(state, system.state(state)) for state in system.starts()]
+    starts = [(state, system.state(state, stored)) for state in system.starts()]
     runs = [_Run(state) for state, written in starts if not differences(stored, written)]
     if not runs:
         return Replay(0, _no_start(stored, [written for _, written in starts]))
@@ -80,7 +84,7 @@ def replay(trace: Trace, system: Replayable[S], objection: Objection[S]) -> Repl
         origins = _distinct(runs)
         moves = [(run, *move) for run in origins for move in system.moves(run.last, step.action)]
         same = [
-            (run, after, system.state(after))
+            (run, after, system.state(after, step.state))
             for run, action, after in moves
             if step.action and same_action(step.action, action)
         ]

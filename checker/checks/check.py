@@ -10,6 +10,7 @@ import attrs
 
 from splitbrain.checks.auto_reduction import SizeTest, with_reductions
 from splitbrain.checks.confirmation.confirm import confirm, confirm_subject
+from splitbrain.checks.earlier_form import compared_with_earlier_form
 from splitbrain.checks.engines import SearchResult
 from splitbrain.checks.field_inference import FieldInference, review_guess
 from splitbrain.checks.plan import Plan
@@ -57,6 +58,11 @@ def check(plan: Plan, progress: Progress | None = None, begun: float | None = No
     Raises UsageError or UnsoundError if the planner refuses the options, and UnsoundError if symmetry
     reduction was requested for an asymmetric model.
     """
+    report = _run_searches(plan, progress, begun)
+    return compared_with_earlier_form(plan, report, partial(_run_searches, progress=progress))
+
+
+def _run_searches(plan: Plan, progress: Progress | None, begun: float | None = None) -> Report:
     schedule = plan_searches(plan)
     begun = monotonic() if begun is None else begun
     # A build does not count against the time limit.

@@ -31,7 +31,7 @@ from splitbrain.search.hunt_outcome import HuntOutcome, Unrepeated
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.system import System
 from splitbrain.spec.knobs import value_text
-from splitbrain.spec.recovery import needs_leader
+from splitbrain.spec.recovery import election_rounds, needs_leader
 from splitbrain.traces.scope import amount, listed
 
 #: The note that follows the count of findings that did not repeat.
@@ -216,8 +216,8 @@ class HuntSummary:
         stages = [finding.stall.stage for finding in findings.values() if finding.stall]
         if recovery and not recovery.election and LEADER in stages:
             yield (
-                f"if a failover takes more than {recovery.rounds} ticks, raise `rounds` in Recovery; if"
-                " the code promises none, set needs_all=True"
+                f"if a failover takes more than {election_rounds(recovery):,} ticks, raise `rounds`"
+                " in Recovery; if the code promises none, set needs_all=True"
             )
 
     def _notes_on_samples(self) -> Iterator[str]:

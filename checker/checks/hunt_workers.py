@@ -206,6 +206,7 @@ def _take_walks(job: Job, first_walk: int, stride: int, output: TextIO) -> None:
         if found or monotonic() - reported_at >= REPORT_INTERVAL_SECONDS:
             failures = [found[each.name].failure for each in confirmed]
             message = "".join(failure.message for failure in failures if failure)
+            hunter.statistics.ambiguous |= hunter.testbed({}).system.subject.form_evidence.ambiguous
             report = WorkerReport(
                 number, confirmed, message, unrepeated, hunter.statistics, hunter.take_sightings()
             )

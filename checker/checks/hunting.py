@@ -79,6 +79,7 @@ def hunt(
     stopped = run_until_stopped(coordinator.run)
     if stopped and stopped.kind == "time" and coordinator.has_hung_worker:
         stopped = attrs.evolve(stopped, during=stopped.during or HUNG_WORKER)
+    task.system.subject.form_evidence.ambiguous |= coordinator.statistics.ambiguous
 
     own_names = {prop.name for prop in plan.protocol.properties}
     properties, findings = coordinator.findings.for_report(tuple(task.properties), own_names)

@@ -26,6 +26,7 @@ from splitbrain.spec.protocol import Protocol, handlers
 from splitbrain.spec.shorthands import name_of
 from splitbrain.spec.stored_values import stored_value
 from splitbrain.spec.subject import Subject, subject_of
+from splitbrain.spec.view_forms import ViewForm
 from splitbrain.spec.views import check_views
 
 
@@ -70,6 +71,10 @@ class Plan:
     def with_harness(self, harness: Harness) -> "Plan":
         """The plan in which real code runs under these rules."""
         return attrs.evolve(self, protocol=self.subject.with_harness(harness))
+
+    def with_view_form(self, form: ViewForm) -> "Plan":
+        """The plan in which the views of real code are converted to this form."""
+        return self.with_harness(attrs.evolve(self.subject.harness, view_form=form))
 
     def replay_systems(self) -> Iterator[System]:
         """The systems in which a stored trace may have been found, the most likely first.

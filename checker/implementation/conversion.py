@@ -31,7 +31,10 @@ _SEQUENCE_TYPES = (list, deque)
 class Converter:
     """Converts the data of one cluster. Its methods raise ModelError for unsuitable data."""
 
-    def __init__(self, ids: Mapping[str, Id], *, is_in_record: bool = False) -> None:
+    def __init__(
+        self, ids: Mapping[str, Id], *, is_in_record: bool = False, converts_records: bool = True
+    ) -> None:
+        self._converts_records = converts_records
         self.ids = {name: NamedId(*id) for name, id in ids.items()}
         self._for_records = self if is_in_record else Converter(ids, is_in_record=True)
 
@@ -46,7 +49,7 @@ class Converter:
             raise ModelError(f"a value is nested more than {MAX_DEPTH} levels deep: flatten it")
         cls: Any = type(data)
         if shape.kind is Enum and cls in (str, int):
-            return _member(shape.cls, data)
+            return member_of(shape.cls, data)
         if cls in UNCHANGED_TYPES:
             return data
         if cls is str:
@@ -103,7 +106,7 @@ class Converter:
         """A record follows its own annotations. Anything else must be a value already."""
         cls: Any = type(data)
         _, parts_of, build = value_type(cls)
-        if parts_of and (is_record(cls) or hasattr(cls, "_fields")):
+        if parts_of and self._converts_records and (is_record(cls) or hasattr(cls, "_fields")):
             old = list(parts_of(data))
             new = [
                 self._for_records.convert(part, field.shape, field.has_ids, depth + 1)
@@ -122,7 +125,7 @@ def _is_pair(item: object) -> bool:
     return isinstance(item, list | tuple) and len(item) == 2
 
 
-def _member(enum: type[Enum], data: str | int) -> Any:
+def member_of(enum: type[Enum], data: str | int) -> Any:
     """The member with this value, or else with this name in any case."""
     with suppress(ValueError):
         return enum(data)

@@ -17,8 +17,9 @@ from splitbrain.implementation.parameters import parameter_types, read_options
 from splitbrain.spec.objects import SequentialObject
 from splitbrain.spec.options import Option
 from splitbrain.spec.protocol import declared_handlers
-from splitbrain.spec.recovery import WAIVABLE_STAGES, Recovery
+from splitbrain.spec.recovery import DEFAULT_ROUNDS, WAIVABLE_STAGES, Recovery
 from splitbrain.spec.values import Id
+from splitbrain.spec.view_forms import PRESENT, ViewForm
 
 
 @attrs.frozen(eq=False)
@@ -34,6 +35,8 @@ class Declarations:
     events: Sequence[Event]
     recovery: Recovery | None
     clients: SequentialObject | None
+    #: A runtime may have another than the present one, to read an earlier release's files.
+    view_form: ViewForm = PRESENT
 
     @property
     def error_prefix(self) -> str:
@@ -142,7 +145,7 @@ def _check_recovery(declarations: Declarations) -> None:
     for stage in recovery.waive:
         if stage not in WAIVABLE_STAGES:
             raise ModelError(f"{prefix}: cannot waive {stage!r}: use {', '.join(WAIVABLE_STAGES)}")
-    if type(recovery.rounds) is not int or recovery.rounds < 1:
+    if type(recovery.rounds) not in (int, type(DEFAULT_ROUNDS)) or recovery.rounds < 1:
         raise ModelError(f"{prefix}: rounds={recovery.rounds!r} is not a positive integer")
 
 

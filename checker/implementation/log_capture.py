@@ -157,3 +157,10 @@ def capturing_python_log(log: LogBuffer) -> Iterator[None]:
         logging.root.setLevel(logging.DEBUG)
         divert_output(log.write_text)
         yield
+
+
+def warn(text: str) -> None:
+    """Print a warning, also while a node runs, whose own output is discarded."""
+    with UndoScope():
+        suspend_diversion()
+        print(f"warning: {text}", file=sys.stderr)

@@ -54,10 +54,10 @@ class AdapterModel(Protocol[Any]):
     @cached_property
     def __steps__(self) -> StepTable:
         """The table for exhaustive searches, unless `RealCode` has installed another."""
-        declarations = self.__adapter__
+        declarations = attrs.evolve(self.__adapter__, view_form=self.__harness__.view_form)
         varies_draws = self.__harness__.random == "varied"
         runtime = declarations.adapter.__runtime__(declarations, varies_draws)
-        return HistoryTable(runtime, ClusterSetup(declarations, self))
+        return HistoryTable(runtime, ClusterSetup(self.__adapter__, self))
 
     @cached_property
     def __handlers__(self) -> tuple[Handler, ...]:

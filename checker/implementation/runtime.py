@@ -4,6 +4,7 @@ from abc import ABC, abstractmethod
 from typing import Any, NamedTuple
 
 from splitbrain.errors import CallError, SplitbrainError
+from splitbrain.implementation.both_forms import BothForms
 from splitbrain.implementation.caches import BoundedCache
 from splitbrain.implementation.clients import Clients
 from splitbrain.implementation.cluster import ClusterSetup
@@ -39,6 +40,7 @@ class Runtime(ABC):
         self.declarations = declarations
         self.varies_draws = varies_draws
         self.clients = Clients(declarations.clients)
+        self.both_forms = BothForms()
         #: The steps that have failed. The engine repeats a failed call to find its trace, and must
         #: not wait again for a driver that hangs.
         self.failures = BoundedCache[CallError]()

@@ -1,7 +1,8 @@
 """The capabilities of real code, through which the other packages use this one."""
 
-from collections.abc import Collection, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from contextlib import contextmanager
+from functools import cached_property, partial, wraps
 from typing import Any
 
 import attrs
@@ -12,6 +13,7 @@ from splitbrain.implementation.adjusted_properties import (
     current_wording,
     with_advice_on_terms,
 )
+from splitbrain.implementation.both_forms import field_combinations
 from splitbrain.implementation.cluster import ClusterSetup
 from splitbrain.implementation.declarations import Declarations
 from splitbrain.implementation.driver_runtime import DriverRuntime
@@ -24,14 +26,17 @@ from splitbrain.implementation.live_nodes import LiveNodes
 from splitbrain.implementation.live_run import LiveRun
 from splitbrain.implementation.logged_run import collect_log
 from splitbrain.implementation.parameters import default_bounds
+from splitbrain.implementation.shapes import field_types
 from splitbrain.implementation.steps import Local, StepTable
+from splitbrain.implementation.stored_views import is_stored_as
 from splitbrain.spec.harness import Harness
 from splitbrain.spec.panics import is_panic_name, no_panic
 from splitbrain.spec.properties import Property
 from splitbrain.spec.protocol import Handler, Protocol
-from splitbrain.spec.recovery import is_recovers_name, recovers
+from splitbrain.spec.recovery import RECOVERS, Recovery, is_recovers_name, recovers
 from splitbrain.spec.stored_values import check_storable
 from splitbrain.spec.subject import Subject
+from splitbrain.spec.view_forms import UNTYPED, FormEvidence, ViewForm
 
 #: The behaviours that no search of real code covers.
 UNEXPLORED = "threads, crashes within an event, and other iteration orders of sets and maps"
@@ -61,7 +66,6 @@ class RealCode(Subject):
         super().__init__(model)
         self._declarations: Declarations = model.__adapter__
         self.harness = model.__harness__
-        self.recovery = self._declarations.recovery
         self.clients = self._declarations.clients
         # Reading the attribute itself would create a runtime.
         self.merges_states = not isinstance(vars(model).get("__steps__"), LiveNodes)
@@ -70,6 +74,33 @@ class RealCode(Subject):
     def written_class(model: Any) -> type:
         adapter: type = model.__adapter__.adapter
         return adapter
+
+    @cached_property
+    def recovery(self) -> Recovery | None:  # type: ignore[override]
+        """The adapter's, with functions that get the views in the form that they expect."""
+        declared = self._declarations.recovery
+        if declared is None:
+            return None
+        functions = {}
+        for name in ("goal", "voters", "learners"):
+            if function := getattr(declared, name):
+                functions[name] = self._recovery_function(function, is_goal=name == "goal")
+        return attrs.evolve(declared, **functions)
+
+    def _recovery_function(
+        self, function: Callable[..., Any], *, is_goal: bool
+    ) -> Callable[..., Any]:
+        @wraps(function)
+        def evaluated(argument: Any) -> Any:
+            result = function(argument)
+            # A generator of nodes raises only when it is read.
+            return list(result) if isinstance(result, Iterator) and not is_goal else result
+
+        @wraps(function)
+        def in_expected_form(argument: Any) -> Any:
+            return self.form_aware(evaluated, RECOVERS.name, returns_verdict=is_goal)(argument)
+
+        return in_expected_form
 
     @property
     def _steps(self) -> StepTable:
@@ -107,11 +138,11 @@ class RealCode(Subject):
 
     def with_harness(self, harness: Harness) -> Protocol[Any]:
         model = self._copy(harness, {})
-        if harness.random == self.harness.random:
+        if (harness.random, harness.view_form) == (self.harness.random, self.harness.view_form):
             if "__steps__" in vars(self.model):
                 vars(model)["__steps__"] = self._steps
             return model
-        # Other random numbers give other results, so the copy creates its own runtime.
+        # Other random numbers or views give other results, so the copy creates its own runtime.
         if self.merges_states:
             return model
         return RealCode(model).for_single_runs()
@@ -172,6 +203,29 @@ class RealCode(Subject):
         if isinstance(prop, VoterDurability):
             return prop.as_stored(reason)
         return with_advice_on_terms(prop)
+
+    def form_aware(
+        self, function: Callable[..., Any], name: str, *, returns_verdict: bool = True
+    ) -> Callable[..., Any]:
+        return partial(self._steps.runtime.both_forms.call, function, name, returns_verdict)
+
+    @property
+    def form_evidence(self) -> FormEvidence:
+        return self._steps.runtime.both_forms.evidence
+
+    def earlier_view_forms(self, views: Sequence[Any]) -> Iterator[ViewForm]:
+        yield UNTYPED
+        mappings = {
+            f"{cls.__name__}.{name}"
+            for cls in map(type, views)
+            for name, field_type in field_types(cls).items()
+            if field_type.shape.kind is Mapping
+        }
+        for fields in filter(None, field_combinations(sorted(mappings))):
+            yield ViewForm(untyped_fields=frozenset(fields))
+
+    def is_stored_as(self, field: Any, stored: Any) -> bool:
+        return is_stored_as(field, stored)
 
     @contextmanager
     def requiring_keys(self) -> Iterator[None]:

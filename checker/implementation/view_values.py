@@ -6,10 +6,17 @@ false. Traces store and print each of them as the plain value of its base class,
 
 import operator
 from ast import literal_eval
+from collections.abc import Iterator, Set
 from typing import Any
 
 from splitbrain.spec.frozen_dict import FrozenDict
 from splitbrain.spec.values import Id
+
+
+class DirectUses:
+    """Counts the operations that had another meaning up to 0.7.0; see `both_forms.py`."""
+
+    count = 0
 
 
 class _Equality:
@@ -90,7 +97,7 @@ class Entries(FrozenDict[Any, Any]):  # type: ignore[misc]
 
     def __contains__(self, item: object) -> bool:
         # Adapters for earlier releases look for pairs.
-        return item in tuple(self) or item in self._pairs
+        return item in tuple(self.keys()) or item in self._pairs
 
     def __repr__(self) -> str:
         return repr(dict(self._pairs))
@@ -100,6 +107,22 @@ class PairEntries(Entries):  # type: ignore[misc]
     """Such a mapping outside a record, which traces store as a set of pairs."""
 
     _is_frozen_dict = True
+    __hash__ = Entries.__hash__
+
+    def __iter__(self) -> Iterator[Any]:
+        DirectUses.count += 1
+        return super().__iter__()
+
+    def __or__(self, other: Any) -> Any:
+        # Two sets of pairs kept both values of a key.
+        DirectUses.count += 1
+        return super().__or__(other)
+
+    def __eq__(self, other: object) -> bool:
+        # Adapters for earlier releases compare it with pairs.
+        if isinstance(other, Set):
+            return self.stored_form == other
+        return super().__eq__(other)
 
     @property
     def stored_form(self) -> frozenset[Any]:
@@ -173,12 +196,14 @@ class BytesText(_Equality, str):
         return len(bytes(self))
 
     def __iter__(self) -> Any:
+        DirectUses.count += 1
         return iter(bytes(self))
 
     def __getitem__(self, index: Any) -> Any:
         if isinstance(index, slice):
             # Adapters for earlier releases cut the text.
             return BytesTextSlice(str.__getitem__(self, index))
+        DirectUses.count += 1
         return bytes(self)[index]
 
 

@@ -1,25 +1,24 @@
 """Builds the views and results of real code from its ordinary data, and turns them into JSON."""
 
 import marshal
-import sys
-from collections.abc import Collection, Mapping
+from collections.abc import Collection, Mapping, Set
 from enum import Enum
 from functools import cache
 from typing import Any
 
 import attrs
 
-from splitbrain.host.undo import UndoScope
 from splitbrain.implementation.caches import BoundedCache
 from splitbrain.implementation.conversion import UNCHANGED_TYPES, Converter
-from splitbrain.implementation.earlier_conversion import reading_of
-from splitbrain.implementation.log_capture import suspend_diversion
+from splitbrain.implementation.earlier_enums import reading_of
+from splitbrain.implementation.log_capture import warn
 from splitbrain.implementation.shapes import UNDECLARED, FieldType, Shape, field_types
 from splitbrain.implementation.view_values import Number
 from splitbrain.loading.unlisted import users_modules
 from splitbrain.spec.locations import class_location
 from splitbrain.spec.properties import Property
 from splitbrain.spec.values import Id, inspect, order_key, value_type
+from splitbrain.spec.view_forms import PRESENT, ViewForm
 
 #: Later versions of `marshal` write references, so that equal data can give different bytes.
 MARSHAL_VERSION = 2
@@ -27,6 +26,7 @@ MARSHAL_VERSION = 2
 NEW_FIELD_ADVICE = "to add a field, declare it in a subclass that has the decorator @attrs.frozen"
 
 _WITHOUT_NODES = Converter({})
+_UNTYPED_SET = Shape(Set)
 
 
 class ViewBuilder:
@@ -36,8 +36,9 @@ class ViewBuilder:
     converted once, and the engine then recognises it by identity instead of reading it again.
     """
 
-    def __init__(self, adapter: type = object) -> None:
+    def __init__(self, adapter: type = object, form: ViewForm = PRESENT) -> None:
         self._adapter = adapter
+        self._form = form
         self._parts = BoundedCache[Any]()
         #: By the number of nodes.
         self._converters: dict[int, Converter] = {}
@@ -45,9 +46,9 @@ class ViewBuilder:
     def build(self, cls: type, fields: Mapping[str, Any], ids: Mapping[str, Id]) -> Any:
         """An instance of a view class. Raises ModelError or TypeError for unsuitable fields."""
         if len(ids) not in self._converters:
-            self._converters[len(ids)] = Converter(ids)
+            self._converters[len(ids)] = Converter(ids, converts_records=not self._form.is_untyped)
         converter = self._converters[len(ids)]
-        types = _types_in(self._adapter, cls)
+        types = _types_in(self._adapter, cls, self._form)
         values = dict(fields)
         for name, data in fields.items():
             # The constructor reports a name that is not a field.
@@ -104,20 +105,31 @@ class ViewBuilder:
 
 
 @cache
-def _types_in(adapter: type, cls: type) -> dict[str, FieldType]:
-    """The types of a view's fields, without those that the adapter's properties contradict."""
+def _types_in(adapter: type, cls: type, form: ViewForm) -> dict[str, FieldType]:
+    """The types of a view's fields, without the annotations that this form or the adapter ignores."""
+    types = dict(field_types(cls))
+    for name, field_type in types.items():
+        shape = field_type.shape
+        if shape.kind in (bool, int):
+            continue
+        is_untyped = form.is_untyped or f"{cls.__name__}.{name}" in form.untyped_fields
+        if is_untyped or (shape.kind is Enum and _is_compared_with_text(adapter, cls, name)):
+            # 0.7.0 read this one annotation, because JSON has no sets.
+            untyped = _UNTYPED_SET if shape.cls is frozenset else UNDECLARED
+            types[name] = field_type._replace(shape=untyped)
+    return types
+
+
+@cache
+def _is_compared_with_text(adapter: type, cls: type, enum_field: str) -> bool:
     listed = [*getattr(adapter, "properties", ())]
     listed += getattr(adapter, "optional_properties", None) or ()
     properties = [prop for prop in listed if isinstance(prop, Property)]
     modules = users_modules((*adapter.__mro__, cls), properties) if properties else []
-    types = dict(field_types(cls))
-    for name, field_type in types.items():
-        reading = reading_of(modules, cls, name, field_type.shape)
-        if reading.warning:
-            _warn(reading.warning)
-        if reading.needs_earlier_form:
-            types[name] = field_type._replace(shape=UNDECLARED)
-    return types
+    reading = reading_of(modules, cls, enum_field, field_types(cls)[enum_field].shape.cls)
+    if reading.warning:
+        warn(reading.warning)
+    return reading.needs_earlier_form
 
 
 def _has_names(value: Any, shape: Shape, ids: Mapping[str, Id]) -> bool:
@@ -131,17 +143,10 @@ def _has_names(value: Any, shape: Shape, ids: Mapping[str, Id]) -> bool:
 @cache
 def _warn_of_names(cls: type, name: str) -> None:
     if any(field_type.has_ids for field_type in field_types(cls).values()):
-        _warn(
+        warn(
             f"{class_location(cls, name)}: {cls.__name__}.{name} has the name of a node as"
             " text, which a set or dict of ids does not contain: annotate it with Id instead of str"
         )
-
-
-def _warn(text: str) -> None:
-    """A view is converted while its node runs, whose own output is discarded."""
-    with UndoScope():
-        suspend_diversion()
-        print(f"warning: {text}", file=sys.stderr)
 
 
 def _check_scalar(name: str, data: Any, declared: str) -> None:

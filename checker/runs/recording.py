@@ -1,7 +1,8 @@
 """Converts runs to traces, and replays ITF traces on their model."""
 
 import json
-from collections.abc import Iterable, Iterator, Sequence, Sized
+from collections.abc import Iterable, Iterator, Mapping, Sequence, Sized
+from contextlib import suppress
 from functools import cache, cached_property
 from itertools import zip_longest
 from typing import Any
@@ -10,7 +11,7 @@ import attrs
 
 from splitbrain.checks.check import Report, Result
 from splitbrain.checks.plan import Plan, environment_with, select_properties, stored_knobs
-from splitbrain.errors import CallError, UsageError
+from splitbrain.errors import CallError, ModelError, UsageError
 from splitbrain.loading.registry import Model
 from splitbrain.runs.annotations import annotated, with_recovery
 from splitbrain.runs.claims import (
@@ -20,6 +21,7 @@ from splitbrain.runs.claims import (
     next_failure,
     supported_claim,
 )
+from splitbrain.runs.earlier_claims import earlier_plans, has_stored_claim
 from splitbrain.runs.events import Events, event_of
 from splitbrain.runs.unseen import unseen_fields
 from splitbrain.search.failure import NO_FAILURE
@@ -196,6 +198,12 @@ def replayed(trace: Trace, model: Model) -> Replay:
         if then != today:
             return Replay(0, f"{name}: stored {then}, now {today}")
     outcome = _best_replay(systems, trace, plan)
+    for earlier in () if outcome.ok else earlier_plans(plan):
+        with suppress(ModelError):
+            attempt = _best_replay(earlier.replay_systems(), trace, earlier)
+            if has_stored_claim(attempt, trace.reason):
+                outcome = attempt
+                break
     prop = NO_FAILURE if trace.property == MODEL_ERROR else claimed(plan)
     ending = _ending(prop if trace.property else None)
     if outcome.ok and trace.ending != ending:
@@ -426,8 +434,10 @@ class Recorder:
             label=action.label,
         )
 
-    def state(self, state: ClusterState) -> plain_trace.State:
-        """A cluster state as plain data."""
+    def state(
+        self, state: ClusterState, like: plain_trace.State | None = None
+    ) -> plain_trace.State:
+        """A cluster state as plain data; see `Replayable`."""
         ids = self.system.ids
         processes = {}
         leads = {}
@@ -446,6 +456,8 @@ class Recorder:
                     for name in shown
                     if name not in ("type", "id", "up", "panic_details", "client_events")
                 }
+                if like:
+                    fields |= self._earlier_fields(view, fields, like.processes.get(str(id), {}))
             else:
                 fields = {**plain(memory(local))}
                 del fields["type"], fields["id"]
@@ -471,6 +483,18 @@ class Recorder:
             leads=leads,
             extra=extra,
         )
+
+    def _earlier_fields(
+        self, view: Any, fields: Mapping[str, Any], stored: Mapping[str, Any]
+    ) -> dict[str, Any]:
+        """The stored fields that differ from those of a view only in their form."""
+        return {
+            name: stored[name]
+            for name in fields.keys() & stored.keys()
+            if fields[name] != stored[name]
+            and hasattr(view, name)
+            and self.system.subject.is_stored_as(getattr(view, name), stored[name])
+        }
 
     def _plain_view(self, view: Any) -> Any:
         """A view can hold a long log, and a step changes at most one view."""

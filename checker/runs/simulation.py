@@ -170,7 +170,9 @@ class Simulation:
             runs, why = cls.from_plan(plan, system).follow(trace)
             if not why:
                 for run in runs:
-                    written = (each.state(run.state) for each in run._position.recorder.versions)
+                    written = (
+                        each.state(run.state, end) for each in run._position.recorder.versions
+                    )
                     if end is None or any(not differences(end, state) for state in written):
                         return run.with_plan(attrs.evolve(plan, properties=wanted))
             at = trace.length if not why else runs[0].length + 1 if runs else 0

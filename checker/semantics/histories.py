@@ -1,6 +1,6 @@
 """History variables: one value for each fold, stored in every state."""
 
-from collections.abc import Container, Sequence
+from collections.abc import Callable, Container, Sequence
 from functools import partial
 from itertools import permutations
 from typing import Any
@@ -12,14 +12,20 @@ from splitbrain.semantics.memoised_call import MemoisedCall
 from splitbrain.semantics.merged_views import Declaration, IncompleteFieldsError, MergedViews
 from splitbrain.semantics.watchdog import calls_model
 from splitbrain.spec.properties import Fold
+from splitbrain.spec.subject import Subject
 
 
 class Histories:
     """Updates the histories of a state when the view of a process changes."""
 
     def __init__(
-        self, model_cache: ModelCache, folds: tuple[Fold, ...], merged_views: MergedViews
+        self,
+        model_cache: ModelCache,
+        folds: tuple[Fold, ...],
+        merged_views: MergedViews,
+        subject: Subject,
     ) -> None:
+        self._subject = subject
         self.folds = folds
         self._model_cache = model_cache
         self._merged_views = merged_views
@@ -94,8 +100,11 @@ class Histories:
 
     def _remember(self, fold: Fold, before: Any, after: Any, seen: Any) -> Any:
         clusters = () if before is None else (before,), (after,)
+        update = fold.update
+        if not fold.is_shipped:
+            update = self._subject.form_aware(update, fold.name, returns_verdict=False)
         try:
-            result = self._merged_views.call(fold, partial(_updated, fold), clusters, seen)
+            result = self._merged_views.call(fold, partial(_updated, update), clusters, seen)
         except (ModelError, IncompleteFieldsError):
             raise
         except FAULTS as error:
@@ -104,8 +113,10 @@ class Histories:
 
 
 @calls_model
-def _updated(fold: Fold, before: tuple[Any, ...], after: tuple[Any], seen: Any) -> Any:
-    return fold.update(seen, before[0] if before else None, after[0])
+def _updated(
+    update: Callable[..., Any], before: tuple[Any, ...], after: tuple[Any], seen: Any
+) -> Any:
+    return update(seen, before[0] if before else None, after[0])
 
 
 def _starts(update: MemoisedCall, steps: list[tuple[Any, Any]]) -> list[Any]:

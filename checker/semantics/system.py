@@ -83,7 +83,7 @@ class System:
         self._changes = cache(lambda world: tuple(map(_action_of, self.changes(world))))
         self.network = Network(environment.network, self._key)
         self.merged_views = MergedViews()
-        self.histories = Histories(self.model_cache, folds, self.merged_views)
+        self.histories = Histories(self.model_cache, folds, self.merged_views, self.subject)
         self._steps = Steps(
             environment, self.model_cache, self.network, self.histories, self.harms, self.reductions
         )

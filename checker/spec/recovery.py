@@ -10,7 +10,15 @@ import attrs
 from splitbrain.spec.properties import Property
 from splitbrain.spec.shorthands import Named, name_of
 
-DEFAULT_ROUNDS = 150
+
+class _DefaultRounds(int):
+    """Its class tells the default from the same number that a user has chosen."""
+
+
+DEFAULT_ROUNDS: int = _DefaultRounds(150)
+#: Unless the user has set `rounds`, an election gets this many before it counts as stalled. With a tick
+#: of 10 ms, they last 50 s, and with one of 1 ms, 5 s.
+SLOW_ELECTION_ROUNDS = 5_000
 #: The stages that an adapter can name in `Recovery.waive`.
 WAIVABLE_STAGES = ("catch_up", "write", "answer", "read")
 
@@ -41,7 +49,8 @@ class Recovery:
         waive: The stages that the library does not promise: `"catch_up"`, `"write"`, `"answer"` or
             `"read"`.
         needs_all: Whether progress needs every node. No failover is then tried.
-        rounds: The number of rounds that recovery may take.
+        rounds: The number of rounds that recovery may take. Unless it is given, an election or a
+            failover may take 5,000.
     """
 
     periodic: tuple[str, ...] = attrs.field(default=(), converter=_names)
@@ -54,6 +63,12 @@ class Recovery:
     waive: tuple[str, ...] = attrs.field(default=(), converter=_names)
     needs_all: bool = False
     rounds: int = DEFAULT_ROUNDS
+
+
+def election_rounds(recovery: Recovery) -> int:
+    """The rounds after which an election or a failover is reported as stalled."""
+    is_default = isinstance(recovery.rounds, _DefaultRounds)
+    return SLOW_ELECTION_ROUNDS if is_default else recovery.rounds
 
 
 def needs_leader(recovery: Recovery) -> bool:

@@ -1,6 +1,6 @@
 """The capabilities of the subject of a check, which is a model or real code."""
 
-from collections.abc import Callable, Collection, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from contextlib import AbstractContextManager, nullcontext
 from typing import Any
 
@@ -11,6 +11,7 @@ from splitbrain.spec.objects import SequentialObject
 from splitbrain.spec.properties import Property
 from splitbrain.spec.protocol import Handler, Protocol, handlers
 from splitbrain.spec.recovery import Recovery
+from splitbrain.spec.view_forms import FormEvidence, ViewForm
 
 #: The greatest amount above its default at which a walk of real code can restrict a `bound`.
 HEADROOM = 4
@@ -75,7 +76,7 @@ class Subject:
         return self.model
 
     def with_harness(self, harness: Harness) -> Protocol[Any]:
-        """The model under other rules. If `random` is unchanged, its states remain valid."""
+        """The model under other rules. Its states remain valid if only the versions change."""
         return self.model
 
     def with_parameters(self, values: Mapping[str, Any]) -> Protocol[Any]:
@@ -111,6 +112,30 @@ class Subject:
     def stored_property(self, prop: Property, reason: str) -> Property:
         """A property as it was defined when a trace with this reason was stored."""
         return prop
+
+    def form_aware(
+        self, function: Callable[..., Any], name: str, *, returns_verdict: bool = True
+    ) -> Callable[..., Any]:
+        """A user's function of views, which may have been written for an earlier `ViewForm`.
+
+        Args:
+            name: That of its property or history.
+            returns_verdict: Whether any result but True means false.
+        """
+        return function
+
+    @property
+    def form_evidence(self) -> FormEvidence:
+        """What the calls of such functions have shown so far."""
+        return FormEvidence()
+
+    def earlier_view_forms(self, views: Sequence[Any]) -> Iterable[ViewForm]:
+        """The other forms in which a release may have converted these views."""
+        return ()
+
+    def is_stored_as(self, field: Any, stored: Any) -> bool:
+        """Whether an earlier release has written the field of a view as this plain data."""
+        return False
 
     def hunt_scope(
         self, given: Collection[str]

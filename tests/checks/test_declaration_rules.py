@@ -361,13 +361,6 @@ def test_a_mapping_is_read_as_the_property_expects(command, write, owns, is_earl
     assert ("reads View.jobs as a set of pairs" in command.err) == is_earlier_form
 
 
-@pytest.mark.ci
-def test_an_iteration_that_changed_its_meaning_gets_a_warning(command, write):
-    prop = "@invariant\ndef few(views):\n    return len(set(views[0].jobs)) < 2"
-    assert command("check", write(prop, "properties = [few]", WORKER)) == 0
-    assert "write .keys() or .items()" in command.err
-
-
 def test_a_restart_that_does_nothing_is_no_step(command, write):
     body = """
         def may_claim(self, s): return False

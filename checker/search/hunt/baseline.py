@@ -24,6 +24,11 @@ def without_numbers(reason: str) -> str:
     return re.sub(r"\bn\d+((, | and )n\d+)*|\d+", "#", reason)
 
 
+def is_same_explanation(first: str, second: str) -> bool:
+    """Compare the words of two explanations, because each process prints a set in its own order."""
+    return sorted(re.findall(r"\w+|\S", first)) == sorted(re.findall(r"\w+|\S", second))
+
+
 class Signature(NamedTuple):
     """The facts by which findings are compared."""
 

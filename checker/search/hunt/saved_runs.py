@@ -5,7 +5,10 @@ from collections.abc import Mapping
 from enum import Enum, auto
 from typing import NamedTuple
 
-from splitbrain.search.hunt.baseline import without_numbers
+import attrs
+
+from splitbrain.errors import ModelError
+from splitbrain.search.hunt.baseline import is_same_explanation, without_numbers
 from splitbrain.search.hunt.hunter import Hunter
 from splitbrain.search.hunt.recovery.phase import Stall
 from splitbrain.search.hunt.trial import Finding
@@ -15,6 +18,7 @@ from splitbrain.search.runs import Run
 from splitbrain.semantics.system import System
 from splitbrain.spec.clients import Linearizability
 from splitbrain.spec.panics import NO_PANIC, is_panic_group, is_panic_name
+from splitbrain.spec.properties import Property
 from splitbrain.spec.recovery import RECOVERS, is_recovers_name
 from splitbrain.traces.trace import SURVIVE
 
@@ -70,7 +74,8 @@ def _replay_once(hunter: Hunter, saved: SavedRun) -> Replay:
     # A run often violates several properties. Each has its own file, so the others are not new.
     found = hunter.replay(testbed, run, claimed)
     for name, finding in found.items():
-        if _is_saved_failure(hunter, saved, name, finding):
+        is_same = _is_saved_failure(hunter, saved, name, finding)
+        if is_same or _was_saved_in_earlier_form(hunter, saved, name, finding):
             return Replay(ReplayOutcome.SAME_FAILURE, {name: finding})
     if found := hunter.replay(testbed, run, [prop.name for prop in hunter.properties]):
         return Replay(ReplayOutcome.OTHER_FAILURE, found)
@@ -79,6 +84,36 @@ def _replay_once(hunter: Hunter, saved: SavedRun) -> Replay:
     if obstacle:
         return Replay(ReplayOutcome.NOT_FOLLOWED, {}, obstacle)
     return Replay(ReplayOutcome.NO_FAILURE, {})
+
+
+def _was_saved_in_earlier_form(
+    hunter: Hunter, saved: SavedRun, name: str, finding: Finding
+) -> bool:
+    """Whether the failure is the saved one if its explanation prints the views as a release did."""
+    present = finding.testbed.system
+    subject = present.subject
+    # The other properties may raise in an earlier form.
+    claimed = [prop for prop in hunter.properties if prop.name in _claimed_names(hunter, saved)]
+    for form in subject.earlier_view_forms(present.views(finding.run[0][1])):
+        model = subject.with_harness(attrs.evolve(subject.harness, view_form=form))
+        system = System.checking(model, present.environment, claimed)
+        try:
+            if _fails_as_saved(system, claimed, saved, name):
+                return True
+        except ModelError:
+            # The property is not written for this form.
+            continue
+        finally:
+            system.subject.close()
+    return False
+
+
+def _fails_as_saved(system: System, claimed: list[Property], saved: SavedRun, name: str) -> bool:
+    hunter = Hunter(lambda **settings: system, claimed, seed=0)
+    testbed = hunter.testbed(saved.settings)
+    run, _ = saved.follow(system)
+    finding = hunter.replay(testbed, run, [prop.name for prop in claimed]).get(name)
+    return finding is not None and _is_saved_failure(hunter, saved, name, finding)
 
 
 def _claimed_names(hunter: Hunter, saved: SavedRun) -> list[str]:
@@ -115,7 +150,7 @@ def _is_saved_failure(hunter: Hunter, saved: SavedRun, name: str, finding: Findi
     if isinstance(prop, Linearizability):
         # Its numbers are the values, which show the kind of anomaly.
         return reason == saved.reason
-    return without_numbers(reason) == without_numbers(saved.reason)
+    return is_same_explanation(without_numbers(reason), without_numbers(saved.reason))
 
 
 def _is_saved_stall(saved: SavedRun, stall: Stall) -> bool:

@@ -73,6 +73,31 @@ def test_a_stored_phase_keeps_all_its_nodes(version):
     assert first_stall(stuck.system, stuck.state) is None
 
 
+@pytest.mark.release(readme=1, ci=4)
+@pytest.mark.parametrize(
+    ("rounds", "patience", "version", "is_stuck"),
+    [
+        ({}, 500, NEWEST_RECOVERY, False),
+        ({}, 10_000, NEWEST_RECOVERY, True),
+        ({"rounds": 150}, 500, NEWEST_RECOVERY, True),
+        ({}, 500, 3, True),
+    ],
+)
+def test_a_slow_election_is_no_stalled_one(rounds, patience, version, is_stuck):
+    adapter = declaring(recovery=Recovery(periodic="tick", **rounds))
+    run = simulation(adapter.model(patience=patience), version)
+    phase = FailoverPhase(run.system, run.state, Ending((0, 1), loses_messages=False))
+    assert bool(phase.run()) == is_stuck
+
+
+@pytest.mark.release
+def test_a_failover_may_take_thousands_of_ticks(full_work):
+    run = simulation(declaring(recovery=Recovery(periodic="tick")).model(patience=4_000))
+    phase = FailoverPhase(run.system, run.state, Ending((0, 1, 2), loses_messages=False))
+    assert phase.run() is None
+    assert phase.has_tested_failover
+
+
 def test_a_configured_primary_is_stopped_only_if_another_node_has_led():
     run = simulation(declaring(recovery=Recovery(periodic="tick", write="put")).model(patience=1))
     assert {len(ending.core) for ending in endings(run.system, run.state)} == {3}

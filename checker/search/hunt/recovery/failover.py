@@ -19,6 +19,7 @@ SETTLING_ROUNDS = 3
 
 class _PhaseWithoutLeader(Phase):
     title = "recovery from a crash of the leader"
+    is_failover = True
 
     def describe_stopped(self) -> str:
         return f"the cluster had recovered, but its leader crashed and {super().describe_stopped()}"

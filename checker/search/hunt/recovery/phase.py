@@ -9,7 +9,7 @@ import attrs
 from splitbrain.search.hunt.recovery.background import BackgroundWork
 from splitbrain.search.hunt.recovery.endings import Ending, surviving_messages
 from splitbrain.search.hunt.recovery.membership import Membership
-from splitbrain.search.hunt.recovery.progress import GOAL, STAGES, Progress
+from splitbrain.search.hunt.recovery.progress import GOAL, LEADER, STAGES, Progress
 from splitbrain.search.hunt.recovery.rounds import Rounds
 from splitbrain.search.hunt.walk import Walk, WalkEndedError
 from splitbrain.search.runs import Run
@@ -21,7 +21,7 @@ from splitbrain.semantics.state import Action, ClusterState
 from splitbrain.semantics.system import System
 from splitbrain.semantics.world import World
 from splitbrain.spec.panics import Panicked, panic_group
-from splitbrain.spec.recovery import DEFAULT_ROUNDS, stall_group
+from splitbrain.spec.recovery import DEFAULT_ROUNDS, election_rounds, stall_group
 from splitbrain.traces.scope import amount, listed
 from splitbrain.traces.trace import SURVIVE
 
@@ -33,6 +33,8 @@ MIN_ROUNDS = 15
 SYMPTOM_ROUNDS = 20
 #: The fewest rounds for which each other timing is tried before a stall is reported.
 MIN_TIMING_ROUNDS = 20
+#: The first version of the phase that waits for a slow election.
+SLOW_ELECTION_VERSION = 4
 
 
 class Stall(NamedTuple):
@@ -62,6 +64,8 @@ class Phase:
     progress_class = Progress
     #: The name of the phase in the text of a panic.
     title = "recovery"
+    #: Whether it begins with the crash of an established leader.
+    is_failover = False
     #: The average number of steps for each node and round at which a storm of messages ends the phase.
     max_steps_per_node_round = 10
 
@@ -125,7 +129,11 @@ class Phase:
         if len(self._stages) < min(MIN_ROUNDS, self._recovery.rounds):
             return None
         stall = self._stall()
-        if not is_brief and self.ends_with_other_timings():
+        if is_brief:
+            return stall
+        # The other timings add to the stages.
+        may_be_slow = self._may_be_slow_election()
+        if self.ends_with_other_timings() or (may_be_slow and self._ends_with_more_rounds()):
             return None
         return stall
 
@@ -156,6 +164,32 @@ class Phase:
     def describe_losses(self) -> str:
         """The clause of a stall's text about lost messages."""
         return f"{amount(self._lost_messages, 'messages')} in flight got lost"
+
+    def _may_be_slow_election(self) -> bool:
+        """Whether the core has spent its later rounds, or some of them, without a leader."""
+        if self.system.subject.harness.recovery < SLOW_ELECTION_VERSION:
+            return False
+        # A storm of messages has ended the phase early, and would only go on.
+        if len(self._stages) < self._recovery.rounds:
+            return False
+        return self.is_failover or LEADER in self._stages[len(self._stages) // 2 :]
+
+    def _ends_with_more_rounds(self) -> bool:
+        """Continue with ordinary rounds, because a timeout may last many ticks."""
+        further_rounds = election_rounds(self._recovery) - self._recovery.rounds
+        self.walk.max_steps += (
+            self.max_steps_per_node_round * len(self.ending.core) * further_rounds
+        )
+        try:
+            for _ in range(further_rounds):
+                self._begin_round()
+                self._rounds.run_round()
+                if self._ends_after_round():
+                    return True
+        except WalkEndedError:
+            # Neither a panic nor a storm of messages is a recovery.
+            return False
+        return False
 
     def _ends_if_fastest(self, fastest: list[int]) -> bool:
         """Run rounds in which only these nodes start elections."""

@@ -188,7 +188,8 @@ class Examination:
                 length = len(walk.trail)
                 stage = QuickRecovery(walk, case.roles, case.ending).missing_stage(is_brief=True)
                 suspicions.append(Suspicion(self._suspicion.name, stage, length))
-        suspicions += Screening(walk, self._properties).suspicions
+        subject = case.roles.system.subject
+        suspicions += Screening(walk, self._properties, subject=subject).suspicions
         self.cost += len(walk.trail) + SAMPLE_COST * (len(walk.samples) + 1)
         if walk.failure:
             self.cost += self._max_cost if walk.failure.is_hang else RESTART_COST

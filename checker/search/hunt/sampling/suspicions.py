@@ -4,7 +4,7 @@ Each sample is a true state, but history variables and step properties miss the 
 samples. A suspicion can therefore be false, and a violation can go unnoticed.
 """
 
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from typing import Any, NamedTuple
 
 from splitbrain.search.failure import NO_FAILURE
@@ -17,6 +17,7 @@ from splitbrain.spec.clients import Linearizability, anomaly, quick_verdict
 from splitbrain.spec.panics import panic_group
 from splitbrain.spec.properties import Fold, Property
 from splitbrain.spec.refinement import Refinement
+from splitbrain.spec.subject import Subject
 
 #: The most partial orders that the test of one sampled history visits.
 MAX_ORDERS = 1_000
@@ -49,8 +50,10 @@ class Screening:
         properties: Iterable[Property],
         length: int = NO_LIMIT,
         history_length: int = NO_LIMIT,
+        subject: Subject | None = None,
     ) -> None:
         """The lengths are those of the trail and the history before the recovery phase."""
+        self._subject = subject
         self._walk_length = length
         self._history_length = history_length
         self.suspicions: list[Suspicion] = []
@@ -85,7 +88,10 @@ class Screening:
             return
         views = samples[-1].views
         for prop in wanted:
-            if prop.about is None or _value(prop.about, self._bounded_histories, views) is True:
+            if (
+                prop.about is None
+                or self._value(prop.about, self._bounded_histories, views) is True
+            ):
                 yield prop.name
 
     def _check_samples(self, samples: list[Sample]) -> None:
@@ -107,7 +113,7 @@ class Screening:
             views = sample.views
             for prop in self._open:
                 if prop.kind == "invariant" and (rebooted or _reads_any(prop, changed_fields)):
-                    self._record(prop, _value(prop, self._histories, views))
+                    self._record(prop, self._value(prop, self._histories, views))
 
     def _check_step(self, old_views: Sequence[Any], views: Sequence[Any]) -> set[str]:
         """Evaluate the step properties, and update the histories. Returns what has changed."""
@@ -125,11 +131,11 @@ class Screening:
         for prop in self._open:
             if prop.kind == "step" and old_views and _reads_any(prop, fields):
                 ends = zip(*changes, strict=True) if prop.over == "process" else (old_views, views)
-                self._record(prop, _value(prop, self._histories, *ends))
+                self._record(prop, self._value(prop, self._histories, *ends))
         for fold, before in self._histories.items():
             seen = before
             for old, new in changes:
-                seen = _result_of(fold.update, seen, old, new)
+                seen = _result_of(self._function_of(fold), seen, old, new)
             self._histories[fold] = seen
             if seen != before:
                 fields.add(fold.name)
@@ -162,10 +168,19 @@ class Screening:
             self._suspect(prop.name, without_numbers(str(value)), self._length)
             self._open = [other for other in self._open if other is not prop]
 
+    def _value(
+        self, prop: Property, histories: Mapping[Fold, Any], *clusters: Sequence[Any]
+    ) -> Any:
+        values = [histories.get(fold, fold.initial) for fold in prop.folds]
+        views = map(tuple, clusters[: prop.views])
+        return _result_of(self._function_of(prop), *views, *values)
 
-def _value(prop: Property, histories: Mapping[Fold, Any], *clusters: Sequence[Any]) -> Any:
-    values = [histories.get(fold, fold.initial) for fold in prop.folds]
-    return _result_of(prop.function, *clusters[: prop.views], *values)
+    def _function_of(self, declaration: Property | Fold) -> Callable[..., Any]:
+        is_property = isinstance(declaration, Property)
+        function = declaration.function if isinstance(declaration, Property) else declaration.update
+        if self._subject is None or declaration.is_shipped:
+            return function
+        return self._subject.form_aware(function, declaration.name, returns_verdict=is_property)
 
 
 def _folds_of(prop: Property) -> tuple[Any, ...]:

@@ -1,21 +1,16 @@
-"""Recognises a property that is written for the conversion of releases up to 0.7.0.
+"""Recognises an adapter that compares a declared enum with text, as releases up to 0.7.0 allowed.
 
-Those gave a declared mapping as a set of pairs, and left the text in a declared enum. No value can
-iterate over both pairs and keys, so the source of the adapter decides which one a field gets.
+Neither the comparison of a member with text nor that of text with a member raises, so only the source
+shows which one a property expects.
 """
 
 import ast
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator
 from enum import Enum
 from types import ModuleType
 from typing import NamedTuple
 
-from splitbrain.implementation.shapes import Shape
 from splitbrain.loading.source import module_tree
-
-_SET_METHODS = {name for name in dir(frozenset) if not hasattr(dict, name)}
-#: These functions iterate over their argument.
-_ITERATING = ("frozenset", "list", "max", "min", "set", "sorted", "tuple")
 
 
 class Reading(NamedTuple):
@@ -24,34 +19,6 @@ class Reading(NamedTuple):
     needs_earlier_form: bool = False
     #: It begins with a location. It is "" if the source leaves no doubt.
     warning: str = ""
-
-
-def reading_of(modules: Iterable[ModuleType], view: type, field: str, shape: Shape) -> Reading:
-    """Decide whether a field can follow its annotation."""
-    if shape.kind not in (Mapping, Enum):
-        return Reading()
-    source = _Source(modules, field)
-    path = f"{view.__name__}.{field}"
-    if shape.kind is Enum:
-        return _reading_of_enum(source, path, shape.cls)
-    doubts = []
-    for location, use, parent, function in source.uses():
-        is_unpacked = _is_iterated_as_pairs(use, function)
-        # A key that is a tuple can be unpacked too.
-        if _is_used_as_set(use, parent) or (is_unpacked and shape.item(0).kind is not tuple):
-            warning = (
-                f"{location}: this reads {path} as a set of pairs, so every property gets it in that"
-                " form: write .items() here, or annotate it as a frozenset"
-            )
-            return Reading(needs_earlier_form=True, warning=warning)
-        if is_unpacked or (isinstance(parent, ast.Call) and ast.unparse(parent.func) in _ITERATING):
-            doubts.append(location)
-    if not doubts:
-        return Reading()
-    return Reading(
-        warning=f"{doubts[0]}: this gets the keys of {path}, but got its pairs up to release 0.7.0:"
-        " write .keys() or .items()"
-    )
 
 
 class _Source:
@@ -87,8 +54,6 @@ class _Source:
                 return name == self._field and not ast.unparse(owner).startswith("self")
             case ast.Name(name, ast.Load()):
                 return (function, name) in self._aliases
-            case ast.BinOp(left, ast.BitOr()):
-                return self._is_field(left, function)
         return False
 
     def _assignments(self) -> Iterator[tuple[ast.AST, str]]:
@@ -105,7 +70,10 @@ class _Source:
                             yield helpers[name], parameter.arg
 
 
-def _reading_of_enum(source: _Source, path: str, enum: type[Enum]) -> Reading:
+def reading_of(modules: Iterable[ModuleType], view: type, field: str, enum: type[Enum]) -> Reading:
+    """Decide whether a field can follow its annotation."""
+    source = _Source(modules, field)
+    path = f"{view.__name__}.{field}"
     comparisons = [
         location
         for location, _, parent, _ in source.uses()
@@ -130,33 +98,3 @@ def _reading_of_enum(source: _Source, path: str, enum: type[Enum]) -> Reading:
 def _has_text(tree: ast.AST) -> bool:
     constants = [node.value for node in ast.walk(tree) if isinstance(node, ast.Constant)]
     return any(isinstance(value, str) for value in constants)
-
-
-def _is_used_as_set(use: ast.expr, parent: ast.AST) -> bool:
-    match parent:
-        case ast.BinOp(left, ast.BitAnd() | ast.BitXor() | ast.Sub()):
-            return left is use
-        case ast.Compare(_, [ast.Lt() | ast.LtE() | ast.Gt() | ast.GtE()]):
-            return True
-        case ast.Compare(_, _, [ast.Set() | ast.Call(ast.Name("set" | "frozenset"))]):
-            return True
-        case ast.Attribute(_, name):
-            return name in _SET_METHODS
-    return False
-
-
-def _is_iterated_as_pairs(use: ast.expr, function: ast.AST) -> bool:
-    nodes = list(ast.walk(function))
-    subscripts = {ast.unparse(each) for each in nodes if isinstance(each, ast.Subscript)}
-    for loop in nodes:
-        if isinstance(loop, ast.For | ast.comprehension) and _without_copy(loop.iter) is use:
-            is_unpacked = isinstance(loop.target, ast.Tuple) and len(loop.target.elts) == 2
-            return is_unpacked or f"{ast.unparse(loop.target)}[1]" in subscripts
-    return False
-
-
-def _without_copy(node: ast.expr) -> ast.expr:
-    match node:
-        case ast.Call(ast.Name(name), [argument]) if name in _ITERATING:
-            return argument
-    return node

@@ -1,0 +1,73 @@
+"""Traces and accepted findings have the fields of a view in the form of their release."""
+
+import re
+import sys
+
+import pytest
+
+from tests.compatibility.frozen import archived
+
+FILES = {release: archived(release, "view-forms.tar.xz") for release in ("b48d6fca", "8e0d6be5")}
+ADAPTERS = [
+    (release, name.removesuffix(".trace"))
+    for release, files in FILES.items()
+    for name in files
+    if re.fullmatch(r"\w+\.trace", name)
+]
+each_adapter = pytest.mark.parametrize(("release", "adapter"), ADAPTERS)
+HUNT = ("--search", "hunt", "--ci", "--workers", 1, "--walks", 5, "--findings")
+
+
+@pytest.fixture
+def model(release, adapter, tmp_path, monkeypatch):
+    """The name of the adapter, in a working directory with the release's files."""
+    for name, text in FILES[release].items():
+        (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
+        (tmp_path / name).write_text(text, encoding="utf-8")
+    monkeypatch.chdir(tmp_path)
+    yield re.search(r'^model = "(.*)"', FILES[release][f"{adapter}.trace"], re.MULTILINE)[1]
+    for module in ("forms", "unpacking"):
+        sys.modules.pop(module, None)
+
+
+def edit(path, old, new):
+    text = path.read_text(encoding="utf-8")
+    assert old in text
+    path.write_text(text.replace(old, new), encoding="utf-8")
+
+
+@pytest.mark.release(ci=8)
+@each_adapter
+def test_a_trace_replays(adapter, model, command):
+    assert command("replay", f"{adapter}.json", "--model", model) == 0, command.out
+    assert command("replay", f"{adapter}.trace", "--model", model) == 0, command.out
+
+
+@pytest.mark.release(ci=8)
+@each_adapter
+def test_an_accepted_finding_stays_accepted(adapter, model, command):
+    assert command("check", model, *HUNT, adapter) == 0, command.out
+
+
+@pytest.mark.parametrize("release", ["b48d6fca"])
+@pytest.mark.parametrize(
+    ("adapter", "old", "new"),
+    [
+        ("ListInSet", '["b", "a"]', '["b"]'),
+        ("ListInSet", '["b", "a"]', '["b", "a", "c"]'),
+        ("NumberKeys", '{"7": "x"}', '{"7": "y"}'),
+        ("Members", '["owner"]', '["idle"]'),
+        ("Record", '("b",)', '("c",)'),
+    ],
+)
+def test_other_data_is_no_other_form(adapter, old, new, model, tmp_path, command):
+    edit(tmp_path / "forms.py", old, new)
+    assert command("replay", f"{adapter}.json", "--model", model) == 30
+    assert command("check", model, *HUNT, adapter) == 12
+
+
+@pytest.mark.parametrize(("release", "adapter"), [("b48d6fca", "InHistory")])
+def test_another_violation_in_the_earlier_form_is_not_the_stored_one(model, tmp_path, command):
+    edit(tmp_path / "forms.py", '"two writes"', '"something else"')
+    assert command("replay", "InHistory.trace", "--model", model) == 30
+    assert command("replay", "InHistory.json", "--model", model) == 30
