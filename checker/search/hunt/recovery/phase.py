@@ -182,6 +182,7 @@ class Phase:
         )
         try:
             for _ in range(further_rounds):
+                self._discard_dead_letters()
                 self._begin_round()
                 self._rounds.run_round()
                 if self._ends_after_round():
@@ -190,6 +191,13 @@ class Phase:
             # Neither a panic nor a storm of messages is a recovery.
             return False
         return False
+
+    def _discard_dead_letters(self) -> None:
+        """The messages to the stopped nodes would make each round slower than the one before."""
+        walk = self.walk
+        walk.in_flight = walk.messages_within(self.ending.core)
+        flight = tuple(each for each in walk.state.flight if each.dst not in walk.state.world.down)
+        walk.state = attrs.evolve(walk.state, flight=flight)
 
     def _ends_if_fastest(self, fastest: list[int]) -> bool:
         """Run rounds in which only these nodes start elections."""
