@@ -154,8 +154,11 @@ class _Coordinator:
     def _new_system(self, **settings: Any) -> System:
         plan = self._plan
         if settings:
-            return attrs.evolve(plan, protocol=plan.subject.with_parameters(settings)).system()
-        return plan.for_single_runs().system()
+            system = attrs.evolve(plan, protocol=plan.subject.with_parameters(settings)).system()
+        else:
+            system = plan.for_single_runs().system()
+        system.watchdog = self._task.watchdog
+        return system
 
     def _shortening_seconds(self) -> float:
         limit = self._request.limits.seconds

@@ -25,6 +25,7 @@ from splitbrain.semantics.reductions import Observes, Reductions, observed_by
 from splitbrain.semantics.state import Action, ClusterState, Move
 from splitbrain.semantics.steps import Steps
 from splitbrain.semantics.successors import Successors
+from splitbrain.semantics.watchdog import Watchdog
 from splitbrain.semantics.world import HARMS, Change, Pair, World
 from splitbrain.spec.components import parted
 from splitbrain.spec.properties import Fold, Property, Situation, bounds_of, folds_of
@@ -82,6 +83,8 @@ class System:
         self.situation_of = cache(lambda world: Situation(*world.situation))
         self._changes = cache(lambda world: tuple(map(_action_of, self.changes(world))))
         self.network = Network(environment.network, self._key)
+        #: That of a hunt, for work that may outlast its time limit.
+        self.watchdog: Watchdog | None = None
         self.merged_views = MergedViews()
         self.histories = Histories(self.model_cache, folds, self.merged_views, self.subject)
         self._steps = Steps(

@@ -101,6 +101,12 @@ class Watchdog:
         reason = self.stop_reason()
         return self.interrupted or (reason is not None and reason.kind != "time")
 
+    def raise_if_aborted(self) -> None:
+        """Call this often in such work. It is then not taken for a hang once the time is over."""
+        if self.is_aborted():
+            assert self._reason
+            raise Stopped(StopReason("interrupted") if self.interrupted else self._reason)
+
     def seconds_left(self) -> float:
         """The time until the limit, which is infinite if there is none."""
         if self._seconds is None:

@@ -15,6 +15,7 @@ from splitbrain.search.hunt.recovery.endings import Ending, endings
 from splitbrain.search.hunt.recovery.failover import FailoverPhase
 from splitbrain.search.hunt.recovery.stalls import first_stall
 from splitbrain.search.hunt.trial import Finding
+from splitbrain.semantics.watchdog import Stopped, Watchdog
 from splitbrain.spec.harness import NEWEST_RECOVERY, Harness
 from splitbrain.spec.subject import subject_of
 
@@ -88,6 +89,15 @@ def test_a_slow_election_is_no_stalled_one(rounds, patience, version, is_stuck):
     run = simulation(adapter.model(patience=patience), version)
     phase = FailoverPhase(run.system, run.state, Ending((0, 1), loses_messages=False))
     assert bool(phase.run()) == is_stuck
+
+
+@pytest.mark.ci
+def test_the_wait_for_a_slow_election_can_be_interrupted():
+    run = simulation(declaring(recovery=Recovery(periodic="tick")).model(patience=10_000))
+    run.system.watchdog = Watchdog()
+    run.system.watchdog.interrupted = True
+    with pytest.raises(Stopped):
+        FailoverPhase(run.system, run.state, Ending((0, 1), loses_messages=False)).run()
 
 
 @pytest.mark.release

@@ -182,6 +182,9 @@ class Phase:
         )
         try:
             for _ in range(further_rounds):
+                # A phase that ended at the time limit would be neither a stall nor a recovery.
+                if self.system.watchdog:
+                    self.system.watchdog.raise_if_aborted()
                 self._discard_dead_letters()
                 self._begin_round()
                 self._rounds.run_round()
