@@ -167,7 +167,7 @@ def judge(prepared: Prepared, searcher: Searcher, policy: Policy) -> Judgement:
     )
     verdict = min((str(table.verdict) for table in tables), key=list(EXIT).index)
     answers = dict.fromkeys(table.answer for table in tables if table.answer)
-    caution, tables = in_safe_order(_once(tables), policy.require)
+    caution, tables = in_safe_order(_once(tables), policy.require, prepared.accepted)
     judgement = evolve(
         judgement, verdict=verdict, answer="; ".join(answers), tables=tables, caution=caution
     )

@@ -105,7 +105,7 @@ def without_accepted_denials(settings: Settings, row: Prepared) -> Prepared:
         spec = evolve(check.spec, diagnostics=tuple(map(accepted, check.spec.diagnostics)))
         health = evolve(spec.health, notices=tuple(map(accepted, spec.health.notices)))
         checks.append(evolve(check, spec=evolve(spec, health=health)))
-    return evolve(row, checks=tuple(checks))
+    return evolve(row, checks=tuple(checks), accepted=frozenset(rules))
 
 
 def _without_notes(cluster: Cluster, removed: Collection[str]) -> Cluster:

@@ -93,8 +93,8 @@ class Judgement:
         required: It is declared, and has no verdict.
         known_messages: An explanation of each known error message in a text that could not be read.
         accepted_errors: In place of `accepted`, if cells remain undetermined for other causes.
-        caution: That a split brain exists or a restart is unsafe. Every report says it before any
-            advice.
+        caution: The harm that a restart or a replacement can do, and the sequence of its remedies.
+            Every report says it before any advice.
     """
 
     system: str

@@ -106,6 +106,22 @@ class Procedure:
     trial: Trial | None = None
     #: False if the change can be made without restarting or replacing any server.
     restarts: bool = True
+    #: It can replace a server's container or pod, as a change of its image or its command does.
+    replaces: bool = field()
+    #: It puts the data where a new container or pod finds it.
+    moves_data: bool = field()
+    #: Until it is applied, a node that restarts becomes a cluster of its own.
+    prevents_split: bool = False
+    #: The rules whose findings must be resolved first, for a reason that no failure table shows.
+    needs: tuple[str, ...] = field(default=(), converter=tuple)
+
+    @replaces.default
+    def _replaces(self) -> bool:
+        return self.restarts or self.effect is Effect.RESTART
+
+    @moves_data.default
+    def _moves_data(self) -> bool:
+        return self.risk is Risk.STORAGE
 
     @property
     def is_risky(self) -> bool:
@@ -123,9 +139,16 @@ class Procedure:
     def postponed(self, rules: Sequence[str]) -> "Procedure":
         """Return it as advice to wait for other remedies. Its summary becomes a later step."""
         names = " and ".join(rules)
-        summary = f"not yet. This change can restart a node, so resolve {names} first."
+        reason = "can restart a node" if self.restarts else "depends on others"
+        summary = f"not yet. This change {reason}, so resolve {names} first."
         steps: list[Any] = [f"Resolve {names}.", f"Only then: {self.summary}", *self.steps]
         return evolve(self, summary=summary, steps=steps)
+
+    def withheld(self, rules: Sequence[str]) -> "Procedure":
+        """Return it with only its warning, because no order of these remedies is safe."""
+        names = " and ".join(rules)
+        summary = f"not on its own. There is no safe order for {names}, so plan them as one change."
+        return evolve(self, summary=summary, steps=())
 
     def has_rule(self, rule: str) -> bool:
         """Whether one of its patterns matches a rule id."""

@@ -6,5 +6,7 @@
   `table.py` and `real_size.py`.
 - `cells.py` gives a cluster its verdict, which also rests on `unspecified.py`, `single_search.py`
   and `configuration/rules/assumptions.py`.
-- `fixes.py` verifies the fixes, and `advice_order.py` orders them.
+- `fixes.py` verifies the fixes.
+- `advice_order.py` derives one sequence of the `changes.py` from their `hazards.py`, and `caution.py`
+  words it.
 """

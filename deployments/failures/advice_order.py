@@ -1,204 +1,169 @@
-"""Orders the advice for a cluster, so that none restarts a node while a restart does harm.
+"""Derives one sequence of the changes for a cluster from what each resolves and what it endangers.
 
-A hazard is a finding that shows a split brain, or that makes a restart unsafe. A procedure that
-restarts a node waits for the remedies of all hazards of an earlier `Stage`, in any of the tables.
+An edge of the graph leads from a change to one that needs it. A change that risks a danger needs
+every change that resolves it. The edges of grave dangers always apply, so a cycle among them means
+that no order is safe. Every other edge applies unless it would close a cycle.
 """
 
-from collections.abc import Collection, Sequence
-from enum import IntEnum, auto
+from collections.abc import Collection, Iterator, Sequence
+from itertools import pairwise, permutations, product
 
 from attrs import evolve, frozen
 
-from splitbrain.configuration.health import MEMBER_DOWN
-from splitbrain.configuration.observations import Cause
-from splitbrain.configuration.procedures import Procedure, Risk
-from splitbrain.configuration.rules.assumptions import (
-    FORGETS,
-    NO_COPY,
-    NO_COPY_BACK,
-    NO_REJOIN,
-    UNCHECKED,
-    denial_of,
-)
-from splitbrain.configuration.scenarios import ROLLING_RESTART
-from splitbrain.configuration.symptoms import DISAGREEMENT, SEVERAL_LEADERS
-from splitbrain.failures.cells import Cell
+from splitbrain.configuration.procedures import Procedure
+from splitbrain.failures.caution import caution
+from splitbrain.failures.changes import Advice, Change
+from splitbrain.failures.hazards import Danger
 from splitbrain.failures.table import FailureTable, Finding
 
-_SPLIT = "a split brain exists"
-_POSSIBLY_SPLIT = "a split brain may exist"
-_UNSAFE = "a restart is unsafe"
-_POSSIBLY_UNSAFE = "a restart may be unsafe"
-#: With NO_COPY, the restart of a leader promotes a replica that lacks its data.
-_UNSAFE_DENIALS = (FORGETS, NO_REJOIN, NO_COPY_BACK, NO_COPY)
-
-
-class Stage(IntEnum):
-    """The order of remedies."""
-
-    #: It makes restarts safer, and needs none itself.
-    ONLINE = auto()
-    #: A restart would let an election choose which side loses its writes.
-    SPLIT_BRAIN = auto()
-    #: The restarts of all later remedies need the data.
-    STORAGE = auto()
-    OTHER_HAZARD = auto()
-    NO_HAZARD = auto()
+Edge = tuple[Change, Change]
 
 
 @frozen
-class _Hazard:
-    rule: str
-    danger: str
-    stage: Stage
+class _Step:
+    """One change of the sequence, or several for which no order is safe."""
+
+    changes: tuple[Change, ...]
+    #: The changes of the steps that must precede it, in order.
+    needs: tuple[Change, ...]
 
 
 def in_safe_order(
-    tables: Sequence[FailureTable], required: Collection[str] = ()
+    tables: Sequence[FailureTable], required: Collection[str] = (), accepted: Collection[str] = ()
 ) -> tuple[str, tuple[FailureTable, ...]]:
     """Return what to say before any advice, or "", and the tables with their advice in order.
 
-    required: the columns of `--require`.
+    Args:
+        required: The columns of `--require`.
+        accepted: The rules whose warnings the user has accepted. Nothing waits for those.
     """
-    found = (_hazard(f, table, required) for table in tables for f in table.findings)
-    hazards: dict[str, _Hazard] = {}
-    for hazard in sorted(filter(None, found), key=lambda hazard: hazard.stage):
-        hazards.setdefault(hazard.rule, hazard)
-    storage = (f.diagnostic.rule for table in tables for f in table.findings if _moves_data(f))
-    unsaved = [rule for rule in dict.fromkeys(storage) if rule not in hazards]
-    order = _Order([*hazards.values()], unsaved)
-    return order.caution(), tuple(map(order.table, tables))
-
-
-def _hazard(finding: Finding, table: FailureTable, required: Collection[str]) -> _Hazard | None:
-    rule = finding.diagnostic.rule
-    if finding.diagnostic.severity not in ("error", "warning"):
-        return None
-    if rule == Cause.SPLIT_BRAIN:
-        return _Hazard(rule, _SPLIT, Stage.SPLIT_BRAIN)
-    procedures = finding.procedures
-    if table.fix and _is_fixed(finding):
-        # A fix may combine this remedy with others that need a restart.
-        own = tuple(procedure for procedure in table.fix.procedures if procedure.has_rule(rule))
-        procedures = own or table.fix.procedures
-    cells = [cell for cell in finding.cells if cell.severity != "known limit"]
-    if not procedures:
-        # `--require` also makes errors of the known limits, for whose remedy one would wait in vain.
-        cells = [cell for cell in cells if cell.question not in required]
-    starts_apart = any((c.scenario, c.question) == ("startup", "split-brain") for c in cells)
-    if starts_apart or rule in (SEVERAL_LEADERS, DISAGREEMENT):
-        return _Hazard(rule, _POSSIBLY_SPLIT, Stage.SPLIT_BRAIN)
-    is_harmful = any(_is_harm_of_restart(cell, table) for cell in cells)
-    if not (is_harmful or denial_of(finding.diagnostic) in _UNSAFE_DENIALS):
-        return None
-    if rule == UNCHECKED:
-        return _Hazard(rule, _POSSIBLY_UNSAFE, Stage.ONLINE)
-    is_online = procedures and not any(procedure.restarts for procedure in procedures)
-    # Restoring a member stops none that runs.
-    if is_online or rule == MEMBER_DOWN:
-        return _Hazard(rule, _UNSAFE, Stage.ONLINE)
-    if any(procedure.risk is Risk.STORAGE for procedure in procedures):
-        return _Hazard(rule, _UNSAFE, Stage.STORAGE)
-    return _Hazard(rule, _UNSAFE, Stage.OTHER_HAZARD)
-
-
-def _is_harm_of_restart(cell: Cell, table: FailureTable) -> bool:
-    if cell.scenario not in ("restart", ROLLING_RESTART):
-        return False
-    # A restart takes no availability from a cluster that never forms.
-    never_forms = any(
-        c.severity for c in table.cells if (c.scenario, c.question) == ("startup", "availability")
+    advice = Advice(required, accepted)
+    for table in tables:
+        advice.add(table)
+    if not any(change.hazards for change in advice.changes.values()):
+        return "", tuple(tables)
+    steps = _sequence(advice)
+    first = _leading(steps)
+    is_constrained = any(step.needs or len(step.changes) > 1 for step in steps)
+    text = caution(first, is_constrained=is_constrained)
+    names = [change.name for changes in first for change in changes]
+    ordered = (
+        _in_order(_with_waits(table, parts, advice, steps), names)
+        for table, parts in zip(tables, advice.fixes, strict=True)
     )
-    return not (cell.question == "availability" and never_forms)
+    return text, tuple(ordered)
 
 
-def _is_fixed(finding: Finding) -> bool:
-    """Whether the table's verified fix, if it has one, is this finding's remedy."""
-    return bool(finding.cells) and finding.diagnostic.severity == "error"
+def _sequence(advice: Advice) -> list[_Step]:
+    # Most clusters have no hazard, and the import is slow.
+    import networkx as nx
+
+    changes = [*advice.changes.values()]
+    graph: nx.DiGraph[Change] = nx.DiGraph()
+    graph.add_nodes_from(changes)
+    for danger in Danger:
+        if danger.is_grave:
+            graph.add_edges_from(_avoiding(danger, advice))
+    for earlier, later in _preferences(advice):
+        if not nx.has_path(graph, later, earlier):
+            graph.add_edge(earlier, later)
+    groups = nx.condensation(graph)
+    members = {
+        group: tuple(change for change in changes if change in found)
+        for group, found in groups.nodes(data="members")
+    }
+
+    def urgency(group: int) -> tuple[int, int]:
+        dangers = (danger for change in members[group] for danger in change.resolves)
+        return min(dangers, default=max(Danger) + 1), changes.index(members[group][0])
+
+    order = [*nx.lexicographical_topological_sort(groups, key=urgency)]
+    steps = []
+    for group in order:
+        ancestors = sorted(nx.ancestors(groups, group), key=order.index)
+        needs = tuple(change for ancestor in ancestors for change in members[ancestor])
+        steps.append(_Step(members[group], needs))
+    return steps
 
 
-def _moves_data(finding: Finding) -> bool:
-    """Whether it is a warning about storage that the user has not accepted."""
-    is_open = finding.diagnostic.severity == "warning" and finding.diagnostic.denies != ()
-    return is_open and any(procedure.risk is Risk.STORAGE for procedure in finding.procedures)
+def _avoiding(danger: Danger, advice: Advice) -> Iterator[Edge]:
+    """Yield the edges by which no change does this harm."""
+    parts = [part for fix in advice.fixes for part in fix]
+    for remedy, change in permutations(advice.changes.values(), 2):
+        if danger not in remedy.resolves or danger not in change.risks:
+            continue
+        is_remedy_too = danger in change.resolves
+        if danger is Danger.OUTAGE and change.changes_members:
+            is_remedy_too = True
+        # Of two moves to a volume, for example, one has to be the first.
+        are_alike = is_remedy_too and danger in remedy.risks
+        are_one = any(remedy in part and change in part for part in parts)
+        if not (are_alike or are_one):
+            yield remedy, change
 
 
-@frozen
-class _Order:
-    """unsaved: the rules about data that survives a restart, but not the replacement of the nodes."""
+def _preferences(advice: Advice) -> Iterator[Edge]:
+    """Yield the edges that may give way, the most important first."""
+    for needed, change in permutations(advice.changes.values(), 2):
+        if any(needed.name in procedure.needs for procedure in change.procedures):
+            yield needed, change
+    for parts in advice.fixes:
+        # The dangers decide what follows a move of the data; the runbook orders all other parts.
+        for earlier, later in pairwise(parts):
+            if not any(Danger.LOST_DISK in change.resolves for change in earlier):
+                yield from product(earlier, later)
+    for danger in Danger:
+        if not danger.is_grave:
+            yield from _avoiding(danger, advice)
 
-    hazards: Sequence[_Hazard]
-    unsaved: Sequence[str]
 
-    def caution(self) -> str:
-        if not self.hazards:
-            return ""
-        dangers = {hazard.danger for hazard in self.hazards}
-        if _SPLIT in dangers:
-            dangers.discard(_POSSIBLY_SPLIT)
-        if _UNSAFE in dangers:
-            dangers.discard(_POSSIBLY_UNSAFE)
-        state = ", and ".join(
-            text for text in (_SPLIT, _POSSIBLY_SPLIT, _UNSAFE, _POSSIBLY_UNSAFE) if text in dangers
-        )
-        stages = ([h.rule for h in self.hazards if h.stage is stage] for stage in Stage)
-        remedies = ", then ".join(" and ".join(rules) for rules in stages if rules)
-        text = f"{state}. First resolve {remedies}. Until then, restart no node for another reason."
-        if self.hazards[0].stage is Stage.STORAGE:
-            return text
-        return f"{text} {self._loss_by_replacement()}".strip()
+def _leading(steps: Sequence[_Step]) -> list[tuple[Change, ...]]:
+    """Return the steps that resolve a hazard, and those that they need. All others can follow."""
+    remedies = [step for step in steps if any(change.hazards for change in step.changes)]
+    leading = {change for step in remedies for change in (*step.changes, *step.needs)}
+    return [step.changes for step in steps if step.changes[0] in leading]
 
-    def _loss_by_replacement(self) -> str:
-        """The warning for a remedy that precedes that of the storage; "" if the data is safe."""
-        rules = [hazard.rule for hazard in self.hazards if hazard.stage is Stage.STORAGE]
-        rules += self.unsaved
-        if not rules:
-            return ""
-        return (
-            f"A container or pod that is replaced loses its data ({', '.join(rules)}). If a change"
-            " replaces one, move its data to a volume in the same step."
-        )
 
-    def table(self, table: FailureTable) -> FailureTable:
-        findings = tuple(
-            evolve(finding, procedures=self._procedures(finding.procedures, [finding]))
-            for finding in sorted(table.findings, key=self._stage)
-        )
-        fix = table.fix
-        if fix:
-            fixed = [*filter(_is_fixed, table.findings)]
-            fix = evolve(fix, procedures=self._procedures(fix.procedures, fixed))
-        return evolve(table, findings=findings, fix=fix)
+def _with_waits(
+    table: FailureTable, parts: Sequence[Sequence[Change]], advice: Advice, steps: Sequence[_Step]
+) -> FailureTable:
+    """Make each procedure of a table say what it waits for."""
+    findings = []
+    for finding in table.findings:
+        change = advice.changes.get(finding.diagnostic.rule)
+        if change and advice.is_open(finding):
+            procedures = (_waiting(p, [change], [change], steps) for p in finding.procedures)
+            finding = evolve(finding, procedures=tuple(procedures))
+        findings.append(finding)
+    table = evolve(table, findings=tuple(findings))
+    if table.fix is None:
+        return table
+    turns = {change: turn for turn, step in enumerate(steps) for change in step.changes}
+    pairs = sorted(
+        zip(table.fix.procedures, parts, strict=True),
+        key=lambda pair: max(turns[change] for change in pair[1]),
+    )
+    whole = [change for part in parts for change in part]
+    procedures = (_waiting(procedure, part, whole, steps) for procedure, part in pairs)
+    return evolve(table, fix=evolve(table.fix, procedures=tuple(procedures)))
 
-    def _stage(self, finding: Finding) -> Stage:
-        stages = (hazard.stage for hazard in self.hazards if hazard.rule == finding.diagnostic.rule)
-        return next(stages, Stage.NO_HAZARD)
 
-    def _procedures(
-        self, procedures: Sequence[Procedure], resolved: Sequence[Finding]
-    ) -> tuple[Procedure, ...]:
-        """Adapt the procedures of one remedy, which resolves these findings."""
-        stage = min(map(self._stage, resolved), default=Stage.NO_HAZARD)
-        rules = {finding.diagnostic.rule for finding in resolved}
-        adapted = []
-        for procedure in procedures:
-            own = stage
-            # The parts of a combined fix that restart a node do not share the rank of its first part.
-            if stage in (Stage.ONLINE, Stage.STORAGE):
-                own = Stage.STORAGE if procedure.risk is Risk.STORAGE else Stage.OTHER_HAZARD
-            earlier = [h.rule for h in self.hazards if h.stage < own and h.rule not in rules]
-            adapted.append(self._procedure(procedure, earlier))
-        return tuple(adapted)
+def _waiting(
+    procedure: Procedure, own: Sequence[Change], beside: Sequence[Change], steps: Sequence[_Step]
+) -> Procedure:
+    """own: the changes that it belongs to. beside: those that are printed with it, in order."""
+    own_steps = [step for step in steps if any(change in own for change in step.changes)]
+    for step in own_steps:
+        if len(step.changes) > 1:
+            return procedure.withheld([change.name for change in step.changes])
+    needs = (change.name for step in own_steps for change in step.needs if change not in beside)
+    names = [*dict.fromkeys(needs)]
+    return procedure.postponed(names) if names else procedure
 
-    def _procedure(self, procedure: Procedure, earlier: Sequence[str]) -> Procedure:
-        if not procedure.restarts:
-            # A flag in a container's command changes only with the container.
-            if procedure.effect == "restart" and (loss := self._loss_by_replacement()):
-                warning = f"{loss} Also, {procedure.warning}" if procedure.warning else loss
-                return evolve(procedure, warning=warning)
-            return procedure
-        if self.unsaved and procedure.risk is not Risk.STORAGE:
-            caution = f"resolve {' and '.join(self.unsaved)} before you replace a container or pod"
-            warning = f"{caution}; {procedure.warning}" if procedure.warning else f"{caution}."
-            procedure = evolve(procedure, warning=warning)
-        return procedure.postponed(earlier) if earlier else procedure
+
+def _in_order(table: FailureTable, names: Sequence[str]) -> FailureTable:
+    def turn(finding: Finding) -> int:
+        rule = finding.diagnostic.rule
+        return names.index(rule) if rule in names else len(names)
+
+    return evolve(table, findings=tuple(sorted(table.findings, key=turn)))

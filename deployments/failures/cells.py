@@ -28,6 +28,7 @@ class Cell:
         job: Reruns the cell.
         reason: Why it is undetermined or not applicable.
         result, finding: The counterexample of a violated cell, and its explanation.
+        advisory: It is the result of a search that fills no cell of the table.
     """
 
     scenario: str
@@ -38,6 +39,7 @@ class Cell:
     reason: str = ""
     result: PropertyResult | None = field(default=None, eq=False)
     finding: Diagnostic | None = None
+    advisory: bool = False
 
     @property
     def status(self) -> str:

@@ -102,7 +102,7 @@ class Evaluator:
         for part in evolve(self, policy=Policy())._graded(parts, values):
             if part.finding and part.severity != "known limit":
                 finding = evolve(part.finding, severity="warning")
-                yield evolve(part, severity="warning", finding=finding)
+                yield evolve(part, severity="warning", finding=finding, advisory=True)
 
     def _answers(
         self, values: Mapping[str, Any], searches: Sequence[Search], optional: bool = False

@@ -131,6 +131,8 @@ class Prepared:
     checks: tuple[Check, ...] = ()
     problems: tuple[Diagnostic, ...] = ()
     warnings: tuple[Diagnostic, ...] = ()
+    #: The rules whose findings the settings file accepts.
+    accepted: frozenset[str] = frozenset()
 
 
 def prepare(target: Target) -> Prepared:

@@ -11,6 +11,7 @@ from splitbrain.configuration.diagnostics import Diagnostic
 from splitbrain.configuration.rules.assumptions import denial_reason, denied_questions
 from splitbrain.configuration.rules.validation import unmodelled
 from splitbrain.errors import ModelError
+from splitbrain.failures.advice_order import in_safe_order
 from splitbrain.failures.evaluation import explain
 from splitbrain.failures.preparation import Check
 from splitbrain.failures.sweeping import Finding as CaseResult
@@ -31,7 +32,6 @@ def configuration_of(check: Check) -> Configuration:
     spec = check.spec
     target = check.target
     origins = {name: parameter.origin for name, parameter in spec.parameters.items()}
-    findings = (*spec.health.notices, *spec.health.losses, *spec.diagnostics)
     base = (
         spec.context
         if uses_reader(check)
@@ -39,7 +39,7 @@ def configuration_of(check: Check) -> Configuration:
             {},
             {},
             unmodelled=unmodelled(target.cluster, target.system.schema),
-            warnings=tuple(_merged(check, findings)),
+            warnings=tuple(_warnings(check)),
             hosts=spec.hosts,
             place=spec.place,
         )
@@ -65,14 +65,30 @@ def _doubts(check: Check) -> Iterator[str]:
             yield denial_reason(finding)
 
 
-def _merged(check: Check, findings: Sequence[Diagnostic]) -> Iterator[str]:
-    """Yield one warning for the findings that share their advice."""
-    groups: dict[object, list[Diagnostic]] = {}
+def _in_order(check: Check, *further: Diagnostic) -> tuple[str, Sequence[Finding]]:
+    """Return the caution, and the findings of the input and further ones with their advice."""
+    health = check.spec.health
+    diagnostics = (*health.notices, *health.losses, *check.spec.diagnostics, *further)
+    findings = tuple(Finding(d, procedures=check.procedures(d)) for d in diagnostics)
+    caution, (table,) = in_safe_order(
+        [FailureTable(check, Verdict.UNDETERMINED, findings=findings)]
+    )
+    return caution, table.findings
+
+
+def _warnings(check: Check) -> Iterator[str]:
+    """Yield the caution, and one warning for the findings that share their advice."""
+    caution, findings = _in_order(check)
+    if caution:
+        yield caution
+    groups: dict[object, list[Finding]] = {}
     for finding in findings:
-        groups.setdefault((finding.rule, finding.severity, finding.fix), []).append(finding)
+        diagnostic = finding.diagnostic
+        key = diagnostic.rule, diagnostic.severity, diagnostic.fix
+        groups.setdefault(key, []).append(finding)
     for *others, last in groups.values():
-        problems = (f"{other.location}: {other.message}" for other in others)
-        yield "; ".join((*problems, _with_steps(check, last)))
+        problems = (f"{other.diagnostic.location}: {other.diagnostic.message}" for other in others)
+        yield "; ".join((*problems, _with_steps(last)))
 
 
 def reason_for(check: Check, result: CaseResult) -> str:
@@ -81,12 +97,13 @@ def reason_for(check: Check, result: CaseResult) -> str:
         return result.reason(configuration_of(check))
     values = check.complete({**check.values, **result.case.values})
     trace = record(result.report, result.report.decisive[0])
-    return _with_steps(check, explain(check, values, trace))
+    cause = explain(check, values, trace)
+    _, findings = _in_order(check, cause)
+    return _with_steps(next(finding for finding in findings if finding.diagnostic is cause))
 
 
-def _with_steps(check: Check, finding: Diagnostic) -> str:
-    lines = (line for procedure in check.procedures(finding) for line in procedure.lines())
-    return " ".join((str(finding), *lines))
+def _with_steps(finding: Finding) -> str:
+    return " ".join((str(finding.diagnostic), *finding.instructions))
 
 
 def default_check(check: Check, request: SearchRequest) -> FailureTable:

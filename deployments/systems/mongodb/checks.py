@@ -145,7 +145,7 @@ def _with_concerns(spec: CheckSpec, found: ReplicaSet, given: Values) -> Iterato
             "j": concerns.journaling(found, concern, w.value, values["protocol_version"]),
         }
         if w.origin.kind == "assumed" and (why := concerns.open_default(found, layout)):
-            choice = Choice("w", {MAJORITY: "w: majority", "1": "w: 1"}, why, "--set w=")
+            choice = Choice("w", {MAJORITY: MAJORITY, "1": "1"}, why, "--set w=")
             yield evolve(
                 spec, parameters=parameters, unspecified=(choice,), subject=str(spec.place)
             )

@@ -1,0 +1,149 @@
+"""The changes that the tables of a cluster advise, with what each resolves and what it endangers."""
+
+from collections.abc import Collection, Sequence
+
+from attrs import define, field
+
+from splitbrain.configuration.health import MEMBER_DOWN
+from splitbrain.configuration.procedures import Procedure, Risk
+from splitbrain.configuration.rules.assumptions import UNCHECKED
+from splitbrain.failures.hazards import (
+    Danger,
+    Hazard,
+    declared_procedures,
+    hazard_behind,
+    hazard_of,
+    is_fixed,
+)
+from splitbrain.failures.table import FailureTable, Finding
+
+#: They have no procedure, but restoring a member or supplying a value stops no server.
+_STOP_NOTHING = (MEMBER_DOWN, UNCHECKED)
+
+
+@define(eq=False)
+class Change:
+    """The remedy of one rule in all tables, or a part of a verified fix that no finding names."""
+
+    name: str
+    #: Those that it resolves.
+    hazards: set[Hazard] = field(factory=set)
+    #: The harms that it does while their hazards are unresolved.
+    risks: set[Danger] = field(factory=set)
+    procedures: list[Procedure] = field(factory=list)
+
+    @property
+    def resolves(self) -> set[Danger]:
+        """The dangers of its hazards."""
+        return {hazard.danger for hazard in self.hazards}
+
+    @property
+    def changes_members(self) -> bool:
+        """Whether it adds, moves or removes members."""
+        return any(procedure.risk is Risk.MEMBERS for procedure in self.procedures)
+
+    def add(self, procedure: Procedure, *, is_edited_in_place: bool = False) -> None:
+        """Include a procedure, with its risks."""
+        self.procedures.append(procedure)
+        # A change of the members also causes elections, and reduces the failures that are tolerated.
+        if procedure.restarts or procedure.risk is Risk.MEMBERS:
+            self.risks |= {*Danger} - {Danger.LOST_DISK}
+        if procedure.replaces and (procedure.restarts or not is_edited_in_place):
+            self.risks.add(Danger.LOST_DISK)
+
+
+@define
+class Advice:
+    """All changes for one cluster.
+
+    required: the columns of `--require`. accepted: the rules whose warnings the user has accepted.
+    """
+
+    required: Collection[str]
+    accepted: Collection[str]
+    #: By name, in the order of the findings.
+    changes: dict[str, Change] = field(factory=dict)
+    #: For each table, the changes that each procedure of its verified fix belongs to.
+    fixes: list[list[list[Change]]] = field(factory=list)
+
+    def add(self, table: FailureTable) -> None:
+        """Include the advice of a table."""
+        findings = [finding for finding in table.findings if self.is_open(finding)]
+        for finding in findings:
+            self._add_finding(finding, table)
+        procedures = table.fix.procedures if table.fix else ()
+        self.fixes.append([self._add_part(part, findings, table) for part in procedures])
+
+    def is_open(self, finding: Finding) -> bool:
+        """Whether the report asks for its remedy. An accepted error keeps its advice."""
+        if finding.diagnostic.severity == "warning":
+            return finding.diagnostic.rule not in self.accepted
+        return finding.diagnostic.severity == "error"
+
+    def _change(self, name: str) -> Change:
+        return self.changes.setdefault(name, Change(name))
+
+    def _add_finding(self, finding: Finding, table: FailureTable) -> None:
+        hazard = hazard_of(finding, table, self.required)
+        if not (hazard or finding.procedures or is_fixed(finding, table)):
+            return
+        change = self._change(finding.diagnostic.rule)
+        if hazard:
+            change.hazards.add(hazard)
+        if is_fixed(finding, table) and table.fix and table.fix.procedures:
+            return
+        procedures = declared_procedures(finding, table)
+        if hazard and hazard.danger is Danger.OUTAGE:
+            # One that gives no advice only describes the effect of another finding.
+            procedures = finding.procedures
+        for procedure in procedures:
+            change.add(procedure, is_edited_in_place=_is_edited_in_place(finding, table))
+        if not procedures and change.name not in _STOP_NOTHING:
+            # Nothing says how it is resolved.
+            change.risks.update(Danger)
+
+    def _add_part(
+        self, part: Procedure, findings: Sequence[Finding], table: FailureTable
+    ) -> list[Change]:
+        """Include one procedure of a verified fix, and return the changes that it belongs to."""
+        resolved = _resolved_by(part, findings, table)
+        names = [finding.diagnostic.rule for finding in resolved] or [_edit_name(part, table)]
+        in_place = bool(resolved) and all(_is_edited_in_place(f, table) for f in resolved)
+        changes = [self._change(name) for name in dict.fromkeys(names)]
+        hazard = hazard_behind(part, table)
+        for change in changes:
+            change.add(part, is_edited_in_place=in_place)
+            if hazard and hazard.danger not in change.resolves:
+                change.hazards.add(hazard)
+        return changes
+
+
+def _resolved_by(
+    part: Procedure, findings: Sequence[Finding], table: FailureTable
+) -> list[Finding]:
+    assert table.fix is not None
+    parts = table.fix.procedures
+    errors = [finding for finding in findings if is_fixed(finding, table)]
+    resolved = [finding for finding in errors if part.has_rule(finding.diagnostic.rule)]
+    if not resolved:
+        resolved = [f for f in findings if part.has_rule(f.diagnostic.rule)]
+    if part is parts[-1]:
+        # An error for which no part is declared lasts until the whole fix is applied.
+        resolved += [f for f in errors if not any(p.has_rule(f.diagnostic.rule) for p in parts)]
+    return resolved
+
+
+def _edit_name(part: Procedure, table: FailureTable) -> str:
+    assert table.fix is not None
+    edits = (edit for edit in table.fix.edits if edit.changes.keys() & part.parameters)
+    return " and ".join(f'"{edit.text}"' for edit in edits)
+
+
+def _is_edited_in_place(finding: Finding, table: FailureTable) -> bool:
+    """Whether its setting is outside the definition of every container, as in a mounted file."""
+    place = finding.diagnostic.location
+    containers = [node for node in table.check.target.cluster.servers if node.contained]
+    if any(node.place.file == place.file for node in containers):
+        return False
+    settings = (setting for node in containers for setting in node.document.settings.values())
+    return not any(setting.form for setting in settings if setting.place == place)

@@ -1,0 +1,206 @@
+"""The advice that the reports print has one order, in which no server loses its data.
+
+These tests read only the output, and share no code or declaration with the ordering.
+"""
+
+import html
+import json
+import re
+from graphlib import TopologicalSorter
+from itertools import pairwise
+from pathlib import Path
+
+import pytest
+
+from splitbrain.audit.html import to_html
+from splitbrain.audit.judgement import Audit
+from splitbrain.audit.plain import table_data
+from splitbrain.cli.audit_report import REPORTS
+from splitbrain.cli.table_report import TablePrinter
+from tests.support.systems import audited, judged, write
+from tests.systems.advice_fixtures import COMBINED, FLAG, edited, etcd, old_consul
+from tests.systems.pitfalls import CASES
+from tests.systems.projects import SERVICES, project
+
+HERE = Path(__file__).parent
+STORED = ("*/contract/[ads]*", "incidents/*", "output/*")
+FIXTURES = {
+    **{f"{system} without volumes": project(system, volume="") for system in SERVICES},
+    **{
+        path.relative_to(HERE).as_posix(): path
+        for pattern in STORED
+        for path in sorted(HERE.glob(pattern))
+    },
+    **{name: harmful for name, (harmful, _) in CASES.items()},
+}
+UNSAVED = re.compile(r"storage/(no|hidden)-volume|\w+/ephemeral-\w+|etcd/never-restarted|volume\"$")
+MOVES_DATA = re.compile(r"must move to the")
+#: The summaries of the changes that leave every running server in its container.
+KEEPS_SERVERS = re.compile(
+    r"CONFIG SET|SENTINEL SET|without a restart|needs no restart|takes effect at once"
+    r"|when (its client|the producers) restart|stored minimum|existing oplog"
+    r"|settings of the replica set are stored|etcd stores its members|adjusts its voters"
+)
+NO_ORDER = "not on its own. There is no safe order"
+
+
+def reports_of(fixture, folder):
+    path = fixture if isinstance(fixture, Path) else write(folder, fixture)
+    judgements = [judged(row) for row in audited(path)]
+    assert judgements
+    return [table_data(judgement) for judgement in judgements]
+
+
+def sequence(report):
+    """The names in each step of the caution."""
+    caution = report["caution"] or ""
+    if match := re.search(r"First resolve (.+?)\. (Until|Replace)", caution):
+        return [step.split(" together with ") for step in match[1].split(", then ")]
+    return [names.split(" and ") for names in re.findall(r"no safe order for (.+?): ", caution)]
+
+
+def waits(procedure):
+    match = re.match(r"not yet\..* so resolve (.+) first\.", procedure["summary"])
+    return re.findall(r'"[^"]+"|\S+/\S+', match[1]) if match else []
+
+
+def assert_no_cycle(report):
+    steps = sequence(report)
+    graph = TopologicalSorter()
+    for earlier, later in pairwise(steps):
+        for name in later:
+            graph.add(name, *earlier)
+    for finding in report["findings"]:
+        for procedure in finding["procedures"]:
+            graph.add(finding["rule"], *waits(procedure))
+    graph.prepare()
+    if steps:
+        first = [f for f in report["findings"] if f["rule"] in steps[0] and f["procedures"]]
+        assert not any(waits(finding["procedures"][0]) for finding in first)
+
+
+def assert_data_is_safe_first(report):
+    findings = [f for f in report["findings"] if f["severity"] in ("error", "warning")]
+    names = {finding["rule"] for finding in findings}.union(*sequence(report))
+    unsaved = set(filter(UNSAVED.search, names))
+    for finding in findings if unsaved else ():
+        for procedure in finding["procedures"]:
+            text = " ".join((procedure["summary"], *procedure["steps"]))
+            if MOVES_DATA.search(text):
+                # The later parts of a fix follow in the printed order.
+                break
+            is_in_a_file = "the flag must" in text and not finding["file"].endswith("compose.yml")
+            if is_in_a_file and "Replace no container or pod before" in report["caution"]:
+                continue
+            if not (text.startswith(NO_ORDER) or KEEPS_SERVERS.search(text)):
+                assert unsaved <= {*waits(procedure)}, finding
+
+
+def assert_unsafe_is_established(report):
+    if "a restart is unsafe" not in (report["caution"] or ""):
+        return
+    cells = [c for c in report["scenarios"] if "restart" in c["scenario"] and c["severity"]]
+    loses_state = any(UNSAVED.search(finding["rule"]) for finding in report["findings"])
+    assert any(loses_state or cell["question"] != "availability" for cell in cells)
+    assert not report["guesses"]
+
+
+def assert_sound(report):
+    assert_no_cycle(report)
+    assert_data_is_safe_first(report)
+    assert_unsafe_is_established(report)
+
+
+@pytest.mark.release(ci=4)
+@pytest.mark.parametrize("name", FIXTURES)
+def test_the_advice_for_a_fixture_has_a_safe_order(name, tmp_path):
+    for report in reports_of(FIXTURES[name], tmp_path):
+        assert_sound(report)
+
+
+#: The sequence for each of the combined faults. The remedies of one step have no safe order.
+SEQUENCES = {
+    "upgrade without volume": "storage/no-volume",
+    "flag in command without volume": "etcd/force-new-cluster + storage/no-volume",
+    "flag in command with volume": "etcd/force-new-cluster",
+    "flag in mounted file without volume": "etcd/force-new-cluster, storage/no-volume",
+    "flag in command with emptyDir": "etcd/force-new-cluster + etcd/ephemeral-storage",
+    "setting with emptyDir": "etcd/ephemeral-storage",
+    "split without volume": "consul/several-bootstraps + storage/no-volume",
+    "two servers without volume": "storage/no-volume, consul/quorum-lost",
+    "two members without volume": "quorum/two-voters, storage/no-volume",
+    "two masters without volume": "quorum/two-voters, storage/no-volume",
+    "combined fix and two tables without volume": (
+        "storage/no-volume, kafka/min-isr-one, kafka/unclean-election"
+    ),
+    "anonymous volume inside the mounted one": "storage/hidden-volume",
+}
+
+
+@pytest.mark.release(ci=2)
+@pytest.mark.parametrize("name", COMBINED)
+def test_combined_faults_get_their_sequence(name, tmp_path):
+    (report,) = reports_of(COMBINED[name], tmp_path)
+    assert ", ".join(map(" + ".join, sequence(report))) == SEQUENCES[name]
+    assert_sound(report)
+
+
+@pytest.mark.release(ci=1)
+@pytest.mark.parametrize("name", ["flag in mounted file without volume", "split without volume"])
+def test_every_format_has_the_same_order(name, tmp_path, capsys):
+    (row,) = audited(write(tmp_path, COMBINED[name]))
+    judgement = judged(row)
+    audit = Audit([judgement])
+    TablePrinter().judgement(judgement)
+    texts = [capsys.readouterr().out, to_html(audit, {})]
+    texts += [render(0, audit) for _, render in REPORTS.values()]
+    orders = set()
+    for text in texts:
+        words = " ".join(html.unescape(text).split())
+        orders.add(frozenset(re.findall(r"(?:resolve|order for) \w+/[\w/, -]+", words)))
+    (order,) = orders
+    assert len(order) > 1
+
+
+@pytest.mark.release
+def test_check_gives_the_order_of_the_audit_also_for_one_search(tmp_path, command):
+    path = write(tmp_path, etcd()) / "compose.yml"
+    command("audit", path, "--jobs", 1, "--format", "json")
+    caution = json.loads(command.out)["clusters"][0]["caution"]
+    assert "First resolve storage/no-volume." in caution
+    for options in ([], ["--crashes", 0, "--depth", 1]):
+        command("check", "etcd", "--config", path, "--workers", 1, *options)
+        assert caution in " ".join(command.out.split())
+
+
+@pytest.mark.release
+def test_an_old_consul_in_which_every_cell_holds_has_no_caution(tmp_path):
+    (report,) = reports_of(old_consul("v#"), tmp_path)
+    assert [finding["rule"] for finding in report["findings"]] == ["consul/pre-vote"]
+    assert report["caution"] is None
+
+
+@pytest.mark.release
+def test_a_write_concern_that_the_output_leaves_open_only_may_be_unsafe(tmp_path):
+    status = {"status.txt": (HERE / "output/mongodb-healthy.txt").read_text()}
+    # Only this field shows a release whose default is known.
+    (report,) = reports_of(edited(status, "writtenOpTime", "otherOpTime"), tmp_path)
+    assert report["caution"].startswith("a restart may be unsafe.")
+    assert report["answer"].startswith("w majority: holds; w 1: violated")
+
+
+@pytest.mark.release
+@pytest.mark.parametrize(
+    ("files", "rule", "first"),
+    [
+        (etcd(FLAG), "storage/no-volume", "etcd/force-new-cluster"),
+        (etcd(members=2), "quorum/two-voters", "storage/no-volume"),
+    ],
+)
+def test_an_accepted_warning_leaves_the_sequence(files, rule, first, tmp_path, command):
+    settings = f'accepted = [{{ finding = "{rule}", reason = "a test cluster" }}]'
+    write(tmp_path, files | {"splitbrain.toml": settings})
+    command("audit", tmp_path, "--jobs", 1, "--format", "json")
+    (report,) = json.loads(command.out)["clusters"]
+    assert sequence(report) == [[first]]
+    assert_sound(report)
