@@ -46,6 +46,8 @@ def in_safe_order(
     first = _leading(steps)
     is_constrained = any(step.needs or len(step.changes) > 1 for step in steps)
     text = caution(first, is_constrained=is_constrained)
+    if not text:
+        return "", tuple(tables)
     names = [change.name for changes in first for change in changes]
     ordered = (
         _in_order(_with_waits(table, parts, advice, steps), names)
@@ -136,7 +138,7 @@ def _with_waits(
             finding = evolve(finding, procedures=tuple(procedures))
         findings.append(finding)
     table = evolve(table, findings=tuple(findings))
-    if table.fix is None:
+    if not table.fix:
         return table
     turns = {change: turn for turn, step in enumerate(steps) for change in step.changes}
     pairs = sorted(

@@ -7,6 +7,7 @@ from attrs import define, field
 from splitbrain.configuration.health import MEMBER_DOWN
 from splitbrain.configuration.procedures import Procedure, Risk
 from splitbrain.configuration.rules.assumptions import UNCHECKED
+from splitbrain.failures.fixes import VerifiedFix
 from splitbrain.failures.hazards import (
     Danger,
     Hazard,
@@ -71,8 +72,10 @@ class Advice:
         findings = [finding for finding in table.findings if self.is_open(finding)]
         for finding in findings:
             self._add_finding(finding, table)
-        procedures = table.fix.procedures if table.fix else ()
-        self.fixes.append([self._add_part(part, findings, table) for part in procedures])
+        parts = []
+        if fix := table.fix:
+            parts = [self._add_part(part, fix, findings, table) for part in fix.procedures]
+        self.fixes.append(parts)
 
     def is_open(self, finding: Finding) -> bool:
         """Whether the report asks for its remedy. An accepted error keeps its advice."""
@@ -103,11 +106,11 @@ class Advice:
             change.risks.update(Danger)
 
     def _add_part(
-        self, part: Procedure, findings: Sequence[Finding], table: FailureTable
+        self, part: Procedure, fix: VerifiedFix, findings: Sequence[Finding], table: FailureTable
     ) -> list[Change]:
         """Include one procedure of a verified fix, and return the changes that it belongs to."""
-        resolved = _resolved_by(part, findings, table)
-        names = [finding.diagnostic.rule for finding in resolved] or [_edit_name(part, table)]
+        resolved = _resolved_by(part, fix.procedures, findings, table)
+        names = [finding.diagnostic.rule for finding in resolved] or [_edit_name(part, fix)]
         in_place = bool(resolved) and all(_is_edited_in_place(f, table) for f in resolved)
         changes = [self._change(name) for name in dict.fromkeys(names)]
         hazard = hazard_behind(part, table)
@@ -119,10 +122,8 @@ class Advice:
 
 
 def _resolved_by(
-    part: Procedure, findings: Sequence[Finding], table: FailureTable
+    part: Procedure, parts: Sequence[Procedure], findings: Sequence[Finding], table: FailureTable
 ) -> list[Finding]:
-    assert table.fix is not None
-    parts = table.fix.procedures
     errors = [finding for finding in findings if is_fixed(finding, table)]
     resolved = [finding for finding in errors if part.has_rule(finding.diagnostic.rule)]
     if not resolved:
@@ -133,9 +134,8 @@ def _resolved_by(
     return resolved
 
 
-def _edit_name(part: Procedure, table: FailureTable) -> str:
-    assert table.fix is not None
-    edits = (edit for edit in table.fix.edits if edit.changes.keys() & part.parameters)
+def _edit_name(part: Procedure, fix: VerifiedFix) -> str:
+    edits = (edit for edit in fix.edits if edit.changes.keys() & part.parameters)
     return " and ".join(f'"{edit.text}"' for edit in edits)
 
 

@@ -203,6 +203,20 @@ def test_an_earlier_part_of_a_fix_does_not_wait_for_a_later_one():
     assert own.fix == fix
 
 
+def test_findings_that_one_part_of_a_fix_resolves_do_not_wait_for_each_other():
+    error = advised("etcd/own", "restart split-brain", "error")
+    _, tables = in_safe_order([table(error, STORAGE, fix=verified(ephemeral=False))])
+    assert postponed(tables) == set()
+
+
+def test_a_part_of_a_fix_that_needs_no_restart_precedes_the_move_of_the_data():
+    runbook = read_runbook("splitbrain.models.systems.mongodb")
+    parts = runbook.for_changes("mongodb", {"ephemeral": "none", "w": "majority"})
+    error = advised("mongodb/weak-write-concern", "restart data-loss", "error")
+    _, (own,) = in_safe_order([table(error, STORAGE, fix=VerifiedFix((), (), procedures=parts))])
+    assert [part.restarts for part in own.fix.procedures] == [False, True]
+
+
 def test_new_members_do_not_wait_for_an_outage_that_has_no_other_remedy():
     outage = advised("etcd/own", "rolling-restart availability")
     _, tables = in_safe_order([table(outage, advised("quorum/even-voters"), TIMEOUT)])

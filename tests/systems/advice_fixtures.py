@@ -47,6 +47,11 @@ def etcd_with_mounted_flag():
     return files
 
 
+def etcd_with_flag_in_environment():
+    files = edited(etcd(), "    volumes:", "    env_file: etcd.env\n    volumes:")
+    return files | {"etcd.env": "ETCD_FORCE_NEW_CLUSTER=true\n"}
+
+
 def etcd_on_empty_dir(flag):
     files = {"etcd.yaml": (HERE / "etcd/contract/data-loss/etcd.yaml").read_text()}
     return edited(files, "- --data-dir=/data", f"- --data-dir=/data\n            - {flag}")
@@ -82,6 +87,7 @@ COMBINED = {
     "flag in command without volume": etcd(FLAG),
     "flag in command with volume": etcd(FLAG, "./e{n}:/data"),
     "flag in mounted file without volume": etcd_with_mounted_flag(),
+    "flag in env_file without volume": etcd_with_flag_in_environment(),
     "flag in command with emptyDir": etcd_on_empty_dir(FLAG),
     "setting with emptyDir": etcd_on_empty_dir("--strict-reconfig-check=false"),
     "split without volume": separate_consuls(),

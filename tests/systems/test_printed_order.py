@@ -124,6 +124,7 @@ SEQUENCES = {
     "flag in command without volume": "etcd/force-new-cluster + storage/no-volume",
     "flag in command with volume": "etcd/force-new-cluster",
     "flag in mounted file without volume": "etcd/force-new-cluster, storage/no-volume",
+    "flag in env_file without volume": "etcd/force-new-cluster + storage/no-volume",
     "flag in command with emptyDir": "etcd/force-new-cluster + etcd/ephemeral-storage",
     "setting with emptyDir": "etcd/ephemeral-storage",
     "split without volume": "consul/several-bootstraps + storage/no-volume",
