@@ -70,10 +70,7 @@ def _sequence(advice: Advice) -> list[_Step]:
         if not nx.has_path(graph, later, earlier):
             graph.add_edge(earlier, later)
     groups = nx.condensation(graph)
-    members = {
-        group: tuple(change for change in changes if change in found)
-        for group, found in groups.nodes(data="members")
-    }
+    members = {group: sorted(groups.nodes[group]["members"], key=changes.index) for group in groups}
 
     def urgency(group: int) -> tuple[int, int]:
         dangers = (danger for change in members[group] for danger in change.resolves)
@@ -84,7 +81,7 @@ def _sequence(advice: Advice) -> list[_Step]:
     for group in order:
         ancestors = sorted(nx.ancestors(groups, group), key=order.index)
         needs = tuple(change for ancestor in ancestors for change in members[ancestor])
-        steps.append(_Step(members[group], needs))
+        steps.append(_Step(tuple(members[group]), needs))
     return steps
 
 

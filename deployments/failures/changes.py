@@ -142,7 +142,9 @@ def _edit_name(part: Procedure, fix: VerifiedFix) -> str:
 def _is_edited_in_place(finding: Finding, table: FailureTable) -> bool:
     """Whether its setting is outside the definition of every container, as in a mounted file."""
     place = finding.diagnostic.location
-    containers = [node for node in table.check.target.cluster.servers if node.contained]
+    # An operator or a chart gives the volume of its pods, but no process.
+    servers = table.check.target.cluster.servers
+    containers = [node for node in servers if node.contained or node.volume]
     if any(node.place.file == place.file for node in containers):
         return False
     settings = (setting for node in containers for setting in node.document.settings.values())

@@ -172,6 +172,12 @@ def test_a_flag_that_only_the_verified_fix_names_is_not_left_for_later():
     assert 'no safe order for etcd/ephemeral-storage and "change force_new_cluster"' in caution
 
 
+def test_an_edit_replaces_the_pods_of_an_operator():
+    pod = SimpleNamespace(contained=False, volume="an emptyDir", place=PLACE)
+    cluster = SimpleNamespace(servers=[pod], guesses=())
+    assert "no safe order" in in_safe_order([table(FLAG, STORAGE, cluster=cluster)])[0]
+
+
 def test_the_flag_of_a_single_member_waits_for_its_volume():
     flag = advised("etcd/force-new-cluster")
     _, tables = in_safe_order([table(flag, NO_VOLUME, cluster=CONTAINERS, single="one member")])

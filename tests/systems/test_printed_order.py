@@ -42,6 +42,20 @@ KEEPS_SERVERS = re.compile(
     r"|settings of the replica set are stored|etcd stores its members|adjusts its voters"
 )
 NO_ORDER = "not on its own. There is no safe order"
+#: CI's sample. These share their searches, or need few.
+CHEAP = (
+    "etcd without volumes",
+    "mongodb/contract/split-brain",
+    "incidents/redis-split-brain.txt",
+    "flag in command without volume",
+    "flag in mounted file without volume",
+)
+
+
+def sampled(names):
+    return [
+        pytest.param(name, marks=() if name in CHEAP else pytest.mark.release) for name in names
+    ]
 
 
 def reports_of(fixture, folder):
@@ -71,8 +85,11 @@ def assert_no_cycle(report):
         for name in later:
             graph.add(name, *earlier)
     for finding in report["findings"]:
-        for procedure in finding["procedures"]:
+        # An error lists the whole verified fix, whose later parts have later turns.
+        for procedure in finding["procedures"][:1]:
             graph.add(finding["rule"], *waits(procedure))
+        for procedure in finding["procedures"]:
+            assert {*waits(procedure)} <= set().union(*steps)
     graph.prepare()
     if steps:
         first = [f for f in report["findings"] if f["rule"] in steps[0] and f["procedures"]]
@@ -111,8 +128,7 @@ def assert_sound(report):
     assert_unsafe_is_established(report)
 
 
-@pytest.mark.release(ci=4)
-@pytest.mark.parametrize("name", FIXTURES)
+@pytest.mark.parametrize("name", sampled(FIXTURES))
 def test_the_advice_for_a_fixture_has_a_safe_order(name, tmp_path):
     for report in reports_of(FIXTURES[name], tmp_path):
         assert_sound(report)
@@ -138,8 +154,7 @@ SEQUENCES = {
 }
 
 
-@pytest.mark.release(ci=2)
-@pytest.mark.parametrize("name", COMBINED)
+@pytest.mark.parametrize("name", sampled(COMBINED))
 def test_combined_faults_get_their_sequence(name, tmp_path):
     (report,) = reports_of(COMBINED[name], tmp_path)
     assert ", ".join(map(" + ".join, sequence(report))) == SEQUENCES[name]
