@@ -211,7 +211,9 @@ class _Builder:
         if self.missing:
             lines = range(event.start_mark.line, event.end_mark.line + bool(event.end_mark.column))
             missing = tuple(name for line in lines for name in self.missing.get(line + 1, ()))
-        return Tree(place, value, event.style == "|", plain, tag, missing)
+        # All of a generated text, such as Helm's output, is located at one line of its input.
+        literal = event.style == "|" and self.locate(event.start_mark.line + 2, 1) != place
+        return Tree(place, value, literal, plain, tag, missing)
 
     def _mapping(self, depth: int) -> dict[str, Tree]:
         entries: dict[str, Tree] = {}

@@ -54,8 +54,10 @@ def _line_places(word: Setting, workspace: Workspace) -> Sequence[Place]:
     place = word.place
     lines = str(word.value).split("\n")
     rows: list[str] = []
+    # No argument begins a file. That location stands for rendered text, which the file lacks.
+    is_rendered = place == Place(place.file, 1)
     with suppress(InputError):
-        if len(lines) > 1 and (path := workspace.find(place.file, place)):
+        if len(lines) > 1 and not is_rendered and (path := workspace.find(place.file, place)):
             rows = read_file(path).text.split("\n")
     places = []
     start = place.line - 1

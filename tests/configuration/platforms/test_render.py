@@ -11,6 +11,7 @@ from splitbrain.configuration.diagnostics import InputError
 from splitbrain.configuration.platforms import kubernetes, render
 from splitbrain.configuration.workspace import Workspace
 from tests.configuration.platforms.projects import scopes, workload, write
+from tests.support.systems import inventory
 
 REMOTE = "https://example.invalid/x"
 PROJECTS = {
@@ -116,3 +117,51 @@ def test_overlays_and_the_remaining_files(tmp_path):
     sources = write(tmp_path, files | {"prod/kustomization.yaml": "bases: [../base]", "a.yaml": ""})
     assert render.overlays(sources) == [tmp_path / "prod"]
     assert render.without_kustomized(sources, Workspace(tmp_path)) == sources[-1:]
+
+
+ZOOKEEPER = """
+apiVersion: v1
+kind: ConfigMap
+metadata: {name: zk}
+data:
+  zoo.cfg: |
+    dataDir=/data
+    clientPort=2181
+    server.1=zk-0.zk:2888:3888
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata: {name: zk}
+spec:
+  serviceName: zk
+  template:
+    spec:
+      volumes: [{name: settings, configMap: {name: zk}}]
+      containers:
+      - name: zk
+        image: zookeeper:3.9.2
+        volumeMounts: [{name: settings, mountPath: /settings}]
+        command:
+        - bash
+        - -c
+        - |
+          cp /settings/zoo.cfg /conf/zoo.cfg
+          echo forceSync=no >> /conf/zoo.cfg
+          exec zkServer.sh start-foreground
+"""
+
+
+@pytest.mark.parametrize(
+    ("tool", "main", "text"),
+    [
+        ("helm", "Chart.yaml", "apiVersion: v2\nname: zk\nversion: 1.0.0\n"),
+        ("kustomize", "kustomization.yaml", "resources: []\n"),
+    ],
+)
+def test_rendered_files_and_scripts_cite_no_unrelated_line(tmp_path, fake, tool, main, text):
+    fake(f"print({ZOOKEEPER!r})", tool)
+    write(tmp_path, {f"zk/{main}": text + "# echo is also a word of the script\n"})
+    ((_, node),) = inventory(tmp_path / "zk", rendering=True).found.nodes
+    settings = node.document.settings
+    cited = {str(settings[name].place) for name in ("dataDir", "server.1", "forceSync")}
+    assert cited == {f"{tmp_path / 'zk' / main}:1"}
