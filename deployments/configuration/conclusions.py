@@ -45,6 +45,11 @@ class Choice:
     #: violation with any of them counts.
     every: bool = False
 
+    @property
+    def advice(self) -> str:
+        """Its option in a form that every command accepts: `audit` has no `--nodes`."""
+        return "--set nodes=N" if self.option == "--nodes" else self.option
+
 
 @frozen
 class Unmodelled:
@@ -116,6 +121,14 @@ class Membership:
     cluster: str = ""
     #: Values that only members of one cluster share, such as a cluster id.
     tokens: frozenset[str] = frozenset()
+    #: Tokens that mean one cluster on any host. They count before all other evidence, and also
+    #: between projects that list no peer.
+    cluster_ids: frozenset[str] = frozenset()
+    #: The address of its own machine; "" if unknown. Two files with one name and different machines
+    #: are two servers, not variants of one.
+    machine: str = ""
+    #: It has no list of members, without which a server of its system runs alone.
+    lacks_list: bool = False
 
 
 def _know_no_peers(document: Document) -> Membership:

@@ -14,6 +14,8 @@ from attrs import evolve, frozen
 
 from splitbrain.configuration.cluster import Cluster, Node
 from splitbrain.configuration.conclusions import Membership
+from splitbrain.configuration.grouping.candidates import HOST_DEPTH, Candidate, Group
+from splitbrain.configuration.grouping.strays import with_strays
 from splitbrain.configuration.health import Reply
 from splitbrain.configuration.rules.quorum import is_local, parse_address
 from splitbrain.configuration.sources import variant_of
@@ -21,27 +23,13 @@ from splitbrain.configuration.system import SystemSpec
 from splitbrain.errors import ConfigurationError
 from splitbrain.host import ospath
 
-#: How many folders may lie between a host's folder and its settings file.
-_HOST_DEPTH = 4
 
+@frozen
+class _ClusterId:
+    """The key for one of `Membership.cluster_ids`, within the area in which it counts."""
 
-@frozen(eq=False)
-class _Member:
-    """A node with its evidence. `scope` is empty unless a deployment runs servers there."""
-
-    index: int
-    node: Node
-    membership: Membership
-    scope: str
-    folder: tuple[str, ...]
-    variant: tuple[str, ...]
-
-    @property
-    def names(self) -> frozenset[str]:
-        return self.membership.names | (self.node.workload.names if self.scope else set())
-
-
-_Group = list[_Member]
+    area: Hashable
+    value: str
 
 
 def membership(system: SystemSpec, node: Node) -> Membership:
@@ -95,8 +83,9 @@ def _by_evidence(system: SystemSpec, nodes: Sequence[Node]) -> list[list[Node]]:
     }
     # Among the variants in one folder, a shared token is better evidence than a shared address.
     groups = _merge(groups, _host_keys(0, outside, exact=True))
-    for depth in range(_HOST_DEPTH + 1):
+    for depth in range(HOST_DEPTH + 1):
         groups = _merge(groups, _host_keys(depth, outside, exact=False))
+    groups = with_strays(groups)
     groups = _attach_fragments(groups, nearby=True)
     return [
         [member.node for member in sorted(group, key=lambda member: member.index)]
@@ -116,35 +105,38 @@ def cluster_of(system: SystemSpec, nodes: Sequence[Node], model: str = "") -> Cl
     return Cluster(tuple(nodes), name or ", ".join(workloads), model, tuple(notes), replies)
 
 
-def _member(index: int, system: SystemSpec, node: Node, running: set[str]) -> _Member:
+def _member(index: int, system: SystemSpec, node: Node, running: set[str]) -> Candidate:
     path = ospath.abspath(node.place.file)
     scope = node.workload.scope if node.workload.scope in running else ""
     variant = variant_of(path)
-    return _Member(index, node, membership(system, node), scope, (*path.split("/")[:-1],), variant)
+    return Candidate(
+        index, node, membership(system, node), scope, (*path.split("/")[:-1],), variant
+    )
 
 
-def _merge(groups: Sequence[_Group], keys: Callable[[_Group], Iterable[Hashable]]) -> list[_Group]:
+def _merge(groups: Sequence[Group], keys: Callable[[Group], Iterable[Hashable]]) -> list[Group]:
     """Merge the compatible groups that share a key."""
-    keyed = [(group[0], sorted(keys(group), key=repr)) for group in groups]
+    keyed = [(group[0], key) for group in groups for key in sorted(keys(group), key=repr)]
+    # Two clusters side by side may share weaker evidence, such as the default name of a group.
+    keyed.sort(key=lambda pair: not isinstance(pair[1], _ClusterId))
     owner = {member: group for group in groups for member in group}
-    holders: dict[Hashable, list[_Member]] = defaultdict(list)
-    for member, own_keys in keyed:
-        for key in own_keys:
-            # Only recent holders are tried, which keeps thousands of variants linear.
-            for holder in reversed(holders[key][-8:]):
-                ours = owner[member]
-                theirs = owner[holder]
-                if ours is not theirs and _compatible(ours, theirs):
-                    theirs += ours
-                    owner |= dict.fromkeys(ours, theirs)
-                if owner[member] is theirs:
-                    break
-            else:
-                holders[key].append(member)
+    holders: dict[Hashable, list[Candidate]] = defaultdict(list)
+    for member, key in keyed:
+        # Only recent holders are tried, which keeps thousands of variants linear.
+        for holder in reversed(holders[key][-8:]):
+            ours = owner[member]
+            theirs = owner[holder]
+            if ours is not theirs and _compatible(ours, theirs):
+                theirs += ours
+                owner |= dict.fromkeys(ours, theirs)
+            if owner[member] is theirs:
+                break
+        else:
+            holders[key].append(member)
     return list({id(group): group for group in owner.values()}.values())
 
 
-def _compatible(first: _Group, second: _Group) -> bool:
+def _compatible(first: Group, second: Group) -> bool:
     if len({member.membership.cluster for member in (*first, *second)} - {""}) > 1:
         return False
     if first[0].scope and first[0].scope == second[0].scope:
@@ -156,7 +148,7 @@ def _compatible(first: _Group, second: _Group) -> bool:
     return not names[0] & names[1] - {""}
 
 
-def _local_keys(member: _Member, names: set[tuple[str, str]]) -> Iterator[Hashable]:
+def _local_keys(member: Candidate, names: set[tuple[str, str]]) -> Iterator[Hashable]:
     """Yield the evidence that counts within a scope, or within a folder."""
     node = member.node
     membership = member.membership
@@ -173,34 +165,37 @@ def _local_keys(member: _Member, names: set[tuple[str, str]]) -> Iterator[Hashab
             if (member.scope, host) in names and not is_local(host):
                 yield area, "address", host
     yield from ((area, "token", token) for token in membership.tokens)
+    yield from (_ClusterId(area, value) for value in membership.cluster_ids)
     if membership.cluster:
         yield area, "cluster", membership.cluster
 
 
-def _host_keys(
-    depth: int, outside: set[str], exact: bool
-) -> Callable[[_Group], Iterator[Hashable]]:
+def _host_keys(depth: int, outside: set[str], exact: bool) -> Callable[[Group], Iterator[Hashable]]:
     """Return the evidence that counts between paths that differ `depth` folders above the file.
 
     Args:
         outside: The peers that some node lists, but that its own scope does not run.
-        exact: Only tokens count.
+        exact: Only tokens and cluster ids count.
     """
+    listed = outside | {parse_address(peer)[0] for peer in outside}
 
-    def keys(group: _Group) -> Iterator[Hashable]:
+    def keys(group: Group) -> Iterator[Hashable]:
         first = group[0]
         servers = [member for member in group if not member.node.fragment]
         named = all(member.membership.name for member in servers)
         if any(m.folder != first.folder or m.membership.alone for m in group):
             return
+        area = first.siblings(depth)
+        for member in group:
+            yield from (_ClusterId(area, value) for value in member.membership.cluster_ids)
         names = {name for member in group for name in member.names}
         peers = {peer for member in group for peer in member.membership.peers}
         if first.scope:
             peers = {peer for peer in peers if not {peer, parse_address(peer)[0]} & names}
+            # host1/ to host6/ may all call their service "etcd", so a name counts only if it is listed.
+            names &= listed
             if not (named and (peers or names & outside)):
                 return
-        around = [part for at, part in enumerate(reversed(first.folder), 1) if at != depth]
-        area = bool(first.scope), first.variant, *around
         for member in group:
             yield from ((area, "token", token) for token in member.membership.tokens)
         if exact or (depth and not servers):
@@ -215,13 +210,13 @@ def _host_keys(
     return keys
 
 
-def _absorb_unknown(groups: list[_Group]) -> list[_Group]:
+def _absorb_unknown(groups: list[Group]) -> list[Group]:
     """Join servers whose settings are unknown to the clusters of their file or their image."""
 
-    def is_unknown(member: _Member) -> bool:
+    def is_unknown(member: Candidate) -> bool:
         return bool(member.node.unknown) and not (member.membership.peers or member.node.fragment)
 
-    def areas(group: _Group) -> set[Hashable]:
+    def areas(group: Group) -> set[Hashable]:
         found: set[Hashable] = set()
         for member in group:
             if not member.scope:
@@ -235,13 +230,13 @@ def _absorb_unknown(groups: list[_Group]) -> list[_Group]:
     return _merge(groups, lambda group: areas(group) & open_areas)
 
 
-def _attach_fragments(groups: list[_Group], nearby: bool) -> list[_Group]:
+def _attach_fragments(groups: list[Group], nearby: bool) -> list[Group]:
     """Attach fragments to the servers that they name, or else to the only cluster beside them.
 
     nearby: also consider servers in the folders above and below.
     """
     clusters = [group for group in groups if not all(member.node.fragment for member in group)]
-    by_area: dict[Hashable, list[_Group]] = defaultdict(list)
+    by_area: dict[Hashable, list[Group]] = defaultdict(list)
     for group in clusters:
         areas: set[Hashable] = {area for m in group for area in (m.scope or None, m.folder)}
         areas |= {("below", m.folder[:-up]) for m in group for up in (1, 2)}
@@ -266,7 +261,7 @@ def _attach_fragments(groups: list[_Group], nearby: bool) -> list[_Group]:
     return _merge(clusters, lambda group: links[id(group)])
 
 
-def _targets(loose: _Group, by_area: dict[Hashable, list[_Group]], nearby: bool) -> list[_Group]:
+def _targets(loose: Group, by_area: dict[Hashable, list[Group]], nearby: bool) -> list[Group]:
     first = loose[0]
     peers = {peer for member in loose for peer in member.membership.peers}
     peers |= {parse_address(peer)[0] for peer in peers}

@@ -4,10 +4,10 @@ import os
 import re
 
 from splitbrain.configuration.grouping.entries import Entry, Kind, values_of
+from splitbrain.configuration.grouping.strays import STANDALONE
 from splitbrain.configuration.system import CheckSpec
 
 _NUMBER = re.compile(r"\d+")
-_STANDALONE = re.compile(r"(?i)single|stand.?alone")
 
 
 def is_covered(part: Entry, owner: Entry) -> bool:
@@ -35,7 +35,7 @@ def is_spare(part: Entry, owner: Entry) -> bool:
         beside = owner.project == part.project
         return beside and owner.is_image and part.kind is Kind.SETTINGS and owner.contains(part)
     path = "/".join((*part.project[len(owner.project) :], os.path.basename(part.place.file)))
-    return owner.kind is Kind.DEPLOYMENT and owner.contains(part) and not _STANDALONE.search(path)
+    return owner.kind is Kind.DEPLOYMENT and owner.contains(part) and not STANDALONE.search(path)
 
 
 def is_original(part: Entry, owner: Entry) -> bool:

@@ -5,12 +5,14 @@ import re
 from collections.abc import Mapping
 from fnmatch import fnmatchcase
 
-from attrs import frozen
+from attrs import evolve, frozen
 
 from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.conclusions import Membership
 from splitbrain.configuration.diagnostics import InputError, Place, UnknownValueError
+from splitbrain.configuration.grouping.machines import machine_among
 from splitbrain.configuration.process import Storage
+from splitbrain.configuration.rules.pitfalls import by_name, plain
 from splitbrain.configuration.rules.quorum import is_local, parse_address
 from splitbrain.configuration.settings import (
     Platform,
@@ -28,6 +30,10 @@ MAX_MEMBERS = 99
 _ADVERTISE = "initial-advertise-peer-urls"
 _LISTEN = "listen-peer-urls"
 _STATE = "initial-cluster-state"
+_TOKEN = "initial-cluster-token"
+_DEFAULT_TOKEN = "etcd-cluster"
+_OWN_URLS = (_ADVERTISE, _LISTEN, "advertise-client-urls", "listen-client-urls")
+_LOOPBACK = {"localhost", "127.0.0.1", "::1"}
 Peers = Mapping[str, frozenset[str]]
 PLACEHOLDER = r"\$\{[^{}]*\}|\$\([^()]*\)|\$\w+"
 #: A placeholder that the user is meant to replace, each time with another value.
@@ -191,7 +197,7 @@ def host_of(urls: frozenset[str]) -> str:
 def membership(node: Node) -> Membership:
     """Members belong together if they share a peer URL or a discovery service.
 
-    Those of one file that list no peer but set the same token are meant to be one cluster too.
+    Those that list no peer but set the same token are meant to be one cluster too.
     """
     server = read_server(node)
     own = server.peers.get(server.name) or server.text(_ADVERTISE).split(",")
@@ -200,7 +206,7 @@ def membership(node: Node) -> Membership:
     if len(server.peers) > 1:
         tokens.add(",".join(sorted(listed)))
     else:
-        if token := server.find("initial-cluster-token"):
+        if token := server.find(_TOKEN):
             # A machine whose member lists only its loopback address keeps that cluster to itself.
             private = server.peers and all(is_local(host_of(u)) for u in server.peers.values())
             machine = node.workload.name if private and not node.image else ""
@@ -208,7 +214,37 @@ def membership(node: Node) -> Membership:
         own = [url for url in own if not is_local(parse_address(url)[0])]
         listed = []
     names, peers = (frozenset(":".join(parse_address(u)) for u in urls) for urls in (own, listed))
-    return Membership(server.name, names, peers, tokens=frozenset(tokens))
+    lacks_list = not (server.peers or server.discovery)
+    member = Membership(server.name, names, peers, tokens=frozenset(tokens), lacks_list=lacks_list)
+    return _with_token(member, server) if _has_only_token(server) else member
+
+
+def _has_only_token(server: Server) -> bool:
+    """Whether its token is the only sign of the cluster for which a member is meant."""
+    token = server.find(_TOKEN)
+    if not (token and token.text and server.name and server.resolved(_TOKEN)):
+        return False
+    if server.discovery or len(server.peers) > 1:
+        return False
+    # Guides for a single node have it list itself, and spell out the default token.
+    return not (server.peers and token.text == _DEFAULT_TOKEN)
+
+
+def _with_token(member: Membership, server: Server) -> Membership:
+    """Let a token count between the files of several hosts."""
+    given = (plain(by_name(server.node, name)) for name in _OWN_URLS)
+    urls = [url for text in given for url in text.split(",") if url]
+    machine = machine_among(server.node, urls)
+    if server.node.workload.private_network and not machine:
+        return member  # Projects with a network each often copy one example, with its token.
+    hosts = {parse_address(url)[0] for url in urls}
+    hosts |= {host_of(own) for own in server.peers.values()}
+    if hosts and hosts <= _LOOPBACK:
+        if server.node.workload.machine:
+            return member  # Each machine of a Vagrantfile or an inventory has its own loopback.
+        # On one machine, files with the same peer URL are alternatives, whatever their names.
+        member = evolve(member, name=parse_address(server.text(_ADVERTISE))[1])
+    return evolve(member, cluster_ids=frozenset({server.text(_TOKEN)}), machine=machine)
 
 
 def validate(server: Server) -> None:
@@ -258,7 +294,7 @@ def _validate_urls(server: Server) -> None:
     bound = {parse_address(url)[0] for url in server.text(_LISTEN).split(",")}
     if not server.resolved("initial-cluster"):
         return
-    if bound <= {"localhost", "127.0.0.1", "::1"} and not is_local(host_of(own)):
+    if bound <= _LOOPBACK and not is_local(host_of(own)):
         message = f"{server.name} listens for peers only on loopback, so they may not reach it"
         raise UnknownValueError(server.place(_LISTEN), message, f"Set {_LISTEN}.")
     advertised = {url.strip() for url in server.text(_ADVERTISE).split(",")}

@@ -1,7 +1,7 @@
 """The brokers and controllers of a cluster: their number, storage and placement."""
 
 import re
-from collections import Counter
+from collections import Counter, defaultdict
 from collections.abc import Sequence
 from math import ceil
 
@@ -10,6 +10,8 @@ from attrs import frozen
 from splitbrain.configuration.cluster import Cluster, Node
 from splitbrain.configuration.conclusions import Membership
 from splitbrain.configuration.diagnostics import InputError
+from splitbrain.configuration.grouping.machines import machine_among
+from splitbrain.configuration.rules.pitfalls import by_name, plain
 from splitbrain.configuration.rules.quorum import is_local, parse_address
 from splitbrain.configuration.schema import Value, derived
 from splitbrain.models.systems.kafka.charts import CHART
@@ -94,15 +96,14 @@ def topology(cluster: Cluster) -> Topology:
         for node in cluster.servers
         if node.process or node.volume or is_server_file(node.document.settings)
     )
-    owners: dict[int | None, Node] = {}
+    owners: dict[int | None, list[Node]] = defaultdict(list)
     for node in servers:
         validate(node)
         id = node_id(node)
-        if (
-            (node.count or _host_folder(node))
-            and id is not None
-            and (other := owners.setdefault(id, node)) is not node
-        ):
+        other = next((each for each in owners[id] if _both_run(node, each, servers)), None)
+        if id is not None:
+            owners[id].append(node)
+        if other:
             message = f"two nodes have the id {id}, so only one of them can join the cluster"
             place = SCHEMA.value(node, ID).place or node.place
             raise InputError(place, message, "Give each node its own id.", (other.place,))
@@ -120,6 +121,19 @@ def topology(cluster: Cluster) -> Topology:
     )
 
 
+def _both_run(node: Node, other: Node, servers: Sequence[Node]) -> bool:
+    """Whether two servers with one id run side by side, and are not two versions of a file."""
+    pair = node, other
+    if all(each.count or _host_folder(each) for each in pair):
+        return True
+    if node.count or other.count or literal(node, ROLES) != literal(other, ROLES):
+        return False
+    machines = {_machine(each) for each in pair} - {""}
+    alike = (each for each in servers if literal(each, ROLES) == literal(node, ROLES))
+    # Files that are numbered 1, 2 and 2 are not copies of one template.
+    return len(machines) > 1 or len({*map(node_id, alike)} - {None}) > 1
+
+
 def membership(node: Node) -> Membership:
     """Group servers by their controllers, or by their ZooKeeper servers and chroot."""
     if node.document.format in (STRIMZI, CHART, CONFLUENT) and (kafka := node.document.workload):
@@ -133,7 +147,14 @@ def membership(node: Node) -> Membership:
         name="" if id is None else f"{id} {_host_folder(node)}".strip(),
         peers=frozenset((*_addresses(node, VOTERS, BOOTSTRAP), *_remote_zookeepers(node))),
         tokens=output | _zookeepers(node) | _expects_others(node) | adrift,
+        machine=_machine(node),
     )
+
+
+def _machine(node: Node) -> str:
+    lists = (plain(by_name(node, name)) for name in ("advertised.listeners", "listeners"))
+    listeners = ",".join(lists)
+    return machine_among(node, listeners.split(","))
 
 
 def is_adrift(node: Node) -> bool:

@@ -12,6 +12,7 @@ from attrs import evolve
 
 from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.grouping.proximity import folder, nearest, share_out
+from splitbrain.configuration.sources import variant_of
 from splitbrain.configuration.system import Grouping
 from splitbrain.models.systems.mongodb import images
 from splitbrain.models.systems.mongodb.config import address, rejected
@@ -51,6 +52,10 @@ def _scripts(group: Sequence[Node]) -> list[Script]:
 
 def _name(group: Group) -> str:
     return next(filter(None, (membership(node).cluster for node in group)), "")
+
+
+def _variant(group: Group) -> tuple[str, ...]:
+    return variant_of(group[0].place.file)
 
 
 def _has_set(group: Group) -> bool:
@@ -160,6 +165,8 @@ def _adopt_scripts(groups: list[Group]) -> None:
             used.append(group)
             continue
         found = nearest(group, (donor for donor in donors if _fits(group, donor)))
+        # alpha/dev/ and alpha/prod/ each have a script, and both are equally near to bravo/dev/.
+        found = [donor for donor in found if _variant(donor) == _variant(group)] or found
         found = [donor for donor in found if _members(group, _scripts(donor))] or found
         if len({_name(donor) for donor in found}) == 1:
             group += dict.fromkeys(node for donor in found for node in donor if node.fragment)

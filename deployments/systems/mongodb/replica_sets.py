@@ -10,6 +10,8 @@ from splitbrain.configuration.cluster import Cluster, Node
 from splitbrain.configuration.conclusions import Membership
 from splitbrain.configuration.diagnostics import InputError, Place, UnknownValueError
 from splitbrain.configuration.formats.javascript_values import GAP, Value
+from splitbrain.configuration.grouping.machines import machine_among
+from splitbrain.configuration.rules.pitfalls import plain
 from splitbrain.configuration.rules.quorum import is_local
 from splitbrain.models.systems.mongodb import images
 from splitbrain.models.systems.mongodb.config import address, known
@@ -22,7 +24,14 @@ from splitbrain.models.systems.mongodb.fragments import (
     Description,
 )
 from splitbrain.models.systems.mongodb.precedence import ASK, described, session_of
-from splitbrain.models.systems.mongodb.settings import SCHEMA, SET, named_servers, port, replica_set
+from splitbrain.models.systems.mongodb.settings import (
+    SCHEMA,
+    SET,
+    last,
+    named_servers,
+    port,
+    replica_set,
+)
 from splitbrain.models.systems.mongodb.shell import (
     CONCERN,
     QUOTED,
@@ -59,6 +68,9 @@ def membership(node: Node) -> Membership:
         # Files in numbered folders, such as mongo1/conf/mongod.conf, belong to different hosts.
         folders = PurePath(node.place.file).parts[-3:-1]
         name = "/".join(folder for folder in folders if folder[-1].isdigit())
+        # So do alpha/mongod.conf and bravo/mongod.conf, if they bind different addresses.
+        bound = plain(last(node, "net.bindIp bind_ip"))
+        name += machine_among(node, bound.split(","))
         unresolved = frozenset(s.text for s in SCHEMA.all(node, SET) if s.missing)
         return Membership(
             "" if node.process else name, cluster=replica_set(node), tokens=unresolved

@@ -1,14 +1,13 @@
 """Broker groups and controller quorums: their members, versions, storage and hosts."""
 
-import re
 from collections import Counter, defaultdict
 from collections.abc import Sequence
 from os.path import basename
 
 from attrs import frozen
 
-from splitbrain.configuration.cluster import Cluster, Node
-from splitbrain.configuration.conclusions import Choice, Membership
+from splitbrain.configuration.cluster import Cluster
+from splitbrain.configuration.conclusions import Choice
 from splitbrain.configuration.diagnostics import ContradictionError, Place
 from splitbrain.configuration.java import system_properties
 from splitbrain.configuration.process import Process, Storage
@@ -23,7 +22,6 @@ from splitbrain.models.systems.rocketmq.settings import (
     CONTROLLER_MODE,
     CONTROLLER_PEERS,
     DLEDGER_MODE,
-    ID,
     JRAFT_PEERS,
     NAME,
     PARAMETERS,
@@ -54,7 +52,7 @@ def modes(server: Server) -> list[str]:
     return [mode for mode in since if server[mode] and not server.predates(since[mode])]
 
 
-def _key(server: Server) -> tuple[str, str]:
+def group_key(server: Server) -> tuple[str, str]:
     """Return the cluster name and the group name. The latter defaults to the host name."""
     if kind(server) == "controller":
         return "", server.written("controllerDLegerGroup") or server.written("jRaftGroupId")
@@ -62,35 +60,14 @@ def _key(server: Server) -> tuple[str, str]:
     return server.written(CLUSTER) or "DefaultCluster", name
 
 
-def _ledger(server: Server) -> str:
+def ledger_of(server: Server) -> str:
     """Identify a DLedger group. Its members replicate even if their brokerName differs."""
     return server.written(PEERS) and f"{server.written('dLegerGroup')} {server.written(PEERS)}"
 
 
-def _layout(server: Server) -> str:
+def layout_of(server: Server) -> str:
     """Return the intended mode. In different deployments, other modes are alternatives."""
     return next(filter(server.written, (PEERS, "controllerAddr")), "")
-
-
-def membership(node: Node) -> Membership:
-    """Brokers join by their group's name, and controllers join them by port."""
-    server = Server(node)
-    cluster, name = _key(server)
-    addresses = map(server.written, ("controllerAddr", CONTROLLER_PEERS, "jRaftControllerRPCAddr"))
-    ports = frozenset(re.findall(r":([0-9]+)", " ".join(addresses)))
-    ids = map(server.written, ("dLegerSelfId", "controllerDLegerSelfId", "jRaftServerId"))
-    identity = "".join(ids) or server.written(ID) or "0"
-    if server.written(CONTROLLER_MODE).lower() == "true":  # The controller assigns the ids.
-        address = map(server.written, ("brokerIP1", "listenPort"))
-        identity = " ".join((*address, basename(node.document.file)))
-    group = f"{cluster} {name}"
-    peers = frozenset([f"{group} {_layout(server)}"] if name else ())
-    area = node.workload.scope
-    tokens = {f"{group} {area}"} if name and area else set()
-    tokens |= {_ledger(server)} - {""}
-    return Membership(
-        f"{server.written('dLegerGroup') or group} {identity}", peers=peers, tokens=ports | tokens
-    )
 
 
 @frozen
@@ -222,7 +199,7 @@ def groups(cluster: Cluster, given: Values, wanted: str) -> list[Group]:
         tag = node.workload.version
         server = Server(node, given.get("version") or (tag.text if tag else ""))
         if kind(server) == wanted:
-            scope, name = ledgers.setdefault(_ledger(server) or node, _key(server))
-            layout = layouts.setdefault((scope, name, node.workload.scope), _layout(server))
+            scope, name = ledgers.setdefault(ledger_of(server) or node, group_key(server))
+            layout = layouts.setdefault((scope, name, node.workload.scope), layout_of(server))
             found[(scope, layout) if name or wanted == "controller" else node, name].append(server)
     return [Group(name, servers, given) for (_, name), servers in found.items()]

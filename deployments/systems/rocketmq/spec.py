@@ -26,12 +26,12 @@ from splitbrain.models.systems.rocketmq import (
     scenarios,
 )
 from splitbrain.models.systems.rocketmq.denials import DENIALS
+from splitbrain.models.systems.rocketmq.grouping import grouping, membership
 from splitbrain.models.systems.rocketmq.groups import (
     BROKER_MARKS,
     CONTROLLER_MARKS,
     Group,
     groups,
-    membership,
     modes,
 )
 from splitbrain.models.systems.rocketmq.pitfalls import findings
@@ -154,6 +154,7 @@ SYSTEM: SystemSpec = SystemSpec(
         **dict.fromkeys(PROBES, "no common probe needs a quorum"),
     },
     membership=membership,
+    grouping=grouping,
     findings=findings,
     newest_release=lambda node: "5.3",
     runbook=partial(read_runbook, __package__),

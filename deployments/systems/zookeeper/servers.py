@@ -188,7 +188,8 @@ def membership(node: Node) -> Membership:
     if len(entries) < 2:
         # In a folder per host, a file without a list belongs to the ensemble that lists its number.
         meant = [f"ignored list {node.place.file}"] if ignored_list(server) else []
-        return Membership(tokens=frozenset([f"{folder[1]}{int(folder[2])}"] if folder else meant))
+        own = [f"{folder[1]}{int(folder[2])}"] if folder else meant
+        return Membership(tokens=frozenset(own), lacks_list=True)
     addresses = {f"{entry.host}:{entry.port}": entry.host for entry in entries.values()}
     peers = frozenset(address for address, host in addresses.items() if not is_local(host))
     tokens = [] if peers else [" ".join(sorted(addresses))]
