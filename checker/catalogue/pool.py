@@ -38,8 +38,8 @@ def worker_pool(processes: int) -> Iterator[ProcessPoolExecutor]:
     except (OSError, ImportError, NotImplementedError) as error:
         # A container without /dev/shm has no semaphores.
         raise UsageError(
-            f"this system cannot run worker processes ({error}): use --jobs 1"
-            " (for `check`, --workers 1)"
+            f"this system cannot run worker processes ({error}): use `audit --jobs 1`,"
+            " `regress --jobs 1`, `bless --jobs 1` or `check --workers 1`"
         ) from error
     with stop_reader, stop_writer:
         try:

@@ -219,7 +219,7 @@ def _knobs(console: Console, model: Model, protocol: Protocol) -> None:
         knobs = [knob for knob in _settable_knobs(model, protocol) if knob.role == role]
         if not knobs:
             continue
-        console.print(f"\n[bold]{heading}[/]  (--set NAME=VALUE; the default is in bold)")
+        console.print(f"\n[bold]{heading}[/]  (check --set NAME=VALUE; the default is in bold)")
         table = _Definitions()
         for knob in knobs:
             default = value_text(getattr(protocol, knob.name))

@@ -86,7 +86,7 @@ class ReadLimits:
     def _expire(self, *_: object) -> None:
         if self._current:
             problem = f"takes more than {self.seconds:g} CPU seconds"
-            fix = "Raise --time-limit, or check the files that it generates."
+            fix = "Raise the limit with `audit --time-limit`, or check the files that it generates."
             raise LimitExceeded(self._current, problem, fix)
 
 

@@ -56,7 +56,8 @@ def combine(
         if answer.subject in replaced:
             scopes["at the real size"].append(answer)
         elif heal := answer.search.faults.get("heal"):
-            scopes[f"as a reduced instance, and at the real size with --heal {heal}"].append(answer)
+            scope = f"as a reduced instance, and at the real size with `check --heal {heal}`"
+            scopes[scope].append(answer)
         elif answer.subject not in undecided:
             scopes["as a reduced instance, and in part at the real size"].append(answer)
     notes = [f"searched {scope}: {_positions(answers)}" for scope, answers in scopes.items()]

@@ -38,7 +38,7 @@ class Verdicts:
         unspecified = [choice for choice in self.choices if not choice.every]
         if sentences and unspecified and self.verdict is Verdict.UNDETERMINED:
             deciding = [choice for choice in unspecified if self._decides(choice)] or unspecified
-            sentences.append(f"specify {' and '.join(choice.option for choice in deciding)}")
+            sentences.append(f"specify {' and '.join(choice.advice for choice in deciding)}")
         return "; ".join(sentences)
 
     def _grouped(self, choices: Sequence[Choice]) -> dict[tuple[Any, ...], list[Outcome]]:

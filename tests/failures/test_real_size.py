@@ -156,7 +156,7 @@ def test_a_hunt_without_findings_decides_nothing(combined, reduced, status):
 def test_restricted_healing_keeps_the_findings_of_the_reduced_instance(combined, quorum, status):
     cell, notes = combined(zen(2, quorum), *at_real_size([zen(3, 3, heal="never")]))
     assert cell.status == status and ("--heal never" in cell.job.command) == (status == "holds")
-    assert "at the real size with --heal never: split brain (partition)" in notes
+    assert "at the real size with `check --heal never`: split brain (partition)" in notes
 
 
 def test_the_real_size_replaces_only_searches_of_its_own_model(combined):

@@ -78,7 +78,7 @@ def test_the_time_limit_leaves_cells_undetermined(audit):
 def test_every_value_of_an_unspecified_size_is_checked(audit):
     cluster = audit("port: 1\n", "--require", "availability")
     assert (cluster["exit"], cluster["nodes"]) == (20, "2 to 3")
-    assert cluster["answer"] == "violated with 2 servers, holds with 3; specify --nodes"
+    assert cluster["answer"] == "violated with 2 servers, holds with 3; specify --set nodes=N"
     assert audit("sync: no\n")["exit"] == 12
 
 

@@ -121,7 +121,7 @@ def test_the_profiler_names_the_missing_signal(monkeypatch, command, answer):
 def test_a_system_without_semaphores_names_the_remedy(monkeypatch, command):
     monkeypatch.setattr("multiprocessing.Lock", refuse)
     assert command("regress", "--model", "paxos", "--jobs", 2) == 2
-    assert "use --jobs 1" in command.err
+    assert "`regress --jobs 1`" in command.err
 
 
 @pytest.mark.parametrize("text", ["", "\n", "no colons\n", "0::\n"])

@@ -84,7 +84,7 @@ def _other_kind(source: Source, system: SystemSpec) -> str | None:
 def _hint(document: Document, system: SystemSpec) -> str:
     names = list(document.settings)
     if not names:
-        return ": it is empty or all comments; use --nodes and --set to check without a file"
+        return ": it is empty or all comments; to check without a file, use `check MODEL --set`"
     for name in names:
         parts = name.split(".")
         for cut in range(1, len(parts)):

@@ -27,7 +27,7 @@ FILES = (
     *("*.tf", "*.hcl", "*.nomad", "*.gotmpl", "*.pp", "*.rb", "*.mk", "*.bat", "*.cmd", "*.ps1"),
     *("*.nix", "*.jsonnet", "*.bicep", "*.container"),
 )
-UNREAD_FIX = "Check the settings files of the deployed servers, or use --exclude."
+UNREAD_FIX = "Check the settings files of the deployed servers, or use `audit --exclude`."
 _SCRIPT = "script"
 _VARIABLES = "Ansible project"
 #: Each format, with patterns for its path and its text.

@@ -89,7 +89,9 @@ class Releases:
         workspace.used.update(printable(str(file)) for file in release.values.files)
         if release.note or chart_systems(folder, self.discovery.systems):
             return Found(problems=[_unrendered(release, texts)])
-        self.omitted[folder] = "a Helm chart that shows no supported system; --render checks it"
+        self.omitted[folder] = (
+            "a Helm chart that shows no supported system; `audit --render` checks it"
+        )
         return Found()
 
     def _given(self, texts: dict[Path, str]) -> HelmValues:

@@ -145,7 +145,9 @@ class Walk:
                 elif (count := count + 1) <= MAX_FILES:
                     yield path
                 else:
-                    problem = f"more than {MAX_FILES:,} files: name subfolders, or use --exclude"
+                    problem = (
+                        f"more than {MAX_FILES:,} files: name subfolders, or use `audit --exclude`"
+                    )
                     self.unvisited.append(unknown(Place(printable(str(root)), 1), problem))
                     return
 

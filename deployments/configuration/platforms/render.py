@@ -130,7 +130,9 @@ def _run(command: list[str], place: Place, files: Mapping[str, str] | None = Non
     title = " ".join(command[:2])
     program = shutil.which(command[0])
     if program is None:
-        raise InputError(place, f"{command[0]} is not on the PATH", "Install it to use --render.")
+        raise InputError(
+            place, f"{command[0]} is not on the PATH", "Install it to use `audit --render`."
+        )
     with TemporaryDirectory() as scratch:
         environment = {name: os.environ[name] for name in _INHERITED if name in os.environ}
         environment |= {"HELM_NO_PLUGINS": "1", "HELM_PLUGINS": scratch, "KUBECONFIG": os.devnull}

@@ -36,7 +36,7 @@ BUGGY = Denial("the release follows its protocol through repeated faults", _SAFE
 UNDECLARED = Denial("the model covers this deployment", QUESTIONS)
 
 SEARCHED = Denial("the result already takes it into account")
-SEARCHED_LOSS = Denial("`--deep` searches the faults in which it loses data")
+SEARCHED_LOSS = Denial("`audit --deep` searches the faults in which it loses data")
 NOT_A_SCENARIO = Denial("no scenario deletes containers or data, or reconfigures the cluster")
 NOT_A_QUESTION = Denial("it concerns reads, expiry, some clients, or topics outside the table")
 ONLY_DELAYS = Denial("it only delays the nodes, and the table sets no deadline")

@@ -121,7 +121,7 @@ class Network:
             message = (
                 "the nodes are listed by name, but on Docker's default network no name resolves"
             )
-            fix = "Put them on one network with --network."
+            fix = "Put them on one network with `docker run --network`."
             fix = "Remove network_mode." if target.platform is Platform.COMPOSE else fix
             return finding("network/default-bridge", place, message, fix)
         # A Kubernetes Service may map ports; the name of a container leads to its own.

@@ -27,7 +27,7 @@ _DECIDING = (
     ),
 )
 _IGNORED = {
-    "assumed to be long enough (see --timing and --detector)": """
+    "assumed to be long enough (see `check --timing` and `check --detector`)": """
         discovery.initial_state_timeout discovery.zen.commit_timeout discovery.zen.fd.ping_interval
         discovery.zen.fd.ping_retries discovery.zen.fd.ping_timeout discovery.zen.initial_ping_timeout
         discovery.zen.join_retry_attempts discovery.zen.join_retry_delay discovery.zen.join_timeout

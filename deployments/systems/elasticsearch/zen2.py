@@ -292,7 +292,7 @@ def _voter_restarts_empty(voters: Sequence[Node]) -> Iterator[Diagnostic]:
     if disk := next(filter(None, map(ephemeral, voters)), None):
         message = (
             f"the data path of a master-eligible node is on {disk.description}: the cluster is lost if"
-            " half of the voters lose theirs together (see --deep)"
+            " half of the voters lose theirs together (see `audit --deep`)"
         )
         fix = "Use a persistent volume."
         yield Diagnostic("elasticsearch/ephemeral-storage", "warning", disk.place, message, fix)

@@ -211,7 +211,7 @@ def _assumptions(seats: Sequence[Seat], exact: bool) -> Iterator[str]:
         if server.node.fragment:
             yield f"default flags and persistent storage; `etcdctl {kind}` does not show them"
         if kind == ENDPOINT_STATUS:
-            yield "the endpoints are all the members, as with --cluster"
+            yield "the endpoints are all the members, as with `etcdctl endpoint status --cluster`"
         if kind == ENVIRONMENT_FILE:
             yield "no flag overrides the environment file"
         if server.discovery and exact:

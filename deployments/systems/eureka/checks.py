@@ -42,7 +42,9 @@ def checks(cluster: Cluster, given: Values) -> list[CheckSpec]:
     if nodes and nodes[0].fragment == CLIENT and "nodes" not in given:
         message = "this looks like the file of a Eureka client"
         raise InputError(
-            nodes[0].place, message, "Give the servers' files, or --nodes if it is a server's."
+            nodes[0].place,
+            message,
+            "Give the servers' files, or --set nodes=N if it is a server's.",
         )
     groups = _groups(nodes)
     specs = [_check(group, given) for group in groups]

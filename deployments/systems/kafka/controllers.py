@@ -115,7 +115,7 @@ def _dynamic_voters(cluster: Topology) -> list[Member]:
     place = servers.place or node.place
     if servers.value:
         return [Member(*parse_address(address), place) for address in servers.value]
-    fix = "Give the output of kafka-metadata-quorum.sh describe --status, or use --nodes."
+    fix = "Give the output of kafka-metadata-quorum.sh describe --status, or use --set nodes=N."
     raise UnknownValueError(place, f"{VOTERS} is not set, so the voters are unknown", fix)
 
 

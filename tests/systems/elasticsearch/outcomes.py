@@ -22,7 +22,7 @@ LONE_ZEN2 = Expected(0, (1,), ZEN2, "node", "it looks for no other node")
 THREE_ZEN2 = Expected(0, (3,), ZEN2, "holds", "three nodes with one bootstrap list")
 NO_SEEDS = Expected(20, (3,), ZEN2, "seed_hosts is not set", "the nodes may never meet")
 EDGE_1 = "holds with 1 master-eligible node, violated from 2"
-EDGE_3 = "holds up to 3 master-eligible nodes, violated from 4; specify --nodes"
+EDGE_3 = "holds up to 3 master-eligible nodes, violated from 4; specify --set nodes=N"
 NOT_SET = "discovery.zen.minimum_master_nodes is not set"
 
 
@@ -74,7 +74,7 @@ OWN = {
     "majority.yml": Expected(0, (3,), NEW, "known limit", "2 of 3"),
     "one-host.yml": Expected(20, (1, 2), NEW, EDGE_1, "one host proves nothing"),
     "name-alone.yml": Expected(
-        20, (1, 2), ALL, "violated from 2; specify --nodes", "the version makes no difference"
+        20, (1, 2), ALL, "violated from 2; specify --set nodes=N", "the version makes no difference"
     ),
     "one-name-for-many.yml": Expected(20, (2, 3, 4), NEW, EDGE_3, "a service stands for all"),
     "seed-elsewhere.yml": Expected(12, (2,), NEW, NOT_SET, "itself and another: two at least"),

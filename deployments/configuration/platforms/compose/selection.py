@@ -41,7 +41,7 @@ def select(sources: Sequence[Source], workspace: Workspace, merge: bool) -> list
             problem = unknown(
                 service.tree.place,
                 f"the service {printable(name)} has neither an image nor a build",
-                "If this file overrides another, name both in order with --config.",
+                "If this file overrides another, name both in order with `check SYSTEM --config`.",
                 cause=Cause.FRAGMENT,
             )
             project.services[name] = evolve(service, unknown=(*service.unknown, problem))
