@@ -36,8 +36,9 @@ def options_by_command() -> dict[str, set[str]]:
 
 
 def _options(command: click.Command) -> set[str]:
-    parameters = command.get_params(click.Context(command))
-    return {name for each in parameters for name in (*each.opts, *each.secondary_opts)}
+    # `get_params` would cache a help option that lacks the names from the real context.
+    declared = (name for each in command.params for name in (*each.opts, *each.secondary_opts))
+    return {"--help", *declared}
 
 
 def mentions(text: str, commands: list[str]) -> Iterator[Mention]:
