@@ -149,7 +149,7 @@ def test_a_run_begins_with_each_late_start_and_each_skew(repeats, late):
     state.budgets = {"clock_skews": 1}
     choices = Choices(program, TIMING, Bounds(2, repeats)).at(state)
     skews = {*permutations((5000, 0, 0)), *permutations((-5000, 0, 0)), (0, 0, 0)}
-    assert {each.arguments for each in choices} == set(product(late, skews))
+    assert {each.arguments for each in choices} == set(product(late, skews, [False], [0]))
 
 
 @pytest.mark.parametrize(
