@@ -7,7 +7,7 @@ from attrs import define, field, frozen
 from splitbrain.configuration.diagnostics import Diagnostic, Place
 from splitbrain.configuration.distributions import BaseImage
 from splitbrain.configuration.formats.tree import Tree
-from splitbrain.configuration.process import Process, Storage
+from splitbrain.configuration.process import Process, Requests, Storage
 from splitbrain.configuration.settings import Setting, Workload
 from splitbrain.configuration.sources import Source
 from splitbrain.host.ospath import Path
@@ -124,6 +124,8 @@ class Programs:
     spares: Callable[[str], bool] = lambda text: False
     #: Whether an unread command, by its text and location, is guessed to change nothing.
     excuses: Callable[[str, Place], bool] = lambda text, place: False
+    #: Whether a command is a request to a server that is down, so that it fails without output.
+    is_unanswered: Requests = lambda words: False
 
 
 @frozen

@@ -10,6 +10,9 @@ from splitbrain.configuration.diagnostics import Diagnostic, Place
 from splitbrain.configuration.settings import Setting, Workload
 from splitbrain.configuration.sources import Source
 
+#: Selects commands by their words.
+Requests = Callable[[tuple[str, ...]], bool]
+
 
 class Volume(NamedTuple):
     """The volume from which a directory is mounted."""
@@ -54,6 +57,19 @@ class Files(Protocol):
         """Return the storage behind a directory. Raises InputError if it is unknown."""
 
 
+class Restart(Protocol):
+    """Repeats the commands that start a server."""
+
+    def __call__(
+        self, saved: Mapping[str, str] | None, *, unanswered: Requests = ...
+    ) -> Sequence["Process"]:
+        """Return the servers and tools of that start. Raises InputError.
+
+        saved: the texts that the server has saved, by path; None repeats the first start.
+        unanswered: the commands that fail, because the server that they ask is down.
+        """
+
+
 @frozen
 class Process:
     """One process, after init containers and start scripts have run.
@@ -80,11 +96,8 @@ class Process:
     assigned: frozenset[str] = field(default=frozenset(), eq=False)
     #: Whether its service manager makes a folder read-only for it.
     is_protected: Callable[[str], bool] = field(default=lambda path: False, eq=False, repr=False)
-    #: Takes the texts that the server has saved, by path, and returns the servers and tools of its
-    #: next start. None if the commands that prepare it run only once.
-    restart: Callable[[Mapping[str, str]], Sequence["Process"]] | None = field(
-        default=None, eq=False, repr=False
-    )
+    #: None if the commands that prepare it run only once.
+    restart: Restart | None = field(default=None, eq=False, repr=False)
 
     @property
     def program(self) -> str:

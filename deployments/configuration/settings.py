@@ -142,6 +142,7 @@ class Workload:
         sidecar_gates: Like `gate`, the probes of the pod's other containers that may test this one.
         max_unavailable: The number or percentage of its replicas that an update may stop at once.
         assigned_variables: Those that Kubernetes takes from the fields of its pod, such as its IP.
+        unordered: The `podManagementPolicy` of its StatefulSet, if the pods may start together.
     """
 
     place: Place
@@ -175,6 +176,7 @@ class Workload:
     sidecar_gates: tuple[Setting, ...] = ()
     max_unavailable: Setting | None = None
     assigned_variables: frozenset[str] = field(default=frozenset(), eq=False)
+    unordered: Setting | None = None
 
     @platform.default
     def _platform(self) -> Platform:

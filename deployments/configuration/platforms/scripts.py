@@ -87,13 +87,15 @@ def load(
     end.launches = tuple(_on_first_run(launch, source) for launch in end.launches)
     workload = Workload(source.place(), Platform.SCRIPT, scope=source.file, notes=notes)
 
-    def start_again(left: FileSystem) -> list[Process]:
+    def start_again(left: FileSystem, programs: Programs) -> list[Process]:
         again = evolve(state, files=evolve(left, directory=state.files.directory))
         after, _ = with_guesses(partial(_run, source, again), again, programs)
         return started(source, after, workload).processes
 
     deployment = started(source, end, workload)
-    deployment.processes = processes.restartable(deployment.processes, start_again)
+    deployment.processes = processes.restartable(
+        deployment.processes, start_again, state.files, programs
+    )
     units = services(end.files, workload, programs)
     deployment.containers += units.containers
     deployment.processes += units.processes

@@ -31,19 +31,19 @@ _WRITES = re.compile(r">(?!&| ?/dev/)|\b(?:sed|tee|cp|mv|ln|perl)\s|\.sh$")
 
 def start(container: Container, workspace: Workspace, programs: Programs) -> list[Process]:
     """Return the servers and tools that a container runs."""
+    place = container.workload.place
+    empty = FileSystem(Provided(workspace, place), "/")
     try:
         volumes: _Volumes = {}
         _initialise_all(container, workspace, programs, volumes)
         started = _run(*_prepare(container, workspace, programs, volumes), programs)
-        return processes.restartable(started, partial(_start_again, container, programs))
+        return processes.restartable(started, partial(_start_again, container), empty, programs)
     except (LimitError, RecursionError):
-        place = container.workload.place
         problem = unknown(place, "the container's files or commands exceed the size limits")
-        files = FileSystem(Provided(workspace, place), "/")
-        return [Process(container.workload, files, container.image, unknown=(problem,))]
+        return [Process(container.workload, empty, container.image, unknown=(problem,))]
 
 
-def _start_again(container: Container, programs: Programs, left: FileSystem) -> list[Process]:
+def _start_again(container: Container, left: FileSystem, programs: Programs) -> list[Process]:
     """Start a new container on the persistent mounts of an earlier one. Probes are no part of that."""
     workspace = left.provided.workspace
     volumes: _Volumes = {}
@@ -61,7 +61,13 @@ def _start_again(container: Container, programs: Programs, left: FileSystem) -> 
             volumes[_root(mount) + path[len(mount.target) :]] = file
         else:
             unshared[path] = file
-    tools = _initialise_all(container, workspace, programs, volumes)
+    ends = _initialise_all(container, workspace, programs, volumes)
+    calls = (call for end in ends for call in end.launches if call.kind == "tool")
+    tools = [processes.process(call, container.workload) for call in calls]
+    if any(
+        init.one_shot and end.is_held_up for init, end in zip(container.init, ends, strict=True)
+    ):
+        return tools
     container, state = _prepare(container, workspace, programs, volumes)
     state.files = evolve(state.files, changes={**state.files.changes, **unshared})
     return [*tools, *_run(evolve(container, hooks=()), state, programs)]
@@ -91,14 +97,13 @@ def _may_write_mounts_of(writer: Container, container: Container) -> bool:
 
 def _initialise_all(
     container: Container, workspace: Workspace, programs: Programs, volumes: _Volumes
-) -> list[Process]:
-    """Run the init containers, and return the tools that they call."""
-    tools: list[Process] = []
+) -> list[State]:
+    """Run the init containers, and return their final states."""
+    ends = []
     for init in container.init:
         workload = evolve(init.workload, hostname=container.workload.hostname)
-        end = _initialise(evolve(init, workload=workload), workspace, programs, volumes)
-        tools += (processes.process(call, workload) for call in end.launches if call.kind == "tool")
-    return tools
+        ends.append(_initialise(evolve(init, workload=workload), workspace, programs, volumes))
+    return ends
 
 
 def _argv(container: Container) -> tuple[Setting, ...]:
@@ -260,11 +265,12 @@ def _run(container: Container, state: State, programs: Programs) -> list[Process
     if words and _needs_interpretation(words, interpreter, state):
         state = interpreter.command(words, state)
         serves = any(launch.kind == "server" for launch in state.launches)
-        if state.aborted and not state.launches:
+        is_idle = not (state.launches or state.is_held_up)
+        if is_idle and state.aborted:
             state.give_up(
                 "with the given variables and files, the start script exits with an error"
             )
-        elif not state.launches and words[0] == state.files.provided.image.entrypoint:
+        elif is_idle and words[0] == state.files.provided.image.entrypoint:
             state.give_up(
                 "this script replaces the image's entry point, and starts no known server"
             )

@@ -167,12 +167,12 @@ def _start(
     )
     workload = workload.assuming(*notes)
 
-    def start_again(left: FileSystem) -> list[Process]:
+    def start_again(left: FileSystem, programs: Programs) -> list[Process]:
         after = _run(State(left, source.place()), service, programs, installed)
         return scripts.started(source, after, workload).processes
 
     deployment = scripts.started(source, end, workload)
-    deployment.processes = processes.restartable(deployment.processes, start_again)
+    deployment.processes = processes.restartable(deployment.processes, start_again, files, programs)
     deployment.processes = [
         evolve(process, is_protected=partial(_is_protected, service))
         for process in deployment.processes

@@ -21,6 +21,7 @@ from splitbrain.configuration.shell.text import (
 
 #: The variable that holds the stack of `pushd`.
 _STACK = "DIRSTACK"
+_OPTIONS = {"a": "allexport", "e": "errexit", "f": "noglob"}
 
 
 def _declare(call: Call) -> None:
@@ -67,9 +68,9 @@ def _set(call: Call) -> None:
         state.write(call.unknown_output())
     while words and re.fullmatch(r"[-+]\w+", words[0]):
         flags = words.pop(0)
-        chosen = {name for flag, name in (("a", "allexport"), ("f", "noglob")) if flag in flags}
+        chosen = {name for flag, name in _OPTIONS.items() if flag in flags}
         if "o" in flags and words:
-            chosen |= {words.pop(0)} & {"allexport", "noglob", "pipefail"}
+            chosen |= {words.pop(0)} & {*_OPTIONS.values(), "pipefail"}
         state.options = state.options | chosen if flags[0] == "-" else state.options - chosen
     if words:
         state.arguments = tuple(words[words[0] == "--" :])

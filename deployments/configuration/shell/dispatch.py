@@ -17,7 +17,7 @@ from splitbrain.configuration.shell.libraries import library_function
 from splitbrain.configuration.shell.merging import join
 from splitbrain.configuration.shell.mounts import Provided
 from splitbrain.configuration.shell.parser import parse
-from splitbrain.configuration.shell.state import Kind, Launch, State, Variable, exported
+from splitbrain.configuration.shell.state import WAITING, Kind, Launch, State, Variable, exported
 from splitbrain.configuration.shell.syntax import Block
 from splitbrain.configuration.shell.text import (
     Line,
@@ -70,6 +70,8 @@ class Dispatcher:
         """Run a command, and return the states that may follow."""
         call = Call(words, state)
         name = words[0]
+        if state.flow:  # The expansion of its words has ended the shell, or never returns.
+            return [state]
         if functions and name in state.functions:
             return self._function(call)
         if name in ("exit", "return"):
@@ -199,7 +201,11 @@ class Dispatcher:
             child.assign(name, value, export=True)
         results = [call.state.after(end) for end in self.command(words, child, functions=False)]
         for result in results:
-            result.flow = "exit" if call.name == "exec" else ""
+            if result.flow != WAITING:
+                result.flow = "exit" if call.name == "exec" else ""
+            elif call.name == "timeout":
+                result.flow = ""
+                result.status = 124
         return results
 
     def _shell(self, call: Call) -> list[State]:
@@ -211,23 +217,29 @@ class Dispatcher:
             if not option.startswith("--"):
                 flags += option
                 del words[: option.endswith("o")]
+        shell = f"{call.name} {flags}"
         if "c" in flags and words:
             lines = split_lines(words[0], origin(words[0], call.place))
-            return self._child(lines, words[1:] or [call.name], call.name, state)
+            return self._child(lines, words[1:] or [call.name], shell, state)
         if words and "s" not in flags:
-            return self._program(Call(words, state), shell=call.name)
+            return self._program(Call(words, state), shell=shell)
         if state.stdin is None:
             return [state]
-        return self._child(call.input(), [call.name, *words], call.name, state)
+        return self._child(call.input(), [call.name, *words], shell, state)
 
     def _child(self, lines: Text, words: Sequence[str], shell: str, state: State) -> list[State]:
-        dash = "bash" not in shell and not re.search("alpine|busybox", self.image)
+        """Run a script in a new shell. `shell` is its command with options, or a shebang."""
+        options = set()
+        if "bash" not in shell and not re.search("alpine|busybox", self.image):
+            options.add("xpg_echo")
+        if re.match(r"(?:#!.*)?\w*sh +-[-a-z]*e", shell):
+            options.add("errexit")
         child = evolve(
             state,
             variables={name: value for name, value in state.variables.items() if value.exported},
             script=words[0],
             arguments=tuple(words[1:]),
-            options=frozenset({"xpg_echo"} if dash else ()),
+            options=frozenset(options),
         )
         return [state.after(end) for end in self.interpret(lines, child)]
 
@@ -236,6 +248,9 @@ class Dispatcher:
         words = tuple(map(render, call.words))
         if not shell and (call.name in FILTERS or call.name in FILE_COMMANDS):
             self._utility(call)
+        elif self.programs.is_unanswered(words):
+            state.status = 1
+            state.unanswered += 1
         elif self.programs.is_server(words, "") and not self._runs_container(call):
             self._launch("server", call)
         elif self.programs.is_tool(words):

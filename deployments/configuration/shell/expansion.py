@@ -307,6 +307,8 @@ class Expander:
         if action == "+" and text and not UNKNOWN.sub("", text):
             raise UndecidableError
         if action == "?":
+            if not present and self.state.unanswered and name in self.state.variables:
+                self.state.abort()
             return None if present else [(placeholder(name), kind)]
         if present != (action == "+"):
             return None if present else [("", kind)]

@@ -1,7 +1,8 @@
 """Control flow. Each construct maps a state to the states that may follow it."""
 
 import re
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from contextlib import contextmanager
 
 from attrs import evolve
 
@@ -15,7 +16,7 @@ from splitbrain.configuration.shell.dispatch import Dispatcher
 from splitbrain.configuration.shell.expansion import Expander
 from splitbrain.configuration.shell.filesystem import PROVIDE, File
 from splitbrain.configuration.shell.merging import compact, join
-from splitbrain.configuration.shell.state import State
+from splitbrain.configuration.shell.state import WAITING, State
 from splitbrain.configuration.shell.syntax import Block, Node, Redirect
 from splitbrain.configuration.shell.text import (
     LimitError,
@@ -41,6 +42,7 @@ class Interpreter:
     def __init__(self, programs: Programs, image: str = "") -> None:
         self.dispatcher = Dispatcher(programs, image, self._block)
         self._steps = 0
+        self._is_testing = False
 
     def command(self, words: Sequence[str], state: State) -> State:
         """Run a command to its end, and return its effects on `state`."""
@@ -92,7 +94,10 @@ class Interpreter:
                 return Call(["cat"], state).input(
                     [self._expander(state).string(redirect.target.parts)]
                 )
-        end = join([state.after(end) for end in self._block(body, evolve(state, stdout=()))])
+        with self._testing():  # Only some shells apply `set -e` in a substitution.
+            end = join([state.after(end) for end in self._block(body, evolve(state, stdout=()))])
+        state.flow = end.flow
+        state.unanswered = end.unanswered
         state.files = end.files
         state.launches = end.launches
         state.unknown = end.unknown
@@ -109,9 +114,31 @@ class Interpreter:
                 if state.flow:
                     ends.append(state)
                 else:
-                    ends += self._node(node, state)
+                    ends += self._statement(node, state)
             states = ends
         return states
+
+    @contextmanager
+    def _testing(self, *, is_testing: bool = True) -> Iterator[None]:
+        """Suspend `set -e` for commands whose status the script tests."""
+        outer = self._is_testing
+        self._is_testing = outer or is_testing
+        try:
+            yield
+        finally:
+            self._is_testing = outer
+
+    def _statement(self, node: Node, state: State) -> States:
+        """Run a node, and apply `set -e` after an unanswered request.
+
+        Other failures may come from files that the deployment does not show, so they end no script.
+        """
+        ends = self._node(node, state)
+        if not self._is_testing and _obeys_errexit(node):
+            for end in ends:
+                if end.is_held_up and not end.flow and "errexit" in end.options:
+                    end.abort()
+        return ends
 
     def _node(self, node: Node, state: State) -> States:
         self._steps += 1
@@ -138,7 +165,7 @@ class Interpreter:
                 )
                 return self._each(node.then, then) + otherwise
             case syntax.While():
-                return self._loop(node, lambda head: self._block(node.condition, head), state)
+                return self._loop(node, lambda head: self._test(node.condition, head), state)
             case syntax.For():
                 return self._for(node, state)
             case syntax.Case():
@@ -158,13 +185,17 @@ class Interpreter:
             case [syntax.Command(words=[syntax.Word(parts=[syntax.Parameter(name=name)])])]:
                 if name in state.variables and state.value(name) == placeholder(name):
                     return [evolve(state, status=None)]
-        return self._block(condition, state)
+        with self._testing():
+            return self._block(condition, state)
 
     def _subshell(self, node: syntax.Group, state: State) -> States:
         ends = [state.after(end) for end in self._block(node.body, evolve(state))]
         race = unknown(node.place, "a background job changes the file at an unknown time", PROVIDE)
         if node.background:
             for end in ends:
+                end.flow = ""
+                if end.unanswered > state.unanswered:
+                    end.status = 0
                 for path, file in end.files.changes.items():
                     if (old := state.files.at(path)) and old != file:
                         end.files = end.files.spoil(path, race)
@@ -284,7 +315,8 @@ class Interpreter:
 
     def _pipeline(self, node: syntax.Pipeline, state: State) -> States:
         if len(node.stages) == 1:
-            ends = self._node(node.stages[0], state)
+            with self._testing():
+                ends = self._node(node.stages[0], state)
         else:
             current = evolve(state)
             statuses = []
@@ -304,7 +336,8 @@ class Interpreter:
         return ends
 
     def _chain(self, node: syntax.Chain, state: State) -> States:
-        states = self._node(node.first, state)
+        with self._testing():
+            states = self._node(node.first, state)
         previous = node.first
         tested = False
         for expected, command in node.rest:
@@ -312,7 +345,8 @@ class Interpreter:
             taken, skipped = _partition(states, previous, expected)
             for end in skipped:
                 end.aborted = end.aborted or (expected and not end.flow and not tested)
-            states = self._each([command], taken) + skipped
+            with self._testing(is_testing=command is not node.rest[-1][1]):
+                states = self._each([command], taken) + skipped
             previous = command
         return states
 
@@ -373,11 +407,23 @@ class Interpreter:
             if undecidable or iteration >= MAX_ITERATIONS or self._steps > budget:
                 following = join([head, following], node.place)
             if following == head:
-                # Before any server runs, an endless loop waits for another process to end it.
-                serving = any(launch.kind == "server" for launch in head.launches)
-                return ends or [evolve(head, flow="exit" if serving else "", status=0)]
+                return ends or [evolve(head, flow=_endless(head, following), status=0)]
             head = following
         raise LimitError
+
+
+def _endless(head: State, following: State) -> str:
+    """Return the flow after a loop that repeats one state for ever."""
+    if any(launch.kind == "server" for launch in head.launches):
+        return "exit"
+    # Before any server runs, it waits for another process to end it, unless that one is down.
+    return WAITING if following.unanswered > head.unanswered else ""
+
+
+def _obeys_errexit(node: Node) -> bool:
+    if isinstance(node, syntax.Pipeline):
+        return not node.negated
+    return isinstance(node, syntax.Command | syntax.Conditional)
 
 
 def _partition(states: Iterable[State], node: Node, expected: bool) -> tuple[States, States]:

@@ -11,7 +11,7 @@ from attrs import evolve
 from splitbrain.configuration.diagnostics import Cause, Place, unknown
 from splitbrain.configuration.distributions import ABRIDGED
 from splitbrain.configuration.shell.filesystem import PROVIDE, File, FileSystem
-from splitbrain.configuration.shell.state import Launch, State, Variable
+from splitbrain.configuration.shell.state import WAITING, Launch, State, Variable
 from splitbrain.configuration.shell.text import UNKNOWN, Line, Text, derived, placeholder
 
 #: The most paths that are followed separately.
@@ -46,6 +46,7 @@ def join(states: Sequence[State], loop: Place | None = None) -> State:
 
     loop: they are iterations of this loop. The join is then coarser, so that it converges.
     """
+    states = [state for state in states if state.flow != WAITING] or states
     return reduce(lambda first, second: _Join(first, second, loop).states(first, second), states)
 
 
@@ -63,6 +64,7 @@ class _Join:
         joined = evolve(
             first, status=status, trail=self.trail, aborted=first.aborted and second.aborted
         )
+        joined.unanswered = max(first.unanswered, second.unanswered)
         if first == second:
             return joined
         joined.variables = {
@@ -76,6 +78,7 @@ class _Join:
         joined.shadowed = {**second.shadowed, **first.shadowed}
         joined.unparsed = first.unparsed or second.unparsed
         joined.options |= second.options
+        joined.options -= (first.options ^ second.options) & {"errexit"}
         joined.files = self._files(first.files, second.files)
         joined.launches = self._launches(first.launches, second.launches)
         joined.unknown = first.unknown or second.unknown

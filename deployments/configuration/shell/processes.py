@@ -7,9 +7,10 @@ from functools import partial
 
 from attrs import evolve
 
+from splitbrain.configuration.container import Programs
 from splitbrain.configuration.diagnostics import InputError, Place, UnknownValueError, unknown
 from splitbrain.configuration.distributions import BaseImage
-from splitbrain.configuration.process import Process
+from splitbrain.configuration.process import Process, Requests
 from splitbrain.configuration.settings import Setting, Workload, conditional_command
 from splitbrain.configuration.shell.filesystem import FileSystem
 from splitbrain.configuration.shell.mounts import Provided
@@ -117,14 +118,26 @@ def process(launch: Launch, workload: Workload) -> Process:
 
 
 def restartable(
-    started: Iterable[Process], start: Callable[[FileSystem], Sequence[Process]]
+    started: Iterable[Process],
+    start: Callable[[FileSystem, Programs], Sequence[Process]],
+    initial: FileSystem,
+    programs: Programs,
 ) -> list[Process]:
-    """Give each process its `restart`. `start` repeats their commands on the files that one leaves."""
+    """Give each process its `restart`.
 
-    def restart(first: Process, saved: Mapping[str, str]) -> Sequence[Process]:
+    start: repeats their commands on the files that one of them leaves, or on the `initial` ones.
+    """
+
+    def restart(
+        first: Process,
+        saved: Mapping[str, str] | None,
+        *,
+        unanswered: Requests = programs.is_unanswered,
+    ) -> Sequence[Process]:
         assert isinstance(first.files, FileSystem)
         try:
-            return start(first.files.rewritten(saved))
+            files = initial if saved is None else first.files.rewritten(saved)
+            return start(files, evolve(programs, is_unanswered=unanswered))
         except (LimitError, RecursionError):
             message = "the files or commands of a second start exceed the size limits"
             raise UnknownValueError(first.workload.place, message) from None

@@ -23,6 +23,8 @@ from splitbrain.configuration.shell.text import (
 _FLAGS = re.compile(r"(?:\w+_)?(?:FLAGS|OPTIONS|OPTS|ARGS)")
 #: Variables that the shell or the machine sets. The values of the user who runs the check differ.
 _DYNAMIC = re.compile(r"HOME|HOSTNAME|PATH|USER|E?UID|PPID|RANDOM|SECONDS|OSTYPE|PIPESTATUS|[$!_-]")
+#: The `flow` of a path that repeats an unanswered request for ever.
+WAITING = "waiting"
 
 
 @frozen
@@ -73,13 +75,14 @@ class State:
         user: Its numeric id; "" if unknown.
         status: Of the last command; None if unknown.
         flow, levels: A pending `break`, `continue`, `return` or `exit`, and the loops that it
-            leaves.
+            leaves; or WAITING.
         aborted: The last command was a failing `exit`, or an `&&` list that a failure cut short.
         unparsed: A script that could not be interpreted at all.
         shadowed: The outer values of the current function's local variables.
         stdin: None if unknown.
         stdout: None if it is discarded.
         trail: The undecidable conditions on this path, with the outcome taken.
+        unanswered: The number of requests on this path that got no answer.
     """
 
     files: FileSystem
@@ -103,6 +106,12 @@ class State:
     unknown: tuple[Diagnostic, ...] = ()
     unknown_environment: tuple[Diagnostic, ...] = ()
     trail: tuple[tuple[Place, bool], ...] = field(default=(), eq=False)
+    unanswered: int = field(default=0, eq=False)
+
+    @property
+    def is_held_up(self) -> bool:
+        """Whether a finished command has failed after an unanswered request, or still repeats it."""
+        return self.flow == WAITING or bool(self.unanswered and self.status)
 
     @property
     def host(self) -> bool:
@@ -209,6 +218,12 @@ class State:
                 for name in self.variables:
                     self.assign(name, {"0": placeholder(name)})
 
+    def abort(self) -> None:
+        """End the shell with an error."""
+        self.flow = "exit"
+        self.status = 1
+        self.aborted = True
+
     def outcomes(self, place: Place) -> list[tuple[bool, "State"]]:
         """Return whether the last command succeeded; both outcomes if that is unknown."""
         if self.status is not None:
@@ -231,4 +246,6 @@ class State:
             launches=child.launches,
             unknown=child.unknown,
             trail=child.trail,
+            unanswered=child.unanswered,
+            flow=WAITING if child.flow == WAITING else self.flow,
         )

@@ -32,6 +32,7 @@ RULES = {
     "redis/cluster-disk-error": "A master that cannot write its files is not replaced.",
     "redis/cluster-no-failover": "cluster-replica-no-failover prevents every promotion.",
     "redis/state-file": "A node loses or shares the file with its identity, its role and its peers.",
+    "redis/start-fallback": "A node that finds no sentinel starts in a role that may be wrong.",
     "redis/short-timeout": "A failure is declared after less than a second.",
     "redis/replication-setting": "A setting interrupts replication, or loses data in a failover.",
     "redis/known-bug": "The version has a catalogued bug that the table does not search.",

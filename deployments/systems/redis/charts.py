@@ -2,13 +2,17 @@
 
 from collections.abc import Iterator
 
+from attrs import evolve
+
 from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.discovery.charts import INSTALLED
 from splitbrain.configuration.formats.tree import Tree
+from splitbrain.configuration.platforms.kubernetes.rollouts import unordered
 from splitbrain.configuration.pods import pod_count, refuse
 from splitbrain.configuration.settings import Setting, Workload
 from splitbrain.models.systems.redis.command import flags
 from splitbrain.models.systems.redis.pods import Pods, lines
+from splitbrain.models.systems.redis.settings import FALLBACK, LEADS_UNANSWERED
 
 _OVERRIDES = (
     "command args preExecCmds initContainers extraEnvVars extraEnvVarsCM extraEnvVarsSecret"
@@ -53,6 +57,7 @@ def _bitnami(values: Tree) -> Iterator[Node]:
     replica = values.get("replica")
     sentinel = values.get("sentinel")
     pods = _pods(values, replica.get("persistence", "enabled"))
+    pods = evolve(pods, workload=evolve(pods.workload, unordered=unordered(replica)))
     size = replica.get("replicaCount")
     if not sentinel.flag("enabled") or values.get("architecture").text == "standalone":
         yield from pods.nodes(size, 1, ())
@@ -71,6 +76,11 @@ def _bitnami(values: Tree) -> Iterator[Node]:
     else:
         settings += [pods.default("appendonly", "yes"), pods.default("save", "")]
     settings += flags([flag.setting("flag") for flag in replica.get("extraFlags").elements], None)
+    # Without an answer, a pod follows its sentinel's file. If it has none, it makes itself the master.
+    settings.append(pods.default(LEADS_UNANSWERED, "yes"))
+    if not sentinel.flag("persistence", "enabled"):
+        fix = "Set sentinel.persistence.enabled: true, so that each pod remembers the master."
+        settings.append(pods.default(FALLBACK, "the role of master", fix))
     yield from pods.replication(size, pod_count(size, 3), settings)
 
 
@@ -100,6 +110,12 @@ def _redis_ha(values: Tree) -> Iterator[Node]:
     config = redis.get("config").entries
     defaults = {"min-replicas-to-write": "1", "save": "900 1"}
     settings = _disabled(redis.get("disableCommands"))
+    # The init container overwrites both settings files, and no value changes that.
+    fix = (
+        "The chart has no setting for this. Before all pods stop, back up the master, and fail over"
+        " to pod 0."
+    )
+    settings.append(pods.default(FALLBACK, "pod 0 as the master", fix))
     for key in sorted({*defaults, *config}):
         if key not in config:
             settings.append(pods.default(key, defaults[key]))

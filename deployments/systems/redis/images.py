@@ -161,7 +161,10 @@ def _bitnami_sentinel(process: Process, provided: Document | None) -> Iterator[S
 
 
 def script_asks_sentinels(node: Node) -> bool:
-    """Whether the image's start script asks a sentinel for the master. Bitnami's does on a replica."""
+    """Whether the image's start script asks a sentinel for the master.
+
+    Bitnami's does on a replica, and exits if it gets no answer.
+    """
     if not (node.process and node.image and node.image.settings is _bitnami_server):
         return False
     script = _Script(node.process)

@@ -26,13 +26,13 @@ from splitbrain.models.systems.redis import (
     state_files,
     targets,
 )
+from splitbrain.models.systems.redis.restarts import looks_up_master
 from splitbrain.models.systems.redis.roles import (
     at_address,
     is_cluster_node,
     is_sentinel,
     master_of,
 )
-from splitbrain.models.systems.redis.saved_roles import looks_up_master
 from splitbrain.models.systems.redis.sentinel.instances import monitored_replica
 from splitbrain.models.systems.redis.settings import (
     HOSTS,

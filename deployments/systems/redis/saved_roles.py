@@ -2,36 +2,40 @@
 
 Instances and sentinels save the new master in their settings files. A role survives only on evidence:
 a writable, persistent file that the next start leaves alone, or a start that asks the sentinels.
+`fallbacks.py` judges what such a start does without an answer.
 """
 
 import posixpath
-import re
 from collections.abc import Iterator, Sequence
 
 from splitbrain.configuration.cluster import Node
-from splitbrain.configuration.diagnostics import Diagnostic, InputError, Place
-from splitbrain.configuration.formats.directives import read_directives
+from splitbrain.configuration.diagnostics import Diagnostic, Place
 from splitbrain.configuration.process import Process
 from splitbrain.configuration.rules.assumptions import (
     FORGETS,
 )
 from splitbrain.configuration.rules.runner import rule
-from splitbrain.configuration.settings import Platform, Setting
-from splitbrain.models.systems.redis.command import TOOLS, command_line, server_program
+from splitbrain.configuration.settings import Platform
 from splitbrain.models.systems.redis.images import file_kept_by_script, script_asks_sentinels
+from splitbrain.models.systems.redis.restarts import (
+    ROLE_NAMES,
+    after_failover,
+    deciding_questions,
+    directives,
+    master_in,
+    named_file,
+    servers,
+)
 from splitbrain.models.systems.redis.roles import is_sentinel
-from splitbrain.models.systems.redis.settings import MONITOR, is_unresolved, named, release, words
+from splitbrain.models.systems.redis.settings import named, release
 
 OWN_FILE = (
     "Give each node its own settings file in a writable folder on a persistent volume, set its role"
     " only there, and create it only if it is absent: `[ -f FILE ] || cp SEED FILE`."
 )
-_ROLE_NAMES = ("replicaof", "slaveof", MONITOR)
-_ASKS_FOR_MASTER = re.compile(r"(?i)\bsentinel (?:get-\w+-addr-by-name|master|primary) ")
 #: From this release on, a server saves its file by renaming another, which fails on a mount point.
 _SAVES_BY_RENAMING = (6, 0, 9)
-#: These stand for the result of a failover in the files of a second start.
-_NEW_MASTER = "new-master.invalid"
+#: Marks the file that a failover has left for a second start.
 _SAVED = "saved-after-failover yes"
 
 
@@ -39,9 +43,9 @@ _SAVED = "saved-after-failover yes"
 def role_lost_in_restart(node: Node) -> Iterator[Diagnostic]:
     """After a failover, a restarted node returns to the original master, which lacks later writes."""
     # An operator assigns the roles, and the start scripts of the known charts ask the sentinels.
-    if node.volume or _asks_sentinels(node):
+    if node.volume or script_asks_sentinels(node) or deciding_questions(node):
         return
-    if obstacle := _role_outside_file(node) or _unsaved_file(node):
+    if obstacle := _role_outside_file(node) or unsaved_file(node) or _overwritten_file(node):
         place, cause = obstacle
         effect = "instance can return in its original role, which discards the writes since then"
         if is_sentinel(node):
@@ -70,7 +74,7 @@ def settings_path(node: Node) -> str:
     """Return the file that a started server rewrites; "" if it has none that the files show."""
     if not node.process:
         return ""
-    return file_kept_by_script(node) or _named_file(node.process)
+    return file_kept_by_script(node) or named_file(node.process)
 
 
 def can_rewrite(node: Node) -> bool:
@@ -81,15 +85,11 @@ def can_rewrite(node: Node) -> bool:
     return not (storage.read_only or (is_mount_point and release(node) >= _SAVES_BY_RENAMING))
 
 
-def _named_file(process: Process) -> str:
-    return next((word.text for word in command_line(process).files), "")
-
-
 def _role_outside_file(node: Node) -> tuple[Place, str] | None:
     """A server rewrites neither its options, nor its variables, nor the files that it includes."""
     if file_kept_by_script(node):
         return None
-    for line in named(node, *_ROLE_NAMES):
+    for line in named(node, *ROLE_NAMES):
         if line.form in ("--", "environment"):
             return line.place, f"every start sets {line.name} again"
         is_plain_file = node.workload.platform is Platform.FILE
@@ -98,8 +98,8 @@ def _role_outside_file(node: Node) -> tuple[Place, str] | None:
     return None
 
 
-def _unsaved_file(node: Node) -> tuple[Place, str] | None:
-    """Return where and why a saved role does not reach the next start."""
+def unsaved_file(node: Node) -> tuple[Place, str] | None:
+    """Return where and why a role that the server saves does not reach the next start."""
     if not node.process:
         return None  # The user gave the server's own file; the report states that assumption.
     path = settings_path(node)
@@ -115,90 +115,32 @@ def _unsaved_file(node: Node) -> tuple[Place, str] | None:
         return storage.place, "the settings file is on no persistent volume"
     if not can_rewrite(node):
         return storage.place, "the server cannot replace a file that is mounted on its own"
-    if not _next_start_keeps_role(node, node.process, path):
-        place = node.process.argv[0].place if node.process.argv else node.place
-        return place, "the start overwrites the role in the settings file"
     return None
+
+
+def _overwritten_file(node: Node) -> tuple[Place, str] | None:
+    if not node.process or _next_start_keeps_role(node, node.process, settings_path(node)):
+        return None
+    place = node.process.argv[0].place if node.process.argv else node.place
+    return place, "the start overwrites the role in the settings file"
 
 
 def _next_start_keeps_role(node: Node, process: Process, path: str) -> bool:
     """Run the start commands again, on each file that a failover can leave."""
     if not process.restart:
         return True
-    source = process.files.read(path)
-    original = source.text if source else ""
-    for text, expected in _after_failover(node, original):
-        restarted = _servers(process.restart({path: f"{text}\n{_SAVED}\n"}))
+    for text, expected in after_failover(node, path):
+        restarted = servers(process.restart({path: f"{text}\n{_SAVED}\n"}))
         if not any(_has_saved_role(node, server, expected) for server in restarted):
             return False
     return True
 
 
-def _after_failover(node: Node, text: str) -> Iterator[tuple[str, set[str]]]:
-    """Yield each text that the server may save, with the masters that it names."""
-    rest = re.sub(r"(?im)^[ \t]*(?:replicaof|slaveof|sentinel[ \t]+monitor)[ \t].*", "", text)
-    if is_sentinel(node):
-        names = (words(line)[0] for line in named(node, MONITOR))
-        monitors = "".join(f"{MONITOR} {name} {_NEW_MASTER} 6379 2\n" for name in names)
-        yield monitors + rest, {_NEW_MASTER}
-    else:
-        yield rest, set()
-        yield f"{rest}\nreplicaof {_NEW_MASTER} 6379", {_NEW_MASTER}
-
-
 def _has_saved_role(node: Node, server: Process, expected: set[str]) -> bool:
-    lines = _directives(server, file_kept_by_script(node))
+    lines = directives(server, file_kept_by_script(node))
     # One script may start several servers, or overwrite the file under a condition.
     is_saved = any(f"{line.name} {line.text}" == _SAVED and not line.missing for line in lines)
-    roles = [line for line in lines if line.name in _ROLE_NAMES]
+    roles = [line for line in lines if line.name in ROLE_NAMES]
     if server.unknown or not is_saved or any(line.missing for line in roles):
         return False
-    return {_master_in(line) for line in roles} == expected
-
-
-def _master_in(line: Setting) -> str:
-    address = words(line)[1:] if line.name == MONITOR else words(line)
-    return next(iter(address), "")
-
-
-def looks_up_master(node: Node) -> bool:
-    """Whether the start commands are known to get the master's address from a sentinel."""
-    if not (node.process and node.process.restart):
-        return False
-    try:
-        return any(map(_is_question, node.process.restart({})))
-    except InputError:
-        return False
-
-
-def _is_question(process: Process) -> bool:
-    return bool(_ASKS_FOR_MASTER.search(" ".join(word.text for word in process.argv)))
-
-
-def _asks_sentinels(node: Node) -> bool:
-    """Whether a later start asks for the master, and decides the role at run time."""
-    if script_asks_sentinels(node):
-        return True
-    if not (node.process and node.process.restart):
-        return False
-    started = node.process.restart({})
-    for position, process in enumerate(started):
-        if _is_question(process):
-            later = _servers(started[position:])
-            own = [server for server in later if server.workload.place == node.place]
-            lines = (line for server in own for line in _directives(server))
-            return any(line.name in _ROLE_NAMES and is_unresolved(line) for line in lines)
-    return False
-
-
-def _servers(started: Sequence[Process]) -> list[Process]:
-    """A host's script may also start the servers of other systems."""
-    others = (process for process in started if not re.fullmatch(TOOLS, process.program))
-    return [process for process in others if process.image or server_program(process)]
-
-
-def _directives(server: Process, path: str = "") -> list[Setting]:
-    path = path or _named_file(server)
-    source = server.files.read(path) if path else None
-    in_file = read_directives(source, server.files).directives if source else ()
-    return [*in_file, *command_line(server).settings]
+    return {master_in(line) for line in roles} == expected

@@ -24,6 +24,9 @@ MEMBER = "cluster member"
 OBSERVED = "observed counts"
 RESTARTS_AS_REPLICA = "restarts as replica"
 ADDED_REPLICA = "added replica"
+#: What a chart's script does if no sentinel answers: the role and its fix; that a new pod leads.
+FALLBACK = "role without sentinels"
+LEADS_UNANSWERED = "leads without sentinels"
 
 #: Options of the form `sentinel OPTION MASTER ...`, with their numbers of arguments.
 MASTER_OPTIONS = {
@@ -173,7 +176,7 @@ SCHEMA = Schema(
         *(SettingSpec(name, partial=True) for name in ("user", "aclfile", "include", "sentinel")),
         *(SettingSpec(name, partial=True) for name in (MASTERS, REPLICAS, HOSTS)),
         SettingSpec(ADDED_REPLICA, partial=True),
-        SettingSpec(RESTARTS_AS_REPLICA),
+        *map(SettingSpec, (RESTARTS_AS_REPLICA, FALLBACK, LEADS_UNANSWERED)),
         *map(_sentinel_option, SENTINEL_OPTIONS),
         *UNMODELLED,
     ]

@@ -18,7 +18,7 @@ from splitbrain.configuration.rules.inputs import (
 )
 from splitbrain.configuration.rules.runner import rule
 from splitbrain.configuration.settings import Platform
-from splitbrain.models.systems.redis import data
+from splitbrain.models.systems.redis import data, fallbacks
 from splitbrain.models.systems.redis.command import REPLICATE, server_program
 from splitbrain.models.systems.redis.roles import is_cluster_node, is_sentinel
 from splitbrain.models.systems.redis.saved_roles import (
@@ -38,7 +38,8 @@ def findings(cluster: Cluster, servers: Sequence[Node]) -> Iterator[Diagnostic]:
     sentinels = [node for node in servers if is_sentinel(node)]
     # A check of a Redis Cluster leaves out the sentinels beside it.
     if cluster.model != "redis-cluster":
-        watched = watched_instances(cluster.nodes)
+        groups = list(watched_instances(cluster.nodes))
+        watched = list(dict.fromkeys(node for group in groups for node in group))
         for node in sentinels:
             yield from _sentinel_loses_state(node)
         for node in watched:
@@ -46,6 +47,10 @@ def findings(cluster: Cluster, servers: Sequence[Node]) -> Iterator[Diagnostic]:
         for node in cluster.nodes:
             if node.fragment == REPLICATE:
                 yield from start_sends_replicaof(node, watched)
+        for group in groups:
+            yield from fallbacks.instances_start_as_masters(group, sentinels)
+        for node in (*watched, *sentinels):
+            yield from fallbacks.start_falls_back_to_stale_role(node, sentinels)
         yield from _nodes_share_settings_file([*sentinels, *watched])
     yield from _servers_share_data_files(instances)
     for node in filter(is_cluster_node, instances):

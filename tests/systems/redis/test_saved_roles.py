@@ -218,7 +218,7 @@ def test_only_the_advised_start_keeps_the_writes_after_a_failover(tmp_path, mist
 
 
 def test_an_address_from_the_sentinels_is_no_unknown_input(tmp_path):
-    script = f'{ASK}; [ -n "$m" ] || m=10.0.0.1; redis-server --replicaof $m 6379'
+    script = f'{ASK}; [ -n "$m" ] || exit 1; redis-server --replicaof $m 6379'
     (row,) = audited(write(tmp_path, project(**scripted("b", script))))
     assert [d for d in row.checks[0].spec.diagnostics if denial_of(d).questions] == []
 

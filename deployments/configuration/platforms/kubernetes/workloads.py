@@ -20,7 +20,11 @@ from splitbrain.configuration.platforms.kubernetes.environment import Environmen
 from splitbrain.configuration.platforms.kubernetes.index import Index
 from splitbrain.configuration.platforms.kubernetes.objects import AUTOSCALERS, Object
 from splitbrain.configuration.platforms.kubernetes.pod import Pod
-from splitbrain.configuration.platforms.kubernetes.rollouts import max_unavailable, with_probes
+from splitbrain.configuration.platforms.kubernetes.rollouts import (
+    max_unavailable,
+    unordered,
+    with_probes,
+)
 from splitbrain.configuration.platforms.kubernetes.volumes import mount_of, use_unmounted
 from splitbrain.configuration.process import Storage
 from splitbrain.configuration.settings import Guess, Setting, Workload
@@ -80,6 +84,7 @@ def containers_of(
             private_network=pod.spec.get("hostNetwork").text in ("", "false"),
             absent_service=governing.text if absent else "",
             max_unavailable=max_unavailable(item.tree.get("spec")),
+            unordered=unordered(item.tree.get("spec")),
             balanced=frozenset(a for a in aliases if a.partition(".")[0] in balanced),
         )
         yield from _pod_containers(pod, replica, unknown, probed)

@@ -58,16 +58,15 @@ def sentinel_checks(
         yield evolve(spec, health=sentinel_health(own, {**values, **given}))
 
 
-def watched_instances(nodes: Sequence[Node]) -> list[Node]:
-    """Return the masters and replicas whose roles a failover can change."""
+def watched_instances(nodes: Sequence[Node]) -> Iterator[list[Node]]:
+    """Yield each monitored master with its replicas. A failover can change their roles."""
     nodes = [node for node in nodes if not is_cluster_node(node)]
     groups = by_master([node for node in nodes if is_sentinel(node)])
     servers = _with_commanded_roles(nodes, groups)
-    watched: set[Node] = set()
     for views in groups:
         others = [group[0] for group in groups if group is not views]
-        watched.update(find_instances(views[0], servers, others).nodes)
-    return [node for node in servers if node in watched]
+        watched = find_instances(views[0], servers, others).nodes
+        yield [node for node in servers if node in watched]
 
 
 def _with_commanded_roles(nodes: Sequence[Node], groups: Sequence[Sequence[Monitor]]) -> list[Node]:
