@@ -49,6 +49,12 @@ class ImageSpec:
     base: Callable[[Release], BaseImage] = lambda release: BaseImage()
     #: Any unknown command in it may start the server.
     dedicated: bool = True
+    #: Only its entry point reads variables, so they do not matter where a deployment replaces it.
+    entrypoint_only: bool = False
+
+    def reads_environment(self, process: Process) -> bool:
+        """Whether variables can change the settings of a server in this image."""
+        return bool(self.settings) and not (self.entrypoint_only and process.overrides_entrypoint)
 
     def matches(self, repository: str) -> bool:
         """Whether a repository belongs to this family."""

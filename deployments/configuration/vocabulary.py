@@ -26,6 +26,8 @@ class Vocabulary:
 
     #: The names of the product and its forks, as whole words.
     products: str = NOTHING
+    #: The forks whose servers and images are named like the product's own.
+    forks: str = NOTHING
     #: Other products that run the system, such as a cloud service.
     aliases: str = NOTHING
     #: Words that may follow the product's name in the name of a server.

@@ -97,6 +97,7 @@ def test_mongodb_is_not_known_to_replicate_with_an_unknown_release(tmp_path, oth
     [
         ("redis:7.2", "databases", False),
         ("valkey/valkey:8.1", "databases", False),
+        ("valkey/valkey:9.1", "databases", False),
         ("valkey/valkey:9.1", "cluster-databases", True),
     ],
 )

@@ -138,8 +138,9 @@ class Assembler:
             )
             # A workload such as kafka, of an image such as kafka-kraft-mode.
             role = rf"(?:[-_]?(?:{_ROLES}|{system.vocabulary.roles}))?[-_]?\d*"
-            server = re.fullmatch(f"(?i){re.escape(system.title)}{role}", name)
-            alike = server and system.title.lower() in label and not _COMPANION.search(label)
+            products = f"{re.escape(system.title)}|{system.vocabulary.forks}"
+            server = re.fullmatch(f"(?i)({products}){role}", name)
+            alike = server and server[1].lower() in label and not _COMPANION.search(label)
             client = re.search("connect|client|mirror|consumer|producer", name)
             has_file = process.unknown and not client and process.files.find(system.files[0])
             if image and (wrapper := _wrapper_of(system, process)):
@@ -180,7 +181,7 @@ class Assembler:
         problems = list(process.unknown)
         if image and not process.overrides_entrypoint:
             problems += _replaced_entrypoint(process)
-        if system.reads_environment or (image and image.settings):
+        if system.reads_environment or (image and image.reads_environment(process)):
             problems += process.unknown_environment
         workload = process.workload
         empty = Document(workload.place.file, {}, workload=workload)

@@ -20,7 +20,7 @@ _OVERRIDES = (
 )
 _BITNAMI_KEYS = (
     "architecture replica sentinel.quorum sentinel.masterSet sentinel.primarySet auth.sentinel"
-    " commonConfiguration master.persistence"
+    " commonConfiguration master.persistence primary.persistence"
 )
 
 
@@ -30,33 +30,34 @@ def chart(values: Tree) -> Iterator[Node]:
     def has(keys: str) -> bool:
         return any(values.get(*key.split(".")) for key in keys.split())
 
+    product = "valkey" if has("valkey primary sentinel.primarySet") else "redis"
     if INSTALLED in values.entries:
         name, own = next(iter(values.entries.items()))
         if name in _BY_NAME:
-            yield from _BY_NAME[name](own)
+            yield from _BY_NAME[name](own, name)
     elif has("redis.masterGroupName") or (has("hardAntiAffinity") and has("redis sentinel")):
-        yield from _redis_ha(values)
+        yield from _redis_ha(values, product)
     elif has("cluster.nodes") and has("cluster.replicas") and has("redis valkey usePassword"):
-        yield from _bitnami_cluster(values)
+        yield from _bitnami_cluster(values, product)
     elif has("sentinel.enabled") and has(_BITNAMI_KEYS):
-        yield from _bitnami(values)
+        yield from _bitnami(values, product)
 
 
-def _pods(values: Tree, persistence: Tree) -> Pods:
+def _pods(values: Tree, product: str, persistence: Tree) -> Pods:
     workload = Workload(values.place, "Helm values", "Helm values", scope=str(values.place))
-    return Pods.of(
-        workload, values.get("image", "tag").text, persistence, persistence.flag(default=True)
-    )
+    repository = values.get("image", "repository").text or product
+    image = f"{repository}:{values.get('image', 'tag').text}"
+    return Pods.of(workload, image, persistence, persistence.flag(default=True))
 
 
 def _disabled(commands: Tree) -> list[Setting]:
     return [Setting("rename-command", (name.text, ""), name.place) for name in commands.elements]
 
 
-def _bitnami(values: Tree) -> Iterator[Node]:
+def _bitnami(values: Tree, product: str) -> Iterator[Node]:
     replica = values.get("replica")
     sentinel = values.get("sentinel")
-    pods = _pods(values, replica.get("persistence", "enabled"))
+    pods = _pods(values, product, replica.get("persistence", "enabled"))
     pods = evolve(pods, workload=evolve(pods.workload, unordered=unordered(replica)))
     size = replica.get("replicaCount")
     if not sentinel.flag("enabled") or values.get("architecture").text == "standalone":
@@ -84,11 +85,11 @@ def _bitnami(values: Tree) -> Iterator[Node]:
     yield from pods.replication(size, pod_count(size, 3), settings)
 
 
-def _bitnami_cluster(values: Tree) -> Iterator[Node]:
+def _bitnami_cluster(values: Tree, product: str) -> Iterator[Node]:
     server = values.get("redis") or values.get("valkey")
     size = values.get("cluster", "nodes")
     refuse(server, f"{_OVERRIDES} defaultConfigOverride")
-    pods = _pods(values, values.get("persistence", "enabled"))
+    pods = _pods(values, product, values.get("persistence", "enabled"))
     nodes = pod_count(size, 6)
     replicas = pod_count(values.get("cluster", "replicas"), 1)
     log = server.get("useAOFPersistence")
@@ -97,14 +98,14 @@ def _bitnami_cluster(values: Tree) -> Iterator[Node]:
     yield from pods.nodes(size, nodes, settings)
 
 
-def _redis_ha(values: Tree) -> Iterator[Node]:
+def _redis_ha(values: Tree, product: str) -> Iterator[Node]:
     refuse(values, "ro_replicas hostPath.path extraInitContainers sentinel.config.rename-command")
     redis = values.get("redis")
     sentinel = values.get("sentinel")
     size = values.get("replicas")
     for role in (redis, sentinel):
         refuse(role, "customConfig customCommand customArgs extraVolumeMounts")
-    pods = _pods(values, values.get("persistentVolume", "enabled"))
+    pods = _pods(values, product, values.get("persistentVolume", "enabled"))
     name = redis.get("masterGroupName").text or "mymaster"
     yield from pods.nodes(size, pod_count(size, 3), [pods.monitor(name, sentinel.get("quorum"), 2)])
     config = redis.get("config").entries

@@ -3,7 +3,7 @@
 from collections.abc import Mapping
 
 from splitbrain.configuration.distributions import ABRIDGED, Distribution
-from splitbrain.configuration.versions import EVER, Release
+from splitbrain.configuration.versions import EVER, Release, release_of
 
 _SERVER = """protected-mode yes
 port 6379
@@ -84,9 +84,33 @@ def _archive(release: Release) -> Mapping[str, str]:
     return files if release >= (3, 2) else {}
 
 
+class _WithValkey(Distribution):
+    """Valkey's archives and packages have the files of Redis under its own names."""
+
+    def contents(self, folder: str) -> Mapping[str, str]:
+        if not folder.startswith("valkey"):
+            return super().contents(folder)
+        files = super().contents(folder.replace("valkey", "redis"))
+        version = self.version(folder)
+        names = {"redis": "valkey"}
+        if not version or release_of(version) >= (8,):
+            names |= _SINCE_VALKEY_8
+        return {_renamed(path, names): _renamed(text, names) for path, text in files.items()}
+
+
+def _renamed(text: str, names: Mapping[str, str]) -> str:
+    for old, new in names.items():
+        text = text.replace(old, new)
+    return text
+
+
+_SINCE_VALKEY_8 = {
+    "<masterip> <masterport>": "<primary_ip> <primary_port>",
+    "masterauth <master-password>": "primaryauth <primary-password>",
+}
 _INSTALLED = _server(EVER, _PACKAGE)
-DISTRIBUTION = Distribution(
-    r"redis-(\d[\d.]+|stable)",
+DISTRIBUTION = _WithValkey(
+    r"(?:redis|valkey)-(\d[\d.]+|stable)",
     "runtest-sentinel",
     _archive,
     edited=r"^(?:sentinel monitor=(?!\[mymaster, 127\.0\.0\.1, 6379, 2\])|port=(?!2?6379$)"

@@ -196,6 +196,11 @@ def _valkey(process: Process, provided: Document | None) -> Iterator[Setting]:
         yield from _Script(process).flags("EXTRA_FLAGS")
 
 
+def has_setup_script(node: Node) -> bool:
+    """Whether the image's script may write settings from variables that are not read here."""
+    return bool(node.image and node.image.settings not in (None, _valkey))
+
+
 def _grokzen(process: Process, provided: Document | None) -> Iterator[Setting]:
     """The image runs a whole cluster in one container."""
     if not server_program(process):
@@ -231,16 +236,25 @@ def _bitnami(product: str) -> Iterator[ImageSpec]:
         )
 
 
-_OFFICIAL = BaseImage(
-    "/data",
-    absent=r"(?:/usr/local)?/etc/redis/.*|/\w*\.env",
-    entrypoint="/usr/local/bin/docker-entrypoint.sh",
-    command="redis-server",
-    wrapper="docker-entrypoint.sh",
-)
+def _official(product: str, repository: str) -> ImageSpec:
+    """Valkey's image was forked from that of Redis."""
+    base = BaseImage(
+        "/data",
+        absent=r"(?:/usr/local)?/etc/(?:redis|valkey)/.*|/\w*\.env",
+        entrypoint="/usr/local/bin/docker-entrypoint.sh",
+        command=f"{product}-server",
+        wrapper="docker-entrypoint.sh",
+    )
+    return ImageSpec(repository, complete=True, base=lambda release: base)
+
+
 IMAGES = (
-    ImageSpec(r"(?:(?:amd64|arm\w+)/)?redis", complete=True, base=lambda release: _OFFICIAL),
-    ImageSpec(r"(?:valkey/)?valkey(?:-bundle)?", complete=True, settings=_valkey),
+    _official("redis", r"(?:(?:amd64|arm\w+)/)?redis"),
+    evolve(
+        _official("valkey", r"(?:valkey/)?valkey(?:-bundle)?"),
+        settings=_valkey,
+        entrypoint_only=True,
+    ),
     ImageSpec(
         r"redis/redis-stack(?:-server)?",
         ("/redis-stack.conf",),

@@ -26,6 +26,7 @@ from splitbrain.models.systems.redis import (
     state_files,
     targets,
 )
+from splitbrain.models.systems.redis.images import has_setup_script
 from splitbrain.models.systems.redis.restarts import looks_up_master
 from splitbrain.models.systems.redis.roles import (
     at_address,
@@ -236,7 +237,7 @@ def _node_connects_without_tls(servers: Sequence[Node]) -> Iterator[Diagnostic]:
         if is_cluster_node(node):
             needed.append("tls-cluster")
         # Bitnami's images set these from variables that are not read.
-        scripted = node.image and node.image.settings and not named(node, "tls-cert-file")
+        scripted = has_setup_script(node) and not named(node, "tls-cert-file")
         if scripted or node.volume:
             continue
         for name in needed:

@@ -9,7 +9,6 @@ from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.container import Resource
 from splitbrain.configuration.diagnostics import UnknownValueError
 from splitbrain.configuration.formats.tree import Tree
-from splitbrain.configuration.images import split_reference
 from splitbrain.configuration.pods import pod_count, refuse
 from splitbrain.configuration.settings import Guess, Setting
 from splitbrain.models.systems.redis.command import PROGRAMS, flags
@@ -65,8 +64,8 @@ def _failover(resource: Resource) -> Iterator[Node]:
             )
         return
     storage = redis.get("storage")
-    tag = split_reference(redis.get("image").text)[1]
-    pods = Pods.of(resource.workload, tag, storage, bool(storage.get("persistentVolumeClaim")))
+    image = redis.get("image").text
+    pods = Pods.of(resource.workload, image, storage, bool(storage.get("persistentVolumeClaim")))
     sentinels = pod_count(sentinel.get("replicas"), 0) or 3
     quorum = Tree(sentinel.place)
     settings = _custom_command(sentinel)
@@ -108,9 +107,9 @@ def _pods(resource: Resource, spec: Tree, persistence: bool = True) -> Pods:
         if _OPSTREE_VARIABLES.fullmatch(variable.get("name").text):
             refuse(spec, "env")
     storage = spec.get("storage")
-    tag = split_reference(spec.get("kubernetesConfig", "image").text)[1]
+    image = spec.get("kubernetesConfig", "image").text
     persistent = persistence and bool(storage.get("volumeClaimTemplate"))
-    return Pods.of(resource.workload, tag, storage, persistent)
+    return Pods.of(resource.workload, image, storage, persistent)
 
 
 def _find(scope: Sequence[Resource], kind: str, name: Tree) -> Resource | None:

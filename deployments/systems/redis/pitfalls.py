@@ -33,6 +33,7 @@ from splitbrain.configuration.rules.reachability import is_bridged, is_machine, 
 from splitbrain.configuration.rules.runner import rule
 from splitbrain.configuration.settings import Setting
 from splitbrain.models.systems.redis import data, snapshots
+from splitbrain.models.systems.redis.images import has_setup_script
 from splitbrain.models.systems.redis.roles import (
     is_cluster_node,
     is_sentinel,
@@ -41,7 +42,6 @@ from splitbrain.models.systems.redis.roles import (
 from splitbrain.models.systems.redis.settings import (
     HOSTS,
     argument,
-    is_valkey,
     last,
     named,
     release,
@@ -121,13 +121,11 @@ def findings(cluster: Cluster, servers: Sequence[Node]) -> Iterator[Diagnostic]:
 def _replica_lacks_databases(instances: Sequence[Node]) -> Iterator[Diagnostic]:
     """A master can have keys in a database that its replica lacks.
 
-    A Redis Cluster uses only database 0. A cluster of Valkey 9 can have several.
+    A cluster node ignores `databases`. It has only database 0, or in Valkey 9 `cluster-databases`.
     """
     unsharded = [node for node in instances if not is_cluster_node(node)]
-    valkey = [n for n in instances if is_cluster_node(n) and is_valkey(n) and release(n) >= (9,)]
     databases = Agreement("databases", "16", _FEWER_DATABASES, denies=NO_COPY)
     yield from disagreements(unsharded, [databases], last)
-    yield from disagreements(valkey, [databases], last)
     in_cluster = Agreement("cluster-databases", "1", _FEWER_DATABASES, denies=NO_COPY)
     yield from disagreements([*filter(is_cluster_node, instances)], [in_cluster], last)
 
@@ -176,7 +174,7 @@ def _peers_keep_container_addresses(
 ) -> Iterator[Diagnostic]:
     """Nodes record addresses that other hosts cannot reach, or that Docker assigns anew."""
     announces = named(node, "cluster-announce-ip", "cluster-announce-hostname")
-    if announces or not is_bridged(node) or (node.image and node.image.settings):
+    if announces or not is_bridged(node) or has_setup_script(node):
         return
     if any(is_machine(host, servers) for host in created):
         message = (

@@ -8,7 +8,7 @@ from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.diagnostics import UnknownValueError
 from splitbrain.configuration.formats.directives import read_directives
 from splitbrain.configuration.formats.tree import Tree
-from splitbrain.configuration.images import tag_version
+from splitbrain.configuration.images import split_reference, tag_version
 from splitbrain.configuration.process import Storage
 from splitbrain.configuration.settings import Setting, Workload
 from splitbrain.configuration.versions import EVER, release_of
@@ -36,8 +36,11 @@ class Pods:
     volume: Storage
 
     @classmethod
-    def of(cls, workload: Workload, tag: str, storage: Tree, persistent: bool) -> "Pods":
-        """Describe pods by their image tag, and by the value that decides their storage."""
+    def of(cls, workload: Workload, image: str, storage: Tree, persistent: bool) -> "Pods":
+        """Describe pods by their image, and by the value that decides their storage."""
+        repository, tag = split_reference(image)
+        if "valkey" in repository:
+            workload = evolve(workload, image="valkey")
         # No operator runs Redis 2, so a lower tag numbers a custom image.
         known = (3,) <= release_of(tag_version(tag)) < EVER
         version = Setting("image", tag_version(tag), workload.place) if known else None

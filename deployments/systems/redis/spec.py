@@ -104,10 +104,11 @@ SYSTEM = SystemSpec(
     r"|master-link-status|connected_slaves",
     vocabulary=Vocabulary(
         products="redis|valkey|sentinel",
+        forks="valkey",
         roles="sentinel",
         ambiguous="sentinel",
         publishers=r"dandy\w*",
-        node_files="redis|sentinel",
+        node_files="redis|valkey|sentinel",
     ),
     schema=SCHEMA,
     models=(

@@ -98,6 +98,7 @@ def pods(init, policy):
     return {"r.yaml": json.dumps({**head, "spec": spec}, indent=1)}
 
 
+@pytest.mark.ci(readme=2)
 @pytest.mark.parametrize("name", FALLING_BACK)
 def test_a_fixed_master_leaves_a_restart_of_all_nodes_undetermined(tmp_path, name):
     (finding,) = warnings(tmp_path, project(**scripted("b", FALLING_BACK[name])))
@@ -105,6 +106,7 @@ def test_a_fixed_master_leaves_a_restart_of_all_nodes_undetermined(tmp_path, nam
     assert first_row([finding]) == "restart-all"
 
 
+@pytest.mark.ci(readme=2)
 @pytest.mark.parametrize(
     "script",
     [
@@ -119,6 +121,7 @@ def test_a_start_that_waits_or_exits_is_safe(tmp_path, script):
     assert first_row(row.checks[0].spec.diagnostics) is None
 
 
+@pytest.mark.ci(readme=2)
 @pytest.mark.parametrize(
     "wait",
     [
@@ -131,6 +134,7 @@ def test_waiting_for_something_else_does_not_prevent_the_fallback(tmp_path, wait
     assert warnings(tmp_path, project(**scripted("b", f"{ASK}; {wait}; {DEFAULT}")))
 
 
+@pytest.mark.ci(readme=2)
 @pytest.mark.parametrize(
     "script",
     [
@@ -144,6 +148,7 @@ def test_an_unknown_fallback_does_not_pass(tmp_path, script):
     assert first_row([finding]) == "restart"
 
 
+@pytest.mark.ci(readme=2)
 @pytest.mark.parametrize(
     ("prepare", "volume", "row"),
     [
@@ -157,6 +162,7 @@ def test_the_saved_role_is_a_safe_fallback(tmp_path, prepare, volume, row):
     assert first_row(warnings(tmp_path, project(**changes))) == row
 
 
+@pytest.mark.ci(readme=2)
 @pytest.mark.parametrize(
     ("script", "row"),
     [
@@ -170,6 +176,7 @@ def test_a_sentinel_that_asks_only_itself_falls_back_in_every_restart(tmp_path, 
     assert first_row(warnings(tmp_path, project(**scripted("s", script)))) == row
 
 
+@pytest.mark.ci(readme=2)
 @pytest.mark.parametrize(
     ("init", "policy", "row"),
     [
@@ -191,11 +198,13 @@ def test_pods_that_start_together_need_one_fallback_master(tmp_path, init, polic
     assert first_row(warnings(tmp_path, pods(init, policy))) == row
 
 
+@pytest.mark.ci(readme=2)
 @pytest.mark.parametrize(("name", "row"), [("a", "restart-all"), ("b", "startup")])
 def test_a_replica_that_falls_back_to_leading_is_a_second_master(tmp_path, name, row):
     assert first_row(warnings(tmp_path, project(**scripted(name, LEAD)))) == row
 
 
+@pytest.mark.ci(readme=2)
 @pytest.mark.parametrize(
     ("values", "row"),
     [
@@ -210,6 +219,7 @@ def test_the_values_of_a_chart_decide_its_fallback(tmp_path, values, row):
     assert first_row(warnings(tmp_path, {"values.yaml": values})) == row
 
 
+@pytest.mark.ci(readme=2)
 @pytest.mark.parametrize(
     ("script", "row"), [(FALLING_BACK["if"], "restart-all"), (STOPPING["exit"], None)]
 )
