@@ -341,9 +341,13 @@ class Dispatcher:
         state.files = files if runs and command != "sh" and not state.stdin else state.files
 
     def _utility(self, call: Call) -> None:
+        has_no_answer = bool(call.state.unanswered) and call.state.stdin == ()
         try:
             (FILTERS.get(call.name) or FILE_COMMANDS[call.name])(call)
         except _UNSUPPORTED as error:
+            if has_no_answer and external.is_silent_without_input(call):
+                call.state.status = int("grep" in call.name)
+                return
             if (
                 call.name in FILE_COMMANDS or call.name in ("awk", "sort", "uniq")
             ) and external.may_write(call):

@@ -193,6 +193,17 @@ def may_write(call: Call) -> bool:
     return any(re.search(writing.get(call.name, ""), word) for word in call.words)
 
 
+def is_silent_without_input(call: Call) -> bool:
+    """Whether a filter prints nothing for an empty input, whatever its pattern or program."""
+    always_prints = {"awk": r"BEGIN|END", "grep": r"^-\w*c|^--count", "egrep": r"^-\w*c|^--count"}
+    if call.name not in (*always_prints, "sed", "cut", "head", "tail", "tr"):
+        return False
+    if any(call.state.files.get(word) for word in call.arguments if len(word) < 256):
+        return False
+    pattern = always_prints.get(call.name, r"^-\w*i|^--in-place")
+    return not any(re.search(pattern, word) for word in call.arguments)
+
+
 def spoil_named(call: Call, extra: str = "") -> None:
     """Make every file and folder that a command names, in its arguments or in `extra`, unknown."""
     state = call.state

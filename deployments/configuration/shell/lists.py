@@ -61,6 +61,8 @@ def xargs(call: Call) -> list[list[str]] | None:
         size = int(options.get("n", MAX_WORDS))
     except (UndecidableError, ValueError):
         return None
+    if call.state.unanswered and call.state.stdin == () and not call.arguments:
+        return [command]  # It joins the lines of an answer that did not come.
     if (
         not items
         or size < 1

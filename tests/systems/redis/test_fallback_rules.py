@@ -44,6 +44,9 @@ FALLING_BACK = {
 STOPPING = {
     "until-ping": f"{WAIT}; {ASK}; {DEFAULT}",
     "until-answer": f'while [ -z "$m" ]; do {ASK}; sleep 1; done; {DEFAULT}',
+    "awk": f'until [ -n "$m" ]; do m=$({QUESTION} | awk NR==1); sleep 1; done; {DEFAULT}',
+    "grep": f"until m=$({QUESTION} | grep -m1 -P .); do sleep 1; done; {DEFAULT}",
+    "xargs": f'until [ -n "$m" ]; do m=$({QUESTION} | xargs); sleep 1; done; {DEFAULT}',
     "while-true": f'while true; do {ASK}; [ -n "$m" ] && break; sleep 1; done; {DEFAULT}',
     "in-substitution": f"f() {{ {WAIT}; {QUESTION}; }}; m=$(f | head -n 1); {DEFAULT}",
     "in-child": f"env sh -c '{WAIT}'; {ASK}; {DEFAULT}",
@@ -140,6 +143,8 @@ def test_waiting_for_something_else_does_not_prevent_the_fallback(tmp_path, wait
     [
         f'{ASK}; [ -n "$m" ] || m=$(curl registry); {FOLLOW}',
         f"{ASK}; m=$(getent hosts a); {FOLLOW}",
+        f"m=$({QUESTION} | awk 'END {{ print NR ? $1 : \"a\" }}'); {FOLLOW}",
+        f'{ASK}; m=$(printf "$m" | awk NR==1 - /seed/redis.conf); {FOLLOW}',
     ],
 )
 def test_an_unknown_fallback_does_not_pass(tmp_path, script):
