@@ -198,7 +198,8 @@ def is_silent_without_input(call: Call) -> bool:
     always_prints = {"awk": r"BEGIN|END", "grep": r"^-\w*c|^--count", "egrep": r"^-\w*c|^--count"}
     if call.name not in (*always_prints, "sed", "cut", "head", "tail", "tr"):
         return False
-    if any(call.state.files.get(word) for word in call.arguments if len(word) < 256):
+    files = (call.state.files.get(word) for word in call.arguments if len(word) < 256)
+    if any(file and not file.directory for file in files):
         return False
     pattern = always_prints.get(call.name, r"^-\w*i|^--in-place")
     return not any(re.search(pattern, word) for word in call.arguments)

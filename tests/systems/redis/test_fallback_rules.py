@@ -13,7 +13,7 @@ from splitbrain.configuration.rules.assumptions import denial_of
 from tests.support.systems import audited, write
 from tests.systems.etcd.etcd_servers import free_ports
 from tests.systems.live_servers import cli, until
-from tests.systems.redis.test_saved_roles import COPY_ONCE, SENTINEL, SERVER, project, scripted
+from tests.systems.redis.saved_files import COPY_ONCE, SENTINEL, SERVER, project, scripted
 
 CLI = "redis-cli -h s -p 5000"
 QUESTION = f"{CLI} sentinel get-master-addr-by-name m"

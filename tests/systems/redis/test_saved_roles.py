@@ -11,20 +11,18 @@ from splitbrain.configuration.rules.assumptions import denial_of
 from tests.support.systems import audited, write
 from tests.systems.etcd.etcd_servers import free_ports
 from tests.systems.live_servers import cli, start, until
-from tests.systems.redis.services import compose
+from tests.systems.redis.saved_files import (
+    COPY,
+    COPY_ONCE,
+    FOLLOW,
+    MONITOR,
+    SENTINEL,
+    SERVER,
+    project,
+    scripted,
+)
 
-FOLLOW = "replicaof 10.0.0.1 6379"
-MONITOR = "sentinel monitor m 10.0.0.1 6379 1"
-FILES = {
-    "a/redis.conf": "appendonly yes\n",
-    "b/redis.conf": f"{FOLLOW}\n",
-    "s/redis.conf": f"{MONITOR}\n",
-}
 ASK = "m=$(redis-cli -h s -p 26379 sentinel get-master-addr-by-name m | head -n 1)"
-SERVER = "redis-server /data/redis.conf"
-SENTINEL = "redis-sentinel /data/redis.conf"
-COPY = "cp /seed/redis.conf /data/redis.conf"
-COPY_ONCE = f"[ -f /data/redis.conf ] || {COPY}"
 
 
 def doubts(folder, files):
@@ -33,27 +31,6 @@ def doubts(folder, files):
     assert not row.problems
     findings = row.checks[0].spec.diagnostics
     return " ".join(d.message for d in findings if denial_of(d).covers("restart", "split-brain"))
-
-
-def project(**changes):
-    services = {
-        "a": {"command": SERVER, "networks": {"default": {"ipv4_address": "10.0.0.1"}}},
-        "b": {"command": SERVER},
-        "s": {"command": SENTINEL},
-    }
-    for name, service in services.items():
-        service.update({"volumes": [f"./{name}:/data"], **changes.get(name, {})})
-    files = compose(**services)
-    return files | {
-        path: text
-        for path, text in FILES.items()
-        if f"./{path[0]}:" in files["compose.yml"] or path in files["compose.yml"]
-    }
-
-
-def scripted(name, script, data="state:/data"):
-    command = ["sh", "-c", script.replace("$", "$$")]
-    return {name: {"command": command, "volumes": [f"./{name}:/seed:ro", data]}}
 
 
 def bitnami(image, volumes=(), **variables):

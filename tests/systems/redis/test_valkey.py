@@ -6,8 +6,8 @@ import pytest
 
 from tests.support.systems import audited, write
 from tests.systems.pitfalls import CASES
+from tests.systems.redis.saved_files import project
 from tests.systems.redis.services import compose
-from tests.systems.redis.test_saved_roles import project
 from tests.systems.redis.valkey import differences, files_at
 
 HERE = Path(__file__).parent
