@@ -167,6 +167,11 @@ def test_the_saved_role_is_a_safe_fallback(tmp_path, prepare, volume, row):
     assert first_row(warnings(tmp_path, project(**changes))) == row
 
 
+def test_a_file_that_the_server_cannot_rewrite_is_no_safe_fallback(tmp_path):
+    script = f"{ASK}; redis-server /seed/redis.conf ${{m:+--replicaof $m 6379}}"
+    assert warnings(tmp_path, project(**scripted("b", script)))
+
+
 @pytest.mark.ci(readme=2)
 @pytest.mark.parametrize(
     ("script", "row"),
