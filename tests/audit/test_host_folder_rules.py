@@ -140,3 +140,21 @@ def test_the_name_of_a_service_does_not_join_two_clusters(read):
 )
 def test_replica_sets_need_no_numbered_folders(read, deployment, layout, expected):
     assert sizes(read(tree(DEPLOYMENTS[deployment], *hosts.LAYOUTS[layout]))) == expected
+
+
+@pytest.mark.parametrize(
+    ("path", "address", "expected"),
+    [
+        ("{word}/redis.conf", "cluster-announce-ip 10.0.0.{n}", [6]),
+        ("db{n}/etc/redis/redis.conf", "bind 127.0.0.1 10.0.0.{n}", [6]),
+        ("{side}/{word}/redis.conf", "bind 10.0.0.{n}", [3, 3]),
+        ("{side}/700{place}.conf", "bind 10.0.0.{n}", [3, 3]),
+        ("{word}/redis.conf", "bind 0.0.0.0", [1] * 6),
+    ],
+)
+def test_the_hosts_of_a_redis_cluster_are_known_by_their_addresses(read, path, address, expected):
+    files = {}
+    for n, word in enumerate(["alpha", "bravo", "charlie", "delta", "echo", "foxtrot"], 1):
+        name = path.format(n=n, word=word, side="east" if n <= 3 else "west", place=n % 3)
+        files[name] = f"cluster-enabled yes\n{address.format(n=n)}\n"
+    assert sizes(read(files)) == expected

@@ -7,6 +7,7 @@ from contextlib import suppress
 from splitbrain.configuration.cluster import Cluster, Node
 from splitbrain.configuration.conclusions import Membership
 from splitbrain.configuration.diagnostics import InputError
+from splitbrain.configuration.grouping.machines import machine_among
 from splitbrain.configuration.rules.quorum import is_local
 from splitbrain.configuration.settings import Platform
 from splitbrain.configuration.sources import Source
@@ -173,7 +174,21 @@ def membership(node: Node) -> Membership:
     addresses = [words(line)[1:3] for line in lines]
     addresses += [words(line) for line in named(node, "replicaof", "slaveof")]
     peers = {":".join(a).lower() for a in addresses if len(a) == 2 and not is_local(a[0])}
-    return Membership(peers=frozenset(peers), tokens=_tokens(node, kind))
+    tokens = _tokens(node, kind)
+    if kind == "cluster" and _is_file_of_host(node):
+        tokens |= {"a host of a cluster"}
+    return Membership(peers=frozenset(peers), tokens=tokens)
+
+
+def _is_file_of_host(node: Node) -> bool:
+    """alpha/redis.conf has its machine's address, so its folder is a host and not a deployment."""
+    # In east/7001.conf and west/7001.conf, the number is the node and the folder its cluster.
+    if any(character.isdigit() for character in Path(node.place.file).name):
+        return False
+    addresses = (
+        word for line in named(node, "cluster-announce-ip", "bind") for word in words(line)
+    )
+    return bool(machine_among(node, (address.removeprefix("-") for address in addresses)))
 
 
 def _tokens(node: Node, kind: str) -> frozenset[str]:

@@ -285,7 +285,7 @@ def _with_settings(
         if line := next(filter(None, (access.replication_denied(*pair) for pair in pairs)), None):
             options.setdefault("can_replicate", [derived("yes", "")]).append(data.permitted([line]))
     for name, values in options.items():
-        distinct = {value.value: f"{name}={value.value}" for value in values}
+        distinct = {value.value: str(value.value) for value in values}
         if len(distinct) == 1:
             found[name] = values[0]
         else:
