@@ -33,8 +33,17 @@ _ADVICE = (
 def compared_with_earlier_form(plan: Plan, report: Report, search: Search) -> Report:
     """The report in the form that the properties expect, with a warning on each that is weaker now."""
     evidence = report.system.subject.form_evidence
-    if not evidence.ambiguous:
+    if evidence.ambiguous:
+        report = _compared(plan, report, search)
+    # The calls have printed these already.
+    fallbacks = tuple(evidence.fallbacks.values())
+    if not fallbacks:
         return report
+    notes = (*report.notes, *fallbacks)
+    return attrs.evolve(report, notes=notes, warnings=(*report.warnings, *fallbacks))
+
+
+def _compared(plan: Plan, report: Report, search: Search) -> Report:
     # The state at the end of a run exists only in the present form.
     if plan.continues_a_run or report.exploration.interrupted:
         return _with_warnings(report, _warnings(_ambiguous_passes(report), []))

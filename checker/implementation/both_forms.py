@@ -48,7 +48,6 @@ class BothForms:
     def __init__(self) -> None:
         self.evidence = FormEvidence()
         self._copier = ArgumentCopier()
-        self._warned: set[tuple[str, str]] = set()
 
     @calls_model
     def call(
@@ -76,6 +75,10 @@ class BothForms:
         if untyped:
             result = function(*self._copier.copy(arguments, untyped))
             self._note_untyped(function, name, {field: fields[field] for field in untyped})
+            if name not in self.evidence.ambiguous and not self._copier.is_exact(
+                arguments, untyped
+            ):
+                self.evidence.ambiguous.add(name)
         others = [field for field in fields if field not in untyped]
         if not others or name in self.evidence.ambiguous:
             return result
@@ -106,14 +109,15 @@ class BothForms:
     ) -> None:
         self.evidence.untyped_fields.update(fields)
         for field, has_mapping in fields.items():
-            if (name, field) in self._warned:
+            if (name, field) in self.evidence.fallbacks:
                 continue
-            self._warned.add((name, field))
             form = "a set of pairs" if has_mapping else "the text of a literal"
-            warn(
+            warning = (
                 f"{place(function)} reads {field} as {form}, and so gets that form of release"
                 f" 0.7.0: {_MAPPING_ADVICE if has_mapping else _BYTES_ADVICE}"
             )
+            self.evidence.fallbacks[name, field] = warning
+            warn(warning)
 
     def _note_ambiguous(
         self, function: Callable[..., Any], name: str, fields: Mapping[str, bool]

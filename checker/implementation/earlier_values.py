@@ -1,6 +1,10 @@
 """Copies the arguments of a property, with some mappings and bytes in their earlier form."""
 
+import opcode
+import sys
 from collections.abc import Callable, Collection, Iterator
+from enum import Enum
+from types import FrameType
 from typing import Any
 
 import attrs
@@ -17,18 +21,28 @@ class KeyIsNoPairError(TypeError):
     """A function has taken a key for a pair."""
 
 
+def _is_unpacking(frame: FrameType) -> bool:
+    return frame.f_code.co_code[frame.f_lasti] == opcode.opmap["UNPACK_SEQUENCE"]
+
+
+def _is_taken_for_pair(key: object, index: Any, frame: FrameType) -> bool:
+    """`item[1]` in a loop reads a value. In `def rank(name)`, `name[1]` reads the digit of "n1"."""
+    parameters = frame.f_code.co_varnames[: frame.f_code.co_argcount]
+    return index == 1 and all(frame.f_locals.get(name) is not key for name in parameters)
+
+
 class _WholeText(str):
     """A key that refuses `name, count = key` and `key[1]`, which text such as "n1" allows."""
 
     __slots__ = ()
 
     def __iter__(self) -> Iterator[str]:
-        if len(self) == 2:
+        if _is_unpacking(sys._getframe(1)):
             raise KeyIsNoPairError
         return super().__iter__()
 
     def __getitem__(self, index: Any) -> str:
-        if index == 1:
+        if _is_taken_for_pair(self, index, sys._getframe(1)):
             raise KeyIsNoPairError
         return super().__getitem__(index)
 
@@ -39,7 +53,7 @@ class _WholeId(NamedId):
     __slots__ = ()
 
     def __getitem__(self, index: Any) -> Any:
-        if index == 1:
+        if _is_taken_for_pair(self, index, sys._getframe(1)):
             raise KeyIsNoPairError
         return super().__getitem__(index)
 
@@ -59,15 +73,26 @@ class _WholeKeyEntries(PairEntries):  # type: ignore[misc]
                 yield key
 
 
-def _replaced(value: Any, replace: Callable[[Any], Any]) -> Any:
+def _replaced(value: Any, replace: Callable[[Any], Any], *, enters_records: bool) -> Any:
     """Apply a function to each part of a value, and then to the value. It may return its argument."""
     _, parts_of, build = value_type(type(value))
-    if parts_of and isinstance(value, tuple | frozenset | PairEntries):
+    if parts_of and (enters_records or isinstance(value, tuple | frozenset | PairEntries)):
         old_parts = list(parts_of(value))
-        new_parts = [_replaced(part, replace) for part in old_parts]
+        new_parts = [_replaced(part, replace, enters_records=enters_records) for part in old_parts]
         if any(new is not old for old, new in zip(old_parts, new_parts, strict=True)):
             value = build(new_parts)
     return replace(value)
+
+
+def _may_be_retyped(value: Any) -> bool:
+    """Whether an annotation may have changed the data: text to an integer key or an enum, or a list
+    to a set. Only a new conversion of the data then gives the earlier form."""
+    if isinstance(value, PairEntries):
+        has_number = any(type(key) is int for key, _ in value.items())
+        return has_number or any(map(_may_be_retyped, value.items()))
+    if isinstance(value, tuple):
+        return any(map(_may_be_retyped, value))
+    return isinstance(value, Enum | frozenset)
 
 
 def _untyped(value: Any) -> Any:
@@ -92,13 +117,25 @@ class ArgumentCopier:
         fields: dict[str, bool] = {}
 
         def note(field: str, value: Any) -> Any:
-            if self._convert(value, _untyped) is not value:
-                has_mapping = self._convert(value, _with_whole_keys) is not value
+            if self._convert(field, value, _untyped) is not value:
+                has_mapping = self._convert(field, value, _with_whole_keys) is not value
                 fields[field] = has_mapping or fields.get(field, False)
             return value
 
         _with_fields(arguments, note, {})
         return fields
+
+    def is_exact(self, arguments: tuple[Any, ...], untyped: Collection[str]) -> bool:
+        """Whether `copy` gives these fields the very form that a release gave them."""
+        inexact = []
+
+        def note(field: str, value: Any) -> Any:
+            if field in untyped and field != HISTORY and _may_be_retyped(value):
+                inexact.append(field)
+            return value
+
+        _with_fields(arguments, note, {})
+        return not inexact
 
     def copy(
         self, arguments: tuple[Any, ...], untyped: Collection[str], *, has_whole_keys: bool = False
@@ -111,17 +148,20 @@ class ArgumentCopier:
 
         def convert(field: str, value: Any) -> Any:
             if field in untyped:
-                return self._convert(value, _untyped)
-            return self._convert(value, _with_whole_keys) if has_whole_keys else value
+                return self._convert(field, value, _untyped)
+            return self._convert(field, value, _with_whole_keys) if has_whole_keys else value
 
         copied: tuple[Any, ...] = _with_fields(arguments, convert, {})
         return copied
 
-    def _convert(self, value: Any, replace: Callable[[Any], Any]) -> Any:
-        key = (id(value), replace)
+    def _convert(self, field: str, value: Any, replace: Callable[[Any], Any]) -> Any:
+        # A history may put a field into any container. The records in a view had no other form.
+        enters_records = field == HISTORY
+        key = (id(value), replace, enters_records)
         entry = self._converted.get(key)
         if entry is None:
-            entry = self._converted.store(key, (value, _replaced(value, replace)))
+            result = _replaced(value, replace, enters_records=enters_records)
+            entry = self._converted.store(key, (value, result))
         return entry[1]
 
 

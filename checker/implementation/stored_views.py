@@ -26,7 +26,9 @@ def is_stored_as(value: Any, stored: Any) -> bool:
     items = stored.get("#set", stored.get("#tup"))
     if isinstance(value, Mapping):
         pairs = stored.get("#map") or [_items_of_pair(item) for item in items or ()]
-        return _match_unordered(value.items(), pairs, _is_pair)
+        # In a list of pairs, the last one with a key counts.
+        by_key = {repr(pair[:1]): pair for pair in pairs}
+        return _match_unordered(value.items(), list(by_key.values()), _is_pair)
     if isinstance(value, frozenset):
         return items is not None and _match_unordered(value, items, is_stored_as)
     if isinstance(value, tuple) and "#tup" in stored:

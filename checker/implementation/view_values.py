@@ -107,7 +107,11 @@ class PairEntries(Entries):  # type: ignore[misc]
     """Such a mapping outside a record, which traces store as a set of pairs."""
 
     _is_frozen_dict = True
-    __hash__ = Entries.__hash__
+
+    def __hash__(self) -> int:
+        # A set of frozensets does not find it, and a cached function would hide its iteration.
+        DirectUses.count += 1
+        return super().__hash__()
 
     def __iter__(self) -> Iterator[Any]:
         DirectUses.count += 1
@@ -193,7 +197,11 @@ class BytesText(_Equality, str):
         return str.__eq__(self, other)
 
     def __len__(self) -> int:
+        DirectUses.count += 1
         return len(bytes(self))
+
+    def __bool__(self) -> bool:
+        return bool(bytes(self))
 
     def __iter__(self) -> Any:
         DirectUses.count += 1

@@ -27,5 +27,7 @@ class FormEvidence:
 
     #: The fields whose present form has made a function raise, while their earlier form has not.
     untyped_fields: set[str] = attrs.field(factory=set)
-    #: The names of the properties and histories that have had another result in the form of 0.7.0.
+    #: The warning on each, by the name of the function and the field.
+    fallbacks: dict[tuple[str, str], str] = attrs.field(factory=dict)
+    #: The names of the properties and histories that may have another result in an earlier form.
     ambiguous: set[str] = attrs.field(factory=set)

@@ -7,11 +7,15 @@ import pytest
 from splitbrain import check
 from splitbrain.checks.hunt_workers import WorkerReport
 from splitbrain.loading.registry import find
+from splitbrain.search.hunt.baseline import is_same_explanation
 from splitbrain.search.hunt.statistics import Statistics
 
 ADAPTER = """
+from functools import cache
 from attrs import frozen
 from splitbrain import *
+
+cached_items = cache(frozenset)
 
 @frozen(cache_hash=True)
 class View:
@@ -66,7 +70,7 @@ def checked(write, command):
     return lambda *properties: command("check", write(*properties), "--nodes=2", "--workers=1")
 
 
-@pytest.mark.release(readme=1, ci=9)
+@pytest.mark.release(readme=1, ci=12)
 @pytest.mark.parametrize(
     "condition",
     [
@@ -77,6 +81,9 @@ def checked(write, command):
         "len(views[0].data | views[1].data) < 2",
         "len({item for v in views for item in v.logs[0]}) < 2",
         "len({(v.data and next(iter(v.data))) or 0 for v in set(views)} - {0}) < 2",
+        'not any(v.data in {frozenset({("db", "n1")})} for v in views)',
+        "len(frozenset().union(*[cached_items(v.data) for v in views])) < 2",
+        "all(len(v.payload) < 5 for v in views)",
         'all(item != "a" for v in views for item in v.payload)',
         'not any(v.data and v.payload[1] == "\'" for v in views)',
     ],
@@ -86,7 +93,7 @@ def test_a_violation_of_only_the_earlier_form_gets_a_warning_with_its_run(
 ):
     assert checked(invariant(condition)) == 0
     assert "mine is violated with the views of release 0.7.0" in command.out
-    assert "mine.py:13: mine has another result" in command.err
+    assert "mine.py:16: mine has another result" in command.err
     assert "step 1 (n1 write)" in command.err
     assert ".items() or .keys()" in command.err
 
@@ -128,6 +135,28 @@ def test_a_property_that_needs_pairs_gets_them(checked, command, condition, exit
 def test_a_property_with_one_meaning_gets_no_warning(checked, command, condition, exit_code):
     assert checked(invariant(condition)) == exit_code
     assert "0.7.0" not in command.out + command.err
+
+
+@pytest.mark.release(readme=1, ci=3)
+@pytest.mark.parametrize(
+    "condition",
+    [
+        'all((lambda key: key[1])(key) != "b" for v in views for key in v.data)',
+        'all(max(v.data, key=lambda key: key[1], default="") != "db" for v in views)',
+        'all(letter != "b" for v in views for key in v.data for letter in key)',
+    ],
+)
+def test_a_property_may_read_the_characters_of_a_key(checked, condition):
+    assert checked(invariant(condition)) == 12
+
+
+@pytest.mark.ci
+def test_the_pairs_have_the_keys_that_the_adapter_gave(write, command, tmp_path):
+    model = write(invariant('all(key != "1" for v in views for key, _ in v.data)'))
+    path = tmp_path / "mine.py"
+    text = path.read_text().replace("data: dict[str, str]", "data: dict[int, str]")
+    path.write_text(text.replace('"db"', '"1"'))
+    assert command("check", model, "--nodes=2", "--workers=1") == 12
 
 
 @pytest.mark.ci
@@ -182,6 +211,21 @@ def test_a_history_is_compared_too(checked, command, field, condition, exit_code
 
 
 @pytest.mark.ci
+def test_a_mapping_inside_a_history_is_compared_too(checked, command):
+    latest = """
+    @history(FrozenDict())
+    def latest(seen, before, after):
+        return seen | {after.id: after.data}
+
+    @invariant(folds=[latest])
+    def mine(views, latest):
+        return len(frozenset().union(*latest.values())) < 2
+    """
+    assert checked(latest) == 0
+    assert "mine is violated with the views" in command.out
+
+
+@pytest.mark.ci
 def test_a_step_property_keeps_its_unchanged_views(checked, command):
     step = """
     @step
@@ -211,6 +255,28 @@ def test_a_test_that_passes_shows_the_warning(write):
     report = check(find(write(invariant(ONE_VALUE))).build({"nodes": 2}))
     with pytest.warns(UserWarning, match=r"(?s)violated with the views.*step 2 \(n2 write\)"):
         report.assert_holds()
+
+
+@pytest.mark.ci
+def test_a_test_that_passes_names_a_property_that_gets_the_earlier_form(write):
+    model = write(invariant("all(v.payload[1] != 255 for v in views)"))
+    report = check(find(model).build({"nodes": 2}))
+    with pytest.warns(UserWarning, match="reads View.payload as the text of a literal"):
+        report.assert_holds()
+
+
+@pytest.mark.parametrize(
+    ("first", "second", "is_same"),
+    [
+        ("has {('a', 1), ('b', {2, 3})}", "has {('b', {3, 2}), ('a', 1)}", True),
+        ("from committed to aborted", "from aborted to committed", False),
+        ("has {('a', 'b')}", "has {('b', 'a')}", False),
+        ("has a, b :-)", "has b, a :-)", False),
+        ("has {a, b", "has {b, a", False),
+    ],
+)
+def test_explanations_may_differ_only_in_the_order_of_sets(first, second, is_same):
+    assert is_same_explanation(first, second) == is_same
 
 
 RECOVERING = """

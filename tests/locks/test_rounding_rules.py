@@ -64,6 +64,22 @@ def test_a_rounded_deadline_of_the_holder_is_found():
 
 
 @pytest.mark.ci
+@pytest.mark.parametrize("renews", [False, True])
+def test_the_call_with_the_timestamp_comes_late_in_a_second(renews):
+    def main(node):
+        db = node.db()
+        while not db.take(int(time.time()), int(time.time()) + 2):
+            time.sleep(0.5)
+        time.sleep(0.3)
+        if renews:
+            db.take(math.inf, int(time.time()) + 2)
+        with node.holding():
+            time.sleep(1.31 if renews else 1.01)
+
+    assert "exclusive" in violations(program(main, {"db": Plain(Row())}, late_starts=1))
+
+
+@pytest.mark.ci
 def test_code_that_keeps_the_fractions_has_one_beginning():
     assert lock(in_milliseconds, 1.5).calibration.habits.further_beginnings_ms == ()
 

@@ -17,6 +17,7 @@ from splitbrain.spec.recovery import stall_group
 OUTAGE = "outage"
 #: Faults that a delay can replace, or that only end another fault.
 _INTERCHANGEABLE_FAULTS = frozenset({"drop", "cut", "heal", "pause", "resume", "restart"})
+_CLOSING = {"(": ")", "[": "]", "{": "}"}
 
 
 def without_numbers(reason: str) -> str:
@@ -25,8 +26,26 @@ def without_numbers(reason: str) -> str:
 
 
 def is_same_explanation(first: str, second: str) -> bool:
-    """Compare the words of two explanations, because each process prints a set in its own order."""
-    return sorted(re.findall(r"\w+|\S", first)) == sorted(re.findall(r"\w+|\S", second))
+    """Whether two explanations differ at most in the order of sets, which each process chooses."""
+    return _with_sorted_sets(first) == _with_sorted_sets(second)
+
+
+def _with_sorted_sets(text: str) -> str:
+    # For each open bracket: the bracket, and its items so far.
+    stack = [("", [""])]
+    for token in re.split(r"([][(){}]|, )", text):
+        opening, items = stack[-1]
+        if token in _CLOSING:
+            stack.append((token, [""]))
+        elif opening and token == _CLOSING[opening]:
+            stack.pop()
+            content = ", ".join(sorted(items) if opening == "{" else items)
+            stack[-1][1][-1] += f"{opening}{content}{token}"
+        elif token == ", ":
+            items.append("")
+        else:
+            items[-1] += token
+    return "".join(opening + ", ".join(items) for opening, items in stack)
 
 
 class Signature(NamedTuple):

@@ -92,6 +92,13 @@ def test_a_slow_election_is_no_stalled_one(rounds, patience, version, is_stuck):
 
 
 @pytest.mark.ci
+def test_a_goal_that_is_the_only_stage_may_be_slow_too():
+    recovery = Recovery(periodic="tick", goal=lambda views: any(view.leads for view in views))
+    run = simulation(declaring(recovery=recovery).model(patience=400))
+    assert FailoverPhase(run.system, run.state, Ending((0, 1), loses_messages=False)).run() is None
+
+
+@pytest.mark.ci
 def test_the_wait_for_a_slow_election_can_be_interrupted():
     run = simulation(declaring(recovery=Recovery(periodic="tick")).model(patience=10_000))
     run.system.watchdog = Watchdog()

@@ -21,7 +21,7 @@ from splitbrain.semantics.state import Action, ClusterState
 from splitbrain.semantics.system import System
 from splitbrain.semantics.world import World
 from splitbrain.spec.panics import Panicked, panic_group
-from splitbrain.spec.recovery import DEFAULT_ROUNDS, election_rounds, stall_group
+from splitbrain.spec.recovery import DEFAULT_ROUNDS, election_rounds, needs_leader, stall_group
 from splitbrain.traces.scope import amount, listed
 from splitbrain.traces.trace import SURVIVE
 
@@ -172,7 +172,10 @@ class Phase:
         # A storm of messages has ended the phase early, and would only go on.
         if len(self._stages) < self._recovery.rounds:
             return False
-        return self.is_failover or LEADER in self._stages[len(self._stages) // 2 :]
+        # If a goal is the only stage, it stands for the election.
+        if self.is_failover or not needs_leader(self._recovery):
+            return True
+        return LEADER in self._stages[len(self._stages) // 2 :]
 
     def _ends_with_more_rounds(self) -> bool:
         """Continue with ordinary rounds, because a timeout may last many ticks."""
