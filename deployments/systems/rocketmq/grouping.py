@@ -86,7 +86,8 @@ def grouping(nodes: Sequence[Node], shared: Grouping) -> list[list[Node]]:
         if len(found) == 1:
             found[0].extend(brokers)
             brokers.clear()
-    return [group for group in groups if group]
+    # The first node names the kind of the deployment.
+    return [sorted(group, key=nodes.index) for group in groups if group]
 
 
 def _kinds(group: Sequence[Node]) -> set[str]:
