@@ -75,7 +75,7 @@ class _WholeKeyEntries(PairEntries):  # type: ignore[misc]
 
 def _replaced(value: Any, replace: Callable[[Any], Any], *, enters_records: bool) -> Any:
     """Apply a function to each part of a value, and then to the value. It may return its argument."""
-    _, parts_of, build = value_type(type(value))
+    _, parts_of, build = value_type(value.__class__)
     if parts_of and (enters_records or isinstance(value, tuple | frozenset | PairEntries)):
         old_parts = list(parts_of(value))
         new_parts = [_replaced(part, replace, enters_records=enters_records) for part in old_parts]

@@ -81,7 +81,7 @@ class RealCode(Subject):
         declared = self._declarations.recovery
         if declared is None:
             return None
-        functions = {}
+        functions: dict[str, Any] = {}
         for name in ("goal", "voters", "learners"):
             if function := getattr(declared, name):
                 functions[name] = self._recovery_function(function, is_goal=name == "goal")
