@@ -53,3 +53,9 @@ def version_of(tag: Tree, default: str = "") -> Setting | None:
     """Return the release that an image tag or a version field names."""
     text = tag_version(tag.text or default)
     return Setting("version", text, tag.place) if text else None
+
+
+def unordered(spec: Tree) -> Setting | None:
+    """Return the policy that may start pods together, in a workload's spec or in Helm values."""
+    policy = spec.get("podManagementPolicy")
+    return None if policy.text in ("", "OrderedReady") else policy.setting("podManagementPolicy")

@@ -7,8 +7,7 @@ from attrs import evolve
 from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.discovery.charts import INSTALLED
 from splitbrain.configuration.formats.tree import Tree
-from splitbrain.configuration.platforms.kubernetes.rollouts import unordered
-from splitbrain.configuration.pods import pod_count, refuse
+from splitbrain.configuration.pods import pod_count, refuse, unordered
 from splitbrain.configuration.settings import Setting, Workload
 from splitbrain.models.systems.redis.command import flags
 from splitbrain.models.systems.redis.pods import Pods, lines

@@ -22,12 +22,6 @@ def max_unavailable(spec: Tree) -> Setting | None:
     return limit.setting("maxUnavailable") if limit and kind.text != "OnDelete" else None
 
 
-def unordered(spec: Tree) -> Setting | None:
-    """Return the policy that may start pods together, in a workload's spec or in Helm values."""
-    policy = spec.get("podManagementPolicy")
-    return None if policy.text in ("", "OrderedReady") else policy.setting("podManagementPolicy")
-
-
 def with_probes(
     workload: Workload, container: Tree, item: Object, services: Collection[Object], pods: int
 ) -> Workload:

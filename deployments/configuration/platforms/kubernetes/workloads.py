@@ -22,10 +22,10 @@ from splitbrain.configuration.platforms.kubernetes.objects import AUTOSCALERS, O
 from splitbrain.configuration.platforms.kubernetes.pod import Pod
 from splitbrain.configuration.platforms.kubernetes.rollouts import (
     max_unavailable,
-    unordered,
     with_probes,
 )
 from splitbrain.configuration.platforms.kubernetes.volumes import mount_of, use_unmounted
+from splitbrain.configuration.pods import unordered
 from splitbrain.configuration.process import Storage
 from splitbrain.configuration.settings import Guess, Setting, Workload
 from splitbrain.traces.characters import printable
