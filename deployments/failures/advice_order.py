@@ -45,6 +45,9 @@ def in_safe_order(
     steps = _sequence(advice)
     first = _leading(steps)
     is_constrained = any(step.needs or len(step.changes) > 1 for step in steps)
+    # A verified fix is also made in the files, and deploying those replaces the containers.
+    edits = (change for parts in advice.fixes for part in parts for change in part)
+    is_constrained |= any(not change.hazards for change in edits)
     text = caution(first, is_constrained=is_constrained)
     if not text:
         return "", tuple(tables)

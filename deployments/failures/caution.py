@@ -17,7 +17,7 @@ def caution(steps: Sequence[Sequence[Change]], *, is_constrained: bool) -> str:
 
     Args:
         steps: Each has one change, or several for which no order is safe.
-        is_constrained: Some change of the cluster has to wait for another.
+        is_constrained: Some change of the cluster, or its deployment, has to wait for another.
     """
     statements = {hazard.statement for step in steps for c in step for hazard in c.hazards}
     is_restart_harmless = statements == {Statement.NOT_KEPT}

@@ -12,6 +12,7 @@ from splitbrain.configuration.rules.assumptions import (
     NO_COPY,
     NO_COPY_BACK,
     NO_REJOIN,
+    SEVERAL_FIRST_LEADERS,
     UNCHECKED,
     denial_of,
 )
@@ -87,7 +88,8 @@ def hazard_of(finding: Finding, table: FailureTable, required: Collection[str]) 
         return _DIRECTORY_STAYS[rule]
     cells = _violations(finding, table, required)
     starts_apart = any((c.scenario, c.question) == ("startup", "split-brain") for c in cells)
-    if starts_apart or rule in (SEVERAL_LEADERS, DISAGREEMENT):
+    may_start_apart = denial_of(finding.diagnostic) == SEVERAL_FIRST_LEADERS
+    if starts_apart or may_start_apart or rule in (SEVERAL_LEADERS, DISAGREEMENT):
         return Hazard(Danger.SPLIT, Statement.POSSIBLY_SPLIT)
     harms = [cell for cell in cells if _is_harm_of_restart(cell, table)]
     procedures = declared_procedures(finding, table)

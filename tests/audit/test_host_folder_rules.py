@@ -148,6 +148,7 @@ def test_replica_sets_need_no_numbered_folders(read, deployment, layout, expecte
         ("{word}/redis.conf", "cluster-announce-ip 10.0.0.{n}", [6]),
         ("db{n}/etc/redis/redis.conf", "bind 127.0.0.1 10.0.0.{n}", [6]),
         ("{side}/{word}/redis.conf", "bind 10.0.0.{n}", [3, 3]),
+        ("{side}-{place}/redis.conf", "bind 10.0.0.{n}", [3, 3]),
         ("{side}/700{place}.conf", "bind 10.0.0.{n}", [3, 3]),
         ("{word}/redis.conf", "bind 0.0.0.0", [1] * 6),
     ],

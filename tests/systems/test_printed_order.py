@@ -220,3 +220,53 @@ def test_an_accepted_warning_leaves_the_sequence(files, rule, first, tmp_path, c
     (report,) = json.loads(command.out)["clusters"]
     assert sequence(report) == [[first]]
     assert_sound(report)
+
+
+ZEN = """services:""" + "".join(
+    f"""
+  s{n}:
+    image: elasticsearch:6.8.23
+    environment: [discovery.zen.ping.unicast.hosts=s1, discovery.zen.minimum_master_nodes=2]
+    tmpfs: [/usr/share/elasticsearch/data]"""
+    for n in "123"
+)
+TWO_VOTERS = """services:""" + "".join(
+    f"""
+  z{n}:
+    image: zookeeper:3.9.2
+    environment:
+      ZOO_MY_ID: {n}
+      ZOO_SERVERS: server.1=z1:2888:3888;2181 server.2=z2:2888:3888;2181
+    tmpfs: [/data, /datalog]"""
+    for n in "12"
+)
+
+
+@pytest.mark.release
+@pytest.mark.parametrize(
+    ("text", "first"),
+    [
+        (ZEN, "elasticsearch/ephemeral-storage"),
+        (TWO_VOTERS, "zookeeper/ephemeral-storage"),
+        (ZEN.replace("nodes=2", "nodes=1").replace("tmpfs", "x-tmpfs"), "storage/no-volume"),
+    ],
+    ids=[
+        "Elasticsearch 6 on a tmpfs",
+        "two ZooKeeper voters on a tmpfs",
+        "a fix without a restart",
+    ],
+)
+def test_unsaved_data_is_named_also_if_no_cell_shows_it(text, first, tmp_path):
+    (report,) = reports_of({"compose.yml": text}, tmp_path)
+    assert first in {finding["rule"] for finding in report["findings"]}
+    assert_sound(report)
+    if len({finding["rule"] for finding in report["findings"] if finding["procedures"]}) > 1:
+        assert sequence(report)[0] == [first]
+
+
+@pytest.mark.release
+def test_pods_that_can_all_start_as_masters_may_be_split(tmp_path):
+    values = "architecture: replication\nsentinel: {enabled: true}\n"
+    values += "replica: {replicaCount: 3, podManagementPolicy: Parallel}\n"
+    (report,) = reports_of({"values.yaml": values}, tmp_path)
+    assert report["caution"].startswith("a split brain may exist.")

@@ -5,16 +5,18 @@ them. One seed host proves nothing: it may be one of many, or a name for many.
 """
 
 import re
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 
 from attrs import evolve, frozen
 
 from splitbrain.configuration.cluster import Node
-from splitbrain.configuration.diagnostics import InputError
+from splitbrain.configuration.diagnostics import Diagnostic, InputError
+from splitbrain.configuration.rules.assumptions import FORGETS
+from splitbrain.configuration.rules.runner import rule
 from splitbrain.configuration.settings import Setting, integer, require_variables
 from splitbrain.models.systems.elasticsearch import hosts, names
 from splitbrain.models.systems.elasticsearch.hosts import LOOPBACK
-from splitbrain.models.systems.elasticsearch.nodes import eligible
+from splitbrain.models.systems.elasticsearch.nodes import eligible, ephemeral
 from splitbrain.models.systems.elasticsearch.settings import known
 
 VOTER = "master-eligible node"
@@ -157,3 +159,15 @@ def labels(nodes: Sequence[Node]) -> tuple[str, ...]:
 
 def _all(nodes: Sequence[Node], name: str) -> list[Setting]:
     return [setting for node in nodes if (setting := known(node, name))]
+
+
+@rule(FORGETS)
+def voter_restarts_empty(voters: Sequence[Node]) -> Iterator[Diagnostic]:
+    """The cluster is lost if half of the voters restart together."""
+    if disk := next(filter(None, map(ephemeral, voters)), None):
+        message = (
+            f"the data path of a master-eligible node is on {disk.description}: the cluster is lost if"
+            " half of the voters lose theirs together (see `audit --deep`)"
+        )
+        fix = "Use a persistent volume."
+        yield Diagnostic("elasticsearch/ephemeral-storage", "warning", disk.place, message, fix)

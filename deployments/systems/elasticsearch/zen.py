@@ -23,7 +23,14 @@ from splitbrain.models.systems.elasticsearch.names import MINIMUM
 from splitbrain.models.systems.elasticsearch.nodes import eligible, ephemeral, placement
 from splitbrain.models.systems.elasticsearch.releases import zen_version
 from splitbrain.models.systems.elasticsearch.settings import SCHEMA
-from splitbrain.models.systems.elasticsearch.voters import MAX_VOTERS, SINGLE, VOTER, Voters, count
+from splitbrain.models.systems.elasticsearch.voters import (
+    MAX_VOTERS,
+    SINGLE,
+    VOTER,
+    Voters,
+    count,
+    voter_restarts_empty,
+)
 
 QUORUM = "minimum_master_nodes"
 ASSUMPTIONS = (
@@ -64,6 +71,9 @@ def check(layers: Layers, given: Values) -> CheckSpec:
         found["ephemeral"] = derived(
             True, f"the data path is on {storage.description}", storage.place
         )
+        # Before version 7, the known limit of every failover can hide this loss in the table.
+        if exact != 1 and "ephemeral" not in given:
+            warnings += voter_restarts_empty(voters)
     if machines := placement(voters, exact):
         most = max(machines.count(machine) for machine in machines if machine)
         found["voters_per_host"] = derived(most, "the most master-eligible nodes on one host")

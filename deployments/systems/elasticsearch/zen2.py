@@ -7,7 +7,7 @@ from attrs import evolve
 from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.conclusions import Choice
 from splitbrain.configuration.diagnostics import Diagnostic, InputError, Place, UnknownValueError
-from splitbrain.configuration.rules.assumptions import APART, FORGETS, NO_KNOWN_EFFECT
+from splitbrain.configuration.rules.assumptions import APART, NO_KNOWN_EFFECT
 from splitbrain.configuration.rules.quorum import Member, shared_hosts, voter_warnings
 from splitbrain.configuration.rules.runner import rule
 from splitbrain.configuration.schema import Value, assumed, derived
@@ -35,6 +35,7 @@ from splitbrain.models.systems.elasticsearch.voters import (
     Voters,
     count,
     is_deployed,
+    voter_restarts_empty,
 )
 from splitbrain.traces.characters import printable
 
@@ -267,7 +268,7 @@ def _roles_and_storage(
 def _warnings(voters: Sequence[Node]) -> Iterator[Diagnostic]:
     yield from _minimum_master_nodes_is_ignored(voters)
     yield from _voters_have_no_seed_hosts(voters)
-    yield from _voter_restarts_empty(voters)
+    yield from voter_restarts_empty(voters)
 
 
 @rule(NO_KNOWN_EFFECT)
@@ -284,15 +285,3 @@ def _voters_have_no_seed_hosts(voters: Sequence[Node]) -> Iterator[Diagnostic]:
     if not any(_has_seeds(node) or in_container(node) or node.fragment for node in voters):
         message = f"{names.SEEDS} is not set, so the nodes find each other only on one machine"
         yield Diagnostic("elasticsearch/seed-hosts", "warning", voters[0].place, message)
-
-
-@rule(FORGETS)
-def _voter_restarts_empty(voters: Sequence[Node]) -> Iterator[Diagnostic]:
-    """The cluster is lost if half of the voters restart together."""
-    if disk := next(filter(None, map(ephemeral, voters)), None):
-        message = (
-            f"the data path of a master-eligible node is on {disk.description}: the cluster is lost if"
-            " half of the voters lose theirs together (see `audit --deep`)"
-        )
-        fix = "Use a persistent volume."
-        yield Diagnostic("elasticsearch/ephemeral-storage", "warning", disk.place, message, fix)

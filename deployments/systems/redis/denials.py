@@ -21,7 +21,6 @@ from splitbrain.configuration.scenarios import QUESTIONS
 FALLS_BACK = Denial(
     "a node keeps its role if no sentinel answers", QUESTIONS, NO_RECOVERY.scenarios
 )
-ONE_FIRST_MASTER = Denial("only one instance starts as a master", QUESTIONS)
 
 _RULES = {
     APART: "redis/sentinel-access redis/sentinel-address",

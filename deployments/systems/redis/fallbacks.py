@@ -12,12 +12,12 @@ from posixpath import basename
 from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.diagnostics import Diagnostic, Place
 from splitbrain.configuration.process import Process, Requests
-from splitbrain.configuration.rules.assumptions import FORGETS
+from splitbrain.configuration.rules.assumptions import FORGETS, SEVERAL_FIRST_LEADERS
 from splitbrain.configuration.rules.quorum import is_local
 from splitbrain.configuration.rules.runner import rule
 from splitbrain.configuration.settings import Platform, Setting
 from splitbrain.models.systems.redis.command import TOOLS
-from splitbrain.models.systems.redis.denials import FALLS_BACK, ONE_FIRST_MASTER
+from splitbrain.models.systems.redis.denials import FALLS_BACK
 from splitbrain.models.systems.redis.restarts import (
     ASKS_FOR_MASTER,
     ROLE_NAMES,
@@ -70,7 +70,7 @@ def start_falls_back_to_stale_role(node: Node, sentinels: Sequence[Node]) -> Ite
     yield Diagnostic(_RULE, "warning", _place(questions), message, _KEEP_ROLE, denies=denies)
 
 
-@rule(ONE_FIRST_MASTER)
+@rule(SEVERAL_FIRST_LEADERS)
 def instances_start_as_masters(
     instances: Sequence[Node], sentinels: Sequence[Node]
 ) -> Iterator[Diagnostic]:
@@ -93,7 +93,7 @@ def instances_start_as_masters(
         f"{cause}, and if no sentinel answers, each can fall back to the role of master, so several"
         " masters accept writes"
     )
-    yield Diagnostic(_RULE, "warning", place, message, fix, denies=ONE_FIRST_MASTER)
+    yield Diagnostic(_RULE, "warning", place, message, fix, denies=SEVERAL_FIRST_LEADERS)
 
 
 def _stale_role(node: Node, role: str) -> str:

@@ -3,6 +3,7 @@
 import re
 from collections.abc import Sequence
 from contextlib import suppress
+from string import digits
 
 from splitbrain.configuration.cluster import Cluster, Node
 from splitbrain.configuration.conclusions import Membership
@@ -176,7 +177,10 @@ def membership(node: Node) -> Membership:
     peers = {":".join(a).lower() for a in addresses if len(a) == 2 and not is_local(a[0])}
     tokens = _tokens(node, kind)
     if kind == "cluster" and _is_file_of_host(node):
-        tokens |= {"a host of a cluster"}
+        # orders-1/ and billing-1/ are hosts of two clusters.
+        folders = Path(node.place.file).absolute().parent.parts
+        stems = [name.rstrip(digits) for name in folders if name[-1].isdigit()]
+        tokens |= {f"a host of the cluster {stems}"}
     return Membership(peers=frozenset(peers), tokens=tokens)
 
 

@@ -1,6 +1,7 @@
 """Warnings, explanations and fixes for ZooKeeper."""
 
 from collections.abc import Iterator
+from itertools import islice
 
 from attrs import evolve
 
@@ -63,7 +64,7 @@ def causes(ensemble: Ensemble, ephemeral: bool) -> dict[str, Diagnostic]:
     found = {
         "server_lists": next(iter(_server_lists_differ(ensemble)), None),
         "myids": next(iter(_listed_server_cannot_join(ensemble)), None),
-        "ephemeral": next(iter(_only_server_restarts_empty(ensemble)), None) if ephemeral else None,
+        "ephemeral": next(iter(_server_restarts_empty(ensemble)), None) if ephemeral else None,
     }
     return {parameter: cause for parameter, cause in found.items() if cause}
 
@@ -72,8 +73,10 @@ def warnings(ensemble: Ensemble) -> Iterator[Diagnostic]:
     """Yield the warnings that do not depend on a search."""
     for server in ensemble.servers:
         yield from _server_number_is_repeated(server)
+    # With three or more voters, a search shows the loss.
+    if len(ensemble.positions) < 3:
+        yield from islice(_server_restarts_empty(ensemble), 1)
     if len(ensemble.positions) == 1:
-        yield from _only_server_restarts_empty(ensemble)
         yield from _intended_member_runs_standalone(ensemble.servers[0])
         return
     yield from _server_lists_differ(ensemble)
@@ -156,8 +159,8 @@ def _listed_server_cannot_join(ensemble: Ensemble) -> Iterator[Diagnostic]:
 
 
 @rule(NO_KNOWN_EFFECT)
-def _only_server_restarts_empty(ensemble: Ensemble) -> Iterator[Diagnostic]:
-    """A restart loses all data."""
+def _server_restarts_empty(ensemble: Ensemble) -> Iterator[Diagnostic]:
+    """A restart loses all of that server's data."""
     for server in ensemble.servers:
         if found := server.ephemeral():
             name, storage = found
