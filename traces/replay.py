@@ -24,12 +24,8 @@ class Replayable(Protocol[S]):
             like: Those of any other event may be left out.
         """
 
-    def state(self, state: S, like: State | None = None) -> State:
-        """The state as a trace writes it.
-
-        Args:
-            like: A value that has several forms gets the one that it has here.
-        """
+    def state(self, state: S) -> State:
+        """The state as a trace writes it."""
 
 
 #: Says why a run does not show what is claimed, or "" if it does. It gets the claim and the states of
@@ -73,10 +69,20 @@ class _Run(Generic[S]):
         return tuple(reversed(states))
 
 
-def replay(trace: Trace, system: Replayable[S], objection: Objection[S]) -> Replay:
-    """Follow the steps of `trace` from the initial states of `system`, and check its claim."""
+def replay(
+    trace: Trace,
+    system: Replayable[S],
+    objection: Objection[S],
+    state_like: Callable[[S, State], State] | None = None,
+) -> Replay:
+    """Follow the steps of `trace` from the initial states of `system`, and check its claim.
+
+    Args:
+        state_like: Replaces `system.state` if values have several forms. It also gets the stored state.
+    """
+    write = state_like or (lambda state, stored: system.state(state))
     stored = trace.steps[0].state
-    starts = [(state, system.state(state, stored)) for state in system.starts()]
+    starts = [(state, write(state, stored)) for state in system.starts()]
     runs = [_Run(state) for state, written in starts if not differences(stored, written)]
     if not runs:
         return Replay(0, _no_start(stored, [written for _, written in starts]))
@@ -84,7 +90,7 @@ def replay(trace: Trace, system: Replayable[S], objection: Objection[S]) -> Repl
         origins = _distinct(runs)
         moves = [(run, *move) for run in origins for move in system.moves(run.last, step.action)]
         same = [
-            (run, after, system.state(after, step.state))
+            (run, after, write(after, step.state))
             for run, action, after in moves
             if step.action and same_action(step.action, action)
         ]

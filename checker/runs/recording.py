@@ -261,7 +261,7 @@ def _replay_on(recorder: "Recorder", trace: Trace, plan: Plan) -> Replay:
         return "" if claims else str(found[0])
 
     steps = trace.steps[:-1] if fails else trace.steps
-    outcome = replay(attrs.evolve(trace, steps=steps), recorder, objection)
+    outcome = replay(attrs.evolve(trace, steps=steps), recorder, objection, recorder.state)
     return attrs.evolve(outcome, claim=claims[0] if claims else None)
 
 
@@ -437,7 +437,11 @@ class Recorder:
     def state(
         self, state: ClusterState, like: plain_trace.State | None = None
     ) -> plain_trace.State:
-        """A cluster state as plain data; see `Replayable`."""
+        """A cluster state as plain data.
+
+        Args:
+            like: A field of a view that has had several forms gets the one that it has here.
+        """
         ids = self.system.ids
         processes = {}
         leads = {}
