@@ -164,8 +164,11 @@ def _waiting(
 
 
 def _in_order(table: FailureTable, names: Sequence[str]) -> FailureTable:
-    def turn(finding: Finding) -> int:
+    """The errors stay first, because they explain the verdict."""
+
+    def turn(finding: Finding) -> tuple[bool, int]:
         rule = finding.diagnostic.rule
-        return names.index(rule) if rule in names else len(names)
+        position = names.index(rule) if rule in names else len(names)
+        return finding.diagnostic.severity != "error", position
 
     return evolve(table, findings=tuple(sorted(table.findings, key=turn)))
