@@ -66,7 +66,7 @@ def _expected_form(report: Report) -> ViewForm | None:
     evidence = report.system.subject.form_evidence
     # One property unpacks the pairs of a field, so `set(field)` in another means its pairs too.
     if evidence.untyped_fields:
-        return ViewForm(untyped_fields=frozenset(evidence.untyped_fields))
+        return ViewForm(untyped_fields=evidence.untyped_fields)
     # A history has collected keys, which its property then fails to unpack.
     failure = report.exploration.failure
     action = failure.run[-1][0] if failure else None

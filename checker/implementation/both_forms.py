@@ -107,7 +107,6 @@ class BothForms:
     def _note_untyped(
         self, function: Callable[..., Any], name: str, fields: Mapping[str, bool]
     ) -> None:
-        self.evidence.untyped_fields.update(fields)
         for field, has_mapping in fields.items():
             if (name, field) in self.evidence.fallbacks:
                 continue

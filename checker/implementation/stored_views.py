@@ -15,7 +15,7 @@ from splitbrain.implementation.conversion import member_of
 from splitbrain.traces.plain import is_record, plain
 
 
-def is_stored_as(value: Any, stored: Any) -> bool:
+def is_field_stored_as(value: Any, stored: Any) -> bool:
     """Whether plain data stands for a value in its present or its earlier form."""
     if plain(value) == stored:
         return True
@@ -30,13 +30,15 @@ def is_stored_as(value: Any, stored: Any) -> bool:
         by_key = {repr(pair[:1]): pair for pair in pairs}
         return _match_unordered(value.items(), list(by_key.values()), _is_pair)
     if isinstance(value, frozenset):
-        return items is not None and _match_unordered(value, items, is_stored_as)
+        return items is not None and _match_unordered(value, items, is_field_stored_as)
     if isinstance(value, tuple) and "#tup" in stored:
-        return len(value) == len(items) and all(map(is_stored_as, value, items))
+        return len(value) == len(items) and all(map(is_field_stored_as, value, items))
     if attrs.has(type(value)) and is_record(stored):
         names = attrs.fields_dict(type(value)).keys() & stored.keys() - {"type"}
         is_same_class = stored["type"] == type(value).__name__
-        return is_same_class and all(is_stored_as(getattr(value, n), stored[n]) for n in names)
+        return is_same_class and all(
+            is_field_stored_as(getattr(value, n), stored[n]) for n in names
+        )
     return False
 
 
@@ -58,7 +60,9 @@ def _is_pair(pair: tuple[Any, Any], stored: list[Any]) -> bool:
         return False
     key, value = pair
     is_number_as_text = type(key) is int and stored[0] == str(key)
-    return (is_number_as_text or is_stored_as(key, stored[0])) and is_stored_as(value, stored[1])
+    return (is_number_as_text or is_field_stored_as(key, stored[0])) and is_field_stored_as(
+        value, stored[1]
+    )
 
 
 def _match_unordered(

@@ -28,7 +28,7 @@ from splitbrain.implementation.logged_run import collect_log
 from splitbrain.implementation.parameters import default_bounds
 from splitbrain.implementation.shapes import field_types
 from splitbrain.implementation.steps import Local, StepTable
-from splitbrain.implementation.stored_views import is_stored_as
+from splitbrain.implementation.stored_views import is_field_stored_as
 from splitbrain.spec.harness import Harness
 from splitbrain.spec.panics import is_panic_name, no_panic
 from splitbrain.spec.properties import Property
@@ -224,8 +224,8 @@ class RealCode(Subject):
         for fields in filter(None, field_combinations(sorted(mappings))):
             yield ViewForm(untyped_fields=frozenset(fields))
 
-    def is_stored_as(self, field: Any, stored: Any) -> bool:
-        return is_stored_as(field, stored)
+    def is_field_stored_as(self, field: Any, stored: Any) -> bool:
+        return is_field_stored_as(field, stored)
 
     @contextmanager
     def requiring_keys(self) -> Iterator[None]:

@@ -2,7 +2,6 @@
 
 import json
 from collections.abc import Iterable, Iterator, Mapping, Sequence, Sized
-from contextlib import suppress
 from functools import cache, cached_property
 from itertools import zip_longest
 from typing import Any
@@ -11,7 +10,7 @@ import attrs
 
 from splitbrain.checks.check import Report, Result
 from splitbrain.checks.plan import Plan, environment_with, select_properties, stored_knobs
-from splitbrain.errors import CallError, ModelError, UsageError
+from splitbrain.errors import CallError, UsageError
 from splitbrain.loading.registry import Model
 from splitbrain.runs.annotations import annotated, with_recovery
 from splitbrain.runs.claims import (
@@ -21,7 +20,7 @@ from splitbrain.runs.claims import (
     next_failure,
     supported_claim,
 )
-from splitbrain.runs.earlier_claims import earlier_plans, has_stored_claim
+from splitbrain.runs.earlier_claims import in_earlier_form
 from splitbrain.runs.events import Events, event_of
 from splitbrain.runs.unseen import unseen_fields
 from splitbrain.search.failure import NO_FAILURE
@@ -198,12 +197,15 @@ def replayed(trace: Trace, model: Model) -> Replay:
         if then != today:
             return Replay(0, f"{name}: stored {then}, now {today}")
     outcome = _best_replay(systems, trace, plan)
-    for earlier in () if outcome.ok else earlier_plans(plan):
-        with suppress(ModelError):
-            attempt = _best_replay(earlier.replay_systems(), trace, earlier)
-            if has_stored_claim(attempt, trace.reason):
-                outcome = attempt
-                break
+    if not outcome.ok:
+        found = in_earlier_form(
+            plan,
+            trace.reason,
+            lambda earlier: _best_replay(earlier.replay_systems(), trace, earlier),
+            outcome_of=lambda attempt: attempt,
+        )
+        if found:
+            _, outcome = found
     prop = NO_FAILURE if trace.property == MODEL_ERROR else claimed(plan)
     ending = _ending(prop if trace.property else None)
     if outcome.ok and trace.ending != ending:
@@ -497,7 +499,7 @@ class Recorder:
             for name in fields.keys() & stored.keys()
             if fields[name] != stored[name]
             and hasattr(view, name)
-            and self.system.subject.is_stored_as(getattr(view, name), stored[name])
+            and self.system.subject.is_field_stored_as(getattr(view, name), stored[name])
         }
 
     def _plain_view(self, view: Any) -> Any:

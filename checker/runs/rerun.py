@@ -1,18 +1,17 @@
 """Replays the events of a schedule on the current model."""
 
 from collections.abc import Sequence
-from contextlib import suppress
 from typing import NamedTuple
 
 import attrs
 
 from splitbrain.checks.plan import Plan, stored_knobs
-from splitbrain.errors import ModelError, UsageError
+from splitbrain.errors import UsageError
 from splitbrain.loading.registry import Model
 from splitbrain.runs.claims import failure_claim, next_failure, supported_claim
 from splitbrain.runs.comparison import compared
 from splitbrain.runs.controls import Controls
-from splitbrain.runs.earlier_claims import earlier_plans, has_stored_claim
+from splitbrain.runs.earlier_claims import in_earlier_form
 from splitbrain.runs.events import event_of
 from splitbrain.runs.library_log import log_of
 from splitbrain.runs.recording import Recorder, claimed, for_replay, progress, trace_of
@@ -63,22 +62,20 @@ def rerun(
         return Rerun(None, Replay(0, f"the model has changed: {error}"))
     attempt = _best_attempt(systems, schedule, plan)
     if not attempt.outcome.ok:
-        plan, attempt = _in_earlier_form(schedule, plan) or (plan, attempt)
+        found = in_earlier_form(
+            plan,
+            schedule.reason,
+            lambda earlier: _best_attempt(list(earlier.replay_systems()), schedule, earlier),
+            outcome_of=lambda attempt: attempt.outcome,
+        )
+        if found:
+            plan, attempt = found
     trace, outcome, system, run = attempt
     if trace:
         trace = compared(trace, plan, system, run, controls)
     if with_log and trace:
         trace = attrs.evolve(trace, log=log_of(system, run, trace.recovery is not None))
     return Rerun(trace, outcome)
-
-
-def _in_earlier_form(schedule: Schedule, plan: Plan) -> tuple[Plan, _Attempt] | None:
-    for earlier in earlier_plans(plan):
-        with suppress(ModelError):
-            attempt = _best_attempt(list(earlier.replay_systems()), schedule, earlier)
-            if has_stored_claim(attempt.outcome, schedule.reason):
-                return earlier, attempt
-    return None
 
 
 def _best_attempt(systems: Sequence[System], schedule: Schedule, plan: Plan) -> _Attempt:

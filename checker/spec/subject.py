@@ -133,7 +133,7 @@ class Subject:
         """The other forms in which a release may have converted these views."""
         return ()
 
-    def is_stored_as(self, field: Any, stored: Any) -> bool:
+    def is_field_stored_as(self, field: Any, stored: Any) -> bool:
         """Whether an earlier release has written the field of a view as this plain data."""
         return False
 

@@ -25,9 +25,13 @@ UNTYPED = ViewForm(is_untyped=True)
 class FormEvidence:
     """What the calls of an adapter's functions have shown about the form that they expect."""
 
-    #: The fields whose present form has made a function raise, while their earlier form has not.
-    untyped_fields: set[str] = attrs.field(factory=set)
-    #: The warning on each, by the name of the function and the field.
+    #: The warning on each function that raises unless a field has its earlier form, by the name of
+    #: the function and the field.
     fallbacks: dict[tuple[str, str], str] = attrs.field(factory=dict)
     #: The names of the properties and histories that may have another result in an earlier form.
     ambiguous: set[str] = attrs.field(factory=set)
+
+    @property
+    def untyped_fields(self) -> frozenset[str]:
+        """The fields that some function needs in their earlier form."""
+        return frozenset(field for _, field in self.fallbacks)

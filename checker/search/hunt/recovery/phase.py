@@ -202,7 +202,7 @@ class Phase:
         """The messages to the stopped nodes would make each round slower than the one before."""
         walk = self.walk
         walk.in_flight = walk.messages_within(self.ending.core)
-        flight = tuple(each for each in walk.state.flight if each.dst not in walk.state.world.down)
+        flight = self.system.network.without(walk.state.flight, walk.state.world.down)
         walk.state = attrs.evolve(walk.state, flight=flight)
 
     def _ends_if_fastest(self, fastest: list[int]) -> bool:
