@@ -24,7 +24,7 @@ MERGED_BASES = {"Adapter", "LockModel"}
 MODEL_BASES = {"Protocol", "Contenders"}
 #: The members that have a docstring, but that only the checker uses or that their class describes.
 OMITTED = {
-    "Budget": {"has_shares", "is_finite", "singles_out", "plain", "check_roles"},
+    "Budget": {"has_shares", "is_finite", "has_outages", "singles_out", "plain", "check_roles"},
     "Contenders": {
         "continues",
         "fault_budgets",

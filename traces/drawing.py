@@ -24,7 +24,7 @@ from splitbrain.traces.layout import (
     tag_height,
     tag_width,
 )
-from splitbrain.traces.messages import Flight
+from splitbrain.traces.messages import LOSSES, Flight
 from splitbrain.traces.naming import with_roles
 from splitbrain.traces.picture import (
     BLUE,
@@ -405,7 +405,7 @@ class _Artist(Canvas):
         for number, flight in enumerate(self.story.flights):
             if number in self.layout.channels and banner.row in (
                 flight.copied if banner.kind == "duplicate" else None,
-                flight.ended if banner.kind == "drop" and flight.fate == "lost" else None,
+                flight.ended if banner.kind in LOSSES and flight.fate == "lost" else None,
             ):
                 x = self.layout.channel_x(number, flight)
                 return x + 9 if x + 9 <= high else max(low, x - 9 - width)

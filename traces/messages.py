@@ -11,9 +11,11 @@ from typing import Literal
 
 from attrs import define, evolve, frozen
 
-from splitbrain.traces.trace import Envelope, State, Step
+from splitbrain.traces.trace import Envelope, Step
 
 Fate = Literal["delivered", "lost", "discarded", "in flight", "again"]
+#: The kinds of steps that lose messages.
+LOSSES = ("drop", "message-lost")
 
 
 @frozen
@@ -46,7 +48,7 @@ def flights(steps: tuple[Step, ...]) -> tuple[Flight, ...]:
     network = _Network()
     for row, step in enumerate(steps):
         network.act(row, step)
-        network.reconcile(row, step.state)
+        network.reconcile(row, step)
     waiting = (each for same in network.waiting.values() for each in same)
     ways = [*network.done, *(each for each in waiting if not each.delivered_before)]
     return tuple(way.flight for way in sorted(ways, key=lambda way: (way.flight.sent, way.number)))
@@ -90,7 +92,7 @@ class _Network:
         oldest = self.waiting[key][0] if key in self.waiting else None
         if oldest and action.kind == "duplicate":
             self._add(evolve(oldest.flight, copied=row), key)
-        elif oldest and action.kind in ("deliver", "drop"):
+        elif oldest and action.kind in ("deliver", *LOSSES):
             self._end(oldest, row, "delivered" if action.kind == "deliver" else "lost")
             sent = sum(envelope.key == key for envelope in action.sends)
             kept = step.state.copies.get(key, 0) >= self.copies[key] + sent
@@ -102,8 +104,12 @@ class _Network:
             named = envelope if envelope.src else evolve(envelope, src=action.process or "")
             self._add(Flight(named, row), envelope.key)
 
-    def reconcile(self, row: int, state: State) -> None:
-        """Adjust the messages in flight to those of the state."""
+    def reconcile(self, row: int, step: Step) -> None:
+        """Adjust the messages in flight to those after the step."""
+        state = step.state
+        # A broken connection also loses the messages behind the one that its action names.
+        is_loss = step.action is not None and step.action.kind == "message-lost"
+        fate: Fate = "lost" if is_loss else "discarded"
         held = state.copies
         if held == self.copies:
             return
@@ -117,4 +123,4 @@ class _Network:
                 gone = next((each for each in same if each.delivered_before), same[-1])
                 self._remove(gone, key)
                 if not gone.delivered_before:
-                    self._end(gone, row, "again" if key in held else "discarded")
+                    self._end(gone, row, "again" if key in held else fate)

@@ -40,6 +40,12 @@ _RULES = {
         "set": "messages may be lost, duplicated and reordered",
         "fifo": "messages arrive in order",
     },
+    "links": {
+        "lossy": "a crash or a partition may lose messages",
+        # The verdict names this assumption where it matters.
+        "reliable": "",
+        "auto": "",
+    },
     "timing": {
         "asynchronous": "timeouts may fire at any time",
         "synchronous": "timeouts wait for messages in flight",

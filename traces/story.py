@@ -359,6 +359,7 @@ def world_text(action: Action) -> str:
     """An action of the network in words."""
     names = {
         "drop": "lost",
+        "message-lost": "lost in the outage",
         "duplicate": "duplicated",
         "heartbeats": "the failure detector listens for heartbeats instead of pinging",
     }

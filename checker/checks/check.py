@@ -26,7 +26,7 @@ from splitbrain.checks.report import (
     allowed_faults,
     merged,
 )
-from splitbrain.checks.shortcuts import Shortcuts
+from splitbrain.checks.shortcuts import Shortcuts, without_shortcuts
 from splitbrain.checks.tally import Tally
 from splitbrain.checks.task import Task
 from splitbrain.checks.unevaluated import unevaluated
@@ -45,7 +45,6 @@ from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.system import System
 from splitbrain.semantics.watchdog import Stopped, Watchdog
 from splitbrain.spec.epochs import spread_of
-from splitbrain.spec.properties import Property
 
 __all__ = ["EXIT", "STUCK", "Report", "Result", "Seconds", "check"]
 
@@ -107,7 +106,7 @@ class _Searches:
         #: The declarations of fields that a search has relied on in vain.
         self._incomplete_fields: dict[Declaration, str] = {}
         self._inference = FieldInference()
-        self._failed_shortcuts: set[Property] = set()
+        self._failed_shortcuts = without_shortcuts(plan)
 
     def run(self) -> Report:
         while self._waiting and not (self._reports and _ends_check(self._reports[-1])):

@@ -14,6 +14,7 @@ from splitbrain.loading.transfer import MARK
 from splitbrain.search.hunt_outcome import SavedRun
 from splitbrain.search.request import SearchRequest
 from splitbrain.semantics.environment import Budget, Environment
+from splitbrain.semantics.outages import loss_can_matter
 from splitbrain.semantics.reductions import Observes, observed_by
 from splitbrain.semantics.shares import Shares
 from splitbrain.semantics.system import System
@@ -88,6 +89,17 @@ class Plan:
         candidates = own, own | messages, own | stuttering, messages | stuttering, Observes.NOTHING
         for observed in dict.fromkeys(candidates):
             yield System(self.protocol, self.environment, folds_of(self.properties), True, observed)
+        if self.environment.links == "lossy":
+            # Those keep the senders for the failure detector, unlike a search that skips the losses.
+            yield self.system()
+
+    @property
+    def depends_on_links(self) -> bool:
+        """Whether lossy links can give another verdict than reliable ones."""
+        observed = observed_by((*self.properties, *bounds_of(self.protocol)))
+        if self.environment.heals_at_rest:
+            observed |= Observes.PROGRESS
+        return loss_can_matter(self.environment, self.subject.handlers(), observed)
 
     @property
     def walkable_only(self) -> bool:
@@ -126,6 +138,9 @@ class Plan:
         own = self.protocol.world() or Environment()
         if not budget["partitions"] or environment["heal"] == own.heal == "any":
             del environment["heal"]
+        is_default = "lossy" not in (environment["links"], own.links)
+        if is_default or not self.environment.budget.has_outages:
+            del environment["links"]
         return {"nodes": self.protocol.nodes, **environment, **budget}
 
 

@@ -19,6 +19,7 @@ from splitbrain.search.monitor import Verdict
 from splitbrain.search.request import EPOCH_SHIFT, REDUCTIONS, Engine
 from splitbrain.search.runs import Run
 from splitbrain.semantics.event_names import family_of
+from splitbrain.semantics.outages import MESSAGE_LOST
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.system import System
 from splitbrain.spec.properties import Property
@@ -354,4 +355,5 @@ def _merged_results(
 
 def allowed_faults(system: System) -> tuple[str, ...]:
     """The faults that a system allows, by the names of their actions."""
-    return faults(system.environment, system.model_cache.table, system.spends_drops)
+    budgeted = faults(system.environment, system.model_cache.table, system.spends_drops)
+    return (*budgeted, MESSAGE_LOST) if system.outages.lose_messages else budgeted

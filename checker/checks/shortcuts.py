@@ -9,6 +9,7 @@ from collections.abc import Sequence, Set
 
 import attrs
 
+from splitbrain.checks.plan import Plan
 from splitbrain.checks.planner import PlannedSearch
 from splitbrain.checks.report import Report
 from splitbrain.search.livelock import Unsought
@@ -84,6 +85,13 @@ class Shortcuts:
         searches = (attrs.evolve(report.searches[0], properties=names),) if names else ()
         report = attrs.evolve(report, exploration=exploration, results=(*results,))
         return attrs.evolve(report, searches=searches), left_open
+
+
+def without_shortcuts(plan: Plan) -> set[Property]:
+    """Deferred replies never lose a message, and so miss the quiescent states that follow a loss."""
+    if plan.environment.links != "lossy" or not plan.depends_on_links:
+        return set()
+    return {prop for prop in plan.properties if prop.kind == "at_rest"}
 
 
 def _is_final(report: Report, prop: Property, verdict: Verdict) -> bool:

@@ -141,11 +141,21 @@ def _fairness(system: System) -> str:
     return f"{text}."
 
 
+def _assumes_reliable_links(report: Report) -> bool:
+    plan = report.plan
+    if plan.environment.links == "lossy" or report.verdict is Verdict.VIOLATED:
+        return False
+    # The walks of real code lose messages by themselves.
+    return plan.subject.merges_states and plan.depends_on_links
+
+
 def caveats(report: Report) -> Iterator[str]:
     """The sentences that limit a verdict."""
     system = report.system
     if any(r.property.is_liveness and r.verdict is report.verdict for r in report.results):
         yield _fairness(system)
+    if _assumes_reliable_links(report):
+        yield "No message is lost in a crash or a partition; to check that too, use --links lossy."
     is_idle = system.model_cache.of("request") and not system.environment.budget.requests
     if is_idle and report.verdict is not Verdict.VIOLATED:
         yield "No client acted, because --requests is 0."

@@ -13,10 +13,20 @@ from splitbrain.search.lasso import Recovery
 from splitbrain.search.monitor import Monitor, Verdict
 from splitbrain.search.runs import Run
 from splitbrain.semantics.links import undeclared_polls
+from splitbrain.semantics.outages import reacts_forever
 from splitbrain.semantics.system import System
 from splitbrain.spec.properties import Property
 from splitbrain.spec.refinement import Refinement
 from splitbrain.traces.scope import counted
+
+_LOST_REPLIES = (
+    "a one-way cut can deliver a request of {poll} and lose its reply, which was not explored:"
+    ' if that changes no peer, declare link="round-trip"'
+)
+_ENDLESS_REPORTS = (
+    "a link loses messages only after its ends have reacted to Suspect, but that handler changes the"
+    " state at every report: return () for a peer that is already suspected"
+)
 
 
 def results_of(
@@ -33,7 +43,10 @@ def results_of(
     if system.environment.has_one_way_cuts and (
         polls := undeclared_polls(system.model_cache.table)
     ):
-        results = [_without_lost_replies(result, polls[0]) for result in results]
+        reason = _LOST_REPLIES.format(poll=polls[0])
+        results = [_with_omitted_steps(result, reason) for result in results]
+    if system.outages.are_noticed and exploration.complete and reacts_forever(system.model_cache):
+        results = [_with_omitted_steps(result, _ENDLESS_REPORTS) for result in results]
     coverage = exploration.counts.coverage
     if system.environment.heal != "any" and coverage.get("cut") and not coverage.get("heal"):
         results = [_without_healing(result, system.environment.heal) for result in results]
@@ -68,14 +81,10 @@ def _without_evidence(
     return result
 
 
-def _without_lost_replies(result: Result, poll: str) -> Result:
-    """Withdraw "holds", because the search has omitted some effects of a one-way cut."""
+def _with_omitted_steps(result: Result, reason: str) -> Result:
+    """Withdraw "holds", because the search has omitted some effects of a fault."""
     if result.verdict is not Verdict.HOLDS or result.property.kind == "reachable":
         return result
-    reason = (
-        f"a one-way cut can deliver a request of {poll} and lose its reply, which was not explored:"
-        ' if that changes no peer, declare link="round-trip"'
-    )
     return Result(result.property, Verdict.UNDETERMINED, reason, None)
 
 

@@ -31,7 +31,7 @@ GROUPS = {
     "Model": ("nodes", "config", "settings", "start"),
     "Tables of faults": ("deep", "require"),
     "Fault budgets": tuple(BUDGETS),
-    "Environment": ("timing", "detector", "network", "storage", "cuts", "heal", "gate"),
+    "Environment": ("timing", "detector", "network", "links", "storage", "cuts", "heal", "gate"),
     "Properties": ("properties", "all_properties"),
     **SEARCH_GROUPS,
     "Hunts in CI": ("ci", "findings", "accept"),
@@ -79,6 +79,11 @@ def model_options(function: F) -> F:
             "--network",
             metavar="KIND",
             help="Network: bag (reorders), set (also loses and duplicates) or fifo.",
+        ),
+        click.option(
+            "--links",
+            metavar="KIND",
+            help="Links: lossy (a crash or a partition may lose messages) or reliable.",
         ),
         click.option(
             "--storage",

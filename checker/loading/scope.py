@@ -37,6 +37,8 @@ def _idle(environment: Environment, kinds: set[str]) -> Iterator[tuple[str, str]
     if not budget.partitions:
         yield "cuts", "these are shapes of partitions, and partitions is 0"
         yield "heal", "it applies only to partitions, and partitions is 0"
+    if not budget.has_outages:
+        yield "links", "it applies only to crashes and partitions, and both are 0"
     if not budget.rollouts:
         yield "gate", "it applies only to rollouts, and rollouts is 0"
     if budget.requests and "request" not in kinds:
@@ -50,6 +52,7 @@ def _idle(environment: Environment, kinds: set[str]) -> Iterator[tuple[str, str]
     if budget.drifts and "drift" not in kinds:
         yield "drifts", "the model has no handler of Drift"
     if "deliver" not in kinds:
+        yield "links", "the model handles no message"
         if budget.duplicates:
             yield "duplicates", "the model handles no message"
         if budget.drops and "poll" not in kinds:

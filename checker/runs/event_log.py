@@ -12,6 +12,7 @@ from splitbrain.checks.report import allowed_faults
 from splitbrain.errors import UsageError, did_you_mean
 from splitbrain.runs.simulation import Simulation
 from splitbrain.semantics.event_names import action_name
+from splitbrain.semantics.outages import MESSAGE_LOST
 from splitbrain.semantics.watchdog import Stopped, Watchdog
 from splitbrain.spec.epochs import Epoch
 from splitbrain.spec.values import Id, is_record
@@ -121,7 +122,7 @@ class _Reader:
         if event in self._messages:
             for name in message:
                 _require(name, _names(self._messages[event]), f"{event} has no field")
-        elif message and event not in ("drop", "duplicate"):
+        elif message and event not in ("drop", MESSAGE_LOST, "duplicate"):
             raise ValueError(f"{event} is not a message, so the line cannot have 'message'")
         for part, name in fields:
             if node is None:

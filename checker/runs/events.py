@@ -7,6 +7,7 @@ rebuilt from all its inputs, which would make replay quadratic.
 from collections.abc import Callable, Iterator
 from functools import cache, cached_property
 
+from splitbrain.semantics.outages import MESSAGE_LOST
 from splitbrain.semantics.state import Action, ClusterState, Move
 from splitbrain.semantics.system import System
 from splitbrain.semantics.world import HARMS
@@ -68,4 +69,5 @@ def _message_events(envelope: Envelope, identity: int) -> tuple[Action, ...]:
         Action("deliver", type(envelope.message).__name__, envelope.dst, envelope=envelope),
         Action("drop", "drop", envelope=envelope),
         Action("duplicate", "duplicate", envelope=envelope),
+        Action(MESSAGE_LOST, MESSAGE_LOST, envelope=envelope),
     )

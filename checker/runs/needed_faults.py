@@ -9,6 +9,7 @@ from splitbrain.search.graphs import breadth_first
 from splitbrain.search.monitor import Monitor
 from splitbrain.search.recovery import Goal
 from splitbrain.search.runs import Run
+from splitbrain.semantics.outages import MESSAGE_LOST
 from splitbrain.semantics.state import ClusterState, Move
 from splitbrain.semantics.system import System
 from splitbrain.semantics.world import HARMS
@@ -22,7 +23,7 @@ MOST_REAL_STEPS = 2_000
 #: The number of states in which quiescence or recovery is sought after a repetition.
 MOST_FOLLOWING = 200
 
-_FAULTS = {*HARMS, "cut", "drop", "duplicate", "pause", "drift"} - {"ready"}
+_FAULTS = {*HARMS, "cut", "drop", MESSAGE_LOST, "duplicate", "pause", "drift"} - {"ready"}
 #: These are faults if they spend a budget.
 _SPURIOUS = ("suspect", "expire", "poll")
 

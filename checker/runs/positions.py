@@ -9,6 +9,7 @@ import attrs
 from splitbrain.runs.events import EventTest, event_of
 from splitbrain.runs.recording import Recorder
 from splitbrain.search.runs import Run
+from splitbrain.semantics.outages import MESSAGE_LOST
 from splitbrain.semantics.state import Action, ClusterState, Move
 from splitbrain.semantics.world import Pair
 from splitbrain.spec.protocol import Envelope
@@ -75,7 +76,7 @@ class Step:
     @property
     def is_external(self) -> bool:
         """Whether it is a fault, the end of one or a client request, and not the cluster's own."""
-        return self.state.world != self.origin.state.world
+        return self.kind == MESSAGE_LOST or self.state.world != self.origin.state.world
 
     def __repr__(self) -> str:
         return f"<Step {self.label}>"

@@ -22,6 +22,7 @@ Cut = Literal["symmetric", "one-way", "intersecting", "into", "out-of", "star"]
 CUTS: tuple[Cut, ...] = get_args(Cut)
 Gate = Literal["started", "rejoined"]
 Heal = Literal["any", "at-rest", "never"]
+Links = Literal["auto", "lossy", "reliable"]
 #: The rules that apply to one kind of fault, each with its budget.
 FAULT_OF_RULE = {"cuts": "partitions", "heal": "partitions", "gate": "rollouts"}
 
@@ -126,6 +127,11 @@ class Budget(_Fixed):
         """Whether every fault and request spends a budget, and so changes the state."""
         return not any(map(is_unlimited, attrs.asdict(self, recurse=False).values()))
 
+    @property
+    def has_outages(self) -> bool:
+        """Whether a process can be down, or a link cut."""
+        return bool(self.crashes or self.failed_disks or self.rollouts or self.partitions)
+
     def singles_out(self, id: Id) -> bool:
         """Whether this process has a budget of its own."""
         budgets = attrs.asdict(self, recurse=False).values()
@@ -180,6 +186,9 @@ class Environment(_Fixed):
             and `"rejoined"` until it has passed its `ReadinessProbe`.
         heal: When a partition may end: at `"any"` time, only in a quiescent state (`"at-rest"`), or
             `"never"`. The last two check fewer runs, and can miss bugs.
+        links: With `"lossy"`, a message may be lost, without a budget, while its receiver is down
+            or its link is cut. With `"reliable"`, it arrives after the restart or the healing.
+            `"auto"` is reliable in a plain check, and lossy in a deep check.
 
     Example:
         ```python
@@ -203,12 +212,15 @@ class Environment(_Fixed):
     budget: Budget = attrs.field(factory=Budget)
     gate: Gate = attrs.field(default="started", validator=_word)
     heal: Heal = attrs.field(default="any", validator=_word)
+    links: Links = attrs.field(default="auto", validator=_word)
 
     def __repr__(self) -> str:
-        """Omit the default of `heal`, because catalogues store digests of this text."""
+        """Omit the defaults of later rules, because catalogues store digests of this text."""
         values = attrs.asdict(self, recurse=False)
         if self.heal == "any":
             del values["heal"]
+        if self.links == "auto":
+            del values["links"]
         return f"{type(self).__name__}({', '.join(f'{k}={v!r}' for k, v in values.items())})"
 
     @property

@@ -69,6 +69,10 @@ class Network:
         at = places.index(id(envelope)) if id(envelope) in places else flight.index(envelope)
         return flight[:at] + flight[at + 1 :]
 
+    def emptied(self, flight: Flight, envelope: Envelope) -> Flight:
+        """The messages in flight without any in the channel of the envelope."""
+        return tuple(e for e in flight if e.channel != envelope.channel)
+
     def duplicated(self, flight: Flight, envelope: Envelope) -> Flight:
         """The messages in flight with one more copy, which in a channel directly follows the first."""
         at = flight.index(envelope)

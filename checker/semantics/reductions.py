@@ -45,17 +45,19 @@ class Reductions:
         def hides(effects: Observes) -> bool:
             return not effects & observed
 
-        #: A lost message is one that is never delivered, so a drop needs no step.
-        self.implicit_drops = (
-            environment.network == "bag"
+        #: A lost message is one that is never delivered, so a loss needs no step.
+        self.implicit_losses = (
+            environment.network != "fifo"
             and environment.timing == "asynchronous"
             and hides(Observes.MESSAGES | Observes.STUTTERING | Observes.PROGRESS)
         )
+        self.implicit_drops = self.implicit_losses and environment.network == "bag"
         #: A message has no sender if neither a handler nor the network uses it.
         self.erases_senders = hides(Observes.MESSAGES | Observes.SENDERS)
         #: Messages to a process that can never restart are discarded. Dropping one is a step, too.
         budget = environment.budget
-        faults = Observes.STUTTERING if budget.drops or budget.duplicates else Observes.NOTHING
+        has_faults = budget.drops or budget.duplicates or environment.links == "lossy"
+        faults = Observes.STUTTERING if has_faults else Observes.NOTHING
         self.discards_dead_letters = hides(Observes.MESSAGES | faults)
         #: An event that changes nothing is not a step, and spends no budget.
         self.skips_no_ops = hides(Observes.STUTTERING)

@@ -14,6 +14,7 @@ from splitbrain.semantics.histories import Histories
 from splitbrain.semantics.invoke import NOTHING, Effect
 from splitbrain.semantics.memoised_call import MemoisedCall
 from splitbrain.semantics.network import Flight, Network
+from splitbrain.semantics.outages import MESSAGE_LOST, Outages, is_news
 from splitbrain.semantics.reductions import Reductions
 from splitbrain.semantics.state import Action, ClusterState, Move
 from splitbrain.semantics.world import Reach, World
@@ -38,11 +39,13 @@ class Steps:
         histories: Histories,
         harms: Callable[[World], Iterator[tuple[str, Id, World]]],
         reductions: Reductions,
+        outages: Outages,
     ) -> None:
         """harms: the process and disk faults that a fault state allows."""
         self._environment = environment
         self._model_cache = model_cache
         self._network = network
+        self._outages = outages
         self._no_ops = not reductions.skips_no_ops
         self._discards = reductions.discards_dead_letters
         self._histories = histories
@@ -307,6 +310,36 @@ class Steps:
                 flight = befall(state.flight, envelope)
                 action = Action(kind, kind, envelope=envelope, by_world=True)
                 yield action, attrs.evolve(state, flight=flight, world=left)
+
+    def outage_losses(self, state: ClusterState, only: Envelope | None = None) -> Iterator[Move]:
+        """Messages that are lost because their receiver is down or their link is cut.
+
+        Args:
+            only: Restricts them to one message.
+        """
+        outages = self._outages
+        world = state.world
+        if not (outages.lose_messages and (world.down or world.blocked)):
+            return
+        lose = self._network.emptied if outages.empty_channels else self._network.lost
+        for envelope in self._network.deliverable(state.flight):
+            dst, src = envelope.channel
+            if (only and envelope != only) or not outages.affect(world, src, dst):
+                continue
+            reports = outages.reports(world, src, dst, self._model_cache.ids)
+            if all(self._has_noticed(state, observer, peer) for observer, peer in reports):
+                action = Action(MESSAGE_LOST, MESSAGE_LOST, envelope=envelope, by_world=True)
+                yield action, attrs.evolve(state, flight=lose(state.flight, envelope))
+
+    def _has_noticed(self, state: ClusterState, observer: Id, peer: Id) -> bool:
+        """Whether a report that suspects the peer would be no news."""
+        local = state.locals[self._index[observer]]
+        shared = self._joining(state, observer, self._shares("suspect", local))
+        if shared is None:
+            return True
+        # Calls are memoised by the identity of their arguments.
+        peer = self._lanes[self._index[peer]]
+        return not is_news(local, self._model_cache.report("suspect", local, peer, *shared))
 
     def held(self, state: ClusterState) -> bool:
         """Whether only a `limit` disables some step."""

@@ -20,6 +20,7 @@ from splitbrain.semantics.links import detector_link
 from splitbrain.semantics.live_calls import LiveCalls
 from splitbrain.semantics.merged_views import Declaration, MergedViews, Review
 from splitbrain.semantics.network import Network
+from splitbrain.semantics.outages import MESSAGE_LOST, Outages
 from splitbrain.semantics.partitions import LinkPartitions, Partitions
 from splitbrain.semantics.reductions import Observes, Reductions, observed_by
 from splitbrain.semantics.state import Action, ClusterState, Move
@@ -57,10 +58,11 @@ class System:
         self.environment = environment
         self.folds = folds
         self.subject = subject_of(protocol)
+        self.outages = Outages(environment, self.subject.handlers(), self.observed)
         self.model_cache = (ModelCache if self.subject.merges_states else LiveCalls)(
             protocol,
             environment.storage,
-            environment.looks_at_senders,
+            environment.looks_at_senders or self.outages.are_noticed,
             bool(environment.budget.failed_disks),
             self.reductions.erases_senders,
             environment.network == "fifo",
@@ -88,7 +90,13 @@ class System:
         self.merged_views = MergedViews()
         self.histories = Histories(self.model_cache, folds, self.merged_views, self.subject)
         self._steps = Steps(
-            environment, self.model_cache, self.network, self.histories, self.harms, self.reductions
+            environment,
+            self.model_cache,
+            self.network,
+            self.histories,
+            self.harms,
+            self.reductions,
+            self.outages,
         )
         #: The process and disk faults, as `World.harms` names them.
         self.harmful = tuple(
@@ -201,6 +209,7 @@ class System:
             self._steps.restarts(state),
             self._steps.harms(state),
             self._steps.losses(state, self.spends_drops),
+            self._steps.outage_losses(state),
         )
         if self.reductions.skips_no_ops:
             moves += _leaving(state, others)
@@ -235,6 +244,8 @@ class System:
         if isinstance(subject, Envelope):
             if kind == "deliver":
                 return [*steps.deliveries(state, subject)]
+            if kind == MESSAGE_LOST:
+                return [*steps.outage_losses(state, subject)]
             losses = steps.losses(state, self.spends_drops, subject)
             return [move for move in losses if move[0].kind == kind]
         moves: Iterable[Move]

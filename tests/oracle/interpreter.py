@@ -3,8 +3,8 @@
 It has no interning, memoisation or reductions, and shares no code with them. Every message keeps its
 sender, every drop is a step, and an event that changes nothing is a step too. It covers messages,
 timeouts, requests, polls, meetings, failure detectors, bounds, histories, all three networks, both
-timings, and crashes, restarts, lost disks, pauses, partitions, rollouts, drops and duplicates. It omits
-shared components, write-back storage and recoverability.
+timings, and crashes, restarts, lost disks, pauses, partitions, rollouts, drops, duplicates and lossy
+links. It omits shared components, write-back storage and recoverability.
 
 A model lists its handlers in `rules`, so that not even the decorators are trusted.
 """
@@ -255,6 +255,10 @@ class Interpreter:
         for earlier, letter, later in self.heads(state):
             yield "drop", None, "drops", {"letters": earlier + later}
             yield "duplicate", None, "duplicates", {"letters": (*earlier, letter, letter, *later)}
+            if self.may_lose(state, letter.src, letter.dst):
+                if self.scope["network"] == "fifo" and self.scope["detector"] != "none":
+                    later = tuple(other for other in later if other[:2] != letter[:2])
+                yield "message-lost", None, None, {"letters": earlier + later}
         for cut in self.cuts(list(state.nodes)):
             if not cut <= state.cut:
                 yield "cut", None, "partitions", {"cut": state.cut | cut}
@@ -264,6 +268,18 @@ class Interpreter:
         is_open = self.scope["detector"] != "none" and not self.rules("suspect")[0].link
         if is_open and not state.listens and {pair[::-1] for pair in state.cut} != state.cut:
             yield "heartbeats", None, None, {"listens": True}
+
+    def may_lose(self, state, src, dst):
+        """A lossy link is out of service, and no report about that would change one of its ends."""
+        if self.scope.get("links") != "lossy" or not (dst in state.down or (src, dst) in state.cut):
+            return False
+        for id, peer in ((src, dst), (dst, src)):
+            resumed = state._replace(paused=state.paused - {id})
+            for action, after in self.suspicions(resumed, False):
+                is_news = typed(after.nodes[id]) != typed(state.nodes[id])
+                if is_news and (action.process, action.other) == (id, peer):
+                    return False
+        return True
 
     def cuts(self, ids):
         pairs = list(permutations(ids, 2))

@@ -301,6 +301,19 @@ def with_healing(kind):
     return make
 
 
+def with_lossy_links(kind):
+    """Return a factory of such models with an outage that may lose messages."""
+
+    def make(seed):
+        case = kind(seed)
+        case.scope["links"] = "lossy"
+        if not any(map(case.scope.get, ("crashes", "partitions", "rollouts"))):
+            case.scope |= {"partitions": 1} if seed % 3 else {"crashes": 1, "restarts": 1}
+        return case
+
+    return make
+
+
 def described(name, value):
     if name == "messages":
         return sorted(repr((m.src, m.dst, m.message)) for m in value)

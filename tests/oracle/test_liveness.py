@@ -15,7 +15,7 @@ from splitbrain.loading.registry import Model
 from splitbrain.search.request import SearchRequest
 from tests.oracle import fairness
 from tests.oracle.interpreter import Interpreter, TooLargeError
-from tests.oracle.random_models import RandomModel, Rule, signed, with_healing
+from tests.oracle.random_models import RandomModel, Rule, signed, with_healing, with_lossy_links
 from tests.tiers.markers import iterations
 
 MOST_STATES = 120
@@ -134,3 +134,10 @@ def test_the_oracle_imports_nothing_from_the_checker():
 @pytest.mark.parametrize("models", iterations(3, release=15, soak=150))
 def test_restricted_healing(models, run_seed):
     assert_agreement(run_seed + models * 1_000, models, with_healing(FairModel))
+
+
+@pytest.mark.release(ci=1)
+@pytest.mark.parametrize("models", iterations(3, release=15, soak=150))
+@pytest.mark.usefixtures("endless_reports_are_allowed")
+def test_lossy_links(models, run_seed):
+    assert_agreement(run_seed + models * 1_000, models, with_lossy_links(FairModel))

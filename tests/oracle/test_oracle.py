@@ -7,6 +7,7 @@ from pathlib import Path
 
 import pytest
 
+import splitbrain as sb
 from splitbrain.checks.check import check
 from splitbrain.checks.plan import Plan, change_environment
 from splitbrain.errors import ModelError
@@ -16,10 +17,17 @@ from splitbrain.semantics.merged_views import MergedViews
 from splitbrain.semantics.reductions import Reductions
 from splitbrain.spec.properties import Property
 from tests.oracle import interpreter
-from tests.oracle.interpreter import Interpreter, TooLargeError
+from tests.oracle.interpreter import Claim, Interpreter, TooLargeError
 from tests.oracle.ordinary_models import OrdinaryModel
 from tests.oracle.plain_models import STYLES, PlainModel
-from tests.oracle.random_models import OperatedModel, RandomModel, with_healing
+from tests.oracle.random_models import (
+    OperatedModel,
+    RandomModel,
+    described,
+    signed,
+    with_healing,
+    with_lossy_links,
+)
 from tests.tiers.markers import iterations
 
 MOST_STATES = 200
@@ -88,6 +96,48 @@ def test_rollouts_and_one_way_cuts(models, run_seed):
 @pytest.mark.parametrize("models", iterations(3, release=10, soak=100))
 def test_restricted_healing(models, kind, run_seed):
     assert_agreement(run_seed + models * 1_000, models, with_healing(kind))
+
+
+@pytest.mark.release(ci=1)
+@pytest.mark.parametrize("models", iterations(3, release=20, soak=200))
+@pytest.mark.usefixtures("endless_reports_are_allowed")
+def test_lossy_links(models, run_seed):
+    assert_agreement(run_seed + models * 1_000, models, with_lossy_links(RandomModel))
+
+
+def recording(kind):
+    """Return a factory of such models with one invariant, which holds and records what it sees."""
+
+    def make(seed):
+        def records(views, *others):
+            case.seen.add(repr((views, *map(described, takes, others))))
+            return bool(views)
+
+        case = kind(seed)
+        case.seen = set()
+        # Without `messages`, the engines skip the losses of some networks.
+        takes = ("messages", "world") if seed % 4 else ("world",)
+        signed(records, "records", ["views", *takes])
+        case.claims = [Claim("records", "invariant", records, takes)]
+        case.properties = (sb.invariant(records),)
+        case.fold = None
+        return case
+
+    return make
+
+
+@pytest.mark.release(ci=1)
+@pytest.mark.parametrize("kind", [RandomModel, OperatedModel])
+@pytest.mark.parametrize("models", iterations(6, release=12, soak=100))
+@pytest.mark.usefixtures("endless_reports_are_allowed")
+def test_lossy_links_reach_the_states_of_the_oracle(kind, models):
+    """Few random properties depend on a loss, so this compares all that a property can see."""
+    for case, verdicts in islice(solved(models, recording(with_lossy_links(kind))), models):
+        expected = case.seen
+        for engine in ("reference", "table"):
+            case.seen = set()
+            assert results(case, engine) == verdicts, f"seed {case.seed}, {engine} engine"
+            assert case.seen == expected, f"seed {case.seed}, {engine} engine"
 
 
 def undo(fix, monkeypatch):

@@ -14,7 +14,7 @@ from splitbrain.loading.registry import Model
 from splitbrain.search.api import Limits
 from splitbrain.search.request import REDUCTIONS, SearchRequest
 from tests.oracle.quorum_models import QuorumModel
-from tests.oracle.random_models import with_healing
+from tests.oracle.random_models import with_healing, with_lossy_links
 from tests.oracle.side_conditions import CONDITIONS
 from tests.tiers.markers import iterations
 
@@ -171,3 +171,9 @@ def test_reduced_searches_without_declarations(models, monkeypatch):
     monkeypatch.setattr("splitbrain.spec.properties.declared_fields", lambda fields: None)
     for declared, expected in solved:
         assert not disagreement(QuorumModel(declared.seed), expected)
+
+
+@pytest.mark.release(ci=1)
+@pytest.mark.parametrize("models", iterations(3, release=15, soak=150))
+def test_lossy_links(models, run_seed):
+    assert_agreement(run_seed + models * 1_000, models, with_lossy_links(QuorumModel))

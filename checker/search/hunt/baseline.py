@@ -10,13 +10,16 @@ from typing import NamedTuple
 from splitbrain.search.hunt.events import EventTable
 from splitbrain.search.hunt.settings import Settings
 from splitbrain.search.runs import Run
+from splitbrain.semantics.outages import MESSAGE_LOST
 from splitbrain.spec.panics import is_panic_group
 from splitbrain.spec.recovery import stall_group
 
 #: The fault of a node that stays down in a recovery phase.
 OUTAGE = "outage"
 #: Faults that a delay can replace, or that only end another fault.
-_INTERCHANGEABLE_FAULTS = frozenset({"drop", "cut", "heal", "pause", "resume", "restart"})
+_INTERCHANGEABLE_FAULTS = frozenset(
+    {"drop", MESSAGE_LOST, "cut", "heal", "pause", "resume", "restart"}
+)
 _CLOSING = {"(": ")", "[": "]", "{": "}"}
 
 

@@ -7,6 +7,7 @@ from typing import Any
 import attrs
 
 from splitbrain.semantics.event_names import SEQUELS, family_of
+from splitbrain.semantics.outages import MESSAGE_LOST
 from splitbrain.semantics.system import System
 from splitbrain.spec.protocol import NAMED, Handler
 
@@ -179,6 +180,8 @@ def _fault_events(system: System) -> list[Event]:
         if getattr(budget, name):
             # The end of a fault, such as the healing of a partition, is free.
             spent.update(dict.fromkeys(sequels, ""))
+    if system.outages.lose_messages:
+        spent[MESSAGE_LOST] = ""
     return [Event(kind, kind, is_fault=True, budget=name) for kind, name in spent.items()]
 
 

@@ -11,6 +11,7 @@ from splitbrain.search.hunt.events import Event, EventTable
 from splitbrain.search.hunt.scale import Scale
 from splitbrain.search.hunt.swarm import Swarm
 from splitbrain.search.hunt.walk import PendingMessage, Walk
+from splitbrain.semantics.outages import MESSAGE_LOST
 from splitbrain.semantics.state import Move
 
 #: The most steps in which a group settles, because some protocols never become quiescent.
@@ -21,6 +22,9 @@ SUSPECT_LEADER_PROBABILITY = 0.5
 CUT_AT_BORDER_PROBABILITY = 0.7
 #: The probability that a kind of fault ends before quiescence. `at_rest` also covers lasting faults.
 REPAIR_PROBABILITY = 0.7
+#: The probability of one more loss before an outage ends. It is not tuned: with one half, as many
+#: outages lose nothing as lose something.
+LOSS_PROBABILITY = 0.5
 
 
 class Extent(NamedTuple):
@@ -112,6 +116,10 @@ class Scheduler:
             if not incoming:
                 return False
             return walk.handle(walk.random.choice(incoming), event.kind)
+        if event.kind == MESSAGE_LOST:
+            return self._lose_message()
+        if event.kind in ("restart", "heal") and walk.system.outages.lose_messages:
+            self._maybe_lose_messages()
         is_global = event.kind in ("heal", "heartbeats")
         process = None if is_global else walk.system.ids[node]
         moves = walk.system.moves_of(walk.state, event.kind, event.name, process)
@@ -130,6 +138,23 @@ class Scheduler:
         """Crash and restart a node, and harm its disk in between, as far as the budgets allow."""
         for event in self.table.faults("crash", "disk-lost", "disk-damaged", "restart"):
             self.attempt(event, node)
+
+    def _lose_message(self) -> bool:
+        """Lose a random message to an outage. Returns whether there was one."""
+        walk = self.walk
+        before = walk.state
+        messages = walk.deliverable(walk.nodes)
+        for message in walk.random.sample(messages, len(messages)):
+            walk.handle(message, MESSAGE_LOST)
+            if walk.state is not before:
+                return True
+        return False
+
+    def _maybe_lose_messages(self) -> None:
+        """A reboot is too short for a disturbance, so the end of an outage draws its own losses."""
+        while self.walk.chance(LOSS_PROBABILITY):
+            if not self._lose_message():
+                return
 
     def _detector_reports(self, event: Event, moves: list[Move]) -> list[Move]:
         """The false reports among the moves if the event is a fault, and otherwise the true ones."""
@@ -193,7 +218,7 @@ class Scheduler:
         favourites = (self.walk.last_actor, self.last_disturbed, self.likely_leader(), None)
         favourite = self.walk.random.choice(favourites)
         nodes.sort(key=lambda node: node != favourite)
-        if event.kind in ("cut", "heal", "heartbeats"):
+        if event.kind in ("cut", "heal", "heartbeats", MESSAGE_LOST):
             # An event of the whole network that fails for one node fails for all.
             return nodes[:1]
         return nodes

@@ -5,6 +5,7 @@ from collections.abc import Callable, Collection, Iterable
 from random import Random
 from typing import Any, NamedTuple
 
+from splitbrain.semantics.outages import MESSAGE_LOST
 from splitbrain.semantics.state import Action, ClusterState, Move
 from splitbrain.semantics.system import System
 from splitbrain.spec.protocol import Envelope
@@ -168,7 +169,7 @@ class Walk:
         return messages
 
     def handle(self, message: PendingMessage, kind: str = "deliver") -> bool:
-        """Deliver, drop or duplicate a message. Returns whether that was possible."""
+        """Deliver, lose or duplicate a message. Returns whether that was possible."""
         world = self.state.world
         if world.down and message.envelope.dst in world.dead():
             self._untrack(message)
@@ -187,6 +188,9 @@ class Walk:
             was_in_flight = self._untrack(message)
             if was_in_flight and self._network == "set":
                 self.delivered.append(message)
+        if kind == MESSAGE_LOST:
+            _, after = moves[0]
+            self._keep_only(frozenset(after.flight))
         self.take(moves[self.random_index(len(moves))], message.hop + 1)
         return True
 
@@ -205,6 +209,11 @@ class Walk:
             else:
                 sender = receiver
             self.in_flight.append(PendingMessage(envelope, sender, receiver, step, hop))
+
+    def _keep_only(self, envelopes: Collection[Envelope]) -> None:
+        """One loss may take a whole channel, or all copies of a message in a set network."""
+        self.in_flight = [message for message in self.in_flight if message.envelope in envelopes]
+        self.delivered = [message for message in self.delivered if message.envelope in envelopes]
 
     def _untrack(self, message: PendingMessage) -> bool:
         for index, other in enumerate(self.in_flight):

@@ -19,8 +19,10 @@ from splitbrain.table.encoding.schema import (
     REPORT,
     REQUEST,
     RESTART,
+    SUSPECT,
     SUSPECTED,
     TIMER,
+    TRUST,
     TRUSTED,
     WORLD,
     Tables,
@@ -29,6 +31,7 @@ from splitbrain.table.encoding.schema import (
 from splitbrain.table.kernels.fields import any_differs, field, unpack
 from splitbrain.table.kernels.joint_events import effects_of_joining
 from splitbrain.table.kernels.local_steps import write_listed_steps, write_straight
+from splitbrain.table.kernels.outages import add_outage_losses
 from splitbrain.table.kernels.polls import add_polls
 from splitbrain.table.kernels.records import Scratch, Successors
 from splitbrain.table.kernels.sights import within_bounds
@@ -38,10 +41,6 @@ from splitbrain.table.kernels.worklists import MISSES, add_event, record_miss, r
 from splitbrain.table.native.instructions import lowest
 from splitbrain.table.native.kernel import device, inlined, linked
 from splitbrain.table.native.record import Int64_2D
-
-# Kinds of reports of the failure detector: see `Tables`.
-SUSPECT = 0
-TRUST = 1
 
 
 @inlined
@@ -237,7 +236,7 @@ def add_restarts(tables: Tables, scratch: Scratch, world: int) -> None:
 
 @inlined
 def add_faults(tables: Tables, scratch: Scratch) -> None:
-    """List restarts, crashes, faults of disks, drops and duplicates, then steps of the world alone."""
+    """List restarts, crashes, faults of disks and of messages, then steps of the world alone."""
     n = tables.n
     lists = tables.lists
     fields = scratch.fields
@@ -268,6 +267,8 @@ def add_faults(tables: Tables, scratch: Scratch) -> None:
                     add_event(scratch, tables.drop, 0, dropped, c, lists[at + 2 + 3 * e])
                 if doubled >= 0:
                     add_event(scratch, tables.drop + 4, 0, doubled, c, lists[at + 3 + 3 * e])
+    if tables.outage_loss:
+        add_outage_losses(tables, scratch)
     at = tables.moves[world]
     for x in range(lists[at]):
         add_event(scratch, lists[at + 1 + 2 * x], 0, lists[at + 2 + 2 * x])

@@ -2,7 +2,7 @@
 
 from splitbrain.table.encoding.schema import Tables
 from splitbrain.table.kernels.fields import any_differs, unpack_field, unpack_visible
-from splitbrain.table.kernels.records import Expansions, Keys
+from splitbrain.table.kernels.records import Expansions, Keys, Successors
 from splitbrain.table.kernels.visited_set import find_or_put, hash_of, home_slot
 from splitbrain.table.native.kernel import kernel
 from splitbrain.table.native.record import (
@@ -50,7 +50,7 @@ def link_states(
     fields: Int64_1D,
     rows: Int64_2D,
     states: Expansions,
-    successors: Int64_2D,
+    successors: Successors,
     keys: Keys,
     visited: NumberedKeys,
     escapes: Escapes,
@@ -69,6 +69,8 @@ def link_states(
     links = escapes.links
     slots = visited.slots
     share = visited.share
+    # This is the only fault that leaves the world as it is.
+    outage_loss = tables.lists[tables.outage_loss + 1] if tables.outage_loss else -1
     # Go backwards, because most edges lead to later states.
     for x in range(states.count - 1, -1, -1):
         at = states.first + x
@@ -83,8 +85,10 @@ def link_states(
         rests = True
         scan_end = states.begins[x] if escaping else states.ends[x]
         for k in range(states.begins[x], scan_end):
-            unpack_field(tables, successors, k, fields, n)
-            if fields[n] == world and any_differs(rows, at, successors, k, k + 1):
+            if successors.actions[k] == outage_loss:
+                continue
+            unpack_field(tables, successors.rows, k, fields, n)
+            if fields[n] == world and any_differs(rows, at, successors.rows, k, k + 1):
                 rests = False
                 home = home_slot(keys.hashes[k], slots)
                 low = home // share * share

@@ -2,14 +2,14 @@
 
 from splitbrain.table.encoding.schema import (
     APART,
+    SUSPECT,
     SUSPECTED,
+    TRUST,
     TRUSTED,
     WORLD,
     Tables,
 )
 from splitbrain.table.kernels.enabled import (
-    SUSPECT,
-    TRUST,
     add_deliveries,
     add_expiries,
     add_meetings,

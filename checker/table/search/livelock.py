@@ -44,7 +44,7 @@ def find_livelock(search: TableSearch) -> Livelock | Unsought | None:
         for part in expansion.expand_again(lambda begin, end: 0 in bytes(free.flat[begin:end])):
             size = escapes.link_states(
                 workspace.tables.storage.arrays, part.worker.scratch.fields, store.rows, part.states(),
-                expansion.buffers.rows, expansion.buffers.keys, visited, marks, size,
+                expansion.buffers.successors, expansion.buffers.keys, visited, marks, size,
             )  # fmt: skip
             stopped = (
                 workspace.clock.stop_reason() if size > -2 else StopReason("states", MOST_STATES)

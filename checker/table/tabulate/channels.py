@@ -18,6 +18,7 @@ class ChannelTables:
         self._dead = system.dead_messages
         self._kind = system.environment.network
         self._duplicates = system.environment.budget.duplicates > 0
+        self._has_losses = system.outages.lose_messages
         self._interners = interners
         self._storage = storage
         self._messages = interners.messages
@@ -48,12 +49,14 @@ class ChannelTables:
         numbers = [len(heads)]
         for m in heads:
             at = content.index(m)
-            rest = doubled = q
+            rest = after_fault = q
             if self._kind != "set":
                 rest = contents(content[:at] + content[at + 1 :])
                 if self._duplicates:
-                    doubled = contents((*content[:at], m, *content[at:]))
-            numbers += [m, rest, doubled]
+                    after_fault = contents((*content[:at], m, *content[at:]))
+            elif self._has_losses:
+                after_fault = contents(content[:at] + content[at + 1 :])
+            numbers += [m, rest, after_fault]
         bits = {a.bit_of(m) for m in heads}
         self._deferred.append(("heads", sum(bits), (c, q)))
         self._deferred.append(("contents", self._storage.lists.append(numbers), (c, q)))

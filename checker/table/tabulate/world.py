@@ -5,6 +5,7 @@ from itertools import product
 from typing import Any
 
 from splitbrain.semantics.environment import Budget
+from splitbrain.semantics.outages import MESSAGE_LOST
 from splitbrain.semantics.shares import is_unlimited
 from splitbrain.semantics.system import System
 from splitbrain.semantics.world import World
@@ -47,6 +48,8 @@ class WorldTables:
         # Kernels expect the effect of a duplicate directly after that of a drop.
         storage.arena.update(drop=self._fault("drop"))
         self._fault("duplicate")
+        if system.outages.lose_messages:
+            storage.arena.update(outage_loss=self._fault(MESSAGE_LOST))
         for table, kind in (("poll_links", "poll"), ("meeting_links", "meet")):
             for h, handler in enumerate(system.model_cache.of(kind)):
                 link = handler.link if system.environment.has_one_way_cuts else None
@@ -76,6 +79,7 @@ class WorldTables:
         ]
         moves_at = self._storage.lists.append((len(moves) // 2, *moves))
         healing = self._healing(world)
+        outages = self._outages(world)
         arena.make_room(self._interners.axes())
         put = arena.put
         put("requested", steps["requests"], w)
@@ -115,10 +119,24 @@ class WorldTables:
         put("paused", world.is_transient, w)
         put("moves", moves_at, w)
         put("healing", healing, w)
+        for channel, reports in outages.items():
+            put("outages", reports, w, channel)
         able = [step for kind, step in steps.items() if kind not in _OF_HANDLERS]
-        put("faulty", bool(moves) or max(healing, *able) >= 0, w)
+        put("faulty", bool(moves or outages) or max(healing, *able) >= 0, w)
         put("situations", self._interners.situations(self.system.situation_of(world)), w)
         put("known", 1, w)
+
+    def _outages(self, world: World) -> dict[int, int]:
+        """The entries of `Tables.outages`, by channel."""
+        outages = self.system.outages
+        place = self._interners.place
+        entries = {}
+        for channel, (dst, src) in enumerate(product(self._interners.ids, repeat=2)):
+            if outages.affect(world, src, dst):
+                reports = outages.reports(world, src, dst, self.ids)
+                ends = [place[id] for report in reports for id in report]
+                entries[channel] = self._storage.lists.intern((len(reports), *ends))
+        return entries
 
     def _healing(self, world: World) -> int:
         """The entry of `Tables.healing`."""
