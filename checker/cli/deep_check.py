@@ -178,6 +178,8 @@ def _print_finding(console: Console, table: Table, finding: Finding) -> None:
             Text(f"  {printable(finding.result.reason.partition(chr(10))[0])}"), soft_wrap=True
         )
     console.print(Text(f"  {printable(finding.command(table.space))}", "dim"), soft_wrap=True)
+    if advice := finding.advice(table.space):
+        console.print(Text(f"  {advice}"), soft_wrap=True)
 
 
 def _notes(table: Table) -> list[str]:
@@ -248,6 +250,7 @@ def _finding_facts(
         **_scope_facts(table.space, finding.trial.scope),
         "trace_length": len(finding.result.run or ()) - 1,
         "command": finding.command(table.space),
+        "advice": finding.advice(table.space),
         "files": pictures.files.get(_key(table, finding), []),
     }
     if trace:

@@ -46,7 +46,10 @@ def short_look(arguments: CheckArguments, selected: Selection, report: Report) -
             failure = f"{fails} with {causes or 'lower bounds'}"
         else:
             failure = table.failure_text(finding)
-        return Look(f"holds {held}, but {failure}", f"To see that, run: {finding.command(space)}")
+        advice = f"To see that, run: {finding.command(space)}"
+        if declaration := finding.advice(space):
+            advice = f"{declaration}. To see the failure, run: {finding.command(space)}"
+        return Look(f"holds {held}, but {failure}", advice)
     if table.is_interrupted:
         return Look("", "The look at other faults was interrupted.")
     if table.verdict == "error":

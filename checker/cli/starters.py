@@ -37,7 +37,7 @@ Your own algorithm may also need these, from splitbrain:
 
 from attrs import evolve, frozen
 
-from splitbrain import Id, Outcome, Outcomes, Protocol, Send, durable, timeout, to, upon
+from splitbrain import Environment, Id, Outcome, Outcomes, Protocol, Send, durable, timeout, to, upon
 from splitbrain.properties.election import a_leader_is_elected, one_leader
 from splitbrain.properties.views.leaders import LeaderView
 
@@ -62,6 +62,8 @@ class Node:
 
 @frozen
 class {title}(Protocol[Node]):
+    # A crash or a partition may lose messages. Write "reliable" if your transport resends them.
+    environment = Environment(links="lossy")
     properties = (one_leader, a_leader_is_elected)
 
     def initial(self, id: Id) -> Node:

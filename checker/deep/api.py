@@ -95,7 +95,8 @@ class DeepReport:
         for violation in self.violations:
             if not violation.limit:
                 lines += [violation.command, trace_text(violation.trace)]
-        raise AssertionError("\n".join(lines))
+        lines += dict.fromkeys(each.advice(self._table.space) for each in self._table.failures)
+        raise AssertionError("\n".join(filter(None, lines)))
 
 
 def deep_check(

@@ -144,6 +144,8 @@ class _Schedule:
         properties = self._ledger.claim.properties(base.plan)
         if len(rows) > 1:
             table.notes += majority_notes(base.plan, properties)
+        if self._space.environment.links == "reliable":
+            table.notes.append("the links are reliable, so no crash or partition loses a message")
         optional = self._space.optional_properties(base.plan)
         if omitted := [prop.name for prop in optional if self._ledger.claim.is_left_out(prop)]:
             table.notes.append(f"not claimed with these options, so left out: {', '.join(omitted)}")

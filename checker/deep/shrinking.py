@@ -20,6 +20,7 @@ from splitbrain.errors import CallError, ModelError, UnsoundError, UsageError
 from splitbrain.search.failure import NO_FAILURE
 from splitbrain.search.monitor import Monitor
 from splitbrain.search.shortening import Symptom, transplanted
+from splitbrain.semantics.outages import MESSAGE_LOST
 from splitbrain.semantics.shares import is_unlimited
 from splitbrain.spec.majority import declared_name
 
@@ -49,6 +50,19 @@ class Finding:
     def is_error(self) -> bool:
         """Whether the model has raised an exception."""
         return self.result.property is NO_FAILURE
+
+    def advice(self, space: Space) -> str:
+        """How to declare reliable links, if the run loses a message in an outage; otherwise ""."""
+        kinds = {action.kind for action, _ in self.result.run or () if action}
+        if MESSAGE_LOST not in kinds or self.limit or "links" in space.rules:
+            return ""
+        condition = "The failing run loses a message. If the transport resends it until it arrives"
+        if space.protocol.world() is None:
+            return (
+                f"{condition}, import Environment from splitbrain, and write in the model:"
+                ' environment = Environment(links="reliable")'
+            )
+        return f'{condition}, write in the model\'s Environment: links="reliable"'
 
     def command(self, space: Space) -> str:
         """The plain command that finds it."""

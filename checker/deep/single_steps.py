@@ -5,7 +5,7 @@ import attrs
 from splitbrain.checks.grades import Grade
 from splitbrain.deep.ledger import MIN_WORK, Ledger, Names
 from splitbrain.deep.space import Scope, Space
-from splitbrain.deep.steps import Ladder, Step, ladder_of
+from splitbrain.deep.steps import LOSSY_LINKS, Ladder, Step, ladder_of
 from splitbrain.deep.table import Row
 from splitbrain.deep.trials import SETUP_WORK, Outcome, Trial
 
@@ -77,6 +77,8 @@ class SingleSteps:
             climb.step: climb.alone
             for climb in climbs
             if self._is_claimed(climb) and climb.row.grade is not Grade.REFUSED
+            # Every combination has that rule anyway.
+            if climb.step is not LOSSY_LINKS
         }
 
     def _climb(self, step: Step, *, is_large: bool) -> _Climb:

@@ -75,14 +75,18 @@ class Space:
 
     @property
     def implied_rules(self) -> dict[str, Any]:
-        """For a model that declares no fault model, the rules without which its handlers never run.
+        """The rules that every step has, unless the model declares others.
 
-        A fault would otherwise seem harmless, because no node notices it or no client has written.
+        A fault would otherwise seem harmless, because it loses no message, no node notices it, or
+        no client has written.
         """
-        if self.protocol.world() is not None:
-            return {}
-        kinds = {handler.kind for handler in handlers(self.model.protocol)}
         rules: dict[str, Any] = {}
+        if self.environment.links == "auto":
+            rules["links"] = "lossy"
+        own = self.protocol.world()
+        if own not in (None, Environment(links="lossy"), Environment(links="reliable")):
+            return rules
+        kinds = {handler.kind for handler in handlers(self.model.protocol)}
         if kinds & {"suspect", "trust"}:
             rules["detector"] = "perfect"
         if "request" in kinds:
@@ -121,12 +125,23 @@ class Space:
                 rules[name] = 0
             else:
                 rules.pop(name, None)
+        if "links" in rules and not self._depends_on_links(protocol, rules):
+            del rules["links"]
         return {name: value for name, value in rules.items() if value != setting(usual, name)}
+
+    def _depends_on_links(self, protocol: Protocol, rules: Mapping[str, Any]) -> bool:
+        plan = self._plan_of(protocol, rules)
+        properties = (*plan.properties, *self.optional_properties(plan))
+        return attrs.evolve(plan, properties=properties).depends_on_links
 
     def plan(self, scope: Scope, names: Sequence[str] = ()) -> Plan:
         """The plan of a scope with these properties, or with those of a plain check."""
-        protocol = self.build(dict(scope.parameters))
-        environment = environment_with(protocol, {**self.rules, **dict(scope.rules)})
+        return self._plan_of(self.build(dict(scope.parameters)), dict(scope.rules), names)
+
+    def _plan_of(
+        self, protocol: Protocol, rules: Mapping[str, Any], names: Sequence[str] = ()
+    ) -> Plan:
+        environment = environment_with(protocol, {**self.rules, **rules})
         which: Any = "all" if self.all_properties else "promised"
         properties = select_properties(protocol, names or self.names, which)
         return Plan(self.model, protocol, environment, properties)

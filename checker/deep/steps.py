@@ -36,6 +36,10 @@ class Step:
     is_repeatable: bool = False
 
 
+#: The crashes and partitions of the base scope, which lose no message there.
+LOSSY_LINKS = Step("lossy_links", "base scope with lossy links", rules={"links": "lossy"})
+
+
 class Ladder(NamedTuple):
     """The scopes of one step, from the smallest. Some may be equal."""
 
@@ -49,7 +53,10 @@ class Ladder(NamedTuple):
 
 def steps_of(space: Space) -> list[Step]:
     """All steps that the model and the options of the user allow."""
-    return [*_fault_steps(space), *_request_steps(space), *_bound_steps(space)]
+    steps = [*_fault_steps(space), *_request_steps(space), *_bound_steps(space)]
+    if "links" in space.implied_rules and space.scope({}, LOSSY_LINKS.rules) != Scope():
+        steps.insert(0, LOSSY_LINKS)
+    return steps
 
 
 def _fault_steps(space: Space) -> Iterator[Step]:
@@ -134,7 +141,8 @@ def ladder_of(space: Space, step: Step) -> Ladder:
     """The scopes in which a step is searched."""
     if not (step.parameters or step.rules):
         return Ladder(Scope(), Scope(), Scope())
-    rules = dict.fromkeys(_FAULT_BUDGETS, 0) | space.implied_rules | {**step.rules}
+    faults = {} if step is LOSSY_LINKS else dict.fromkeys(_FAULT_BUDGETS, 0)
+    rules = faults | space.implied_rules | {**step.rules}
     parameters, requests = _lower_bounds(space)
     lowered = space.scope(parameters | {**step.parameters}, requests | rules)
     alone = space.scope(step.parameters, rules)

@@ -17,6 +17,8 @@ def changes_in(space: Space, scope: Scope) -> str:
     faults = [*_fault_words(plan), *_rule_words(space, plan)]
     if not faults and has_faults(space.plan(Scope())):
         faults = ["no faults"]
+    if has_lossy_links(scope):
+        faults.append("lossy links")
     return ", ".join([*faults, *_bound_words(space, scope, plan, lower=True)]) or "no faults"
 
 
@@ -25,7 +27,13 @@ def causes_in(space: Space, scope: Scope) -> str:
     plan = space.plan(scope)
     faults = [re.sub("^1 ", "a ", words) for words in _fault_words(plan)]
     bounds = _bound_words(space, scope, plan, lower=False)
-    return listed([*faults, *_rule_words(space, plan), *bounds])
+    causes = listed([*faults, *_rule_words(space, plan), *bounds])
+    return f"{causes} on lossy links" if has_lossy_links(scope) else causes
+
+
+def has_lossy_links(scope: Scope) -> bool:
+    """Whether the deep check has made the links lossy, and not the model or an option."""
+    return ("links", "lossy") in scope.rules
 
 
 def has_faults(plan: Plan) -> bool:
