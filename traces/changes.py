@@ -5,7 +5,7 @@ from difflib import SequenceMatcher
 from itertools import takewhile
 from typing import Any
 
-from splitbrain.traces.plain import NOTHING, is_record, short
+from splitbrain.traces.plain import NOTHING, is_record, short, with_names
 
 #: Characters from which on a text that stands above already is not written out again.
 _LONG = 32
@@ -24,7 +24,7 @@ def changes(before: Mapping[str, Any], after: Mapping[str, Any]) -> tuple[str, .
 
 def value_text(data: Any) -> str:
     """The value of a field, for diagrams."""
-    return "none" if data == NOTHING else short(data)
+    return "none" if data == NOTHING else short(with_names(data))
 
 
 def known(text: str, head: str = "") -> str:
@@ -37,7 +37,7 @@ def _fields(prefix: str, before: Mapping[str, Any], after: Mapping[str, Any]) ->
         old = before.get(name, NOTHING)
         new = after.get(name, NOTHING)
         if old != new:
-            yield from _change(f"{prefix}{name}", old, new)
+            yield from _change(f"{prefix}{name}", with_names(old), with_names(new))
 
 
 def _change(name: str, old: Any, new: Any) -> Iterator[str]:
@@ -64,6 +64,10 @@ def _change(name: str, old: Any, new: Any) -> Iterator[str]:
             elif before[key] != after[key]:
                 yield from _change(f"{name}[{key}]", before[key], after[key])
         return
+    if replaced := _replaced_items(old, new):
+        for index, (old_item, new_item) in replaced.items():
+            yield from _change(f"{name}[{index}]", old_item, new_item)
+        return
     if new == {"#set": []} and "#set" in _keys(old):
         yield f"{name}: reset to empty"
         return
@@ -77,6 +81,17 @@ def _change(name: str, old: Any, new: Any) -> Iterator[str]:
         return
     whole = f"{known(value_text(old))} → {value_text(new)}"
     yield f"{name}: {_difference(old, new) or whole}"
+
+
+def _replaced_items(old: Any, new: Any) -> dict[int, tuple[Any, Any]]:
+    """The differing items of two sequences of one length, by index; empty if no item stays."""
+    before = _sequence(old)
+    after = _sequence(new)
+    if before is None or after is None or len(before) != len(after):
+        return {}
+    pairs = enumerate(zip(before, after, strict=True))
+    replaced = {index: (one, other) for index, (one, other) in pairs if one != other}
+    return replaced if len(replaced) < len(before) else {}
 
 
 def _keys(data: Any) -> set[str]:

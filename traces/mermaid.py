@@ -7,7 +7,6 @@ from textwrap import wrap
 from splitbrain.traces import summary
 from splitbrain.traces.characters import printable
 from splitbrain.traces.comparison_text import findings, heading
-from splitbrain.traces.plain import short
 from splitbrain.traces.story import Story, story
 from splitbrain.traces.timeline import Timeline
 from splitbrain.traces.trace import Trace
@@ -87,7 +86,7 @@ def _step(content: Story, ids: Mapping[str, str], row: int) -> Iterator[str]:
         if flight.ended == row and flight.fate != "again":
             envelope = flight.envelope
             arrow = "->>" if flight.fate == "delivered" else "--x"
-            text = _text(short(envelope.message), f"sent in step {flight.sent}")
+            text = _text(envelope.text, f"sent in step {flight.sent}")
             yield f"{ids[envelope.src]}{arrow}{ids[envelope.dst]}: {text}"
     for read in content.reads:
         if read.row == row and read.unanswered:

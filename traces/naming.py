@@ -6,6 +6,7 @@ from typing import Any, TypeVar
 
 import attrs
 
+from splitbrain.traces.plain import NamedItems
 from splitbrain.traces.titles import titled
 from splitbrain.traces.trace import Trace
 
@@ -90,7 +91,9 @@ def without_fields(value: T, fields: tuple[str, ...]) -> T:
 def _mapped(value: T, function: Callable[[Any], Any]) -> T:
     """A container with the function applied to each of its parts; any other value as it is."""
     found: Any = value
-    if isinstance(value, Mapping):
+    if isinstance(value, NamedItems):
+        found = NamedItems.of(value.class_name, value.field_names, function(value["#tup"]))
+    elif isinstance(value, Mapping):
         found = {function(key): function(item) for key, item in value.items()}
     elif isinstance(value, tuple | list):
         found = type(value)(map(function, value))

@@ -6,7 +6,7 @@ alone: it knows no model and no engine. `short` writes plain data for the eyes o
 
 import json
 import re
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from enum import Enum
 from typing import Any
 
@@ -23,6 +23,24 @@ NOTHING: Mapping[str, Any] = {"tag": "None", "value": {"#tup": []}}
 #: If the evaluation of a state fails instead, the kind of the last action is "property",
 #: "view" or "history".
 MODEL_ERROR = "model-error"
+
+
+class NamedItems(dict[str, Any]):
+    """A named tuple. It is compared and stored as any tuple, and only `with_names` shows its names.
+
+    Files and step labels identify a tuple by its items, so the names must not be part of the data.
+    """
+
+    class_name: str
+    field_names: tuple[str, ...]
+
+    @classmethod
+    def of(cls, class_name: str, field_names: Iterable[str], items: list[Any]) -> "NamedItems":
+        """The constructor stays that of `dict`, with which libraries copy a mapping."""
+        data = cls({"#tup": items})
+        data.class_name = class_name
+        data.field_names = tuple(field_names)
+        return data
 
 
 def plain(value: Any) -> Any:
@@ -44,9 +62,15 @@ def plain(value: Any) -> Any:
         return int(text) if (text := repr(value)).isdecimal() else text
     if attrs.has(type(value)):
         # A message of an implementation is shown as its label.
-        return {"type": value.__trace__()} if hasattr(value, "__trace__") else _record(value)
+        if hasattr(value, "__trace__"):
+            return {"type": value.__trace__()}
+        fields = {name: plain(getattr(value, name)) for name in attrs.fields_dict(type(value))}
+        return _record(type(value).__name__, fields)
     if isinstance(value, tuple):
-        return {"#tup": [plain(item) for item in value]}
+        items = [plain(item) for item in value]
+        if hasattr(value, "_fields"):
+            return NamedItems.of(type(value).__name__, value._fields, items)
+        return {"#tup": items}
     if isinstance(value, list):
         return [plain(item) for item in value]
     if isinstance(value, (frozenset, set)):
@@ -63,16 +87,36 @@ def plain(value: Any) -> Any:
     )
 
 
-def _record(value: Any) -> dict[str, Any]:
-    record: dict[str, Any] = {"type": type(value).__name__}
-    names = attrs.fields_dict(type(value))
-    for name in names:
+def _record(class_name: str, fields: Mapping[str, Any]) -> dict[str, Any]:
+    record: dict[str, Any] = {"type": class_name}
+    for name, value in fields.items():
         key = name
         # "type" holds the class name, so a field of that name becomes "type_".
-        while name == "type" and key in names:
+        while name == "type" and key in fields:
             key += "_"
-        record[key] = plain(getattr(value, name))
+        record[key] = value
     return record
+
+
+def with_names(data: Any) -> Any:
+    """Plain data in which each named tuple is a record, for people to read."""
+    if isinstance(data, NamedItems):
+        fields = zip(data.field_names, with_names(data["#tup"]), strict=True)
+        return _record(data.class_name, dict(fields))
+    if isinstance(data, dict):
+        return {key: with_names(value) for key, value in data.items()}
+    if isinstance(data, list):
+        return [with_names(item) for item in data]
+    return data
+
+
+def without_names(data: Any) -> Any:
+    """Plain data as it is read from a file."""
+    if isinstance(data, dict):
+        return {key: without_names(value) for key, value in data.items()}
+    if isinstance(data, list):
+        return [without_names(item) for item in data]
+    return data
 
 
 def order(data: Any) -> tuple[list[str | int], str]:

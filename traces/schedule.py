@@ -27,7 +27,7 @@ from itertools import count
 from pathlib import Path
 from typing import Any
 
-from attrs import field, frozen
+from attrs import evolve, field, frozen
 
 from splitbrain.traces import itf
 from splitbrain.traces.errors import TraceError
@@ -92,6 +92,8 @@ def event_line(action: Action, lanes: tuple[str, ...], blocked: Sized = ()) -> s
     Args:
         blocked: As for `action_text`.
     """
+    if action.envelope:
+        action = evolve(action, envelope=action.envelope.stored)
     text = action_text(action, lanes, blocked)
     return one_line(f"{text}: {action.note}" if action.process and action.note else text)
 

@@ -467,7 +467,7 @@ def _folded(folded: list[Flight], ways: list[Flight], continues: bool) -> str:
 
 def _shown(every: tuple[str, ...], unseen: list[str]) -> tuple[str, ...]:
     """The changes that a view shows, and the number of the others."""
-    prefixes = tuple(name + end for name in unseen for end in ":[")
+    prefixes = tuple(name + end for name in unseen for end in ":[.")
     kept = [change for change in every if not change.startswith(prefixes)]
     omitted = len(every) - len(kept)
     noun = "more changes" if kept else "changes"

@@ -16,7 +16,7 @@ from typing import Any, Literal
 from attrs import field, frozen
 
 from splitbrain.traces.changes import changes
-from splitbrain.traces.plain import short
+from splitbrain.traces.plain import short, with_names, without_names
 from splitbrain.traces.timeline import Timeline
 
 #: The result for the property at the end of a run.
@@ -44,7 +44,12 @@ class Envelope:
     @cached_property
     def text(self) -> str:
         """The message in one line."""
-        return short(self.message)
+        return short(with_names(self.message))
+
+    @cached_property
+    def stored(self) -> "Envelope":
+        """The envelope whose `text` a `.trace` file has, in which a named tuple has no names."""
+        return Envelope(self.src, self.dst, without_names(self.message))
 
 
 @frozen

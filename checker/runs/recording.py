@@ -374,7 +374,7 @@ class Recorder:
             parts = [texts[start.locals[index]] for index, texts in labels.items()]
             if several:
                 sent = ", ".join(
-                    envelope_text(self.envelope(envelope)) for envelope in start.flight
+                    envelope_text(self.envelope(envelope).stored) for envelope in start.flight
                 )
                 parts.append(f"{IN_FLIGHT}{sent or 'nothing'}")
             yield "; ".join(parts), start

@@ -9,7 +9,7 @@ import attrs
 from splitbrain.errors import ModelError
 from splitbrain.spec.options import Option, options_of
 from splitbrain.spec.values import is_dataclass, value_type
-from splitbrain.traces.plain import NOTHING, plain
+from splitbrain.traces.plain import NOTHING, plain, without_names
 
 
 def stored_value(value: Any) -> Any:
@@ -18,7 +18,7 @@ def stored_value(value: Any) -> Any:
     if _has_dataclass(value):
         return repr(value)
     try:
-        return plain(value)
+        return without_names(plain(value))
     except TypeError:
         return repr(value)
 

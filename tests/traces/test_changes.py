@@ -27,6 +27,18 @@ def test_only_the_items_that_change_are_named(old, new, words):
     assert changes({"x": {"#tup": [*old]}}, {"x": {"#tup": [*new]}}) == (f"x: {words}",)
 
 
+@pytest.mark.parametrize(
+    ("new", "texts"),
+    [
+        ("axc", ("x[1]: b → x",)),
+        ("xby", ("x[0]: a → x", "x[2]: c → y")),
+        ("bca", ("x: (a, b, c) → (b, c, a)",)),
+    ],
+)
+def test_a_tuple_that_keeps_its_length_shows_the_replaced_items(new, texts):
+    assert changes({"x": {"#tup": [*"abc"]}}, {"x": {"#tup": [*new]}}) == texts
+
+
 def test_a_trace_with_every_integer_as_a_bigint_is_the_same_trace():
     text = itf.dump(split_brain())
     document = json.loads(text)

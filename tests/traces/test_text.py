@@ -160,7 +160,7 @@ def heard(sender: str, vote: int) -> dict[str, object]:
         ({"#tup": [entry(1)]}, {"#tup": [entry(1), entry(2)]}, "x: appended Entry(term 2)"),
         ({"#tup": [1, 2, 3]}, {"#tup": [1]}, "x: removed 2, 3"),
         ({"#tup": [1, 2, 3]}, {"#tup": [1, 4]}, "x: removed 2, 3, appended 4"),
-        ({"#tup": [0, 1, 0]}, {"#tup": [0, 2, 0]}, "x: (0, 1, 0) → (0, 2, 0)"),
+        ({"#tup": [0, 1, 0]}, {"#tup": [0, 2, 0]}, "x[1]: 1 → 2"),
         ({"#tup": [1]}, {"#tup": [2, 3]}, "x: (1) → (2, 3)"),
         ([1], [1, 2], "x: appended 2"),
         ({"#map": [["n1", 0], ["n2", 0]]}, {"#map": [["n1", 1], ["n3", 0]]},
