@@ -103,6 +103,8 @@ def explained(
         return trace
     return attrs.evolve(
         trace,
+        # Equal steps can still add the field names of named tuples, which no file stores.
+        steps=again.steps if again.steps == trace.steps else trace.steps,
         explanation=again.explanation,
         auxiliary=again.auxiliary,
         timeline=again.timeline,
