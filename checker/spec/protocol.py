@@ -356,7 +356,12 @@ def _annotated_message(method: Callable[..., Any]) -> Any:
 
 
 def upon(
-    *events: Any, anonymous: bool = False, fairness: Fair = "weak", link: Link | None = None
+    *events: Any,
+    anonymous: bool = False,
+    fairness: Fair = "weak",
+    link: Link | None = None,
+    when: None = None,
+    limit: None = None,
 ) -> Callable[[F], F]:
     """Declare the handler of a message, with the signature `(self, s, msg, src)`.
 
@@ -376,10 +381,22 @@ def upon(
         link: For `Suspect` and `Trust`, how the failure detector treats a one-way partition. With
             `"incoming"` it listens for heartbeats, and with `"round-trip"` it pings. By default
             both are explored.
+        when: Not supported. The handler returns `()` to leave a message in flight.
+        limit: Not supported. Limit the timer that sends the message, or declare a `bound`.
 
     Returns:
         A decorator for a method of the model.
     """
+    if when is not None:
+        raise ModelError(
+            "@upon takes no when=: test the condition in the handler, and `return ()` to leave the"
+            " message in flight, or `return Outcome(s)` to discard it"
+        )
+    if limit is not None:
+        raise ModelError(
+            "@upon takes no limit=: put it on the @timeout that causes the event, or write a"
+            " @bound() method; to leave a message in flight, `return ()` from the handler"
+        )
     if len(events) == 1 and isfunction(method := events[0]):
         message = _annotated_message(method)
         return upon(message, anonymous=anonymous, fairness=fairness, link=link)(method)
@@ -670,6 +687,11 @@ class Protocol(Generic[State]):
     def __init_subclass__(cls, **options: Any) -> None:
         super().__init_subclass__(**options)
         refuse_options(cls)
+        if attrs.has(type(cls.world)) and not callable(cls.world):
+            raise ModelError(
+                f"{cls.__name__}.world must be a method: write `environment = Environment(...)`"
+                " instead"
+            )
         # attrs builds the class a second time, without attributes that are named like a field.
         if BODY not in vars(cls):
             # `__dict__` refers to the discarded class, which cannot be pickled.

@@ -1,0 +1,130 @@
+"""Finds the attributes of a model that look like its fault model, but have no effect."""
+
+import sys
+from collections.abc import Iterator, Mapping
+from enum import Enum
+from typing import Any, NamedTuple
+
+import attrs
+
+from splitbrain.errors import ModelError
+from splitbrain.loading.findings import LintFinding, finding_in
+from splitbrain.search.sources import is_shipped
+from splitbrain.semantics.environment import Budget, Environment
+from splitbrain.semantics.shares import UNLIMITED
+from splitbrain.spec.locations import class_location
+from splitbrain.spec.protocol import Protocol
+from splitbrain.spec.subject import subject_class
+
+_RULES = attrs.fields_dict(Environment)
+_BUDGETS = attrs.fields_dict(Budget)
+#: A handler, a shared component or a library's object may have the name of a setting.
+_DATA = (int, float, str, tuple, list, set, frozenset, Mapping, Enum)
+
+
+class IgnoredSetting(NamedTuple):
+    """An attribute such as `crashes = 1`."""
+
+    name: str
+    value: Any
+    owner: type
+    #: The problem and its fix.
+    text: str
+    #: Whether it may have another purpose, as a parameter does.
+    may_be_intended: bool
+
+    def agrees_with(self, environment: Environment) -> bool:
+        """Whether this fault model is what the attribute asks for."""
+        try:
+            return _applied(self.name, self.value, environment) == environment
+        except ModelError:
+            return False
+
+
+def check_settings(protocol: Protocol, environment: Environment) -> None:
+    """Raise ModelError if a check in this environment would go against an attribute of the model.
+
+    Other attributes without effect get a warning, because the result of the check is right.
+    Loading a model does not call this, so that its stored traces replay.
+    """
+    for setting in ignored_settings(type(protocol)):
+        message = f"{class_location(setting.owner, setting.name)}: {setting.text}"
+        own = protocol.world() or Environment()
+        is_redundant = setting.agrees_with(own) or setting.agrees_with(environment)
+        if not (setting.may_be_intended or is_redundant):
+            raise ModelError(message)
+        print(f"warning: {message}", file=sys.stderr)
+
+
+def setting_findings(model: type[Protocol]) -> Iterator[LintFinding]:
+    """The ignored settings that can have no other purpose, for `lint`."""
+    for setting in ignored_settings(model):
+        if not setting.may_be_intended:
+            yield finding_in(setting.owner, setting.name, "value", setting.text)
+
+
+def ignored_settings(model: type[Protocol]) -> Iterator[IgnoredSetting]:
+    """Those of a model or adapter, including inherited ones."""
+    if is_shipped(model):
+        return
+    written = subject_class(model).written_class(model)
+    parameters = attrs.fields_dict(model)
+    for name, owner in _users_members(written).items():
+        value = parameters[name].default if name in parameters else vars(owner)[name]
+        if not _looks_like_setting(name, value):
+            continue
+        # Most models have no such attribute.
+        from splitbrain.loading.attribute_uses import use_of
+
+        use = use_of(written, name)
+        if use == "used":
+            continue
+        # A test in another file may choose between the environments of a class.
+        is_alternative = isinstance(value, Environment) and "environment" in vars(owner)
+        yield IgnoredSetting(
+            name,
+            value,
+            owner,
+            f"{owner.__name__}.{name} does not set the fault model: {_fix(model, name, value)}",
+            may_be_intended=name in parameters or use == "ambiguous" or is_alternative,
+        )
+
+
+def _users_members(cls: type) -> dict[str, type]:
+    """The class that defines each member, except the members that a shipped class has too."""
+    owners = {name: base for base in reversed(cls.__mro__) for name in vars(base)}
+    shipped = {name for base in cls.__mro__ if is_shipped(base) for name in vars(base)}
+    return {name: owner for name, owner in owners.items() if name not in shipped}
+
+
+def _looks_like_setting(name: str, value: Any) -> bool:
+    # isinstance would evaluate a lazy object, such as Django's settings.
+    if issubclass(type(value), Environment | Budget):
+        return True
+    return (name in _RULES or name in _BUDGETS) and issubclass(type(value), _DATA)
+
+
+def _applied(name: str, value: Any, environment: Environment) -> Environment:
+    """The environment with the value of an attribute. Raises ModelError if that is invalid."""
+    if isinstance(value, Environment):
+        return value
+    if isinstance(value, Budget):
+        return attrs.evolve(environment, budget=value)
+    if name in _BUDGETS:
+        return attrs.evolve(environment, budget=attrs.evolve(environment.budget, **{name: value}))
+    return attrs.evolve(environment, **{name: value})
+
+
+def _fix(model: type[Protocol], name: str, value: Any) -> str:
+    if isinstance(value, Environment):
+        return "write `environment = Environment(...)` instead"
+    if isinstance(value, Budget) or name == "budget":
+        argument = "budget=Budget(...)"
+    elif name in _BUDGETS:
+        times = str(value) if value is UNLIMITED else value
+        argument = f"budget=Budget({name}={times!r})"
+    else:
+        argument = f"{name}={value!r}"
+    if model.environment is None and model.world is Protocol.world:
+        return f"write `environment = Environment({argument})` instead"
+    return f"move it into the model's environment, as in `Environment({argument})`"
