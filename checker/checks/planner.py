@@ -16,6 +16,7 @@ from splitbrain.checks.kinds import (
 )
 from splitbrain.checks.plan import Plan, select_properties, with_implied_faults
 from splitbrain.errors import UnsoundError, UsageError, did_you_mean
+from splitbrain.loading.ignored_settings import check_settings
 from splitbrain.loading.registry import Model
 from splitbrain.search import api
 from splitbrain.search.request import (
@@ -77,6 +78,7 @@ def requested_plan(
     plan = Plan(model, protocol, Environment(), wanted, request)
     given = [*given, "properties"] if names else given
     plan = kind_of(plan).scoped(plan, with_implied_faults(protocol, rules), given)
+    check_settings(protocol, plan.environment)
     budget = plan.environment.budget
     checked = (plan.subject.checked_property(prop, budget) for prop in plan.properties)
     return attrs.evolve(plan, properties=tuple(checked))

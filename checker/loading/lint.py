@@ -10,6 +10,7 @@ from typing import Any
 
 from splitbrain.errors import is_engine
 from splitbrain.loading.findings import LintFinding, finding_at, finding_in
+from splitbrain.loading.ignored_settings import setting_findings
 from splitbrain.loading.lint_functions import function_errors
 from splitbrain.loading.lint_values import value_errors
 from splitbrain.loading.lost_explanations import lost_explanations
@@ -32,6 +33,7 @@ def lint(protocol: type[Protocol]) -> tuple[LintFinding, ...]:
         _forgotten(protocol, table),
         _untaken(protocol, table),
         _undecorated(protocol),
+        setting_findings(protocol),
         unreceived(protocol, table),
         errors_in(protocol, table),
         _without_role(protocol, table),

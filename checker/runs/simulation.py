@@ -16,6 +16,7 @@ from splitbrain.checks.plan import (
     select_properties,
 )
 from splitbrain.errors import StepError, UsageError, did_you_mean
+from splitbrain.loading.ignored_settings import check_settings
 from splitbrain.loading.registry import Model, find_named_by_trace, model_of
 from splitbrain.runs.annotations import annotated
 from splitbrain.runs.claims import supported_claim
@@ -101,6 +102,7 @@ class Simulation:
             raise UsageError(f"{model!r} is not an instance of a model: write Simulation(Raft())")
         if environment is None:
             environment = requested_environment(model, world)
+            check_settings(model, environment)
         else:
             environment = change_environment(environment, world)
         self._open(Plan(model_of(type(model)), model, environment, _selected(model, properties)))
