@@ -1,0 +1,37 @@
+"""Properties of the messages in flight, for any model on a `bag` or `fifo` network."""
+
+from collections.abc import Sequence
+
+from splitbrain.spec.properties import Property, Situation, at_rest, recoverable
+from splitbrain.spec.protocol import Envelope
+
+
+@at_rest(healed=True)
+def no_stuck_messages(messages: Sequence[Envelope], world: Situation) -> bool | str:
+    """When nothing is left to do, no message waits for a running process."""
+    return _none_waits(messages, world)
+
+
+def can_drain(message_class: str) -> Property:
+    """The counterpart of `no_stuck_messages` for a model that never becomes quiescent.
+
+    Args:
+        message_class: The name of one class. Others, such as heartbeats, may always be in flight.
+    """
+
+    def goal(messages: Sequence[Envelope], world: Situation) -> bool | str:
+        selected = [each for each in messages if type(each.message).__name__ == message_class]
+        return _none_waits(selected, world)
+
+    goal.__name__ = f"can_drain_{message_class}"
+    goal.__doc__ = f"The running processes can always consume every {message_class} in flight."
+    return recoverable()(goal)
+
+
+def _none_waits(messages: Sequence[Envelope], world: Situation) -> bool | str:
+    for envelope in messages:
+        if envelope.dst not in world.down:
+            name = type(envelope.message).__name__
+            sender = f" from {envelope.src}" if envelope.src else ""
+            return f"{envelope.dst} does not accept {name}{sender}"
+    return True
