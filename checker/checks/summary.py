@@ -7,6 +7,7 @@ from collections.abc import Iterator, Sequence
 import attrs
 
 from splitbrain.checks.diagnosis.inactivity import few, inactivity
+from splitbrain.checks.diagnosis.stuck_messages import stuck_message
 from splitbrain.checks.diagnosis.unrun_lines import unrun_lines
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.report import Report, Result
@@ -274,5 +275,7 @@ def remarks(report: Report) -> Iterator[str]:
     yield from _id_comparisons(report)
     yield from inactivity(report).lines()
     yield from unrun_lines(report).lines()
+    if stuck := stuck_message(report):
+        yield from stuck.lines()
     for name, why in report.idle_budgets.items():
         yield f"{name} of the model's environment has no effect: {why}"

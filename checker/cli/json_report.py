@@ -7,6 +7,7 @@ import attrs
 
 from splitbrain.checks.check import Report
 from splitbrain.checks.diagnosis.inactivity import inactivity
+from splitbrain.checks.diagnosis.stuck_messages import stuck_message
 from splitbrain.checks.diagnosis.unrun_lines import unrun_lines
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.summary import unlisted_properties
@@ -77,6 +78,7 @@ def summary(report: Report, selected: Selection, pictures: Pictures) -> dict[str
         "never_reached": report.missing,
         "never_acted": inactivity(report)._asdict(),
         "lines_never_run": unrun_lines(report)._asdict(),
+        "stuck_message": stuck._asdict() if (stuck := stuck_message(report)) else None,
         "unlisted_properties": unlisted_properties(plan),
         "notes": list(report.notes),
         "without_effect": report.idle_budgets,
