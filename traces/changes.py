@@ -27,6 +27,12 @@ def value_text(data: Any) -> str:
     return "none" if data == NOTHING else short(with_names(data))
 
 
+def cell_text(data: Any) -> str:
+    """The value of a field, for the final table."""
+    text = value_text(data)
+    return "empty" if text in ("{}", "()") else text
+
+
 def known(text: str, head: str = "") -> str:
     """Shorten a text that has been told in full before, if it is long, to its beginning."""
     return text if len(text) <= _LONG else f"{head}…"

@@ -189,7 +189,7 @@ def untested_faults(story: Story) -> str:
 
 
 def final_table(story: Story) -> FinalTable | None:
-    """The views after the recovery phase, or else the fields that the property read."""
+    """The views after the recovery phase, or else the fields that explain the result."""
     if story.recovery and story.recovery.views:
         views = {node: dict(fields) for node, fields in story.recovery.views}
         names = dict.fromkeys(name for fields in views.values() for name in fields)
@@ -200,22 +200,23 @@ def final_table(story: Story) -> FinalTable | None:
         return FinalTable(title, tuple(views), tuple(rows))
     found = story.explanation
     last = story.rows - 1
-    if not found.rows:
+    read = [(row, dict(zip(found.columns, row.cells, strict=False))) for row in found.rows]
+    waiting: dict[str, dict[str, TableCell]] = {}
+    for name, lane, text in found.waiting:
+        waiting.setdefault(name, {})[lane] = TableCell(text)
+    table = read + [(TableRow(name, ()), cells) for name, cells in waiting.items()]
+    if not table:
         return None
+    filled = {lane for row, cells in table for lane in cells if row.is_entry or cells[lane].text}
     lanes = [*story.lanes, *(cell.lane for cell in story.idle)]
-    order = {lane: found.columns.index(lane) for lane in lanes if lane in found.columns}
-    order = {
-        lane: at
-        for lane, at in order.items()
-        if any(row.is_entry or row.cells[at].text for row in found.rows)
-    }
+    lanes = [lane for lane in lanes if lane in filled]
     outages = {s.lane: f" ({s.label})" for s in (*story.down, *story.paused) if s.last == last}
     return FinalTable(
-        "Final state, as the property reads it",
-        tuple(lane + outages.get(lane, "") for lane in order),
+        "Final state, at rest" if waiting else "Final state, as the property reads it",
+        tuple(lane + outages.get(lane, "") for lane in lanes),
         tuple(
-            TableRow(row.name, tuple(row.cells[at] for at in order.values()), row.is_entry)
-            for row in found.rows
+            evolve(row, cells=tuple(cells.get(lane, TableCell("")) for lane in lanes))
+            for row, cells in table
         ),
     )
 

@@ -303,6 +303,8 @@ class Explanation:
     comparison: Comparison | None = None
     #: (name, step, description) of each change of a history that the property read.
     history_changes: tuple[tuple[str, int, str], ...] = ()
+    #: (row, lane, text) of the other fields and the messages that explain a violation at rest.
+    waiting: tuple[tuple[str, str, str], ...] = ()
 
     @property
     def locates_fix(self) -> bool:

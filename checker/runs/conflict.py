@@ -69,6 +69,11 @@ class _EditedView:
         return repr(self.__view)
 
 
+def watched(record: Any, read: set[str]) -> Any:
+    """A stand-in for a record, which adds the name of each field that is read to the set."""
+    return _EditedView(record, {}, read)
+
+
 def _has_field(view: Any, name: str) -> bool:
     try:
         return not callable(getattr(view, name))
@@ -109,8 +114,8 @@ class Conflict:
         #: The changes that `needed_changes` has found to give the result by themselves.
         self._sufficient: list[Change] = []
         self._final_histories = [state.history[system.folds.index(fold)] for fold in prop.folds]
-        watched = {id(v): _EditedView(v, {}, self._read) for views in self.views for v in views}
-        self._result = self._evaluate([[watched[id(v)] for v in views] for views in self.views])
+        watchers = {id(v): watched(v, self._read) for views in self.views for v in views}
+        self._result = self._evaluate([[watchers[id(v)] for v in views] for views in self.views])
         self.reason = self._result if isinstance(self._result, str) else ""
         declared = [name for view in self.views[-1] for name in attrs.fields_dict(type(view))]
         #: The fields that the property and its histories read, in the order of their declaration.

@@ -14,6 +14,7 @@ from splitbrain.runs.claims import culprits
 from splitbrain.runs.conflict import STATUS_FIELDS, Cell, Change, Conflict
 from splitbrain.runs.empty_fields import empty_fields
 from splitbrain.runs.needed_faults import fault_steps, try_faults
+from splitbrain.runs.waiting import waiting_cells
 from splitbrain.search.failure import NO_FAILURE
 from splitbrain.search.livelock import COMING_TO_REST
 from splitbrain.search.runs import Run
@@ -21,7 +22,7 @@ from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.system import System
 from splitbrain.semantics.watchdog import Stopped
 from splitbrain.spec.properties import Property
-from splitbrain.traces.changes import changes, value_text
+from splitbrain.traces.changes import cell_text, changes, value_text
 from splitbrain.traces.plain import order, plain
 from splitbrain.traces.trace import Explanation, TableCell, TableRow, Trap
 
@@ -56,8 +57,14 @@ def explain(system: System, prop: Property | None, run: Run, trap: Trap | None) 
             found = evolve(found, histories=tuple(_histories(system, prop, run)))
             found = evolve(found, history_changes=tuple(_history_changes(system, prop, run)))
             found = evolve(found, empty_fields=tuple(empty_fields(system, run)))
+        shown: list[str] = []
         with suppress(Exception):
-            found = _with_conflict(found, Conflict(system, prop, run), system)
+            conflict = Conflict(system, prop, run)
+            found = _with_conflict(found, conflict, system)
+            shown = conflict.fields
+        with suppress(Exception):
+            if system.subject.has_plain_states and _fails_at_rest(system, prop, run, trap):
+                found = evolve(found, waiting=tuple(waiting_cells(system, run, shown)))
         for fault, is_needed in try_faults(system, prop, run, trap):
             if is_needed is not None:
                 untested = tuple(step for step in found.untested if step != fault)
@@ -79,6 +86,10 @@ def time_limit() -> Iterator[None]:
 
 def _stop(_: object) -> None:
     raise Stopped(StopReason("time", SECONDS))
+
+
+def _fails_at_rest(system: System, prop: Property, run: Run, trap: Trap | None) -> bool:
+    return (prop.kind == "at_rest" or trap is not None) and system.at_rest(run[-1][1])
 
 
 def _histories(system: System, prop: Property, run: Run) -> Iterator[tuple[str, str]]:
@@ -194,8 +205,7 @@ class _Table:
     def _text(self, step: int, cell: Cell) -> str:
         if cell not in self.conflict.cells:
             return ""
-        text = value_text(self._data(step, cell))
-        return "empty" if text in ("{}", "()") else text
+        return cell_text(self._data(step, cell))
 
     def _data(self, step: int, cell: Cell) -> Any:
         value = self.conflict.value(step, cell)
