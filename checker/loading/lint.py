@@ -9,6 +9,7 @@ from types import FunctionType
 from typing import Any
 
 from splitbrain.errors import is_engine
+from splitbrain.loading.conditions import conjuncts, joined_lambda, needing_whole_runs
 from splitbrain.loading.findings import LintFinding, finding_at, finding_in
 from splitbrain.loading.ignored_settings import setting_findings
 from splitbrain.loading.lint_functions import function_errors
@@ -17,6 +18,7 @@ from splitbrain.loading.lost_explanations import lost_explanations
 from splitbrain.loading.source import names_used, reachable, tree_of, value_of
 from splitbrain.loading.unlisted import unlisted
 from splitbrain.spec.components import components
+from splitbrain.spec.default_properties import default_properties
 from splitbrain.spec.knobs import knobs_of
 from splitbrain.spec.properties import Property
 from splitbrain.spec.protocol import Handler, Outcome, Protocol, Send, handlers, to
@@ -59,6 +61,9 @@ def errors_in(protocol: type[Protocol], table: tuple[Handler, ...]) -> Iterator[
 
 def _bounds(protocol: type[Protocol], table: tuple[Handler, ...]) -> Iterator[LintFinding]:
     """Bounds of the scope that are written as guards or in handlers, instead of as limits."""
+    if needing_whole_runs(_checked_properties(protocol)):
+        # A limit would leave them without a verdict.
+        return
     # Rules of the algorithm also read `nodes`.
     bounds = {knob.name for knob in knobs_of(protocol) if knob.bounds} - {"nodes"}
     for handler in table:
@@ -73,18 +78,36 @@ def _bounds(protocol: type[Protocol], table: tuple[Handler, ...]) -> Iterator[Li
                     yield finding_at(reached, condition, "bound", f"{text}: {_remedy(handler)}")
         if handler.when is None or (guard := tree_of(handler.when)) is None:
             continue
-        for knob in _compared(protocol, handler.when, guard) & bounds:
-            text = f"when stops {handler.name} at the bound {knob}"
-            yield finding_at(handler.when, guard, "bound", f"{text}: {_remedy(handler)}")
-        for field in _counted(tree_of(function)) & _capped(guard):
-            text = f"the guard (when) of {handler.name} bounds the counter {field}"
-            yield finding_at(handler.when, guard, "bound", f"{text}: {_remedy(handler)}")
+        for part in conjuncts(guard.body) if isinstance(guard, ast.Lambda) else [guard]:
+            remedy = _remedy(handler, part)
+            for knob in _compared(protocol, handler.when, part) & bounds:
+                text = f"when stops {handler.name} at the bound {knob}"
+                yield finding_at(handler.when, guard, "bound", f"{text}: {remedy}")
+            for field in _counted(tree_of(function)) & _capped(part):
+                text = f"the guard (when) of {handler.name} bounds the counter {field}"
+                yield finding_at(handler.when, guard, "bound", f"{text}: {remedy}")
 
 
-def _remedy(handler: Handler) -> str:
-    if handler.kind in ("timeout", "poll", "meet"):
-        return "if this is a bound and not a rule, write it as limit=lambda self, s: ..."
-    return "bound the triggering timeout or poll with limit="
+def _checked_properties(protocol: type[Protocol]) -> list[Property]:
+    """The default properties and the author's own, but not the optional ones of a shipped base."""
+    try:
+        model = protocol()
+        found = [*default_properties(model), *(p for p in model.properties if not p.is_shipped)]
+    except Exception:
+        # It has a required parameter, or a mistake that another rule reports.
+        found = [*protocol.properties] if isinstance(protocol.properties, tuple | list) else []
+    return [prop for prop in found if isinstance(prop, Property)]
+
+
+def _remedy(handler: Handler, part_of_guard: ast.AST | None = None) -> str:
+    if handler.kind not in ("timeout", "poll", "meet"):
+        return "bound the triggering timeout or poll with limit="
+    change = "move it into the limit= of the decorator"
+    if isinstance(part_of_guard, ast.expr) and joined_lambda(handler.when, handler.limit):
+        change = (
+            f"remove it there and write it as limit={joined_lambda(handler.limit, part_of_guard)}"
+        )
+    return f"if this is a bound and not a rule, {change}"
 
 
 @cache
