@@ -44,7 +44,7 @@ collect_ignore = POSIX_ONLY if sys.platform == "win32" else []
 #: Seconds after which splitbrain gives up, or reports that it is still running.
 TIME_LIMITS = (
     "checks.diagnosis.advisor.LARGE_SECONDS",
-    "checks.diagnosis.growth._SECONDS",
+    "checks.diagnosis.walks._SECONDS",
     "checks.hunting.SILENT_SECONDS",
     "checks.scout_workers.SILENT_SECONDS",
     "cli.deployment.SECONDS",

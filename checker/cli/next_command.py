@@ -1,7 +1,7 @@
 """The command to try after a search that ended without a verdict. It is offered, and never run."""
 
 import shlex
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Generator, Iterator, Mapping, Sequence
 from contextlib import redirect_stderr, redirect_stdout
 from io import StringIO
 from math import ceil
@@ -10,13 +10,17 @@ from typing import Any
 import click
 
 from splitbrain.checks.diagnosis.growth import Growth
+from splitbrain.checks.diagnosis.walks import STYLE_COUNT, finish, monitored_walks
 from splitbrain.checks.plan import Plan, change_environment
 from splitbrain.checks.report import Report
 from splitbrain.checks.summary import bounding_knobs, is_maximum
 from splitbrain.cli.checkpoint import LIMIT_OPTIONS, without_options
 from splitbrain.cli.commands import WORDS
 from splitbrain.cli.options import choose
+from splitbrain.errors import ModelError
 from splitbrain.loading.scope import has_fixed_processes, without_effect
+from splitbrain.search.monitor import Monitor
+from splitbrain.search.sources import is_shipped
 from splitbrain.semantics.shares import is_unlimited
 from splitbrain.spec.protocol import handlers
 
@@ -47,7 +51,11 @@ def next_commands(
     if not growth and stopped and stopped.amount and stopped.kind in ("time", "states", "depth"):
         # The limit stays, because the walks can miss that a model is unbounded.
         option = LIMIT_OPTIONS[stopped.kind].removeprefix("--")
-        yield f"to search further: {_command(words, {option: ceil(_FURTHER * stopped.amount)})}"
+        further: Changes = {option: ceil(_FURTHER * stopped.amount)}
+        if stopped.kind == "depth" and any(prop.kind == "recoverable" for prop in plan.properties):
+            # No search with a limit on depth decides it.
+            further = {"depth": None, "max_states": _FURTHER * report.exploration.counts.distinct}
+        yield f"to search further: {_command(words, further)}"
 
 
 def _smaller_scopes(
@@ -95,7 +103,22 @@ def _is_valid(plan: Plan, options: Mapping[str, Any], changes: Changes) -> bool:
     except Exception:
         # The model's own validators may raise anything.
         return False
-    return bool(changed.properties)
+    if not changed.properties:
+        return False
+    if is_shipped(type(changed.protocol)) or not changed.subject.is_pure:
+        return True
+    return not finish(_fails(changed))
+
+
+def _fails(plan: Plan) -> Generator[None, None, bool]:
+    """Return whether the model raises in short walks, as one for three nodes may do with two."""
+    try:
+        system = plan.system()
+        monitor = Monitor(system, plan.properties, system.folds)
+        yield from monitored_walks(system, monitor, STYLE_COUNT)
+    except ModelError:
+        return True
+    return False
 
 
 def _command(words: list[str], changes: Changes) -> str:

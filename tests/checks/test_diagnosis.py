@@ -74,13 +74,17 @@ def test_counts_include_the_search_before_the_reductions(monkeypatch, command):
 @pytest.mark.parametrize(
     ("model", "part", "remedy"),
     [
-        (Beating, "Ping messages in flight", "timer beat, or use --network set"),
+        (Beating, "Ping messages in flight", "The timer beat resends them."),
         (voting.Unlimited, "Ping messages in flight", "The limit of beat allows that"),
         (Echoing, "the content of Ping messages", "the handler of Ping."),
-        (ticking(0, lambda x: x - 1), "extra", "limit=lambda s: s.count < 2 to the timer tick."),
-        (ticking((0, 0), lambda x: (0, x[1] + 1)), "extra", "timer tick."),
-        (ticking("a", lambda x: x + x), "extra", "timer tick."),
-        (ticking(0, lambda x: 1 - x, voting.counts_changes), "the history changes", "timer tick."),
+        (ticking(0, lambda x: x - 1), "extra", "limit=lambda s: -s.extra < 2"),
+        (ticking((0, 0), lambda x: (0, x[1] + 1)), "extra", "limit=lambda s: sum(s.extra) < 2"),
+        (ticking("a", lambda x: x + x), "extra", "limit=lambda s: len(s.extra) < 3"),
+        (
+            ticking(0, lambda x: 1 - x, voting.counts_changes),
+            "the history changes",
+            "tick in a new field",
+        ),
     ],
 )
 def test_what_grows_is_named_with_its_remedy(model, part, remedy):
@@ -148,13 +152,18 @@ def test_the_sample_names_the_varied_field_and_the_spent_budget():
     assert variety.costly_budgets() == ["crashes"]
 
 
-@pytest.mark.parametrize(("drops", "is_advised"), [(0, True), (1, False)])
-def test_a_set_network_is_advised_only_without_drops(drops, is_advised):
-    plan = plan_of(Election, drops=drops)
-    variety = Variety(plan)
-    variety.add(next(plan.system().initial_states()))
-    variety._with_copies = 1
-    assert ("--network set" in variety.describe()) == is_advised
+@pytest.mark.parametrize(
+    ("scope", "is_advised"), [({}, True), ({"drops": 1}, False), ({"network": "fifo"}, False)]
+)
+def test_a_set_network_is_advised_only_without_drops_and_order(monkeypatch, scope, is_advised):
+    monkeypatch.setattr(advisor, "TIME_SHARE", 1e9)
+    plan = plan_of(Election, **scope)
+    system = plan.system()
+    _, state = system.successors(next(system.initial_states()))[0]
+    with_copies = evolve(state, flight=2 * state.flight)
+    found = advisor.Advisor(plan, 0, print, lambda: 1)
+    found.tick(Counts(distinct=100_000, state_at=lambda fraction: with_copies))
+    assert ("--network set" in found.advice[-1]) == is_advised
 
 
 @pytest.mark.parametrize(("states", "hints"), [(100_000, 1), (1_000_000, 2)])

@@ -7,6 +7,7 @@ from time import monotonic
 
 from splitbrain.checks.diagnosis.growth import Growth, find_growth
 from splitbrain.checks.diagnosis.likeness import find_likeness
+from splitbrain.checks.diagnosis.set_network import suits_set_network
 from splitbrain.checks.diagnosis.variety import Variety
 from splitbrain.checks.diagnosis.walks import STYLE_COUNT
 from splitbrain.checks.plan import Plan
@@ -50,13 +51,14 @@ class Advisor:
         #: None until the walks have ended.
         self.growth: list[Growth] | None = None
         self._likeness = ""
+        self._suits_set_network = False
         self._has_walked = False
         self._has_told_variety = False
 
     @property
     def advice(self) -> list[str]:
         """The results other than `growth`. One that keeps the scope comes first."""
-        variety = self.variety.describe() if self.variety.states == SAMPLED_STATES else ""
+        variety = self._variety_text() if self.variety.states == SAMPLED_STATES else ""
         return [text for text in (self._likeness, variety) if text]
 
     def tick(self, counts: Counts) -> None:
@@ -75,7 +77,10 @@ class Advisor:
         is_known = self._has_walked and self.variety.states == SAMPLED_STATES
         if is_known and not self._has_told_variety:
             self._has_told_variety = True
-            self._tell(self.variety.describe())
+            self._tell(self._variety_text())
+
+    def _variety_text(self) -> str:
+        return self.variety.describe(suits_set_network=self._suits_set_network)
 
     def _sample(self, counts: Counts) -> bool:
         """Read one stored state. Returns whether it did."""
@@ -93,11 +98,13 @@ class Advisor:
     def _walk(self) -> Iterator[None]:
         # If the model fails within the scope, the search reports that with a trace.
         with suppress(Exception):
-            self.growth = yield from find_growth(self._plan.system(), _WALK_COUNT)
+            system = self._plan.system()
+            self.growth = yield from find_growth(system, self._plan.properties, _WALK_COUNT)
             for growth in self.growth:
                 self._tell(growth.text)
             if not is_shipped(type(self._plan.protocol)):
                 self._likeness = yield from find_likeness(self._plan)
+            self._suits_set_network = yield from suits_set_network(system)
         if self._likeness:
             self._tell(self._likeness)
         self._has_walked = True

@@ -1,18 +1,20 @@
 """Finds the fields, messages and histories that grow without a bound in a random walk."""
 
 from collections import Counter, defaultdict
-from collections.abc import Collection, Generator, Mapping
+from collections.abc import Collection, Generator, Mapping, Sequence
 from enum import Enum
 from itertools import islice
 from typing import Any, NamedTuple
 
 from splitbrain.checks.diagnosis.parts import Part, fields_of, parts_of
-from splitbrain.checks.diagnosis.walks import STYLE_COUNT, walk
-from splitbrain.host.undo import restoring
-from splitbrain.semantics.state import Action, ClusterState
+from splitbrain.checks.diagnosis.remedies import Remedies
+from splitbrain.checks.diagnosis.set_network import SET_NETWORK, suits_set_network
+from splitbrain.checks.diagnosis.walks import STYLE_COUNT, finish, walk
+from splitbrain.semantics.state import Action, ClusterState, Move
 from splitbrain.semantics.system import System
-from splitbrain.semantics.watchdog import Stopped, Watchdog
+from splitbrain.spec.default_properties import default_properties
 from splitbrain.spec.epochs import spread_of
+from splitbrain.spec.properties import Property
 from splitbrain.spec.values import Id
 from splitbrain.traces.scope import listed
 
@@ -21,61 +23,55 @@ _MILESTONE_STEPS = (40, 80, 140, 200, 300)
 #: A part that doubles would fill the memory before that. It grows after so many maxima, at this size.
 _EXPLOSIVE_MAXIMA = 16
 _EXPLOSIVE_SIZE = 50_000
-#: The time limit after a search. The result is only a hint, so it is omitted after that.
-_SECONDS = 1.0
-_EXAMPLE = "limit=lambda s: s.count < 2"
-_TIMERS = ("timeout", "poll", "meet")
 
 
 class Growth(NamedTuple):
     """Some parts without a bound."""
 
     text: str
-    #: They are only copies of the same messages.
+    #: They are only copies of the same messages, and the model tolerates duplicates.
     needs_set_network: bool
 
 
-@restoring
-def growing(system: System) -> tuple[Growth, ...]:
+class _GrowingWalk(NamedTuple):
+    moves: list[Move]
+    #: For each part that grows, the steps that have raised its maximum.
+    causes: dict[Part, list[Action]]
+
+
+def growing(system: System, checked: Sequence[Property] = ()) -> tuple[Growth, ...]:
     """The result of a few walks, after a search."""
-    search = find_growth(system, STYLE_COUNT)
-    try:
-        with Watchdog(_SECONDS) as watchdog:
-            while not watchdog.stop_reason():
-                next(search)
-    except StopIteration as end:
-        return tuple(end.value)
-    except (Exception, Stopped):
-        # The search may have ended because a handler does not return.
-        pass
-    return ()
+    return tuple(finish(find_growth(system, checked, STYLE_COUNT)) or ())
 
 
-def find_growth(system: System, walks: int) -> Generator[None, None, list[Growth]]:
+def find_growth(
+    system: System, checked: Sequence[Property], walks: int
+) -> Generator[None, None, list[Growth]]:
     """Return what grows in the first walk in which anything does. Yields after each step."""
     if spread_of(system.protocol):
         # Its epochs grow by design.
         return []
+    # A bound stays in the model, so it must also suit the properties of a later check.
+    properties = (*checked, *default_properties(system.protocol))
     for number in range(walks):
         if found := (yield from _examine_walk(system, number)):
-            return found
+            return (yield from _describe(system, properties, found))
     return []
 
 
-def _examine_walk(system: System, number: int) -> Generator[None, None, list[Growth]]:
+def _examine_walk(system: System, number: int) -> Generator[None, None, _GrowingWalk | None]:
     sizes = _Sizes(system)
     maxima = Counter[Part]()
     #: The steps that have raised each maximum.
     causes: dict[Part, list[Action]] = defaultdict(list)
     raised = set[Part]()
     candidates: set[Part] | None = None
-    timers = list[str]()
+    taken = list[Move]()
     is_greedy = number % 3 == 2
     moves = walk(system, number, sizes.of_locals if is_greedy else None)
     for step, (action, state) in enumerate(islice(moves, _MILESTONE_STEPS[-1]), 1):
         yield
-        if action.kind in _TIMERS and step > _MILESTONE_STEPS[-2]:
-            timers.append(action.name)
+        taken.append((action, state))
         for part, size in sizes.of_parts(state).items():
             if size <= maxima[part]:
                 continue
@@ -84,7 +80,7 @@ def _examine_walk(system: System, number: int) -> Generator[None, None, list[Gro
             causes[part].append(action)
             raised.add(part)
             if has_jumped and size > _EXPLOSIVE_SIZE and len(causes[part]) > _EXPLOSIVE_MAXIMA:
-                return _describe(system, {part: causes[part]}, timers, state, step)
+                return _GrowingWalk(taken, {part: causes[part]})
         if step == _MILESTONE_STEPS[0]:
             raised = set()
         elif step in _MILESTONE_STEPS:
@@ -93,61 +89,36 @@ def _examine_walk(system: System, number: int) -> Generator[None, None, list[Gro
             if not candidates:
                 break
             if step == _MILESTONE_STEPS[-1]:
-                return _describe(
-                    system, {part: causes[part] for part in candidates}, timers, state, step
-                )
-    return []
+                return _GrowingWalk(taken, {part: causes[part] for part in candidates})
+    return None
 
 
 def _describe(
-    system: System,
-    causes: Mapping[Part, list[Action]],
-    timers: list[str],
-    state: ClusterState,
-    steps: int,
-) -> list[Growth]:
-    """One result for each remedy.
-
-    Args:
-        timers: Those that still fired at the end of the walk.
-    """
+    system: System, properties: Sequence[Property], walked: _GrowingWalk
+) -> Generator[None, None, list[Growth]]:
+    """Return one result for each remedy."""
+    moves, causes = walked
+    _, last_state = moves[-1]
+    are_copies = all(_has_many_copies(part, last_state) for part in causes)
+    needs_set_network = False
+    if are_copies:
+        needs_set_network = yield from suits_set_network(system)
     # Messages and histories usually only repeat a field that grows.
     parts = [part for part in causes if part.kind in ("field", "messages")] or [*causes]
+    remedies = Remedies(system, properties, moves)
     by_remedy = defaultdict(list)
     for part in sorted(parts):
-        by_remedy[_remedy(system, causes[part], timers)].append(part)
-    budget = system.environment.budget
-    # A set network has no budgets for these.
-    may_use_set = not (budget.drops or budget.duplicates)
-    are_copies = may_use_set and all(_has_many_copies(part, state) for part in causes)
+        by_remedy[remedies.describe(causes[part], are_copies=are_copies)].append(part)
     found = []
     for remedy, grown in by_remedy.items():
         text = (
-            f"{listed([*map(str, grown)])} still grew after {steps} steps of random walks: without a"
-            f" bound the state space is infinite. {remedy}"
+            f"{listed([*map(str, grown)])} still grew after {len(moves)} steps of random walks:"
+            f" without a bound the state space is infinite. {remedy}"
         )
-        if are_copies:
-            text += ", or use --network set, which keeps one copy of a resent message"
-        found.append(Growth(f"{text}.", are_copies))
+        if needs_set_network:
+            text += f"\nAlternatively, {SET_NETWORK}"
+        found.append(Growth(text, needs_set_network))
     return found
-
-
-def _remedy(system: System, causes: list[Action], timers: list[str]) -> str:
-    recent = Counter((action.kind, action.name) for action in causes[len(causes) // 2 :])
-    if own_timers := sorted(name for kind, name in recent if kind in _TIMERS):
-        limited = {handler.name for handler in system.model_cache.table if handler.limit}
-        if unlimited := [name for name in own_timers if name not in limited]:
-            noun = "timers" if unlimited[1:] else "timer"
-            return f"Add a condition such as {_EXAMPLE} to the {noun} {listed(unlimited)}"
-        names = listed(own_timers)
-        return f"The limit of {names} allows that: let it return False sooner, as in {_EXAMPLE}"
-    ((kind, name), _), *_ = recent.most_common()
-    if kind != "deliver":
-        return f"Bound it in the handler of {name}, or give that event a smaller budget"
-    if timers:
-        names = listed(sorted({*timers}), "or")
-        return f"Bound it in the handler of {name}, or add {_EXAMPLE} to the timer {names}"
-    return f"Bound it in the handler of {name}"
 
 
 def _has_many_copies(part: Part, state: ClusterState) -> bool:

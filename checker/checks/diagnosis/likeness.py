@@ -1,10 +1,9 @@
 """Finds the processes that a model treats alike, although it has no `symmetric()`."""
 
 from collections.abc import Generator
-from itertools import islice
 from math import factorial, prod
 
-from splitbrain.checks.diagnosis.walks import STYLE_COUNT, walk
+from splitbrain.checks.diagnosis.walks import STYLE_COUNT, monitored_walks
 from splitbrain.checks.plan import Plan
 from splitbrain.errors import ModelError, UnsoundError
 from splitbrain.search.monitor import Monitor
@@ -15,7 +14,6 @@ from splitbrain.spec.values import Id
 from splitbrain.traces.scope import listed
 
 _WALK_COUNT = 2 * STYLE_COUNT
-_STEPS_PER_WALK = 40
 
 
 def find_likeness(plan: Plan) -> Generator[None, None, str]:
@@ -25,14 +23,7 @@ def find_likeness(plan: Plan) -> Generator[None, None, str]:
         return ""
     system = plan.system()
     monitor = Monitor(system, plan.properties, system.folds)
-    for number in range(_WALK_COUNT):
-        before = None
-        for action, state in islice(walk(system, number), _STEPS_PER_WALK):
-            monitor.on_state(state)
-            if before:
-                monitor.on_step(before, state, action)
-            before = state
-            yield
+    yield from monitored_walks(system, monitor, _WALK_COUNT)
     groups = {}
     for source, role in _roles(system).items():
         # The first or the last process is often special, as the first leader is.

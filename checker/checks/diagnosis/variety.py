@@ -4,6 +4,7 @@ from collections import Counter, defaultdict
 from typing import Any
 
 from splitbrain.checks.diagnosis.parts import Part, parts_of
+from splitbrain.checks.diagnosis.set_network import SET_NETWORK
 from splitbrain.checks.plan import Plan
 from splitbrain.semantics.state import ClusterState
 from splitbrain.spec.properties import folds_of
@@ -41,7 +42,7 @@ class Variety:
         spent = self._spent.most_common()
         return [name for name, states in spent if states >= _MIN_SHARE * self.states]
 
-    def describe(self) -> str:
+    def describe(self, *, suits_set_network: bool = False) -> str:
         """The most varied parts and the costly budgets, with their remedies."""
         counts = Counter({part: len(values) for part, values in self._values.items()})
         ranked = counts.most_common(_MAX_PARTS)
@@ -53,10 +54,8 @@ class Variety:
                 f"{self._spent[name] / self.states:.0%} have spent all of"
                 f" --{name.replace('_', '-')} {self._budgets[name]}, so a smaller budget helps."
             )
-        # A set network has no budgets for these.
-        may_use_set = self._budgets.keys().isdisjoint({"drops", "duplicates"})
-        if may_use_set and self._with_copies >= _MIN_SHARE * self.states:
-            sentences.append("Most have copies of a message, of which --network set keeps one.")
+        if suits_set_network and self._with_copies >= _MIN_SHARE * self.states:
+            sentences.append(f"Most have copies of a message. {SET_NETWORK}")
         if len(sentences) == 1:
             sentences.append(_REMEDIES[ranked[0][0].kind])
         return " ".join(sentences)

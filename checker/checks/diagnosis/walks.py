@@ -1,11 +1,15 @@
 """Cheap random walks, which compute few successors for each step."""
 
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Generator, Iterator, Sequence
 from itertools import count, islice
 from random import Random
+from typing import TypeVar
 
+from splitbrain.host.undo import restoring
+from splitbrain.search.monitor import Monitor
 from splitbrain.semantics.state import ClusterState, Move
 from splitbrain.semantics.system import System
+from splitbrain.semantics.watchdog import Stopped, Watchdog
 
 #: The probability that a step prefers a timer to a delivery, in the opening of a walk and afterwards.
 #: A calm opening elects a leader, whose timers may then pile messages up.
@@ -19,6 +23,46 @@ _FAULT_PROBABILITY = 0.1
 _MAX_STARTS = 8
 #: A step tries this many messages, of which a set network keeps many without an effect.
 _MAX_MESSAGES = 16
+SHORT_WALK_STEPS = 40
+#: The time limit outside a search. The result is only a hint, so it is omitted after that.
+_SECONDS = 1.0
+
+T = TypeVar("T")
+
+
+@restoring
+def finish(work: Generator[None, None, T], *, precedes_search: bool = False) -> T | None:
+    """The result of a diagnosis outside a search; None if it takes long, or the model fails.
+
+    Args:
+        precedes_search: Ctrl-C then ends the check, and not only the diagnosis.
+    """
+    result: T | None = None
+    watchdog = Watchdog(_SECONDS)
+    try:
+        with watchdog:
+            while not watchdog.stop_reason():
+                next(work)
+    except StopIteration as end:
+        result = end.value
+    except (Exception, Stopped):
+        # It is for the search to report a function that raises or does not return.
+        pass
+    if precedes_search and watchdog.interrupted:
+        raise KeyboardInterrupt
+    return result
+
+
+def monitored_walks(system: System, monitor: Monitor, walks: int) -> Iterator[None]:
+    """Evaluate the properties along some short walks. Yields after each step."""
+    for number in range(walks):
+        before = None
+        for action, state in islice(walk(system, number), SHORT_WALK_STEPS):
+            monitor.on_state(state)
+            if before:
+                monitor.on_step(before, state, action)
+            before = state
+            yield
 
 
 def walk(

@@ -1,0 +1,56 @@
+"""Decides whether a set network is good advice for a model that resends messages."""
+
+from collections.abc import Generator
+from itertools import islice
+
+import attrs
+
+from splitbrain.checks.diagnosis.walks import SHORT_WALK_STEPS, STYLE_COUNT, walk
+from splitbrain.errors import CallError
+from splitbrain.semantics.reductions import Observes
+from splitbrain.semantics.state import ClusterState
+from splitbrain.semantics.system import System
+from splitbrain.spec.protocol import Envelope
+
+SET_NETWORK = (
+    "--network set keeps one copy of a resent message, but may lose, duplicate and reorder any"
+    " message."
+)
+
+
+def suits_set_network(system: System) -> Generator[None, None, bool]:
+    """Return whether no false alarm is to be expected from it. Yields after each step."""
+    budget = system.environment.budget
+    # A set network has no order, and no budgets for these.
+    if system.environment.network != "bag" or budget.drops or budget.duplicates:
+        return False
+    # A property or a bound would take the delivered messages for ones in flight.
+    if Observes.MESSAGES in system.observed:
+        return False
+    for number in range(STYLE_COUNT):
+        sent = set[Envelope]()
+        delivered = dict[Envelope, None]()
+        for action, state in islice(walk(system, number), SHORT_WALK_STEPS):
+            yield
+            sent.update(action.sends)
+            if action.kind == "deliver" and action.envelope:
+                delivered[action.envelope] = None
+            # A message with a copy in flight can arrive again on either network.
+            gone = (envelope for envelope in delivered if envelope not in state.flight)
+            if any(_acts_again(system, state, envelope, sent) for envelope in gone):
+                return False
+    return True
+
+
+def _acts_again(
+    system: System, state: ClusterState, envelope: Envelope, sent: set[Envelope]
+) -> bool:
+    """Whether a late duplicate changes a local state, or causes a new message."""
+    with_duplicate = attrs.evolve(state, flight=(envelope,))
+    try:
+        moves = system.moves_of(with_duplicate, "deliver", "", envelope)
+    except CallError:
+        return True
+    return any(
+        after.locals != state.locals or not sent.issuperset(action.sends) for action, after in moves
+    )
