@@ -15,6 +15,7 @@ import attrs
 import click
 
 from splitbrain.checks.check import Report, check
+from splitbrain.checks.diagnosis.met_goals import warn_of_met_goals
 from splitbrain.checks.gate import gate
 from splitbrain.checks.long_search import with_storage
 from splitbrain.checks.plan import Plan
@@ -170,7 +171,9 @@ def _choose(arguments: CheckArguments) -> tuple[Selection, Search]:
             selected = selected._replace(controls=controls)
     _refuse_without_properties(selected.plan)
     _refuse_export(selected.plan, arguments.out)
-    return selected, search
+    with redirect_stdout(sys.stderr):
+        plan = warn_of_met_goals(selected.plan)
+    return selected._replace(plan=plan), search
 
 
 def _continued(

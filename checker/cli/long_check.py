@@ -17,6 +17,7 @@ from splitbrain.checks.report import Report
 from splitbrain.checks.summary import coverage
 from splitbrain.search.api import Counts
 from splitbrain.search.monitor import Verdict
+from splitbrain.spec.majority import asks_for_progress
 from splitbrain.traces.characters import printable
 
 if TYPE_CHECKING:
@@ -53,10 +54,10 @@ class LongCheck:
         self._advisor.tick(counts)
 
     def print_ways_on(self, report: Report) -> None:
-        """If the search has ended without a verdict: what it has covered, and what to try next."""
+        """Unless the properties hold: what the search has covered, and what to try next."""
         # Keep the model's own output out of the result.
         with redirect_stdout(sys.stderr):
-            lines = [*self._ways_on(report)]
+            lines = [*_goal_advice(report), *self._ways_on(report)]
         for line in lines:
             click.echo(printable(line))
 
@@ -70,7 +71,10 @@ class LongCheck:
             yield advice
         limits = attrs.evolve(self._plan.request.limits, states=None)
         hunt = self._plan.searched(search="hunt", limits=limits, reduce_when_large=frozenset())
-        if report.kind.is_exhaustive and is_allowed(hunt, self._named):
+        undecided = [r.property for r in report.results if r.verdict is Verdict.UNDETERMINED]
+        # A hunt looks for no fair cycle and no trap.
+        can_help = not all(prop.is_progress for prop in undecided)
+        if can_help and report.kind.is_exhaustive and is_allowed(hunt, self._named):
             option = "--search hunt"
             if self._plan.request.limits.states is not None:
                 option += " without --max-states"
@@ -84,8 +88,9 @@ class LongCheck:
         advisor = self._advisor
         growth = advisor.growth if advisor else None
         if growth is None:
-            growth = [*growing(report.system)]
-        yield from (each.text for each in growth)
+            growth = [*growing(report.system, self._plan.properties)]
+        for each in growth:
+            yield from each.text.splitlines()
         if advisor:
             yield from advisor.advice
         if self._options is not None:
@@ -101,5 +106,18 @@ class LongCheck:
         return advice if isinstance(advice, str) else ""
 
 
+def _goal_advice(report: Report) -> Iterator[str]:
+    if report.verdict is Verdict.HOLDS or not any(map(asks_for_progress, report.plan.properties)):
+        return
+    # Imported late, for the start-up time of other checks.
+    from splitbrain.checks.diagnosis.outages import outage_exemption
+    from splitbrain.checks.diagnosis.undecided import ways_to_decide
+
+    yield from ways_to_decide(report)
+    for result in report.results:
+        yield from outage_exemption(report, result)
+
+
 def _tell(text: str) -> None:
-    print(printable(text), file=sys.stderr, flush=True)
+    for line in text.splitlines():
+        print(printable(line), file=sys.stderr, flush=True)

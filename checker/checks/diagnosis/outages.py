@@ -1,0 +1,89 @@
+"""Shows how to exempt a goal that fails because a node stays down, cut off or paused."""
+
+from collections.abc import Generator, Iterator
+
+from splitbrain.checks.diagnosis.walks import finish
+from splitbrain.checks.report import Report, Result
+from splitbrain.search.graphs import breadth_first
+from splitbrain.search.monitor import Monitor, Verdict
+from splitbrain.search.sources import is_shipped
+from splitbrain.semantics.state import ClusterState
+from splitbrain.semantics.system import System
+from splitbrain.spec.majority import asks_for_progress, declared_name
+from splitbrain.spec.properties import Property, Situation
+
+#: The states in which the goal is sought without the outage. Few, because the report waits for it.
+_MAX_STATES = 300
+#: The kinds of goals that a run must meet in its last state, if it has one.
+_FINAL_KINDS = ("at_rest", "eventually_always", "infinitely_often")
+
+
+def outage_exemption(report: Report, result: Result) -> Iterator[str]:
+    """The advice for one result, if it applies. Code is on indented lines of its own."""
+    prop = result.property
+    plan = report.plan
+    if result.verdict is not Verdict.VIOLATED or not asks_for_progress(prop):
+        return
+    # The form that needs a majority has other arguments than the function that the author edits.
+    name = declared_name(prop)
+    prop = next((each for each in plan.protocol.properties if each.name == name), prop)
+    # A shipped property of quiescent states is mostly one of safety, which no outage excuses.
+    if prop.is_shipped and (is_shipped(type(plan.protocol)) or not prop.is_progress):
+        return
+    if not _is_due_to_outage(result.system or report.system, result):
+        return
+    yield (
+        f"{name} fails while a node is down, cut off or paused, and such an outage need never end."
+        f" If it is not required during one, {_preparation(prop)}begin it with:"
+    )
+    yield "    if world.down or world.cut or world.paused:"
+    yield "        return True"
+    yield '"Holds" then says nothing about a cluster in an outage, even if a majority works.'
+    if prop.kind in ("eventually", "leads_to"):
+        yield (
+            f"With @{prop.kind}, even an outage that ends then counts as the goal. To check what"
+            ' follows it, state the goal as "nothing is pending", with @infinitely_often.'
+        )
+
+
+def _preparation(prop: Property) -> str:
+    steps = []
+    if prop.is_shipped:
+        steps.append("copy it into your model")
+    if prop.over != "cluster":
+        steps.append("remove over= and let it take all views")
+    if prop.fields is not None:
+        steps.append("remove fields=")
+    if "world" not in prop.words:
+        steps.append("give it a last parameter `world`")
+    return f"{', '.join(steps)}, and " if steps else ""
+
+
+def _is_due_to_outage(system: System, result: Result) -> bool:
+    """Whether the run ends in a lasting outage, before which the goal was not yet lost."""
+    states = [state for _, state in result.run or ()]
+    healthy = [at for at, state in enumerate(states) if system.situation(state) == Situation()]
+    end = len(states) - 1
+    if result.lasso and result.lasso.loop is not None:
+        end = result.lasso.loop
+    if not healthy or healthy[-1] >= end:
+        return False
+    # A crash may be in a counterexample only because it ends the run sooner.
+    return not finish(_is_lost(system, result.property, states[healthy[-1]]))
+
+
+def _is_lost(system: System, prop: Property, start: ClusterState) -> Generator[None, None, bool]:
+    """Return whether the runs from a state are known to miss the goal without further faults."""
+    states = list[ClusterState]()
+    resting = []
+    for path, is_new in breadth_first([start], lambda path: system.unaided(path.state)):
+        yield
+        if not is_new:
+            continue
+        if len(states) == _MAX_STATES:
+            return False
+        states.append(path.state)
+        if prop.kind in _FINAL_KINDS and system.at_rest(path.state):
+            resting.append(path.state)
+    monitor = Monitor(system, [prop], system.folds)
+    return not any(monitor.value(prop, state) is True for state in resting or states)
