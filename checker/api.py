@@ -9,6 +9,7 @@ from typing import Any, get_args
 import attrs
 
 from splitbrain.checks.check import Report, Result, check
+from splitbrain.checks.diagnosis.met_goals import warn_of_met_goals
 from splitbrain.checks.gate import gate
 from splitbrain.checks.long_search import with_storage
 from splitbrain.checks.plan import Plan
@@ -126,8 +127,11 @@ class CheckReport:
         self._raise_violation()
         self._warn_of_doubts()
         if self.verdict is not Verdict.HOLDS:
+            from splitbrain.checks.diagnosis.undecided import ways_to_decide
+
             failed = [r for r in self.report.results if r.verdict is not Verdict.HOLDS]
             lines = [f"{r.property.name} is {r.verdict}: {r.reason}" for r in failed]
+            lines += ways_to_decide(self.report)
             raise AssertionError(
                 "\n".join(lines) or f"{self.verdict}: {self.report.exploration.stopped or NO_STEP}"
             )
@@ -192,7 +196,11 @@ class CheckReport:
 
     def _raise_violation(self) -> None:
         if self.verdict is Verdict.VIOLATED:
-            raise AssertionError(trace_text(next(iter(self.traces.values()))))
+            from splitbrain.checks.diagnosis.outages import outage_exemption
+
+            trace = trace_text(next(iter(self.traces.values())))
+            advice = outage_exemption(self.report, self.report.decisive[0])
+            raise AssertionError("\n".join([trace, *advice]))
 
 
 @restoring
@@ -310,6 +318,7 @@ def check_model(
     folders = _directory("checkpoint", checkpoint), _directory("resume", resume)
     plan = with_storage(plan, _directory("spill", spill), cluster, *folders)
     controls = None if compare is None else _control(plan, compare)
+    plan = warn_of_met_goals(plan)
     with deferring_termination():
         if folder := _directory("findings", findings):
             report = hunt_with_findings(plan, folder=folder)

@@ -11,6 +11,8 @@ import click
 from rich.console import Console
 from rich.text import Text
 
+from splitbrain.checks.diagnosis.outages import outage_exemption
+from splitbrain.checks.diagnosis.undecided import ways_to_decide
 from splitbrain.checks.grades import Grade
 from splitbrain.checks.summary import scope_line, unlisted_text
 from splitbrain.cli.check_arguments import CheckArguments
@@ -64,6 +66,7 @@ def check_deeply(arguments: CheckArguments, selected: Selection) -> int:
             for finding in table.findings
             if not finding.limit or arguments.out or arguments.with_traces
         }
+    table.notes += selected.plan.notes
     pictures = _write(table, traces, arguments.out)
     code = pictures.exit_code(table.exit_code)
     if arguments.prints_json:
@@ -157,9 +160,19 @@ def _print_text(
         console.print()
     for note in notes:
         console.print(Text(printable(note)))
+    for advice in _goal_advice(table):
+        console.print(Text(printable(advice)), soft_wrap=True)
     print_written(console, pictures)
     colour = _COLOURS.get(table.verdict, "yellow")
     print_verdict_line(console, table.verdict, colour, table.conclusion())
+
+
+def _goal_advice(table: Table) -> list[str]:
+    with redirect_stdout(sys.stderr):
+        exemptions = [tuple(outage_exemption(each.report, each.result)) for each in table.failures]
+    # A goal that fails with a crash often fails with a partition too.
+    lines = [line for exemption in dict.fromkeys(exemptions) for line in exemption]
+    return [*ways_to_decide(table.base), *lines]
 
 
 def _detail(table: Table, row: Row) -> str:

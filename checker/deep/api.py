@@ -6,6 +6,7 @@ from typing import Any
 
 import attrs
 
+from splitbrain.checks.diagnosis.met_goals import warn_of_met_goals
 from splitbrain.checks.grades import Grade
 from splitbrain.checks.planner import requested_plan
 from splitbrain.deep.schedule import deep_table, effort_of, refuse_unsuitable
@@ -148,6 +149,7 @@ def deep_check(
     request = SearchRequest(workers=workers, limits=Limits(seconds=time_limit, memory=max_memory))
     plan = requested_plan(model_of(type(model)), model, request, world, properties, all_properties)
     refuse_unsuitable(plan)
+    warn_of_met_goals(plan)
     names = [name_of(each) for each in properties]
     space = Space.around(plan, _chosen(model), world, names, all_properties=all_properties)
     effort = effort_of(request, begun, frozenset(REDUCTIONS))

@@ -95,7 +95,8 @@ def _check_limit(protocol: type[Protocol], handler: Handler) -> None:
     if handler.limit is not None and not callable(handler.limit):
         raise ModelError(
             f"the limit of {protocol.__name__}.{handler.name} is {handler.limit!r}: write a function"
-            " that returns False at the bound, as in limit=lambda s: s.term < 2"
+            " that returns False at the bound, as in limit=lambda s: s.FIELD < 2, where FIELD is"
+            " a field of the local state that the handler raises"
         )
     if handler.limit is not None:
         taken = "self, s" if limit_takes_model(handler.limit) else "s"
