@@ -45,8 +45,15 @@ class Limited(Unreleased):
 @frozen
 class Bounded(Expiring):
     @sb.bound()
-    def is_free(self, views):
-        return views[0].holder is None
+    def one_asks(self, views):
+        return sum(view.has_asked for view in views) <= 1
+
+
+@frozen
+class KeepsDeadLetters(Expiring):
+    @sb.bound()
+    def few_messages(self, views, messages):
+        return len(messages) < 5
 
 
 @frozen
@@ -98,6 +105,7 @@ def test_the_printed_property_fails_until_the_model_is_fixed(model):
         (HolderReleases, {"crashes": {"n2": 1}, "restarts": 1}),
         (Limited, {}),
         (Bounded, {}),
+        (KeepsDeadLetters, {"crashes": 1}),
         (OnRequest, {"requests": 0}),
         (Unreleased, {"network": "set"}),
     ],
