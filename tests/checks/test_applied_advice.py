@@ -1,0 +1,378 @@
+"""Each piece of advice about a model is applied to a model that prints it."""
+
+import json
+import re
+import shlex
+import signal
+from itertools import count
+
+import pytest
+
+import splitbrain
+from splitbrain.checks.diagnosis.likeness import find_likeness
+from splitbrain.checks.diagnosis.walks import finish
+from splitbrain.checks.plan import Plan
+from splitbrain.loading.registry import Model, find_all
+from tests.checks.voting import Election
+
+MODEL = """\
+from attrs import evolve, frozen
+from splitbrain import (
+    FrozenDict, Id, Outcome, Protocol, Send, at_rest, bound, eventually, eventually_always,
+    infinitely_often, invariant, leads_to, recoverable, timeout, upon,
+)
+
+@frozen
+class Ping:
+    number: int = 0
+
+@frozen
+class Sender:
+    id: Id
+    sent: object = 0
+    is_on: bool = True
+
+@frozen
+class Receiver:
+    id: Id
+    heard: int = 0
+
+@DECORATOR
+def goal(nodes):
+    return nodes[1].heard > 0
+
+@frozen
+class Pinging(Protocol):
+    nodes: int = 2
+    properties = (goal,)
+
+    def initial(self, id):
+        return Sender(id) if id.number == 1 else Receiver(id)
+
+    @timeout(when=lambda s: s.is_on)
+    def ping(self, s: Sender):
+        return Outcome(evolve(s, sent=s.sent + 1), [Send(Id("n", 2), Ping())])
+
+    @upon(Ping)
+    def hear(self, s: Receiver, msg):
+        return Outcome(evolve(s, heard=1))
+"""
+ADAPTER = """\
+from splitbrain import Implementation, invariant, timeout
+from splitbrain.properties.views.leaders import LeaderView
+
+class Pinger(Implementation):
+    properties = (invariant(lambda views: True),)
+
+    def __init__(self, id, peers, disk, send):
+        self.peers = peers
+        self.send = send
+
+    @timeout
+    def ping(self):
+        self.send(self.peers[0], "ping")
+
+    def receive(self, src, message):
+        pass
+
+    def view(self):
+        return LeaderView(id=self.id, leads=False)
+"""
+GUARD = "when=lambda s: s.is_on"
+LIMITED = f"{GUARD}, limit=lambda s: s.sent < 1"
+GUARDED = f"{GUARD} and s.sent < 1"
+ALWAYS_TRUE = {"heard > 0": "heard >= 0"}
+RESENDING = {"s.sent + 1": "s.sent"}
+LEADS_TO = "leads_to(lambda nodes: True)"
+WHOLE_RUNS = ["eventually_always", "at_rest", "infinitely_often", LEADS_TO]
+GOALS = [*WHOLE_RUNS, "eventually", "recoverable"]
+
+
+class Draft:
+    """A model in a file, which is edited as its author would."""
+
+    def __init__(self, command, folder):
+        self._command = command
+        self._paths = (folder / f"draft{number}.py" for number in count())
+        self._source = MODEL
+
+    def write(self, decorator, edits=None):
+        self.edit({"DECORATOR": decorator, **(edits or {})})
+
+    def edit(self, edits):
+        for old, new in edits.items():
+            assert old in self._source
+            self._source = self._source.replace(old, new)
+        self.path = next(self._paths)
+        self.path.write_text(self._source)
+
+    def add_method(self, code):
+        self.edit({"    def initial": f"    {code}\n\n    def initial"})
+
+    def check(self, *options, states=150):
+        # A fault option prevents the short look.
+        usual = "--duplicates=0", f"--max-states={states}", "--engine=reference"
+        return self._command("check", self.path, *usual, *options)
+
+    def printed_code(self):
+        (code,) = re.findall(r":\n((?:    \S.*\n)+(?:        .*\n)?)", self._command.out)
+        return code.strip()
+
+    def assert_holds(self):
+        (model,) = find_all(str(self.path))
+        splitbrain.check(model.protocol(), crashes=0).assert_holds()
+
+
+@pytest.fixture
+def draft(command, tmp_path):
+    return Draft(command, tmp_path)
+
+
+# -- something grows -------------------------------------------------------------------------------
+
+
+@pytest.mark.parametrize(
+    ("first", "following", "condition"),
+    [
+        ("7", "s.sent + 1", "s.sent < 9"),
+        ("0", "s.sent - 1", "-s.sent < 2"),
+        ("''", "s.sent + 'x'", "len(s.sent) < 2"),
+        ("Ping()", "Ping(s.sent.number + 1)", "s.sent.number < 2"),
+        ("FrozenDict({1: 0})", "s.sent | {1: s.sent[1] + 1}", "sum(s.sent.values()) < 2"),
+    ],
+)
+def test_the_printed_limit_ends_the_search(draft, first, following, condition):
+    field = {"object = 0": f"object = {first}", "s.sent + 1": following}
+    draft.write("invariant", ALWAYS_TRUE | field)
+    assert draft.check() == 20
+    assert draft.printed_code() == f"limit=lambda s: {condition}"
+    draft.edit({GUARD: f"{GUARD}, {draft.printed_code()}"})
+    assert draft.check() == 0
+
+
+def test_no_limit_is_printed_for_a_field_that_may_be_none(draft, command):
+    field = {"object = 0": "object = None", "s.sent + 1": "(s.sent or 0) + 1"}
+    draft.write("invariant", ALWAYS_TRUE | field)
+    assert draft.check() == 20
+    assert "Count the firings of the timer ping in a new field" in command.out
+
+
+@pytest.mark.parametrize("decorator", [*WHOLE_RUNS, "eventually"])
+def test_the_printed_guard_gives_a_verdict_and_passes_lint(draft, command, decorator):
+    draft.write(decorator)
+    assert draft.check() == 20
+    assert "assumes that the algorithm stops there" in command.out
+    assert ("--search hunt" in command.out) == (decorator == "at_rest")
+    assert draft.printed_code().startswith(f"{GUARD} and ")
+    draft.edit({GUARD: draft.printed_code()})
+    assert draft.check() == 0
+    assert command("lint", draft.path) == 0
+
+
+def test_a_field_that_a_handler_raises_shares_the_bound_of_the_timer(draft, command):
+    draft.write("eventually_always", {"heard=1": "heard=s.heard + 1"})
+    assert draft.check("--timing=synchronous") == 20
+    assert "heard and sent still grew" in command.out
+    draft.edit({GUARD: draft.printed_code()})
+    assert draft.check() == 0
+
+
+def test_recoverability_gets_a_limit(draft):
+    draft.write("recoverable")
+    assert draft.check() == 20
+    draft.edit({GUARD: f"{GUARD}, {draft.printed_code()}"})
+    assert draft.check() == 0
+
+
+def test_the_limit_that_lint_prints_keeps_the_scope(draft, command):
+    draft.write("recoverable", {GUARD: GUARDED})
+    assert command("lint", draft.path) == 1
+    (limit,) = re.findall("limit=.*", command.out)
+    draft.edit({GUARDED: f"{GUARD}, {limit}"})
+    assert command("lint", draft.path) == 0
+    assert draft.check() == 0
+    assert "searched 3 distinct states" in command.out
+
+
+@pytest.mark.parametrize(
+    ("network", "edits", "suits_set"),
+    [("bag", {}, True), ("fifo", {}, False), ("bag", {"heard=1": "heard=1 - s.heard"}, False)],
+)
+def test_resent_messages_get_a_state_constraint(draft, command, network, edits, suits_set):
+    draft.write("invariant", ALWAYS_TRUE | RESENDING | edits)
+    assert draft.check("--network", network) == 20
+    assert ("--network set" in command.out) == suits_set
+    draft.add_method(draft.printed_code())
+    assert draft.check("--network", network) == 0
+    assert "within the bound few_copies" in command.out
+
+
+@pytest.mark.parametrize("decorator", ["eventually", "recoverable", "at_rest"])
+def test_a_goal_gets_no_state_constraint(draft, command, decorator):
+    draft.write(decorator, RESENDING)
+    assert draft.check() == 20
+    assert "@bound" not in command.out
+    assert "may lose, duplicate and reorder" in command.out
+    assert run_offered(command) == 0
+
+
+def test_real_code_gets_a_number_of_firings(draft):
+    draft.edit({MODEL: ADAPTER})
+    assert draft.check("--nodes=2", states=20) == 20
+    draft.edit({"@timeout": f"@timeout({draft.printed_code()})"})
+    assert draft.check("--nodes=2") == 0
+
+
+def run_offered(command):
+    (words,) = re.findall(": splitbrain (.*)", command.out)
+    return command(*shlex.split(words))
+
+
+def test_no_scope_is_offered_in_which_the_model_raises(draft, command):
+    draft.write("invariant", {GUARD: GUARDED, "[1].heard > 0": "[2].heard == 0"})
+    assert draft.check("--nodes=3", "--depth=1") == 20
+    assert run_offered(command) == 0
+
+
+def test_no_depth_is_offered_for_recoverability(draft, command):
+    safety = {"(goal,)": "(goal, invariant(lambda nodes: True))"}
+    draft.write("recoverable", {GUARD: LIMITED, **safety})
+    assert draft.check("--depth=1") == 20
+    assert run_offered(command) == 0
+
+
+def test_the_printed_symmetry_is_accepted(draft):
+    draft.write("invariant", {GUARD: GUARDED, **ALWAYS_TRUE, "int = 2": "int = 3"})
+    draft.edit({'Id("n", 2), Ping())': "peer, Ping()) for peer in self.others(s)"})
+    (found,) = find_all(str(draft.path))
+    model = found.protocol()
+    plan = Plan(Model("test", found.protocol), model, splitbrain.Environment(), model.properties)
+    draft.add_method(finish(find_likeness(plan)).partition("verifies: ")[2])
+    assert draft.check("--symmetry") == 0
+
+
+# -- a bound leaves a goal open ----------------------------------------------------------------------
+
+
+@pytest.mark.parametrize("decorator", [*WHOLE_RUNS, "eventually"])
+def test_a_limit_that_prevents_a_verdict_becomes_a_guard(draft, command, decorator):
+    draft.write(decorator, {GUARD: LIMITED})
+    with pytest.raises(AssertionError, match=GUARDED):
+        draft.assert_holds()
+    assert draft.check() == (21 if decorator == "at_rest" else 20)
+    assert "assumes that the algorithm stops there" in command.out
+    draft.edit({LIMITED: draft.printed_code()})
+    assert draft.check() == 0
+
+
+def test_a_limit_with_another_parameter_is_not_quoted(draft, command):
+    draft.write("eventually", {GUARD: f"{GUARD}, limit=lambda node: node.sent < 1"})
+    assert draft.check() == 20
+    assert "Move the condition in the limit= of the timer ping into its when=." in command.out
+
+
+def test_a_suspected_trap_is_decided_by_a_guard(draft):
+    draft.write("recoverable", {GUARD: LIMITED, "heard > 0": "heard == 0"})
+    assert draft.check() == 20
+    draft.edit({LIMITED: draft.printed_code()})
+    assert draft.check() == 13
+
+
+@pytest.mark.parametrize(
+    ("decorator", "keyword"), [("eventually", "when"), ("recoverable", "limit")]
+)
+def test_a_state_constraint_that_prevents_a_verdict_is_replaced(draft, command, decorator, keyword):
+    draft.write(decorator)
+    draft.add_method("@bound\n    def few(self, views): return views[0].sent < 2")
+    assert draft.check() == 20
+    assert f"Remove the @bound few, and stop the timers with {keyword}=" in command.out
+    draft.edit({"@bound": "", GUARD: f"{keyword}=lambda s: s.sent < 2"})
+    assert draft.check() == 0
+
+
+# -- outages ---------------------------------------------------------------------------------------
+
+
+@pytest.mark.parametrize(
+    ("decorator", "fault"),
+    [
+        *((decorator, "--crashes=1") for decorator in GOALS),
+        ("eventually_always", "--partitions=1"),
+        ("eventually_always", "--pauses=1"),
+    ],
+)
+def test_the_printed_exemption_covers_every_outage(draft, command, decorator, fault):
+    draft.write(decorator, {GUARD: GUARDED})
+    assert draft.check(fault) in (12, 13)
+    assert "give it a last parameter `world`" in command.out
+    assert ("even an outage that ends" in command.out) == (decorator in ("eventually", LEADS_TO))
+    draft.edit({"goal(nodes):": f"goal(nodes, world):\n    {draft.printed_code()}"})
+    assert draft.check("--crashes=1", "--partitions=1", "--pauses=1", states=999) == 0
+
+
+def test_a_goal_that_fails_anyway_gets_no_exemption(draft, command):
+    draft.write("at_rest", {GUARD: GUARDED, "heard > 0": "heard > 1"})
+    assert draft.check("--crashes=1") == 12
+    assert "n1 crash" in command.out
+    assert "world.down" not in command.out
+
+
+def test_a_run_without_an_outage_gets_no_exemption(draft, command):
+    draft.write("eventually", {GUARD: f"{GUARDED}, fairness='none'"})
+    assert draft.check() == 13
+    assert "world.down" not in command.out
+
+
+# -- a goal that is met at the start -----------------------------------------------------------------
+
+
+def test_a_goal_that_is_met_at_the_start_is_named_before_the_search(draft, command):
+    printing = {"s: Sender):": "s: Sender):\n        print('searching')"}
+    draft.write("eventually", {GUARD: GUARDED, "heard > 0": "heard == 0", **printing})
+    assert draft.check("--json") == 0
+    assert command.err.startswith("warning: goal checks nothing")
+    (note,) = json.loads(command.out)["notes"]
+    assert "use @eventually_always" in note
+    draft.edit({"@eventually": "@eventually_always"})
+    assert draft.check() == 13
+    assert "checks nothing" not in command.err
+
+
+@pytest.mark.parametrize(("starts", "is_named"), [((1, 2), True), ((1, 0), False)])
+def test_the_goal_must_be_met_in_every_initial_state(draft, capsys, starts, is_named):
+    choice = f"else [Receiver(id, heard) for heard in {starts}]"
+    draft.write("eventually", {GUARD: GUARDED, "else Receiver(id)": choice})
+    draft.assert_holds()
+    assert ("goal checks nothing" in capsys.readouterr().err) == is_named
+
+
+@pytest.mark.release
+@pytest.mark.parametrize(
+    ("edits", "advice"),
+    [
+        ({GUARD: GUARDED}, "world.down or world.cut or world.paused"),
+        ({GUARD: LIMITED}, GUARDED),
+        ({GUARD: GUARDED, **ALWAYS_TRUE}, "goal checks nothing"),
+    ],
+)
+def test_a_deep_check_gives_the_same_advice(draft, command, edits, advice):
+    draft.write("eventually", edits)
+    fixed = "--nodes=2", "--drops=0", "--duplicates=0", "--pauses=0", "--partitions=0"
+    command("check", draft.path, "--deep", "--workers=1", "--engine=reference", *fixed)
+    assert command.out.count(advice) == 1
+
+
+def test_an_interrupt_before_the_search_is_not_lost():
+    calls = count()
+
+    @splitbrain.eventually
+    def interrupts(nodes):
+        if next(calls) == 0:
+            signal.raise_signal(signal.SIGINT)
+        return False
+
+    class Interrupted(Election):
+        properties = (interrupts,)
+
+    with pytest.raises(KeyboardInterrupt):
+        splitbrain.check(Interrupted(), max_states=1)
