@@ -2,6 +2,7 @@
 
 from collections.abc import Sequence
 
+from splitbrain.errors import ModelError
 from splitbrain.spec.properties import Property, Situation, at_rest, recoverable
 from splitbrain.spec.protocol import Envelope
 
@@ -12,19 +13,22 @@ def no_stuck_messages(messages: Sequence[Envelope], world: Situation) -> bool | 
     return _none_waits(messages, world)
 
 
-def can_drain(message_class: str) -> Property:
+def can_drain(message_class: type) -> Property:
     """The counterpart of `no_stuck_messages` for a model that never becomes quiescent.
 
     Args:
-        message_class: The name of one class. Others, such as heartbeats, may always be in flight.
+        message_class: One class of messages. Others, such as heartbeats, may always be in flight.
     """
+    if not isinstance(message_class, type):
+        raise ModelError(f"can_drain takes the class of a message, not {message_class!r}")
+    name = message_class.__name__
 
     def goal(messages: Sequence[Envelope], world: Situation) -> bool | str:
-        selected = [each for each in messages if type(each.message).__name__ == message_class]
+        selected = [each for each in messages if isinstance(each.message, message_class)]
         return _none_waits(selected, world)
 
-    goal.__name__ = f"can_drain_{message_class}"
-    goal.__doc__ = f"The running processes can always consume every {message_class} in flight."
+    goal.__name__ = f"can_drain_{name}"
+    goal.__doc__ = f"The running processes can always consume every {name} in flight."
     return recoverable()(goal)
 
 

@@ -12,7 +12,9 @@ from splitbrain.checks.diagnosis import stuck_messages
 from splitbrain.checks.diagnosis.stuck_messages import stuck_message
 from splitbrain.checks.plan import Plan, change_environment
 from splitbrain.checks.summary import remarks
+from splitbrain.errors import ModelError
 from splitbrain.loading.registry import Model
+from splitbrain.properties.messages import can_drain
 from tests.support import lock_server
 from tests.support.lock_server import SERVER, Unreleased, with_property
 
@@ -89,7 +91,7 @@ def test_every_search_names_the_message_and_passes(command, option):
 def test_the_printed_property_fails_until_the_model_is_fixed(model):
     text = "\n".join(remarks(report_of(model)))
     expression, import_line = re.search(r"add `(.*?)` .*\n(.*)", text).groups()
-    names = {}
+    names = {**vars(lock_server)}
     exec(import_line, names)
     prop = eval(expression, names)
     assert report_of(with_property(model, prop)).verdict == "violated"
@@ -116,6 +118,11 @@ def test_a_message_that_waits_for_another_reason_is_not_named(model, scope):
     # Outside its bounds, the search does not ask the handler.
     report.system.model_cache.has_refused = True
     assert stuck_message(report) is None
+
+
+def test_a_name_that_no_message_could_match_is_refused():
+    with pytest.raises(ModelError, match="takes the class"):
+        can_drain("Aquire")
 
 
 def test_a_crash_is_named_only_if_it_is_needed():

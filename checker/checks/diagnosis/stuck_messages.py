@@ -47,7 +47,7 @@ class StuckMessage(NamedTuple):
             f" {self.receiver} refuses it forever"
         )
         name = "no_stuck_messages" if self.comes_to_rest else "can_drain"
-        prop = name if self.comes_to_rest else f'{name}("{self.message_class}")'
+        prop = name if self.comes_to_rest else f"{name}({self.message_class})"
         yield f"to make that a violation, add `{prop}` to `properties`, with:"
         yield f"from splitbrain.properties.messages import {name}"
 
