@@ -1,7 +1,7 @@
 """Turns a run of a search without dead messages into a run of the model itself.
 
 Each step is taken again. A dead message that blocks it, at the head of a FIFO channel or under
-synchronous timing, is delivered first. Before a loss in an outage, it is lost too.
+synchronous timing, is delivered first.
 """
 
 from itertools import pairwise
@@ -12,8 +12,7 @@ from splitbrain.errors import NotApplicableError
 from splitbrain.search.lasso import Lasso
 from splitbrain.search.request import DEAD_MESSAGES
 from splitbrain.search.runs import Run
-from splitbrain.semantics.outages import MESSAGE_LOST
-from splitbrain.semantics.state import Action, ClusterState, Move
+from splitbrain.semantics.state import ClusterState, Move
 from splitbrain.semantics.system import System
 from splitbrain.spec.values import same_items
 
@@ -61,16 +60,10 @@ def _continued(system: System, run: Run, reduced: Run) -> Run:
             # Cuts come last, and there may be millions.
             parts = [frozenset(action.pairs) | after.world.blocked] if action.kind == "cut" else []
             steps = system.successors(state, parts if not system.partitions.listable else None)
-            move = next(
-                (m for m in steps if _is_like(m[0], action) and _extends(m[1], after)), None
-            )
+            move = next((m for m in steps if m[0] == action and _extends(m[1], after)), None)
             if move:
                 break
             idle = _idle(system, state, reduced[at][1])
-            if action.kind == MESSAGE_LOST:
-                idle = [
-                    m for m in steps if _is_like(m[0], action) and _extends(m[1], reduced[at][1])
-                ]
             channel = action.envelope and action.envelope.channel
             idle.sort(key=lambda m: (m[0].envelope and m[0].envelope.channel) != channel)
             if not idle:
@@ -78,14 +71,6 @@ def _continued(system: System, run: Run, reduced: Run) -> Run:
             moves.append(idle[0])
         moves.append(move)
     return tuple(moves)
-
-
-def _is_like(action: Action, reduced: Action) -> bool:
-    """A loss names the oldest message of a FIFO channel, which may be a dead one."""
-    if action.kind == reduced.kind == MESSAGE_LOST:
-        assert action.envelope and reduced.envelope
-        return action.envelope.channel == reduced.envelope.channel
-    return action == reduced
 
 
 def _drained(system: System, run: Run, reduced: ClusterState) -> Run:

@@ -25,7 +25,8 @@ poll. There are no clocks: with synchronous timing a timeout fires only when no 
 delivered (assumption 8); with asynchronous timing it can precede the reply. An event that triggers
 an election (a challenge, a restart, a lower leader's Victory) only clears the leader, and the
 timeout starts the election, so the single bound `elections` keeps executions finite. The paper's
-Halt and Ready messages, which stop lower processes and assign a task, are omitted.
+Halt and Ready messages, which stop lower processes and assign a task, are omitted. Links are
+reliable, because a Victory also stands for the heartbeats by which a process would learn its leader.
 """
 
 from enum import Enum
@@ -182,7 +183,11 @@ class Bully(Protocol[Process]):
     store: Literal["none", "open", "fenced"] = "none"
 
     environment = Environment(
-        "synchronous", "perfect", cuts=("symmetric", "intersecting"), budget=Budget(partitions=1)
+        "synchronous",
+        "perfect",
+        cuts=("symmetric", "intersecting"),
+        budget=Budget(partitions=1),
+        links="reliable",
     )
     properties = (
         promised.election_safety,

@@ -10,6 +10,7 @@ Abstractions:
 
 - Asking the other nodes is one atomic round, and the failure detector is perfect.
 - Announcements carry a term, so that a late one is ignored.
+- Links are reliable, so the coordinator announces itself only once.
 - `demote` is not in the paper: a node that has crashed ranks below all that have not, and says so.
 """
 
@@ -112,7 +113,9 @@ class BullyElection(Protocol[Node]):
         """The highest node crashes and restarts without end."""
         unstable = {self.processes()[-1]: UNLIMITED}
         budget = Budget(crashes=unstable, restarts=unstable)
-        return Environment(timing="synchronous", detector="perfect", network="set", budget=budget)
+        return Environment(
+            timing="synchronous", detector="perfect", network="set", links="reliable", budget=budget
+        )
 
     def initial(self, id: Id) -> Node:
         return Node(id, Epoch())

@@ -20,6 +20,9 @@ only if its peer is unreachable. A lease outlasts a heartbeat interval, and the 
 reachable candidate. The random sleeps after a tie are arbitrary delays. A lagging member is less than
 10 seconds behind. Of two primaries, either may step down. Omitted are arbiters, configuration
 versions, and requests to step down. Writes, rollbacks and election times are in `mongodb-pv0`.
+
+Links are reliable. A real call whose message is lost times out after 30 seconds; here it fails during
+the outage, or is answered afterwards.
 """
 
 from collections.abc import Mapping
@@ -94,7 +97,7 @@ class MongodbPv0Election(Protocol[Member]):
     #: The number of elections that each member may start.
     rounds: Count = bound(1)
 
-    environment = Environment(budget=Budget(crashes=1))
+    environment = Environment(links="reliable", budget=Budget(crashes=1))
     properties = (
         no_lasting_split_brain,
         guarantees.a_primary_can_be_elected,

@@ -16,6 +16,7 @@ instantaneous. It campaigns while it has no leader or suspects its leader; the f
 only crashes. Ballots are assigned round-robin (n1 has 1, N + 1, ...), up to `ballots`. Clients send
 unique commands to any replica that considers itself leader, within the `requests` budget, which
 also bounds pipelining (the paper's alpha). The set network covers loss, duplication and delay.
+Links are reliable, which stands for the retransmission of a chosen command that a replica has missed.
 Chosen commands are durable. Snapshots, membership changes and reads are omitted.
 """
 
@@ -168,7 +169,7 @@ class MultiPaxos(Protocol[R]):
     #: The class of a replica's state.
     replica_type: ClassVar[type[Any]] = Replica
     environment = Environment(
-        network="set", detector="perfect", budget=Budget(crashes=1, requests=2)
+        network="set", links="reliable", detector="perfect", budget=Budget(crashes=1, requests=2)
     )
     properties: ClassVar[tuple[Any, ...]] = (
         promised.agreement,

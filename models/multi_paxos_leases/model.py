@@ -22,7 +22,8 @@ violate the assumption.
 Abstractions. n1 leads initially and has granted no lease. Expiry only removes reads, so leases
 neither expire nor are renewed. Lease acknowledgements, which only trigger elections, are omitted. A
 leader sends Accept to all replicas, not only its quorum. The version counts commands. Channels are
-FIFO, as in Ceph's messenger.
+FIFO, as in Ceph's messenger. Links are reliable, because the model omits how a restarted replica
+catches up.
 """
 
 from collections.abc import Iterable
@@ -100,7 +101,7 @@ class ReaderView(MultiPaxosView, ReadView):
 class MultiPaxosLeases(MultiPaxos[Reader]):
     replica_type = Reader
     environment = Environment(
-        network="fifo", detector="perfect", budget=Budget(crashes=1, requests=3)
+        network="fifo", links="reliable", detector="perfect", budget=Budget(crashes=1, requests=3)
     )
     properties = (
         *MultiPaxos.properties,

@@ -10,7 +10,7 @@ blocks in this case (`splitbrain.models.two_phase_commit.model`).
 Timing assumption. The system is synchronous (`timing`): every message is handled before any
 timeout. The three timeouts read directly which processes are running and know a decision, to
 represent a sufficient wait. Asynchronous timing and partitions violate the assumption, as a
-catalogue scope shows.
+catalogue scope shows. The protocol also assumes reliable links.
 
 Abstractions. A broadcast takes one step per message, so its sender can crash partway. No process
 restarts. Votes are nondeterministic, and a participant that votes no decides at once. The processes
@@ -116,7 +116,7 @@ Process = Coordinator | Participant
 class NonBlockingCommit(Protocol[Process]):
     nodes: int = 2
 
-    environment = Environment(timing="synchronous", budget=Budget(crashes=3))
+    environment = Environment(timing="synchronous", links="reliable", budget=Budget(crashes=3))
     properties = (
         promised.consistent,
         promised.commit_needs_all_votes,

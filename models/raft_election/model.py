@@ -12,7 +12,7 @@ Abstractions:
 
 - There is no log, so every candidate is up to date.
 - A follower misses its leader only if the failure detector suspects it. The set network redelivers the
-  heartbeat, which stands for the periodic ones.
+  heartbeat, which stands for the periodic ones. Links are therefore reliable.
 - Stale messages get no reply. A stale leader learns of a newer term from RequestVote or a heartbeat.
 - A pre-vote is one atomic round. CheckQuorum is omitted.
 """
@@ -132,6 +132,7 @@ class RaftElection(Protocol[Server]):
             timing="synchronous" if self.timeouts == "random" else "asynchronous",
             detector="perfect",
             network="set",
+            links="reliable",
             budget=Budget(partitions={("n", "remote"): UNLIMITED} if self.flapping else 0),
         )
 
