@@ -1,9 +1,10 @@
 """Turns a run of a search without dead messages into a run of the model itself.
 
 Each step is taken again. A dead message that blocks it, at the head of a FIFO channel or under
-synchronous timing, is delivered first.
+synchronous timing, is delivered first. Before a loss in an outage, it is lost too.
 """
 
+from collections.abc import Iterable
 from itertools import pairwise
 
 import attrs
@@ -12,7 +13,8 @@ from splitbrain.errors import NotApplicableError
 from splitbrain.search.lasso import Lasso
 from splitbrain.search.request import DEAD_MESSAGES
 from splitbrain.search.runs import Run
-from splitbrain.semantics.state import ClusterState, Move
+from splitbrain.semantics.outages import MESSAGE_LOST
+from splitbrain.semantics.state import Action, ClusterState, Move
 from splitbrain.semantics.system import System
 from splitbrain.spec.values import same_items
 
@@ -63,6 +65,11 @@ def _continued(system: System, run: Run, reduced: Run) -> Run:
             move = next((m for m in steps if m[0] == action and _extends(m[1], after)), None)
             if move:
                 break
+            if action.kind == MESSAGE_LOST and (move := _loss_ahead(steps, action)):
+                if system.outages.empty_channels:
+                    break
+                moves.append(move)
+                continue
             idle = _idle(system, state, reduced[at][1])
             channel = action.envelope and action.envelope.channel
             idle.sort(key=lambda m: (m[0].envelope and m[0].envelope.channel) != channel)
@@ -71,6 +78,16 @@ def _continued(system: System, run: Run, reduced: Run) -> Run:
             moves.append(idle[0])
         moves.append(move)
     return tuple(moves)
+
+
+def _loss_ahead(steps: Iterable[Move], loss: Action) -> Move | None:
+    """The loss of the dead message at the head of the FIFO channel in which this loss occurs."""
+    assert loss.envelope
+    for action, after in steps:
+        channel = action.envelope and action.envelope.channel
+        if action.kind == MESSAGE_LOST and channel == loss.envelope.channel:
+            return action, after
+    return None
 
 
 def _drained(system: System, run: Run, reduced: ClusterState) -> Run:

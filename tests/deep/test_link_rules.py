@@ -1,0 +1,50 @@
+"""In a deep check, crashes and partitions lose messages, unless the links are declared reliable."""
+
+import shlex
+
+import pytest
+
+from splitbrain import Environment, deep_check
+from splitbrain.checks.grades import Grade
+from tests.support import streams
+from tests.support.streams import Reconnecting, Stream
+
+#: Options that leave only the rows about crashes and partitions.
+OUTAGES = {
+    "pauses": 0, "drops": 0, "duplicates": 0, "lost_disks": 0, "suspicions": 0,
+    "storage": "write-through", "workers": 1,
+}  # fmt: skip
+
+
+def test_a_sender_without_retries_fails_until_it_follows_the_advice():
+    report = deep_check(Stream(), **OUTAGES)
+    assert report.grades["crashes"] is Grade.HOLDS
+    assert report.grades["restarts"] is report.grades["partitions"] is Grade.BUG
+    with pytest.raises(AssertionError) as error:
+        report.assert_passes()
+    body = {}
+    exec(str(error.value).partition("write in the model: ")[2], {"Environment": Environment}, body)
+    declared = type("Declared", (Stream,), body | {"__module__": __name__})
+    deep_check(declared(), **OUTAGES).assert_passes()
+
+
+def test_the_faults_of_the_base_scope_lose_messages_too():
+    report = deep_check(Stream(), crashes=1, restarts=1, partitions=0, **OUTAGES)
+    assert (report.grades["base"], report.grades["lossy_links"]) == (Grade.HOLDS, Grade.BUG)
+
+
+def test_declared_links_keep_the_implied_failure_detector():
+    class Declared(Reconnecting):
+        environment = Environment(links="lossy")
+
+    assert deep_check(Declared(), crashes=0, **OUTAGES).grades["partitions"] is Grade.HOLDS
+
+
+@pytest.mark.ci
+@pytest.mark.usefixtures("full_work")
+def test_the_short_look_prints_the_declaration_and_a_command_that_repeats_the_loss(command):
+    assert command("check", f"{streams.__file__}:Stream") == 0
+    assert "but fails with a crash and a restart on lossy links" in command.out
+    assert 'environment = Environment(links="reliable")' in command.out
+    assert command(*shlex.split(command.out.partition("run: splitbrain ")[2])) == 12
+    assert "lost in the outage" in command.out
