@@ -93,8 +93,8 @@ class Event:
 
     Attributes:
         kind: `"deliver"`, `"timeout"`, `"poll"`, `"meet"`, `"suspect"`, `"trust"`, `"request"`,
-            `"restart"`, or a fault such as `"crash"`, `"drop"`, `"duplicate"`, `"cut"`, `"heal"`,
-            `"pause"` or `"resume"`.
+            `"restart"`, or a fault such as `"crash"`, `"drop"`, `"message-lost"`, `"duplicate"`,
+            `"cut"`, `"heal"`, `"pause"` or `"resume"`.
         name: The class of the message, the handler of a timeout, poll, joint step or request, or
             else the kind.
         process: The process that takes the step, if there is one.
