@@ -402,13 +402,16 @@ class _Artist(Canvas):
         if banner.kind == "trap":
             # Right of the last lane no message flies.
             return high
+        marks = []
         for number, flight in enumerate(self.story.flights):
             if number in self.layout.channels and banner.row in (
                 flight.copied if banner.kind == "duplicate" else None,
                 flight.ended if banner.kind in LOSSES and flight.fate == "lost" else None,
             ):
-                x = self.layout.channel_x(number, flight)
-                return x + 9 if x + 9 <= high else max(low, x - 9 - width)
+                marks.append(self.layout.channel_x(number, flight))
+        if marks:
+            beside = max(marks) + 9
+            return beside if beside <= high else max(low, min(marks) - 9 - width)
         wanted = self.layout.right / 2
         for partition in self.story.partitions:
             row = partition.first if banner.kind == "cut" else partition.last + 1

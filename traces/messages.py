@@ -14,8 +14,9 @@ from attrs import define, evolve, frozen
 from splitbrain.traces.trace import Envelope, Step
 
 Fate = Literal["delivered", "lost", "discarded", "in flight", "again"]
-#: The kinds of steps that lose messages.
-LOSSES = ("drop", "message-lost")
+#: The kinds of steps that lose messages: in an outage, and at all.
+MESSAGE_LOST = "message-lost"
+LOSSES = ("drop", MESSAGE_LOST)
 
 
 @frozen
@@ -108,7 +109,7 @@ class _Network:
         """Adjust the messages in flight to those after the step."""
         state = step.state
         # A broken connection also loses the messages behind the one that its action names.
-        is_loss = step.action is not None and step.action.kind == "message-lost"
+        is_loss = step.action is not None and step.action.kind == MESSAGE_LOST
         fate: Fate = "lost" if is_loss else "discarded"
         held = state.copies
         if held == self.copies:

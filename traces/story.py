@@ -16,7 +16,7 @@ from attrs import evolve, frozen
 from splitbrain.traces.changes import known, value_text
 from splitbrain.traces.characters import printable
 from splitbrain.traces.comparison_text import condition, fixed_text
-from splitbrain.traces.messages import Fate, Flight, flights
+from splitbrain.traces.messages import MESSAGE_LOST, Fate, Flight, flights
 from splitbrain.traces.naming import with_roles, without_folder
 from splitbrain.traces.partitions import Link, Pair, Partition, cut_links, order_lanes, partitions
 from splitbrain.traces.partitions import label as cut_label
@@ -351,15 +351,26 @@ def _banners(
         if action.kind == "heal":
             banners.append(Banner(row, "heal", "healed"))
         else:
-            banners.append(Banner(row, action.kind, world_text(action)))
+            banners.append(
+                Banner(row, action.kind, world_text(action) + _further_losses(trace, row))
+            )
     return tuple(banners)
+
+
+def _further_losses(trace: Trace, row: int) -> str:
+    """A step that closes a connection names only the oldest of its messages."""
+    before, after = trace.steps[row - 1 : row + 1]
+    if after.action is None or after.action.kind != MESSAGE_LOST:
+        return ""
+    others = len(before.state.network) - len(after.state.network) - 1
+    return f", and {others} more" if others > 0 else ""
 
 
 def world_text(action: Action) -> str:
     """An action of the network in words."""
     names = {
         "drop": "lost",
-        "message-lost": "lost in the outage",
+        MESSAGE_LOST: "lost in the outage",
         "duplicate": "duplicated",
         "heartbeats": "the failure detector listens for heartbeats instead of pinging",
     }

@@ -6,6 +6,7 @@ from attrs import evolve, frozen
 import splitbrain as sb
 from splitbrain.checks.summary import conclusion
 from splitbrain.traces.messages import flights
+from splitbrain.traces.text import trace_text
 from tests.support import streams
 from tests.support.streams import N1, N2, Number, Reconnecting, Stream, Watching, all_arrive
 
@@ -189,6 +190,7 @@ def test_walks_lose_messages(search, network):
 def test_a_diagram_shows_every_message_of_a_closed_channel_as_lost():
     trace = lossy(Watching, **CONNECTION, **RESTART).traces["all_arrive"]
     assert [flight.fate for flight in flights(trace.steps)] == ["lost", "lost"]
+    assert "n1 → n2 Number(value 1), and 1 more" in trace_text(trace)
 
 
 @pytest.mark.ci
