@@ -55,7 +55,10 @@ def use_of(cls: type, name: str) -> Use:
     if receivers & (_OWN_RECEIVERS | class_names):
         return "used"
     has_namesake = any(_has_other_field(module, cls, name) for module in modules)
-    return "ambiguous" if has_namesake else "used"
+    if not has_namesake:
+        return "used"
+    # By convention, `s` is a local state.
+    return "unused" if receivers <= {"s", *_OTHER_RECEIVERS} else "ambiguous"
 
 
 def _family(cls: type) -> list[type]:

@@ -1,9 +1,10 @@
 """Finds the attributes of a model that look like its fault model, but have no effect."""
 
+import re
 import sys
 from collections.abc import Iterator, Mapping
 from enum import Enum
-from typing import Any, NamedTuple
+from typing import Any, NamedTuple, get_args
 
 import attrs
 
@@ -20,12 +21,22 @@ _RULES = attrs.fields_dict(Environment)
 _BUDGETS = attrs.fields_dict(Budget)
 #: A handler, a shared component or a library's object may have the name of a setting.
 _DATA = (int, float, str, tuple, list, set, frozenset, Mapping, Enum)
+#: As in `max_crashes` and `failure_detector`.
+_PREFIX = re.compile("^(max|num|n|allow|failure)_")
+#: Each rule by its values, as in `fifo = True`.
+_RULE_OF_WORD = {
+    word: name
+    for name in ("network", "timing", "links", "storage")
+    for word in get_args(_RULES[name].type)
+}
 
 
 class IgnoredSetting(NamedTuple):
     """An attribute such as `crashes = 1`."""
 
     name: str
+    #: The rule or budget that it seems to set, and to which value.
+    setting: str
     value: Any
     owner: type
     #: The problem and its fix.
@@ -36,7 +47,7 @@ class IgnoredSetting(NamedTuple):
     def agrees_with(self, environment: Environment) -> bool:
         """Whether this fault model is what the attribute asks for."""
         try:
-            return _applied(self.name, self.value, environment) == environment
+            return _applied(self.setting, self.value, environment) == environment
         except ModelError:
             return False
 
@@ -71,8 +82,10 @@ def ignored_settings(model: type[Protocol]) -> Iterator[IgnoredSetting]:
     parameters = attrs.fields_dict(model)
     for name, owner in _users_members(written).items():
         value = parameters[name].default if name in parameters else vars(owner)[name]
-        if not _looks_like_setting(name, value):
+        intended = _intended_setting(name, value)
+        if intended is None:
             continue
+        setting, value = intended
         # Most models have no such attribute.
         from splitbrain.loading.attribute_uses import use_of
 
@@ -81,12 +94,14 @@ def ignored_settings(model: type[Protocol]) -> Iterator[IgnoredSetting]:
             continue
         # A test in another file may choose between the environments of a class.
         is_alternative = isinstance(value, Environment) and "environment" in vars(owner)
+        is_uncertain = use == "ambiguous" or setting != name
         yield IgnoredSetting(
             name,
+            setting,
             value,
             owner,
-            f"{owner.__name__}.{name} does not set the fault model: {_fix(model, name, value)}",
-            may_be_intended=name in parameters or use == "ambiguous" or is_alternative,
+            f"{owner.__name__}.{name} does not set the fault model: {_fix(model, setting, value)}",
+            may_be_intended=name in parameters or is_uncertain or is_alternative,
         )
 
 
@@ -97,11 +112,23 @@ def _users_members(cls: type) -> dict[str, type]:
     return {name: owner for name, owner in owners.items() if name not in shipped}
 
 
-def _looks_like_setting(name: str, value: Any) -> bool:
+def _intended_setting(name: str, value: Any) -> tuple[str, Any] | None:
+    """The name and the value of the setting that an attribute looks like, if there is one."""
     # isinstance would evaluate a lazy object, such as Django's settings.
     if issubclass(type(value), Environment | Budget):
-        return True
-    return (name in _RULES or name in _BUDGETS) and issubclass(type(value), _DATA)
+        return name, value
+    if not issubclass(type(value), _DATA):
+        return None
+    stem = _PREFIX.sub("", name.lower())
+    for setting in (stem, f"{stem}s", f"{stem}es"):
+        if setting in _BUDGETS:
+            return setting, int(value) if type(value) is bool else value
+        if setting in _RULES:
+            return setting, value
+    for word, rule in _RULE_OF_WORD.items():
+        if value is True and stem.replace("_", "-") in (word, f"{word}-{rule}"):
+            return rule, word
+    return None
 
 
 def _applied(name: str, value: Any, environment: Environment) -> Environment:

@@ -79,6 +79,7 @@ def test_every_field_of_the_fault_model_is_recognised(model):
         ("budget = budget", "budget = Budget(crashes=1)"),
         ("faults = Budget(crashes=1)", ""),
         ("env = Environment(network='fifo')", ""),
+        ("drops = 1\ndef f(self, s): return s.drops", "class Local:\n    drops: int"),
         ("", "class Base:\n    crashes = 1"),
         ("crashes = 1", "class Other:\n    def f(self): return self.crashes"),
         ("network = 'fifo'\ndef f(self, environment): return environment.network", ""),
@@ -142,6 +143,21 @@ def test_the_class_body_and_an_imported_helper_can_read_an_attribute(model, monk
 def test_a_check_that_may_be_as_intended_runs_with_a_warning(model, capsys, body, world):
     sb.Simulation(model(body), **world)
     assert re.match(r"warning: .* does not set the fault model", capsys.readouterr().err)
+
+
+@pytest.mark.parametrize(
+    ("body", "wanted"),
+    [
+        ("MAX_CRASHES = 1", sb.Environment(budget=sb.Budget(crashes=1))),
+        ("partition = True", sb.Environment(budget=sb.Budget(partitions=1))),
+        ("fifo = True", sb.Environment(network="fifo")),
+        ("lossy_links = True", sb.Environment(links="lossy")),
+    ],
+)
+def test_a_similar_name_gets_a_warning_with_the_right_form(model, capsys, body, wanted):
+    sb.Simulation(model(body, has_source=False))
+    advice = re.search("`(.*)`", capsys.readouterr().err)[1]
+    assert model(advice).world() == wanted
 
 
 def test_an_environment_cannot_replace_the_method_world(model):
