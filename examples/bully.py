@@ -75,7 +75,10 @@ def highest_node_leads(nodes):
 @frozen
 class Bully(Protocol[Node]):
     # Messages arrive in order and before any timeout, and only a silent node is suspected.
-    environment = Environment(network="fifo", timing="synchronous", detector="perfect")
+    # Even a crash loses no message.
+    environment = Environment(
+        network="fifo", links="reliable", timing="synchronous", detector="perfect"
+    )
     properties = (no_lasting_split_brain, highest_node_leads)
 
     def initial(self, id):

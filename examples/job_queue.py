@@ -54,7 +54,10 @@ def done_once(views) -> bool | str:
 
 @frozen
 class Queue(sb.Protocol[Producer | Broker | Consumer]):
-    environment = sb.Environment(budget=sb.Budget(crashes={"broker": 1}, restarts={"broker": 1}))
+    # The client libraries resend a message until it arrives.
+    environment = sb.Environment(
+        links="reliable", budget=sb.Budget(crashes={"broker": 1}, restarts={"broker": 1})
+    )
     properties = (can_be_done, done_once)
 
     def promises(self):
