@@ -41,7 +41,7 @@ _RULES = {
         "fifo": "messages arrive in order",
     },
     "links": {
-        "lossy": "a crash or a partition may lose messages",
+        "lossy": "messages to a node that is down or cut off may be lost",
         # The verdict names this assumption where it matters.
         "reliable": "",
         "auto": "",

@@ -9,6 +9,7 @@ import attrs
 from splitbrain.checks.diagnosis.inactivity import few, inactivity
 from splitbrain.checks.diagnosis.stuck_messages import stuck_message
 from splitbrain.checks.diagnosis.unrun_lines import unrun_lines
+from splitbrain.checks.link_caveats import NO_LOSS, assumes_reliable_links, spared_messages
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.report import Report, Result
 from splitbrain.checks.vacuity import NO_STEP, why_infallible
@@ -135,19 +136,11 @@ def _fairness(system: System) -> str:
         text = "Liveness assumes the model's own fairness conditions, and weak fairness for other steps"
     else:
         text = "Liveness assumes weak fairness: a step that stays enabled eventually occurs"
-    if system.environment.network == "set":
+    if system.environment.network == "set" and not system.outages.lose_messages:
         text += (
             ". A fairly delivered message is never lost; to check loss, use --network bag --drops 1"
         )
     return f"{text}."
-
-
-def _assumes_reliable_links(report: Report) -> bool:
-    plan = report.plan
-    if plan.environment.links == "lossy" or report.verdict is Verdict.VIOLATED:
-        return False
-    # The walks of real code lose messages by themselves.
-    return plan.subject.merges_states and plan.depends_on_links
 
 
 def caveats(report: Report) -> Iterator[str]:
@@ -155,8 +148,10 @@ def caveats(report: Report) -> Iterator[str]:
     system = report.system
     if any(r.property.is_liveness and r.verdict is report.verdict for r in report.results):
         yield _fairness(system)
-    if _assumes_reliable_links(report):
-        yield "No message is lost in a crash or a partition; to check that too, use --links lossy."
+    if report.verdict is not Verdict.VIOLATED:
+        if assumes_reliable_links(report.plan):
+            yield NO_LOSS
+        yield from spared_messages(report.plan)
     is_idle = system.model_cache.of("request") and not system.environment.budget.requests
     if is_idle and report.verdict is not Verdict.VIOLATED:
         yield "No client acted, because --requests is 0."

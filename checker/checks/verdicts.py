@@ -23,7 +23,7 @@ _LOST_REPLIES = (
     "a one-way cut can deliver a request of {poll} and lose its reply, which was not explored:"
     ' if that changes no peer, declare link="round-trip"'
 )
-_ENDLESS_REPORTS = (
+ENDLESS_REPORTS = (
     "a link loses messages only after its ends have reacted to Suspect, but that handler changes the"
     " state at every report: return () for a peer that is already suspected"
 )
@@ -46,7 +46,7 @@ def results_of(
         reason = _LOST_REPLIES.format(poll=polls[0])
         results = [_with_omitted_steps(result, reason) for result in results]
     if system.outages.are_noticed and exploration.complete and reacts_forever(system.model_cache):
-        results = [_with_omitted_steps(result, _ENDLESS_REPORTS) for result in results]
+        results = [_with_omitted_steps(result, ENDLESS_REPORTS) for result in results]
     coverage = exploration.counts.coverage
     if system.environment.heal != "any" and coverage.get("cut") and not coverage.get("heal"):
         results = [_without_healing(result, system.environment.heal) for result in results]

@@ -52,6 +52,6 @@ def short_look(arguments: CheckArguments, selected: Selection, report: Report) -
         return Look(f"holds {held}, but {failure}", advice)
     if table.is_interrupted:
         return Look("", "The look at other faults was interrupted.")
-    if table.verdict == "error":
+    if table.verdict == "error" or table.lacks_losses:
         return Look("", table.conclusion())
     return None

@@ -8,6 +8,7 @@ import attrs
 
 from splitbrain.checks.check import Report, check
 from splitbrain.checks.grades import Grade
+from splitbrain.checks.link_caveats import spared_messages
 from splitbrain.checks.plan import Plan
 from splitbrain.deep.combined_steps import CombinedSteps
 from splitbrain.deep.excuses import majority_notes
@@ -144,8 +145,7 @@ class _Schedule:
         properties = self._ledger.claim.properties(base.plan)
         if len(rows) > 1:
             table.notes += majority_notes(base.plan, properties)
-        if self._space.environment.links == "reliable":
-            table.notes.append("the links are reliable, so no crash or partition loses a message")
+        table.notes += self._link_notes(table)
         optional = self._space.optional_properties(base.plan)
         if omitted := [prop.name for prop in optional if self._ledger.claim.is_left_out(prop)]:
             table.notes.append(f"not claimed with these options, so left out: {', '.join(omitted)}")
@@ -156,6 +156,15 @@ class _Schedule:
         if steps and (unvaried := unvaried_bounds(self._space, steps)):
             table.notes.append(f"bounds that were not varied: {', '.join(unvaried)}")
         return table
+
+    def _link_notes(self, table: Table) -> list[str]:
+        """The losses that the rows without a violation leave out."""
+        if self._space.environment.links == "reliable":
+            return ["The links are reliable, so no crash or partition loses a message."]
+        scopes = [row.held for row in table.rows if row.held is not None]
+        scopes += [scope for row in table.rows for scope in row.sampled]
+        notes = {note for scope in scopes for note in spared_messages(self._space.plan(scope))}
+        return sorted(notes)
 
     def _search_base(self, plan: Plan) -> Report:
         """Search as the plain command does. With a time limit, half of it is left for the rest."""

@@ -125,9 +125,18 @@ class Space:
                 rules[name] = 0
             else:
                 rules.pop(name, None)
-        if "links" in rules and not self._depends_on_links(protocol, rules):
-            del rules["links"]
+        if environment.links != "lossy" or not self._depends_on_links(protocol, rules):
+            rules.pop("links", None)
+        elif environment.detector == "none" and self._may_add_detector(protocol):
+            # Otherwise a model that resends after a suspicion would get a false alarm.
+            rules["detector"] = "perfect"
         return {name: value for name, value in rules.items() if value != setting(usual, name)}
+
+    def _may_add_detector(self, protocol: Protocol) -> bool:
+        own = protocol.world() or Environment()
+        if "detector" in own.given or "detector" in self.rules:
+            return False
+        return any(handler.kind == "suspect" for handler in handlers(type(protocol)))
 
     def _depends_on_links(self, protocol: Protocol, rules: Mapping[str, Any]) -> bool:
         plan = self._plan_of(protocol, rules)

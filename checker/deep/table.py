@@ -6,6 +6,7 @@ import attrs
 
 from splitbrain.checks.grades import Grade
 from splitbrain.checks.report import EXIT, STUCK, Report
+from splitbrain.checks.verdicts import ENDLESS_REPORTS
 from splitbrain.deep.shrinking import Finding
 from splitbrain.deep.space import Scope, Space
 from splitbrain.deep.trials import Outcome, Trial
@@ -146,6 +147,11 @@ class Table:
         return [r for r in rows if r.grade is Grade.UNDETERMINED and r.reason == NOT_SEARCHED]
 
     @property
+    def lacks_losses(self) -> bool:
+        """Whether the model has kept the outages of a claimed row from losing messages."""
+        return any(row.is_claimed and row.reason.endswith(ENDLESS_REPORTS) for row in self.rows)
+
+    @property
     def verdict(self) -> Conclusion:
         """It is "passed" if the base scope holds, and nothing within the claim is violated."""
         if any(not finding.is_error for finding in self.failures):
@@ -155,6 +161,8 @@ class Table:
         if self.base.verdict is Verdict.VACUOUS:
             return "vacuous"
         if self.is_interrupted or self.unsearched or self.base.verdict is not Verdict.HOLDS:
+            return "undetermined"
+        if self.lacks_losses:
             return "undetermined"
         return "passed"
 
@@ -221,6 +229,8 @@ class Table:
         if self.base.verdict is not Verdict.HOLDS:
             reason = self.rows[0].reason.removesuffix(".")
             return f"No violation was found, but the base scope is not shown: {reason}."
+        if self.lacks_losses:
+            return f"No violation was found, but lossy links were not checked: {ENDLESS_REPORTS}."
         if self.unsearched:
             titles = listed([row.title for row in self.unsearched])
             return f"No violation was found, but these were not searched: {titles}. Raise --time-limit."

@@ -50,6 +50,11 @@ def loss_can_matter(
     return can_end or not reductions.discards_dead_letters
 
 
+def has_detector(environment: Environment, handlers: Iterable[Handler]) -> bool:
+    """Whether a failure detector reports outages to the model."""
+    return environment.detector != "none" and any(handler.kind == "suspect" for handler in handlers)
+
+
 class Outages:
     """Which links of one system may lose messages, and who must notice that."""
 
@@ -59,9 +64,8 @@ class Outages:
         is_lossy = environment.links == "lossy"
         #: Whether the system has the step.
         self.lose_messages = is_lossy and loss_can_matter(environment, handlers, observed)
-        handles_reports = any(handler.kind == "suspect" for handler in handlers)
         #: Whether the step waits for the failure detector.
-        self.are_noticed = self.lose_messages and handles_reports and environment.detector != "none"
+        self.are_noticed = self.lose_messages and has_detector(environment, handlers)
         #: Whether the step loses all messages of a channel.
         self.empty_channels = self.are_noticed and environment.network == "fifo"
 

@@ -4,10 +4,10 @@ import shlex
 
 import pytest
 
-from splitbrain import Environment, deep_check
+from splitbrain import Environment, deep_check, invariant
 from splitbrain.checks.grades import Grade
 from tests.support import streams
-from tests.support.streams import Reconnecting, Stream
+from tests.support.streams import Reconnecting, Restless, Stream
 
 #: Options that leave only the rows about crashes and partitions.
 OUTAGES = {
@@ -33,11 +33,33 @@ def test_the_faults_of_the_base_scope_lose_messages_too():
     assert (report.grades["base"], report.grades["lossy_links"]) == (Grade.HOLDS, Grade.BUG)
 
 
-def test_declared_links_keep_the_implied_failure_detector():
-    class Declared(Reconnecting):
-        environment = Environment(links="lossy")
+def test_a_model_that_prevents_the_losses_does_not_pass():
+    with pytest.raises(AssertionError, match=r"undetermined: .* lossy links were not checked"):
+        deep_check(Restless(), crashes=0, **OUTAGES).assert_passes()
 
-    assert deep_check(Declared(), crashes=0, **OUTAGES).grades["partitions"] is Grade.HOLDS
+
+@pytest.mark.parametrize(
+    ("rules", "grade"), [({"network": "fifo"}, Grade.HOLDS), ({"detector": "none"}, Grade.BUG)]
+)
+def test_a_loss_is_reported_to_the_model_unless_it_rules_a_detector_out(rules, grade):
+    class Declared(Reconnecting):
+        environment = Environment(**rules)
+
+    assert deep_check(Declared(), crashes=0, **OUTAGES).grades["partitions"] is grade
+
+
+@pytest.mark.parametrize("links", ["lossy", "reliable"])
+def test_declared_links_keep_the_implied_failure_detector(links):
+    @invariant()
+    def nobody_suspects(nodes):
+        return not any(node.suspects for node in nodes)
+
+    class Declared(Reconnecting):
+        environment = Environment(links=links)
+        properties = (nobody_suspects,)
+
+    report = deep_check(Declared(), properties=[nobody_suspects], partitions=0, **OUTAGES)
+    assert report.grades["crashes"] is Grade.BUG
 
 
 @pytest.mark.ci

@@ -1,5 +1,7 @@
 """Lossy links lose messages in a crash or a partition, in every kind of search."""
 
+import json
+
 import pytest
 from attrs import evolve, frozen
 
@@ -8,7 +10,16 @@ from splitbrain.checks.summary import conclusion
 from splitbrain.traces.messages import flights
 from splitbrain.traces.text import trace_text
 from tests.support import streams
-from tests.support.streams import N1, N2, Number, Reconnecting, Stream, Watching, all_arrive
+from tests.support.streams import (
+    N1,
+    N2,
+    Number,
+    Reconnecting,
+    Restless,
+    Stream,
+    Watching,
+    all_arrive,
+)
 
 RESTART = {"crashes": 1, "restarts": 1}
 CUT = {"partitions": 1}
@@ -74,7 +85,10 @@ def test_each_running_end_notices_a_loss(engine, network, outage, reports):
     scope = outage | {"engine": engine, "network": network, "detector": "perfect"}
     run = kinds(lossy(Watching, **scope))
     assert run[: run.index("message-lost")].count("suspect") == reports
-    lossy(Reconnecting, **scope).assert_holds()
+    fixed = lossy(Reconnecting, **scope)
+    fixed.assert_holds()
+    assert "only after the failure detector has reported" in conclusion(fixed.report)
+    assert ("has already sent" in conclusion(fixed.report)) == (outage is RESTART)
 
 
 @frozen
@@ -99,13 +113,6 @@ def test_a_report_may_change_only_a_component(engine):
     run = kinds(lossy(Registering, engine=engine, **CONNECTION, **RESTART))
     assert run.index("suspect") < run.index("message-lost")
     lossy(Registering, "no_gap", engine=engine, **CONNECTION, **RESTART).assert_holds()
-
-
-@frozen
-class Restless(Stream):
-    @sb.upon(sb.Suspect)
-    def suspect(self, s, peer):
-        return sb.Outcome(evolve(s, suspects=1 - s.suspects))
 
 
 @ENGINES
@@ -202,3 +209,20 @@ def test_a_stored_run_replays(command, tmp_path, suffix, option):
     scope = "--links=lossy", "--crashes=1", "--restarts=1", "--detector=perfect", option
     assert command("check", model, *scope, "--out", file) == 12
     assert command("replay", file, "--model", model) == 0
+
+
+@pytest.mark.ci
+def test_json_names_the_assumption(command):
+    assert command("check", f"{streams.__file__}:Stream", "--partitions=1", "--json") == 0
+    assert json.loads(command.out)["assumes_reliable_links"] is True
+
+
+@pytest.mark.ci
+def test_a_log_with_a_gap_is_accepted_with_the_advised_option(command, tmp_path):
+    log = tmp_path / "log.jsonl"
+    log.write_text(json.dumps({"node": "n2", "state": {"numbers": [2]}}))
+    model = f"{streams.__file__}:Stream"
+    words = "validate", model, log, "--gaps", "--network=fifo", "--partitions=1"
+    assert command(*words) in (12, 20)
+    assert "--links lossy" in command.out
+    assert command(*words, "--links=lossy") == 0

@@ -78,3 +78,10 @@ class Reconnecting(Watching):
         if not s.suspects:
             return ()
         return sb.Outcome(evolve(s, suspects=0), sends(s) if s.id == N1 else [])
+
+
+@frozen
+class Restless(Stream):
+    @sb.upon(sb.Suspect)
+    def suspect(self, s, peer):
+        return sb.Outcome(evolve(s, suspects=1 - s.suspects))
