@@ -125,7 +125,7 @@ def test_a_violation_without_its_run_does_not_hold(held):
 
 def test_unexplored_replies_and_healing_withdraw_holds():
     result = Result(RESTING, HOLDS, "", None)
-    assert verdicts._without_lost_replies(result, "ask").verdict is UNDETERMINED
+    assert verdicts._with_omitted_steps(result, "why").verdict is UNDETERMINED
     assert verdicts._without_healing(result, "never").verdict is VACUOUS
 
 
