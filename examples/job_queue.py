@@ -1,6 +1,6 @@
 """An at-least-once queue: after a crash the broker redelivers the job.
 
-The job can always be completed, but it may run twice. Try
+The transport resends lost messages. The job can always be completed, but it may run twice. Try
 
     splitbrain check examples/job_queue.py
     splitbrain check examples/job_queue.py --property done_once --out twice.svg
@@ -52,12 +52,12 @@ def done_once(views) -> bool | str:
     return views[2].times < 2 or "the consumer has done the job twice"
 
 
+BROKER_RESTARTS = sb.Budget(crashes={"broker": 1}, restarts={"broker": 1})
+
+
 @frozen
 class Queue(sb.Protocol[Producer | Broker | Consumer]):
-    # The client libraries resend a message until it arrives.
-    environment = sb.Environment(
-        links="reliable", budget=sb.Budget(crashes={"broker": 1}, restarts={"broker": 1})
-    )
+    environment = sb.Environment(links="reliable", budget=BROKER_RESTARTS)
     properties = (can_be_done, done_once)
 
     def promises(self):

@@ -3,11 +3,17 @@
 from collections.abc import Sequence
 
 from splitbrain.errors import ModelError
-from splitbrain.spec.properties import Property, Situation, at_rest, recoverable
+from splitbrain.spec.properties import Property, Situation, at_rest, reachable, recoverable
 from splitbrain.spec.protocol import Envelope
 
 
-@at_rest(healed=True)
+@reachable()
+def a_process_runs(views: Sequence[object], world: Situation) -> bool:
+    """Some process is running."""
+    return len(world.down) < len(views)
+
+
+@at_rest(about=a_process_runs, healed=True)
 def no_stuck_messages(messages: Sequence[Envelope], world: Situation) -> bool | str:
     """When nothing is left to do, no message waits for a running process."""
     return _none_waits(messages, world)
