@@ -2,7 +2,7 @@
 
 import re
 import sys
-from collections.abc import Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping
 from enum import Enum
 from typing import Any, NamedTuple, get_args
 
@@ -124,6 +124,10 @@ def _intended_setting(name: str, value: Any) -> tuple[str, Any] | None:
         if setting in _BUDGETS:
             return setting, int(value) if type(value) is bool else value
         if setting in _RULES:
+            # Only `cuts` and `budget` have several parts. `links = ((1, 2),)` is a topology.
+            has_parts = isinstance(value, Collection) and not isinstance(value, str)
+            if has_parts and setting not in ("cuts", "budget"):
+                return None
             return setting, value
     for word, rule in _RULE_OF_WORD.items():
         if value is True and stem.replace("_", "-") in (word, f"{word}-{rule}"):

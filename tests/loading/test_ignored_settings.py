@@ -160,6 +160,11 @@ def test_a_similar_name_gets_a_warning_with_the_right_form(model, capsys, body, 
     assert model(advice).world() == wanted
 
 
+def test_a_topology_is_no_setting(model):
+    own = model("links = ((1, 2),)\nnetwork = {1: [2]}\ncuts = ('star',)")
+    assert [setting.name for setting in ignored_settings(type(own))] == ["cuts"]
+
+
 def test_an_environment_cannot_replace_the_method_world(model):
     with pytest.raises(ModelError, match="write `environment = "):
         model("world = Environment()")
