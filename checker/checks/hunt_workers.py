@@ -161,6 +161,7 @@ class Worker(JobProcess):
         self.next_walk = first_walk
         #: When it was last known to make progress.
         self.heard_at = monotonic()
+        self.report_count = 0
 
     def reports(self, wait_seconds: float) -> Iterator[WorkerReport]:
         """The reports that have arrived."""
@@ -168,6 +169,7 @@ class Worker(JobProcess):
             report = WorkerReport.decode(line)
             self.next_walk = report.last_walk + self._stride
             self.heard_at = monotonic()
+            self.report_count += 1
             yield report
 
     @staticmethod
@@ -195,6 +197,17 @@ def _take_walks(job: Job, first_walk: int, stride: int, output: TextIO) -> None:
     names = {*job.wanted, NO_FAILURE.name}
     times_reported = Counter[str]()
     reported_at = monotonic()
+
+    def show_life(work: int) -> bool:
+        """A walk with restarts takes so long that the main process would suspect a hang."""
+        nonlocal reported_at
+        if monotonic() - reported_at >= REPORT_INTERVAL_SECONDS:
+            report = WorkerReport(number - stride, [], "", [], Statistics(), [])
+            print(report.encode(), file=output, flush=True)
+            reported_at = monotonic()
+        return False
+
+    hunter.must_stop = show_life
     for number in count(first_walk, stride):
         known = {name for name, times in times_reported.items() if times >= REPORTS_PER_FINDING}
         found = hunter.walk(number, names - known, known)
@@ -203,7 +216,8 @@ def _take_walks(job: Job, first_walk: int, stride: int, output: TextIO) -> None:
             # The main process may discard a finding that resembles an accepted one.
             if all(accepted.name != each.name for accepted in job.baseline.signatures):
                 times_reported[each.name] += 1
-        if found or monotonic() - reported_at >= REPORT_INTERVAL_SECONDS:
+        is_due = monotonic() - reported_at >= REPORT_INTERVAL_SECONDS
+        if found or is_due or hunter.has_restarts(number + stride):
             failures = [found[each.name].failure for each in confirmed]
             message = "".join(failure.message for failure in failures if failure)
             hunter.statistics.ambiguous |= hunter.testbed({}).system.subject.form_evidence.ambiguous

@@ -43,7 +43,6 @@ from splitbrain.search.hunt_outcome import SavedRun, Unrepeated
 from splitbrain.search.portfolio import with_findings
 from splitbrain.search.repeating import FRESH_NODE_TRIES
 from splitbrain.search.runs import Run
-from splitbrain.search.work import work_of_walks
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.system import System
 from splitbrain.semantics.watchdog import run_until_stopped
@@ -73,12 +72,15 @@ def hunt(
         goals: See `with_goals`.
     """
     begun = monotonic()
-    # Every walk looks for panics, and none can decide a property of progress.
-    wanted = [prop for prop in wanted if not (prop.is_progress or prop is no_panic(prop.name))]
+    # Every walk looks for panics.
+    wanted = [prop for prop in wanted if prop is not no_panic(prop.name)]
+    if not mode.restarts_walks:
+        wanted = [prop for prop in wanted if not prop.is_progress]
     coordinator = _Coordinator(plan, task, with_goals(wanted, goals), depth, mode, goals)
     stopped = run_until_stopped(coordinator.run)
     if stopped and stopped.kind == "time" and coordinator.has_hung_worker:
         stopped = attrs.evolve(stopped, during=stopped.during or HUNG_WORKER)
+    task.tally.current_work = coordinator.statistics.work
     task.system.subject.form_evidence.ambiguous |= coordinator.statistics.ambiguous
 
     own_names = {prop.name for prop in plan.protocol.properties}
@@ -126,6 +128,8 @@ class _Coordinator:
             self._new_system, wanted, self._request.seed, depth, mode, plan.options
         )
         self._hunter.sampler.must_stop = task.watchdog.stop_reason
+        self._hunter.must_stop = self._must_stop_restarts
+        self._hunter.is_claimed = plan.is_claimed
         self._hunter.has_walk_limit = self._max_walks != ENDLESS
         #: The sums over all processes.
         self.statistics = self._hunter.statistics
@@ -215,15 +219,17 @@ class _Coordinator:
                 self._task.progress(self.counts())
         return stopped
 
-    def _has_spent_work(self) -> bool:
+    def _has_spent_work(self, unfinished_work: int = 0) -> bool:
         """Whether a limit on work is reached. Only without workers is that always at the same walk."""
         limit = self._request.limits.work
         if limit is None:
             return False
-        statistics = self.statistics
-        work = work_of_walks(statistics.walks, statistics.steps, len(statistics.local_states))
-        self._task.tally.current_work = work
-        return work >= limit
+        return self.statistics.work + unfinished_work >= limit
+
+    def _must_stop_restarts(self, work: int) -> bool:
+        if self._task.progress:
+            self._task.progress(self.counts())
+        return bool(self._task.watchdog.stop_reason()) or self._has_spent_work(work)
 
     def _allow_further_walks(self) -> bool:
         """Raise the limit if a few walks may have lacked evidence by chance. Returns whether it has."""
@@ -348,15 +354,15 @@ class _Coordinator:
         running = [worker for worker in self.workers if not worker.has_ended]
         for worker in running:
             self._add_reports(worker, 0)
-        last_walks = {worker: worker.next_walk for worker in running}
+        report_counts = {worker: worker.report_count for worker in running}
         deadline = monotonic() + SILENT_SECONDS
-        for worker, last_walk in last_walks.items():
-            while worker.next_walk == last_walk and not watchdog.is_aborted():
+        for worker, count in report_counts.items():
+            while worker.report_count == count and not watchdog.is_aborted():
                 self._add_reports(worker, REPORT_INTERVAL_SECONDS)
                 if worker.has_ended or monotonic() > deadline:
                     break
             # A worker continues beyond the limit on walks, where nothing counts.
-            if worker.next_walk == last_walk < self._max_walks:
+            if worker.report_count == count and worker.next_walk < self._max_walks:
                 self.has_hung_worker = True
 
     def _probe(self, worker: Worker) -> None:

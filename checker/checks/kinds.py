@@ -10,7 +10,13 @@ from splitbrain.checks.plan import Plan, change_environment, environment_with, r
 from splitbrain.checks.task import Task
 from splitbrain.loading.scope import without_effect
 from splitbrain.search.api import HUNT_SECONDS, WALK_DEPTH, Counts
-from splitbrain.search.hunt.modes import HUNT_IN_CODE, HUNT_IN_MODEL, RANDOM_IN_CODE
+from splitbrain.search.hunt.modes import (
+    GUIDED_HUNT,
+    HUNT_IN_CODE,
+    HUNT_IN_MODEL,
+    RANDOM_IN_CODE,
+    Mode,
+)
 from splitbrain.search.request import Until
 from splitbrain.search.sources import is_shipped
 from splitbrain.semantics.environment import Environment
@@ -201,8 +207,17 @@ class Hunt(GuidedWalks):
             "goals": goals,
             "wanted": wanted,
             "depth": plan.request.limits.depth,
-            "mode": HUNT_IN_MODEL if plan.subject.merges_states else HUNT_IN_CODE,
+            "mode": hunt_mode(plan),
         }
+
+
+def hunt_mode(plan: Plan) -> Mode:
+    """How `--search hunt` takes the walks of a plan."""
+    if not plan.subject.merges_states:
+        return HUNT_IN_CODE
+    if plan.continues_a_run or not plan.subject.has_plain_states:
+        return HUNT_IN_MODEL
+    return attrs.evolve(GUIDED_HUNT, ends_at_finding=plan.request.until == "violated")
 
 
 def _listed_goals(plan: Plan) -> tuple[str, ...]:

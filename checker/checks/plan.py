@@ -13,6 +13,7 @@ from splitbrain.loading.scope import objection, without_effect
 from splitbrain.loading.transfer import MARK
 from splitbrain.search.hunt_outcome import SavedRun
 from splitbrain.search.request import SearchRequest
+from splitbrain.search.runs import RunFilter
 from splitbrain.semantics.environment import Budget, Environment
 from splitbrain.semantics.outages import loss_can_matter
 from splitbrain.semantics.reductions import Observes, observed_by
@@ -49,6 +50,8 @@ class Plan:
     options: Mapping[str, tuple[Any, ...]] = attrs.field(factory=dict, hash=False)
     #: The findings of earlier hunts.
     saved_runs: tuple[SavedRun, ...] = ()
+    #: If it is set, a hunt with one worker reports a violation only in a run that it accepts.
+    is_claimed: RunFilter | None = None
 
     def searched(self, **changes: Any) -> "Plan":
         """Return the plan with other options of the search, by their names in `SearchRequest`."""

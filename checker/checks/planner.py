@@ -13,6 +13,7 @@ from splitbrain.checks.kinds import (
     Hunt,
     SearchKind,
     UniformWalks,
+    hunt_mode,
 )
 from splitbrain.checks.plan import Plan, select_properties, with_implied_faults
 from splitbrain.errors import UnsoundError, UsageError, did_you_mean
@@ -142,7 +143,7 @@ def plan_searches(
             off.pop(SYMMETRY, None)
         dropped |= off
         groups.setdefault((frozenset(names - off.keys()), is_apart), []).append(prop)
-    if undecidable and len(undecidable) == len(plan.properties):
+    if undecidable and len(undecidable) == len(plan.properties) and not _can_refute_progress(plan):
         why = next(iter(undecidable.values()))
         raise UnsoundError(f"{', '.join(undecidable)}: {why}: omit --search and --depth")
     refuse(present | ({c.SEVERAL} if len(groups) > 1 else set()))
@@ -154,6 +155,13 @@ def plan_searches(
     return schedule._replace(
         dropped={n: dropped[n] for n in sorted(dropped.keys() - schedule.applied)}
     )
+
+
+def _can_refute_progress(plan: Plan) -> bool:
+    """Whether a hunt may find a lasso, although it cannot show that there is none."""
+    if plan.request.search != "hunt" or not hunt_mode(plan).restarts_walks:
+        return False
+    return any(prop.is_progress for prop in plan.properties)
 
 
 def is_allowed(plan: Plan, options: Collection[str] = ()) -> bool:

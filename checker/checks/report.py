@@ -348,8 +348,9 @@ def _merged_results(
         # A property that no search has checked must prevent a pass.
         unsearched = Result(prop, Verdict.UNDETERMINED, str(stopped), None)
         result = results.pop(prop, unsearched)
-        reason = undecidable.get(result.property.name, result.reason)
-        planned.append(attrs.evolve(result, reason=reason))
+        if prop.name in undecidable and result.verdict is not Verdict.VIOLATED:
+            result = attrs.evolve(result, reason=undecidable[prop.name])
+        planned.append(result)
     return (*planned, *results.values())
 
 

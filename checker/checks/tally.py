@@ -25,6 +25,8 @@ class Tally:
     #: If there is a limit on work: that of all passes before the current one, and that of this one.
     earlier_work: int = 0
     current_work: int = 0
+    #: In that case also the distinct local states and histories of the latest pass; see `LevelMeter`.
+    parts: int = 0
 
     @property
     def states(self) -> int:

@@ -88,6 +88,7 @@ class Task(NamedTuple):
 
         def find_end(distinct: int) -> StopReason | None:
             self.tally.current_work = meter.work(distinct, self.tally.counts.count_parts)
+            self.tally.parts = meter.parts
             return StopReason("states", distinct) if self.tally.work >= limit else None
 
         return find_end

@@ -9,6 +9,7 @@ from splitbrain.checks.combinations import SPILL
 from splitbrain.checks.gate import Gate
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.planner import is_allowed
+from splitbrain.checks.vacuity import is_idle
 from splitbrain.cli.answers import answer
 from splitbrain.cli.check_arguments import CheckArguments
 from splitbrain.cli.checkpoint import resumption
@@ -99,9 +100,16 @@ def _suggest_deep(plan: Plan) -> None:
 
 
 def _may_go_deeper(outcome: CheckOutcome) -> bool:
-    """Whether the result is "holds", for a model to which --deep applies."""
+    """Whether the result is "holds", or nothing has happened, in a model to which --deep applies."""
     selected = outcome.selected
-    if outcome.exit_code or outcome.gate or selected.configuration or selected.start:
+    report = outcome.report
+    # A standby does nothing until a fault occurs.
+    awaits_fault = report.verdict is Verdict.VACUOUS and is_idle(
+        report.plan, report.system, report.exploration
+    )
+    if outcome.exit_code and not awaits_fault:
+        return False
+    if outcome.gate or selected.configuration or selected.start:
         return False
     subject = outcome.plan.subject
     can_fail = any(prop.kind != "reachable" for prop in outcome.plan.properties)

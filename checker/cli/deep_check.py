@@ -3,6 +3,7 @@
 import json
 import sys
 from contextlib import redirect_stdout
+from functools import partial
 from time import monotonic
 from typing import Any
 
@@ -29,16 +30,18 @@ from splitbrain.cli.table_parts import (
     print_written,
     write_traces,
 )
-from splitbrain.deep.ledger import Effort
+from splitbrain.deep.findings import Finding
+from splitbrain.deep.ledger import Effort, Listener
+from splitbrain.deep.rows import Row
 from splitbrain.deep.schedule import (
     MAX_MEMORY_BYTES,
     deep_table,
     effort_of,
     refuse_unsuitable,
 )
-from splitbrain.deep.shrinking import Finding
 from splitbrain.deep.space import Scope, Space
-from splitbrain.deep.table import Row, Table
+from splitbrain.deep.table import Table
+from splitbrain.deep.wording import failure_text
 from splitbrain.errors import UsageError
 from splitbrain.runs.comparison import record_compared
 from splitbrain.search.request import REDUCTIONS, SYMMETRY
@@ -60,7 +63,8 @@ def check_deeply(arguments: CheckArguments, selected: Selection) -> int:
     refuse_unsuitable(selected.plan)
     space = space_of(arguments, selected)
     with redirect_stdout(sys.stderr), Status() as status:
-        table = deep_table(space, effort_for(arguments), status.show)
+        listener = Listener(status.show, partial(_announce, status, space))
+        table = deep_table(space, effort_for(arguments), listener)
         traces = {
             finding: record_compared(finding.report, finding.result, selected.controls)
             for finding in table.findings
@@ -75,6 +79,12 @@ def check_deeply(arguments: CheckArguments, selected: Selection) -> int:
         _print_text(table, traces, pictures, verbose=arguments.verbose)
     pictures.report()
     return code
+
+
+def _announce(status: Status, space: Space, finding: Finding) -> None:
+    """Name a violation at once, because shrinking it and searching for others takes a while."""
+    status.clear()
+    click.echo(printable(f"found: {failure_text(space, finding)}"), err=True)
 
 
 def refuse_single_search() -> None:
@@ -260,7 +270,7 @@ def _finding_facts(
         "summary": table.failure_text(finding),
         "reason": finding.result.reason,
         "limit": finding.limit,
-        **_scope_facts(table.space, finding.trial.scope),
+        **_scope_facts(table.space, finding.scope),
         "trace_length": len(finding.result.run or ()) - 1,
         "command": finding.command(table.space),
         "advice": finding.advice(table.space),

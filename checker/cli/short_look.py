@@ -1,4 +1,4 @@
-"""After a plain check holds: a short look for a tolerated fault that breaks the model."""
+"""After a plain check holds or is idle: a short look for a tolerated fault that breaks the model."""
 
 import sys
 from contextlib import redirect_stdout
@@ -10,6 +10,7 @@ from splitbrain.cli.check_arguments import CheckArguments
 from splitbrain.cli.deep_check import effort_for, space_of
 from splitbrain.cli.selection import Selection
 from splitbrain.cli.status import Status
+from splitbrain.deep.ledger import Listener
 from splitbrain.deep.schedule import deep_table
 from splitbrain.deep.wording import causes_in, has_faults
 from splitbrain.traces.characters import printable
@@ -19,7 +20,7 @@ MAX_SECONDS = 15.0
 
 
 class Look(NamedTuple):
-    """verdict: the words that replace "holds", if a fault breaks the model. advice: a sentence."""
+    """verdict: what replaces the plain one, if a fault breaks the model. advice: a sentence."""
 
     verdict: str
     advice: str
@@ -34,14 +35,14 @@ def short_look(arguments: CheckArguments, selected: Selection, report: Report) -
     try:
         space = space_of(arguments, selected)
         with redirect_stdout(sys.stderr), Status() as status:
-            table = deep_table(space, effort, status.show, report)
+            table = deep_table(space, effort, Listener(status.show), report)
     except Exception as error:
         return Look("", f"Other faults were not tried: {printable(str(error))}")
     if table.failures:
         finding = table.failures[0]
         held = "in this scope" if has_faults(report.plan) else "without faults"
         fails = "raises an exception" if finding.is_error else "fails"
-        causes = causes_in(space, finding.trial.scope)
+        causes = causes_in(space, finding.scope)
         if finding.is_error or finding.name in {prop.name for prop in report.plan.properties}:
             failure = f"{fails} with {causes or 'lower bounds'}"
         else:
@@ -49,7 +50,7 @@ def short_look(arguments: CheckArguments, selected: Selection, report: Report) -
         advice = f"To see that, run: {finding.command(space)}"
         if declaration := finding.advice(space):
             advice = f"{declaration}. To see the failure, run: {finding.command(space)}"
-        return Look(f"holds {held}, but {failure}", advice)
+        return Look(f"{report.verdict} {held}, but {failure}", advice)
     if table.is_interrupted:
         return Look("", "The look at other faults was interrupted.")
     if table.verdict == "error" or table.lacks_losses:

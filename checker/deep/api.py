@@ -9,6 +9,7 @@ import attrs
 from splitbrain.checks.diagnosis.met_goals import warn_of_met_goals
 from splitbrain.checks.grades import Grade
 from splitbrain.checks.planner import requested_plan
+from splitbrain.deep.ledger import Listener
 from splitbrain.deep.schedule import deep_table, effort_of, refuse_unsuitable
 from splitbrain.deep.space import Space
 from splitbrain.deep.table import Table
@@ -66,7 +67,7 @@ class DeepReport:
 
     @property
     def violations(self) -> list[Violation]:
-        """The findings. Those that fail the check come first, and then the limits."""
+        """The findings. Violations of safety come first, then those of progress, and then limits."""
         table = self._table
         return [
             Violation(
@@ -154,7 +155,7 @@ def deep_check(
     space = Space.around(plan, _chosen(model), world, names, all_properties=all_properties)
     effort = effort_of(request, begun, frozenset(REDUCTIONS))
     with deferring_termination():
-        return DeepReport(deep_table(space, effort, lambda activity: None))
+        return DeepReport(deep_table(space, effort, Listener()))
 
 
 def _chosen(model: Protocol) -> list[str]:

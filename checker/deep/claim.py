@@ -2,14 +2,18 @@
 
 import operator
 import re
+from functools import cache
 from typing import Any, NamedTuple
 
 from splitbrain.checks.plan import Plan
 from splitbrain.deep.faults import FAULTS, UNFLUSHED_WRITES, Fault
 from splitbrain.deep.space import Scope, Space
 from splitbrain.errors import ModelError, SplitbrainError, did_you_mean
+from splitbrain.search.runs import RunFilter
+from splitbrain.semantics.environment import Budget
 from splitbrain.spec.knobs import parse_value
 from splitbrain.spec.locations import class_location
+from splitbrain.spec.majority import declared_name
 from splitbrain.spec.properties import Property
 from splitbrain.spec.tolerance import declared_tolerance
 
@@ -86,6 +90,16 @@ class Claim:
                     f'The model does not claim to survive this; @tolerates("{fault.name}") would.'
                 )
         return ""
+
+    def run_filter(self, scope: Scope) -> RunFilter:
+        """Applies the claim to the faults that a run has spent, and not to all of its scope."""
+
+        @cache
+        def is_claimed(prop: Property, left: Budget) -> bool:
+            spent = self._space.spent_scope(scope, left, prop)
+            return not self.limit(self._space.plan(spent), declared_name(prop))
+
+        return lambda prop, run: is_claimed(prop, run[-1][1].world.budget)
 
     def properties(self, plan: Plan) -> list[Property]:
         """The properties that can be violated in a plan's scope, including optional ones."""

@@ -55,7 +55,7 @@ class Fault:
     is_claimed_in: Test = _never
     #: Whether this environment has it without any budget.
     is_implied_by: Test = _never
-    #: How often a combination has it, relative to the others.
+    #: How early it is searched, from 1 to 3, by how many bugs of the catalogue need it.
     weight: int = 1
     #: The words for its rule in a list of faults, if the title does not suit.
     rule_text: str = ""

@@ -1,21 +1,42 @@
-"""The state that all rounds of a deep check share: its work, its searches and its findings."""
+"""The state that all searches of a deep check share: its work, its rows and its findings."""
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from contextlib import ExitStack
-from itertools import count
+from functools import cache
+from math import sqrt
 from typing import NamedTuple
 
+from splitbrain.checks.grades import Grade
+from splitbrain.checks.report import Report
 from splitbrain.deep.claim import Claim
-from splitbrain.deep.shrinking import Finding, Shrinker
+from splitbrain.deep.findings import Finding
+from splitbrain.deep.rows import BASE, COMBINATIONS, Row
+from splitbrain.deep.shrinking import Shrinker
 from splitbrain.deep.space import Scope, Space
-from splitbrain.deep.table import COMBINATIONS, Row
-from splitbrain.deep.trials import Outcome, Resources, Trial
+from splitbrain.deep.trials import Resources, Trial, TrialResult, result_of, violation_in
+from splitbrain.deep.variations import (
+    OPTIONAL,
+    OWN_FAULTS,
+    Variation,
+    needed_variation,
+    scope_with,
+    variations_of,
+)
 from splitbrain.deep.workers import Runner
 from splitbrain.host.signals import on_interrupt
 from splitbrain.search.failure import NO_FAILURE
+from splitbrain.search.monitor import Verdict
+from splitbrain.spec.protocol import handlers
 
-#: The least work of a search.
-MIN_WORK = 12_000
+#: The most work after the first violation, for the other properties. It is twice that of the short
+#: look, within which most bugs of `benchmarks.deep_recall` are found.
+WORK_AFTER_VIOLATION = 400_000
+#: The same once every property is violated. It suffices for the rows of the tutorial.
+WORK_AFTER_LAST_VIOLATION = 100_000
+#: A unit of work takes longer the more handlers and properties a model has, about as their square root.
+#: The amounts are for this many, as in a typical shipped model. A smaller one gets up to twice as much.
+USUAL_FUNCTIONS = 22
+MAX_WORK_FACTOR = 2
 
 Names = tuple[str, ...]
 
@@ -31,42 +52,61 @@ class Effort(NamedTuple):
     is_short: bool = False
 
 
+class Listener(NamedTuple):
+    """Receives the current activity, and the first violation of each property before it is shrunk."""
+
+    show: Callable[[str], None] = lambda activity: None
+    announce: Callable[[Finding], None] = lambda finding: None
+
+
+class Split(NamedTuple):
+    """The properties of a scope that can be violated."""
+
+    claimed: Names = ()
+    unclaimed: Names = ()
+    #: Those that a plain check has too.
+    required: Names = ()
+
+
 class Ledger:
     """Runs trials, and keeps what they have shown."""
 
-    def __init__(
-        self, stack: ExitStack, space: Space, effort: Effort, show: Callable[[str], None]
-    ) -> None:
-        """Workers and the handler of signals end with the stack.
-
-        Args:
-            show: Reports progress.
-        """
+    def __init__(self, stack: ExitStack, space: Space, effort: Effort, listener: Listener) -> None:
+        """Workers and the handler of signals end with the stack."""
         self._space = space
-        self._show = show
+        self._listener = listener
         self.is_short = effort.is_short
         self.activity = "the base scope"
         self.claim = Claim(space)
+        self.split = cache(self._split)
+        self.row_scope = cache(self._row_scope)
+        #: Those of all properties that can be violated.
+        self.names = tuple(prop.name for prop in self.claim.properties(space.plan(Scope())))
         self.runner = Runner(
             stack, space, effort.resources, effort.workers, effort.deadline, self.tick
         )
-        self.shrinker = Shrinker(space, self.claim, self.runner, self.tick)
+        self._shrinker = Shrinker(space, self.claim, self.runner)
         stack.enter_context(on_interrupt(lambda frame: self._interrupt()))
+        self.base_row = Row(BASE, "base scope")
+        self.rows: dict[Variation, Row] = {}
         self.combinations = Row(COMBINATIONS, "combinations")
-        self.findings: dict[tuple[Scope, bool], Finding] = {}
-        #: The complete searches, by their scopes and properties.
-        self.complete: dict[tuple[Scope, Names], Outcome] = {}
+        self.findings: list[Finding] = []
+        self._complete: dict[tuple[Scope, Names], TrialResult] = {}
         #: The handlers that have run in any search.
         self.fired: set[str] = set()
         #: The searches that have found a livelock.
         self.livelocks: list[Trial] = []
-        self.seeds = count()
-        self.remaining_work = 0
+        self.spent_work = 0
+        functions = len(handlers(space.model.protocol)) + len(self.names)
+        self._work_factor = min(sqrt(USUAL_FUNCTIONS / max(functions, 1)), MAX_WORK_FACTOR)
+        self._granted_work = 0
         self._has_claimed_error = False
+
+    # -- work ------------------------------------------------------------------------------
 
     def tick(self) -> None:
         """Report the current activity."""
-        self._show(self.activity)
+        self._listener.show(self.activity)
 
     def _interrupt(self) -> None:
         """The first signal ends the check at a safe point, and the second at once."""
@@ -78,72 +118,214 @@ class Ledger:
         """Whether no further trial may begin."""
         return self.runner.must_stop() or (self.is_short and self.has_failure())
 
+    def grant(self, work: int) -> None:
+        """Allow more work, unless a violation has fixed the rest."""
+        if not self.has_failure():
+            self._granted_work += int(self._work_factor * work)
+
+    @property
+    def remaining_work(self) -> int:
+        return self._granted_work - self.spent_work
+
+    def _limit_work(self, *, is_first_failure: bool) -> None:
+        if is_first_failure:
+            self._granted_work = self.spent_work + WORK_AFTER_VIOLATION
+        if not self.open_names:
+            self._granted_work = min(
+                self._granted_work, self.spent_work + WORK_AFTER_LAST_VIOLATION
+            )
+
+    # -- properties and rows ---------------------------------------------------------------
+
     def has_failure(self) -> bool:
         """Whether the check has found a violation or an error within the claim."""
-        return self._has_claimed_error or any(not each.limit for each in self.findings.values())
+        return self._has_claimed_error or any(not each.limit for each in self.findings)
 
-    def split(self, scope: Scope) -> tuple[Names, Names]:
-        """The properties that the model claims in a scope, and the others."""
+    def is_violated(self, name: str) -> bool:
+        """Whether a property has failed within the claim."""
+        return any(each.name == name and not each.limit for each in self.findings)
+
+    @property
+    def open_names(self) -> Names:
+        """The properties that have not failed within the claim."""
+        return tuple(name for name in self.names if not self.is_violated(name))
+
+    def _split(self, scope: Scope) -> Split:
+        """It is empty if the model refuses the scope."""
+        if self._space.refusal(scope):
+            return Split()
         plan = self._space.plan(scope)
         names = [prop.name for prop in self.claim.properties(plan)]
         claimed = tuple(name for name in names if not self.claim.limit(plan, name))
-        return claimed, tuple(name for name in names if name not in claimed)
+        unclaimed = tuple(name for name in names if name not in claimed)
+        required = tuple(prop.name for prop in plan.properties if prop.kind != "reachable")
+        return Split(claimed, unclaimed, required)
 
-    def required(self, scope: Scope) -> Names:
-        """The properties of a plain check of a scope that can be violated."""
-        properties = self._space.plan(scope).properties
-        return tuple(prop.name for prop in properties if prop.kind != "reachable")
+    def _row_scope(self, variation: Variation) -> Scope:
+        """The scope with this variation alone, unless the model needs its own faults too."""
+        if variation is OPTIONAL or variation.is_implied:
+            return Scope()
+        alone = scope_with(self._space, [variation])
+        if any(self.split(alone)):
+            return alone
+        return scope_with(self._space, [variation, OWN_FAULTS])
 
-    def huntable(self, scope: Scope, names: Names) -> Names:
-        """Those of these properties that a walk can violate."""
-        properties = self._space.plan(scope, names).properties
-        return tuple(prop.name for prop in properties if not prop.is_progress)
+    def row_split(self, variation: Variation) -> Split:
+        """The properties of a variation's row."""
+        return self.split(self.row_scope(variation))
 
-    def run(self, trials: list[Trial]) -> dict[Trial, Outcome]:
-        """Run a round, and charge its work. Outcomes are missing if the check must stop."""
+    def add_rows(self) -> None:
+        """Add a row for each variation, after the base scope has been searched."""
+        variations = variations_of(self._space)
+        if len(self.names) > len(self.split(Scope()).required):
+            variations.insert(0, OPTIONAL)
+        for variation in variations:
+            budget = variation.fault.budget if variation.fault and variation.rules else ""
+            row = self.rows[variation] = Row(variation.name, variation.title, budget)
+            if not any(self.row_split(variation)):
+                row.refuse(self._space.refusal(self.row_scope(variation)))
+            elif variation.is_implied and self.base_row.held is not None:
+                row.held = Scope()
+                row.is_exhausted = True
+
+    def final_rows(self) -> list[Row]:
+        """The rows of the table. If the base scope fails, only those with a finding follow it."""
+        for variation, row in self.rows.items():
+            split = self.row_split(variation)
+            row.is_claimed = bool(split.claimed) or not split.unclaimed
+        rows = [self.base_row, *self.rows.values(), self.combinations]
+        if self.base_row.findings:
+            return [row for row in rows if row.findings or row.error]
+        return rows
+
+    # -- searches --------------------------------------------------------------------------
+
+    def add_base(self, base: Report) -> TrialResult:
+        """Record the plain check."""
+        result = result_of(base)
+        self.runner.is_interrupted |= result.is_interrupted
+        names = tuple(prop.name for prop in base.plan.properties if prop.kind != "reachable")
+        trial = Trial(Scope(), names, result.work)
+        undecided = tuple(each for each in result.undecided if each.name in names)
+        self._record(trial, result._replace(undecided=undecided))
+        row = self.base_row
+        if violation := violation_in(base):
+            finding = Finding(trial, base, violation, Scope())
+            self._listener.announce(finding)
+            self.findings.append(finding)
+            row.findings.append(finding)
+            self._limit_work(is_first_failure=True)
+        elif base.verdict is Verdict.HOLDS:
+            row.held = Scope()
+        else:
+            worst = next(each for each in base.results if each.verdict is base.verdict)
+            row.problem = Grade(str(base.verdict))
+            row.reason = f"{worst.property.name}: {worst.reason}"
+        return result
+
+    def is_complete(self, trial: Trial) -> bool:
+        """Whether a search has visited every state for the scope and the properties of a trial."""
+        return (trial.scope, trial.properties) in self._complete
+
+    def run(self, trial: Trial, upcoming: Iterable[Trial] = ()) -> TrialResult | None:
+        """Run a trial, and charge its work; see `Runner.run`."""
         if self.is_over():
-            return {}
-        known = {
-            trial: self.complete[trial.scope, trial.properties]
-            for trial in trials
-            if (trial.scope, trial.properties) in self.complete
-        }
-        outcomes = self.runner.run([trial for trial in trials if trial not in known])
-        for trial, outcome in outcomes.items():
-            self.remaining_work -= outcome.work
-            self.claim.has_synced |= outcome.has_synced
-            self.fired.update(outcome.fired)
-            if outcome.violated or outcome.error or outcome.refusal:
-                continue
-            if outcome.has_livelock:
-                self.livelocks.append(trial)
-            if outcome.is_complete:
-                self.complete[trial.scope, trial.properties] = outcome
-                self.shrinker.complete |= {(trial.scope, name) for name in trial.properties}
-        return known | outcomes
+            return None
+        if self.is_complete(trial):
+            return self._complete[trial.scope, trial.properties]
+        result = self.runner.run(trial, (each for each in upcoming if not self.is_complete(each)))
+        if result:
+            self.spent_work += result.work
+            self._record(trial, result)
+        return result
 
-    def add_failure(self, row: Row, trial: Trial, outcome: Outcome) -> bool:
-        """Record the violation or the error of a trial. Returns whether there is one."""
-        error = outcome.error
-        if outcome.violated and not (self.is_short and self.has_failure()):
-            activity = self.activity
-            self.activity = f"shrinking a violation of {outcome.violated}"
-            if finding := self.shrinker.repeat(trial):
-                # It must not be lost if a second signal ends the shrinking.
-                finding.limit = self.shrinker.limit_of(finding)
-                row.findings.append(finding)
-                row.findings[-1] = self.keep(self.shrinker.shrink(finding))
-            elif not self.runner.is_interrupted:
-                error = f"a search violated {outcome.violated}, but that did not repeat"
-            self.activity = activity
+    def _record(self, trial: Trial, result: TrialResult) -> None:
+        self.fired.update(result.fired)
+        if result.has_synced and not self.claim.has_synced:
+            self._claim_unflushed_writes()
+        if result.violated or result.error or result.refusal:
+            return
+        if result.has_livelock:
+            self.livelocks.append(trial)
+        if result.is_complete:
+            self._complete[trial.scope, trial.properties] = result
+            self._shrinker.add_complete(trial)
+
+    def _claim_unflushed_writes(self) -> None:
+        self.claim.has_synced = True
+        self.split.cache_clear()
+        for finding in self.findings:
+            finding.limit = self._shrinker.limit_in(finding.scope, finding.name)
+
+    # -- findings --------------------------------------------------------------------------
+
+    def add_failure(self, row: Row, trial: Trial, result: TrialResult) -> Finding | None:
+        """Record the violation or the error of a trial, if it has one.
+
+        row: that for an error without a run. A finding goes to the row whose variation it needs.
+        """
+        had_failure = self.has_failure()
+        error = result.error
+        finding = self._shrinker.finding_of(trial) if result.violated else None
+        if finding:
+            finding = self._add_finding(finding)
+        elif result.violated and not self.runner.is_interrupted:
+            error = f"a search violated {result.violated}, but that did not repeat"
         if error:
-            name = outcome.violated or NO_FAILURE.name
+            name = result.violated or NO_FAILURE.name
+            is_claimed = trial.applies_claim or not self._shrinker.limit_in(trial.scope, name)
             row.error = error
-            row.is_error_claimed |= not self.claim.limit(self._space.plan(trial.scope), name)
-            self._has_claimed_error |= row.is_error_claimed
-        return bool(outcome.violated or error)
+            row.is_error_claimed |= is_claimed
+            self._has_claimed_error |= is_claimed
+        if self.has_failure():
+            self._limit_work(is_first_failure=not had_failure)
+        return finding
 
-    def keep(self, finding: Finding) -> Finding:
-        """Returns an earlier finding in its place, if that needs the same faults and bounds."""
-        finding.limit = self.shrinker.limit_of(finding)
-        return self.findings.setdefault((finding.trial.scope, bool(finding.limit)), finding)
+    def _add_finding(self, finding: Finding) -> Finding:
+        activity = self.activity
+        self.activity = f"shrinking a violation of {finding.name}"
+        work_before = self._shrinker.work
+        try:
+            finding = self._shrinker.fitted(finding)
+            if not (finding.limit or self.is_violated(finding.name)):
+                self._listener.announce(finding)
+            finding = self._known(finding) or self._shrinker.shrink(finding)
+        finally:
+            # It must not be lost if a second signal ends the shrinking.
+            finding = self._known(finding) or self._keep(finding)
+        self.spent_work += self._shrinker.work - work_before
+        self.activity = activity
+        return finding
+
+    def _known(self, finding: Finding) -> Finding | None:
+        """An earlier finding that needs no more than this one, and is as bad."""
+        for other in self.findings:
+            is_alike = other.name == finding.name and bool(other.limit) == bool(finding.limit)
+            if is_alike and other.recurs_in(self._space, finding.scope):
+                return other
+        return None
+
+    def _keep(self, finding: Finding) -> Finding:
+        self.findings.append(finding)
+        variation = needed_variation(self._space, finding.scope, [*self.rows])
+        row = self.rows[variation] if variation else self.combinations
+        if finding.recurs_in(self._space, Scope()):
+            if finding.name not in self.split(Scope()).required:
+                row = self.rows.get(OPTIONAL, row)
+            elif self.base_row.held is None:
+                # The plain check has ended at another violation, or at a limit.
+                row = self.base_row
+        row.findings.append(finding)
+        for other in self.rows:
+            has_scope = (other.rules or other.parameters) and any(self.row_split(other))
+            if has_scope and finding.recurs_in(self._space, self.row_scope(other)):
+                self.show_in_row(other, finding)
+        return finding
+
+    def show_in_row(self, variation: Variation, finding: Finding) -> None:
+        """Repeat a finding in the row of a variation whose scope has it too."""
+        row = self.rows[variation]
+        if self.base_row.findings or finding in row.findings:
+            return
+        if not finding.limit or finding.name in self.row_split(variation).unclaimed:
+            row.findings.append(finding)

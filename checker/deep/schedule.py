@@ -1,35 +1,35 @@
-"""Spends the work of a deep check: on the base scope, on single steps, and then on combinations."""
+"""Spends the work of a deep check: on the base scope, and then on exhaustive searches and walks."""
 
-from collections.abc import Callable, Iterator
 from contextlib import ExitStack
-from itertools import count
 
 import attrs
 
 from splitbrain.checks.check import Report, check
-from splitbrain.checks.grades import Grade
 from splitbrain.checks.link_caveats import spared_messages
 from splitbrain.checks.plan import Plan
-from splitbrain.deep.combined_steps import CombinedSteps
 from splitbrain.deep.excuses import majority_notes
-from splitbrain.deep.ledger import Effort, Ledger
-from splitbrain.deep.shrinking import Finding
-from splitbrain.deep.single_steps import OPTIONAL, SingleSteps
+from splitbrain.deep.exhaustive import ExhaustiveSearches
+from splitbrain.deep.ledger import Effort, Ledger, Listener
 from splitbrain.deep.space import Scope, Space
-from splitbrain.deep.steps import Step, steps_of, unvaried_bounds
-from splitbrain.deep.table import BASE, Row, Table
-from splitbrain.deep.trials import Outcome, Resources, Trial, outcome_of, violation_in
+from splitbrain.deep.table import Table
+from splitbrain.deep.trials import Resources, TrialResult
+from splitbrain.deep.variations import unvaried_bounds
+from splitbrain.deep.walks import Walks
 from splitbrain.errors import UsageError
 from splitbrain.host.undo import restoring
 from splitbrain.search.api import Limits
-from splitbrain.search.monitor import Verdict
 from splitbrain.search.request import SearchRequest
 from splitbrain.spec.majority import declared_name
 
-#: The work of a deep check, and of the short look after a plain one; see `search/work.py`.
-DEEP_WORK = 2_000_000
+#: The work of a deep check, and of its first part, which is the short look; see `search/work.py`. They
+#: were chosen to take at most about a minute, and a few seconds.
+DEEP_WORK = 1_300_000
 LOOK_WORK = 200_000
-#: The most work for the base scope, which must complete. Up to half of DEEP_WORK is charged for it.
+#: The shares of exhaustive searches in the first part and afterwards. In `benchmarks.deep_recall`, they
+#: find most of their bugs early, and the walks most of the others.
+LOOK_EXHAUSTIVE_SHARE = 0.7
+EXHAUSTIVE_SHARE = 0.5
+#: The most work for the base scope, which must complete. It is charged up to a quarter of DEEP_WORK.
 BASE_WORK = 3_000_000
 #: The most memory of all processes, unless the user allows more.
 MAX_MEMORY_BYTES = 2 << 30
@@ -37,16 +37,15 @@ MAX_MEMORY_BYTES = 2 << 30
 
 @restoring
 def deep_table(
-    space: Space, effort: Effort, show: Callable[[str], None], base: Report | None = None
+    space: Space, effort: Effort, listener: Listener, base: Report | None = None
 ) -> Table:
     """Run a deep check.
 
     Args:
-        show: Reports progress.
         base: The plain check, if it has already run.
     """
     with ExitStack() as stack:
-        return _Schedule(stack, space, effort, show).run(base)
+        return _Schedule(stack, space, effort, listener).run(base)
 
 
 def refuse_unsuitable(plan: Plan) -> None:
@@ -77,66 +76,61 @@ def effort_of(request: SearchRequest, begun: float, reductions: frozenset[str]) 
 
 
 class _Schedule:
-    def __init__(
-        self, stack: ExitStack, space: Space, effort: Effort, show: Callable[[str], None]
-    ) -> None:
+    def __init__(self, stack: ExitStack, space: Space, effort: Effort, listener: Listener) -> None:
         self._space = space
         self._effort = effort
-        self._ledger = Ledger(stack, space, effort, show)
-        self._base_row = Row(BASE, "base scope")
+        self._ledger = Ledger(stack, space, effort, listener)
 
     def run(self, base: Report | None) -> Table:
-        space = self._space
         ledger = self._ledger
-        plan = space.plan(Scope())
-        names = [prop.name for prop in ledger.claim.properties(plan)]
-        if not names:
+        if not ledger.names:
             raise UsageError(
                 "a deep check looks for violations, and a reachable property has none: add an invariant"
             )
-        base = base or self._search_base(plan)
-        outcome = outcome_of(base)
-        self._add_base(base, outcome)
-        steps = steps_of(space) if not base.exploration.failure else []
-        if steps and len(names) > len(ledger.required(Scope())):
-            steps.insert(0, OPTIONAL)
-        singles = SingleSteps(space, ledger, steps, outcome)
+        base = base or self._search_base(self._space.plan(Scope()))
+        result = ledger.add_base(base)
         try:
-            for work in self._amounts(outcome.work):
-                if ledger.is_over() or ledger.has_failure():
-                    break
-                ledger.remaining_work = work
-                singles.search()
-                CombinedSteps(space, ledger, singles.usable_steps()).search()
-                if work >= DEEP_WORK and ledger.remaining_work == work:
-                    # Every scope is complete.
-                    break
+            if ledger.open_names and not base.exploration.failure:
+                self._search_variations(result)
         except KeyboardInterrupt:
             ledger.runner.is_interrupted = True
-        return self._table(base, names, steps, singles.rows())
+        return self._table(base)
 
-    def _amounts(self, base_work: int) -> Iterator[int]:
+    def _search_variations(self, base: TrialResult) -> None:
+        ledger = self._ledger
+        ledger.add_rows()
+        exhaustive = ExhaustiveSearches(self._space, ledger, base)
+        walks = Walks(self._space, ledger)
+
+        def spend(work: int, exhaustive_share: float, scale: int = 1) -> None:
+            ledger.grant(work)
+            exhaustive.search(exhaustive_share, scale)
+            walks.search(scale)
+
+        spend(min(LOOK_WORK, DEEP_WORK), LOOK_EXHAUSTIVE_SHARE)
         if self._effort.is_short:
-            yield LOOK_WORK
-        elif self._effort.deadline is None:
-            yield DEEP_WORK - min(base_work, DEEP_WORK // 2)
-        else:
-            # Every row is tried early, in case the time is short.
-            yield LOOK_WORK
-            yield from (DEEP_WORK << doublings for doublings in count())
+            return
+        if self._effort.deadline is not None:
+            walks.sample_unsearched_rows()
+        rest = DEEP_WORK - LOOK_WORK - min(base.work, DEEP_WORK // 4)
+        spend(max(rest, 0), EXHAUSTIVE_SHARE)
+        walks.search_beyond_claim(exhaustive.inert_variations())
+        # The walks may have left work, because they showed nothing new.
+        spend(0, 1)
+        walks.sample_unsearched_rows()
+        scale = 1
+        while self._effort.deadline is not None and not (ledger.is_over() or ledger.has_failure()):
+            scale *= 2
+            spent_before = ledger.spent_work
+            spend(scale * DEEP_WORK, EXHAUSTIVE_SHARE, scale)
+            if ledger.spent_work == spent_before:
+                return
 
-    def _table(
-        self, base: Report, names: list[str], steps: list[Step], singles: list[Row]
-    ) -> Table:
-        # The model may have synced for the first time after a finding.
-        for finding in self._ledger.findings.values():
-            finding.limit = self._ledger.shrinker.limit_of(finding)
-        rows = [self._base_row, *singles, self._ledger.combinations]
-        if self._base_row.findings:
-            rows = rows[:1]
-        table = Table(
-            self._space, base, rows, names, is_interrupted=self._ledger.runner.is_interrupted
-        )
+    def _table(self, base: Report) -> Table:
+        ledger = self._ledger
+        rows = ledger.final_rows()
+        is_interrupted = ledger.runner.is_interrupted
+        table = Table(self._space, base, rows, [*ledger.names], is_interrupted=is_interrupted)
         if livelocks := self._ledger.livelocks:
             table.livelock_scopes = {trial.scope for trial in livelocks}
             options = [f"--property={name}" for name in livelocks[0].properties]
@@ -153,7 +147,7 @@ class _Schedule:
             self._ledger.combinations.reason = "skipped after the violation"
         elif silent := base.silent_handlers(self._ledger.fired):
             table.notes.append(f"never happened in any search: {', '.join(silent)}")
-        if steps and (unvaried := unvaried_bounds(self._space, steps)):
+        if ledger.rows and (unvaried := unvaried_bounds(self._space, [*ledger.rows])):
             table.notes.append(f"bounds that were not varied: {', '.join(unvaried)}")
         return table
 
@@ -176,23 +170,3 @@ class _Schedule:
             engine=engine, workers=self._effort.workers, limits=limits, reduce_when_large=reductions
         )
         return check(attrs.evolve(plan, request=request), lambda counts: self._ledger.tick())
-
-    def _add_base(self, base: Report, outcome: Outcome) -> None:
-        self._ledger.runner.is_interrupted |= outcome.is_interrupted
-        self._ledger.claim.has_synced |= outcome.has_synced
-        names = tuple(prop.name for prop in base.plan.properties)
-        trial = Trial(Scope(), names, outcome.work)
-        if outcome.has_livelock:
-            self._ledger.livelocks.append(trial)
-        row = self._base_row
-        if result := violation_in(base):
-            row.findings.append(self._ledger.keep(Finding(trial, base, result)))
-        elif base.verdict is Verdict.HOLDS:
-            row.held = Scope()
-            self._ledger.shrinker.complete |= {(Scope(), name) for name in names}
-            violable = self._ledger.required(Scope())
-            self._ledger.complete[Scope(), violable] = outcome._replace(missing=())
-        else:
-            worst = next(each for each in base.results if each.verdict is base.verdict)
-            row.problem = Grade(str(base.verdict))
-            row.reason = f"{worst.property.name}: {worst.reason}"

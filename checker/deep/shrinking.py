@@ -1,158 +1,119 @@
-"""Turns a violation into a finding: a scope from which no step can be removed, and its command.
+"""Shrinks a finding to a scope from which no variation can be removed.
 
-A scope is adopted only if a plain search has found the violation there, so the command repeats it.
+Replaying its run shows cheaply which faults and bounds it does not need. A plain search in the smaller
+scope then gives a short run, and a command that repeats it.
 """
 
-from collections.abc import Callable, Iterator
-from contextlib import suppress
+from collections.abc import Iterator
+from itertools import takewhile
 from typing import Any
 
 import attrs
 
-from splitbrain.checks.report import Report, Result
 from splitbrain.deep.claim import Claim
 from splitbrain.deep.excuses import excusing
+from splitbrain.deep.findings import Finding
 from splitbrain.deep.space import BUDGETS, Scope, Space
-from splitbrain.deep.steps import is_lowered
-from splitbrain.deep.trials import Trial, search, violation_in
+from splitbrain.deep.trials import Trial, violation_in
+from splitbrain.deep.variations import is_lowered
 from splitbrain.deep.workers import Runner
-from splitbrain.errors import CallError, ModelError, UnsoundError, UsageError
+from splitbrain.errors import CallError, ModelError, UsageError
 from splitbrain.search.failure import NO_FAILURE
-from splitbrain.search.monitor import Monitor
-from splitbrain.search.shortening import Symptom, transplanted
-from splitbrain.semantics.outages import MESSAGE_LOST
+from splitbrain.search.hunt.progress import symptom_of
+from splitbrain.search.hunt.strategies.mix import has_restarts, hunt_seed
+from splitbrain.search.shortening import transplanted
 from splitbrain.semantics.shares import is_unlimited
-from splitbrain.spec.majority import declared_name
 
-#: The work of each search in a smaller scope, and its factors if the known run fits into that scope,
-#: or else if the violation is a bug that needed a hunt.
-SHRINKING_WORK = 25_000
-EVIDENCE_FACTOR = 8
-DEEP_BUG_FACTOR = 5
-
-
-@attrs.define(eq=False)
-class Finding:
-    """A violation, with the search that has found it."""
-
-    trial: Trial
-    report: Report
-    result: Result
-    #: Why it does not fail the check; "" if it does.
-    limit: str = ""
-
-    @property
-    def name(self) -> str:
-        """The name of the violated property."""
-        return declared_name(self.result.property)
-
-    @property
-    def is_error(self) -> bool:
-        """Whether the model has raised an exception."""
-        return self.result.property is NO_FAILURE
-
-    def advice(self, space: Space) -> str:
-        """How to declare reliable links, if the run loses a message in an outage; otherwise ""."""
-        kinds = {action.kind for action, _ in self.result.run or () if action}
-        if MESSAGE_LOST not in kinds or self.limit or "links" in space.rules:
-            return ""
-        condition = "The failing run loses a message. If the transport resends it until it arrives"
-        if space.protocol.world() is None:
-            return (
-                f"{condition}, import Environment from splitbrain, and write in the model:"
-                ' environment = Environment(links="reliable")'
-            )
-        return f'{condition}, write in the model\'s Environment: links="reliable"'
-
-    def command(self, space: Space) -> str:
-        """The plain command that finds it."""
-        trial = self.trial
-        options = []
-        # A walk depends on all properties of its search, and an error may lie in any of them.
-        needs_all = trial.takes_walks or self.is_error
-        for prop in self.report.plan.properties if needs_all else [self.result.property]:
-            options += ["--property", prop.name]
-        if trial.takes_walks:
-            options += ["--search", trial.search]
-        if trial.search == "random":
-            options += ["--walks", str(self.report.exploration.counts.walks)]
-        if trial.seed:
-            options += ["--seed", str(trial.seed)]
-        if not trial.takes_walks and self.report.reductions:
-            options.append("--reduce")
-        return space.command(trial.scope, options)
+#: The work of a search in a smaller scope that may not have the violation. It takes under a second.
+GUESS_WORK = 20_000
+#: No such search begins after this much work for one limit or bug. That is one search or eight in a
+#: large model, whose guesses rarely succeed, and all of them in the tutorial.
+LIMIT_WORK = GUESS_WORK
+BUG_WORK = 8 * GUESS_WORK
+#: The work of a search in a scope that has it. The walks need about this for a long bug.
+EVIDENCE_WORK = 200_000
+#: The hunts in such a scope. Each may end early, because it shows nothing new.
+EVIDENCE_HUNTS = 3
 
 
 class Shrinker:
     """Repeats and shrinks the violations of one check, in this process."""
 
-    def __init__(
-        self, space: Space, claim: Claim, runner: Runner, tick: Callable[[], None]
-    ) -> None:
+    def __init__(self, space: Space, claim: Claim, runner: Runner) -> None:
         self._space = space
         self._claim = claim
         self._runner = runner
-        self._tick = tick
         self._results: dict[Trial, Finding | None] = {}
-        #: The scopes in which a complete search has not violated a property, each with its name.
-        self.complete: set[tuple[Scope, str]] = set()
+        self._complete: set[tuple[Scope, str]] = set()
+        #: That of its searches so far.
+        self.work = 0
 
-    def limit_of(self, finding: Finding) -> str:
-        """Why a violation does not fail the check; "" if it does."""
-        if finding.trial.scope == Scope():
+    def add_complete(self, trial: Trial) -> None:
+        """Record a search that has visited every state without a violation."""
+        self._complete |= {(trial.scope, name) for name in trial.properties}
+
+    def limit_in(self, scope: Scope, name: str) -> str:
+        """Why the violation of a property in a scope does not fail the check; "" if it does."""
+        if scope == Scope():
             return ""
-        return self._claim.limit(finding.report.plan, finding.name)
+        return self._claim.limit(self._space.plan(scope), name)
 
-    def repeat(self, trial: Trial) -> Finding | None:
-        """The violation of a trial. Its work is bounded, so the time limit does not apply."""
-        return self._search(trial, ignores_time=True)
+    def finding_of(self, trial: Trial) -> Finding | None:
+        """The violation that a trial has had; None if it does not repeat."""
+        report = self._runner.report_of(trial)
+        result = violation_in(report) if report else None
+        if report is None or result is None:
+            return None
+        finding = Finding(trial, report, result, trial.scope)
+        if trial.applies_claim and result.run:
+            _, last = result.run[-1]
+            finding.scope = self._space.spent_scope(trial.scope, last.world.budget, result.property)
+        finding.limit = self.limit_in(finding.scope, finding.name)
+        return finding
+
+    def fitted(self, finding: Finding) -> Finding:
+        """The finding with a minimal scope that still has the steps of its run."""
+        while True:
+            fitting = (each for each in self._smaller_scopes(finding) if self._fits(finding, each))
+            scope = next(fitting, None)
+            if scope is None:
+                return finding
+            finding = attrs.evolve(finding, scope=scope, limit=self.limit_in(scope, finding.name))
 
     def shrink(self, finding: Finding) -> Finding:
-        """Find a violation again in a minimal scope. A bug never shrinks to a limit."""
+        """Find a `fitted` violation again in a minimal scope."""
+        last_work = self.work + (LIMIT_WORK if finding.limit else BUG_WORK)
         while not self._runner.must_stop():
-            smaller = self._smaller(finding)
+            if finding.scope != finding.trial.scope or finding.trial.takes_walks:
+                finding = self._find(finding, self._sure_trials(finding)) or finding
+            guesses = takewhile(lambda trial: self.work < last_work, self._guesses(finding))
+            smaller = self._find(finding, guesses)
             if smaller is None:
                 break
-            finding = smaller
-        return self._simplest_search(finding)
+            finding = self.fitted(smaller)
+        return finding
 
-    def _smaller(self, finding: Finding) -> Finding | None:
-        scope = finding.trial.scope
-        fitted = self._fitted(finding)
-        if fitted != scope and (found := self._find(finding, fitted, has_evidence=True)):
-            return found
-        for candidate in self._candidates(scope):
-            fits = self._fits(finding, candidate)
-            if found := self._find(finding, candidate, has_evidence=fits):
-                return found
-        return None
-
-    def _fitted(self, finding: Finding) -> Scope:
-        """A minimal scope that still has the steps of the run. This saves most searches."""
-        scope = finding.trial.scope
-        while True:
-            fitting = (each for each in self._candidates(scope) if self._fits(finding, each))
-            smaller = next(fitting, None)
-            if smaller is None:
-                return scope
-            scope = smaller
+    def _smaller_scopes(self, finding: Finding) -> Iterator[Scope]:
+        """A bug never shrinks to a limit."""
+        for scope in self._candidates(finding.scope):
+            if finding.limit or not self.limit_in(scope, finding.name):
+                yield scope
 
     def _fits(self, finding: Finding, scope: Scope) -> bool:
         """Whether the steps of a finding also violate its property in another scope."""
-        prop = finding.result.property
-        if prop.is_progress or finding.is_error or not finding.result.run:
+        if finding.is_error or not finding.result.run or (scope, finding.name) in self._complete:
             return False
         try:
             plan = excusing(self._space, scope, [finding.name])
             system = plan.system()
-            symptom = Symptom(Monitor(system, plan.properties, system.folds))
+            symptom = symptom_of(system, plan.properties[0])
             return transplanted(system, finding.result.run, symptom) is not None
         except (CallError, ModelError, UsageError, LookupError, ValueError):
             # The run names a node or a message that this scope lacks.
             return False
 
     def _candidates(self, scope: Scope) -> Iterator[Scope]:
-        """The scopes with one step less that the model accepts."""
+        """The scopes with one variation less that the model accepts."""
         space = self._space
         parameters = dict(scope.parameters)
         rules = dict(scope.rules)
@@ -184,62 +145,63 @@ class Shrinker:
         for name in rules:
             if name not in BUDGETS:
                 yield {key: value for key, value in rules.items() if key != name}
+        if rules.get("detector") == "eventually-perfect" and not budget.suspicions:
+            yield rules | {"detector": "perfect"}
 
-    def _find(self, finding: Finding, scope: Scope, *, has_evidence: bool) -> Finding | None:
-        """Search a scope for the violation of a finding."""
-        names = finding.trial.properties if finding.is_error else (finding.name,)
-        work = SHRINKING_WORK
-        if has_evidence:
-            work *= EVIDENCE_FACTOR
-        elif finding.trial.takes_walks and not self.limit_of(finding):
-            # A bug that only a walk has reached is as deep in the smaller scope.
-            work *= DEEP_BUG_FACTOR
-        trials = [Trial(scope, names, SHRINKING_WORK), Trial(scope, names, work)]
-        is_progress = finding.result.property.is_progress
-        if not is_progress:
-            trials.append(Trial(scope, names, work, "hunt"))
-        if has_evidence or is_progress:
-            # The search that has found it is the likeliest to find it again.
-            trials.append(finding.trial._replace(scope=scope, properties=names))
+    def _sure_trials(self, finding: Finding) -> Iterator[Trial]:
+        """The searches of the scope that a finding needs. A bug deserves a shortest run."""
+        trial = Trial(finding.scope, _names(finding), EVIDENCE_WORK)
+        if not finding.trial.takes_walks:
+            yield trial._replace(is_reduced=finding.trial.is_reduced)
+        else:
+            yield trial._replace(work=GUESS_WORK if finding.limit else EVIDENCE_WORK // 2)
+        if finding.scope == finding.trial.scope and not finding.trial.applies_claim:
+            return
+        if finding.limit:
+            yield trial._replace(work=2 * GUESS_WORK, search="hunt", seed=_seed(finding, 0))
+            return
+        for index in range(EVIDENCE_HUNTS):
+            yield trial._replace(search="hunt", seed=_seed(finding, index))
+        yield trial._replace(is_reduced=True)
+
+    def _guesses(self, finding: Finding) -> Iterator[Trial]:
+        """The searches of the smaller scopes, in which another run may have the violation."""
+        for scope in self._smaller_scopes(finding):
+            trial = Trial(scope, _names(finding), GUESS_WORK)
+            yield trial
+            if not finding.limit:
+                yield trial._replace(search="hunt", seed=_seed(finding, 0))
+
+    def _find(self, finding: Finding, trials: Iterator[Trial]) -> Finding | None:
+        """The first violation of the same property in these trials."""
         for trial in trials:
-            if (scope, finding.name) in self.complete:
+            if self._runner.must_stop():
                 break
-            found = self._search(trial)
-            if found and self._is_as_bad(found, finding):
+            if (trial.scope, finding.name) in self._complete:
+                continue
+            if trial not in self._results:
+                self._results[trial] = self._search(trial)
+            found = self._results[trial]
+            if found and found.name == finding.name:
                 return found
         return None
 
-    def _is_as_bad(self, found: Finding, finding: Finding) -> bool:
-        if found.name != finding.name:
-            return False
-        return bool(self.limit_of(finding)) or not self.limit_of(found)
+    def _search(self, trial: Trial) -> Finding | None:
+        result = self._runner.run_here(trial, self._runner.resources())
+        self.work += result.work
+        if result.violated:
+            return self.finding_of(trial)
+        if result.is_complete:
+            self.add_complete(trial._replace(properties=(*trial.properties, NO_FAILURE.name)))
+        return None
 
-    def _simplest_search(self, finding: Finding) -> Finding:
-        """Prefer a search that gives a shortest run, or else a hunt for this property alone."""
-        trial = finding.trial
-        is_simple = trial.search == "hunt" and trial.seed == 0 and len(trial.properties) == 1
-        if not trial.takes_walks or is_simple or finding.is_error:
-            return finding
-        return self._find(finding, trial.scope, has_evidence=True) or finding
 
-    def _search(self, trial: Trial, *, ignores_time: bool = False) -> Finding | None:
-        if trial in self._results:
-            return self._results[trial]
-        resources = self._runner.resources()
-        if ignores_time:
-            resources = resources._replace(seconds=None)
-        elif self._runner.must_stop():
-            return None
-        found = None
-        # The row of that scope reports such errors, if there is one.
-        with suppress(UsageError, UnsoundError, ModelError):
-            report = search(self._space, trial, resources, self._tick)
-            self._runner.is_interrupted |= report.exploration.interrupted
-            if result := violation_in(report):
-                found = Finding(trial, report, result)
-            elif report.exploration.complete:
-                self.complete |= {
-                    (trial.scope, name) for name in (*trial.properties, NO_FAILURE.name)
-                }
-        self._results[trial] = found
-        return found
+def _seed(finding: Finding, index: int) -> int:
+    """The kind of walks that has found a violation is the likeliest to find it again."""
+    trial = finding.trial
+    return hunt_seed(index, restarts_first=has_restarts(trial.seed, 0) or not trial.takes_walks)
+
+
+def _names(finding: Finding) -> tuple[str, ...]:
+    """An error may lie in any property of its search."""
+    return finding.trial.properties if finding.is_error else (finding.name,)

@@ -7,10 +7,12 @@ from typing import Any, NamedTuple
 import attrs
 
 from splitbrain.checks.plan import Plan, environment_with, select_properties, with_implied_faults
+from splitbrain.deep.faults import total
 from splitbrain.errors import UsageError
 from splitbrain.loading.registry import Model
 from splitbrain.loading.scope import objection, without_effect
 from splitbrain.semantics.environment import FAULT_OF_RULE, Budget, Environment
+from splitbrain.semantics.shares import is_unlimited
 from splitbrain.spec.knobs import value_text
 from splitbrain.spec.properties import Property
 from splitbrain.spec.protocol import Protocol, handlers
@@ -75,7 +77,7 @@ class Space:
 
     @property
     def implied_rules(self) -> dict[str, Any]:
-        """The rules that every step has, unless the model declares others.
+        """The rules that every variation has, unless the model declares others.
 
         A fault would otherwise seem harmless, because it loses no message, no node notices it, or
         no client has written.
@@ -178,6 +180,28 @@ class Space:
         except Exception as error:
             return str(error).partition("\n")[0] or type(error).__name__
         return ""
+
+    def spent_scope(self, scope: Scope, left: Budget, prop: Property) -> Scope:
+        """A scope with only the faults that a run in it has spent.
+
+        Args:
+            left: The budgets at the end of the run.
+            prop: The property that the run violates.
+        """
+        whole = self.plan(scope).environment.budget
+        spent = {}
+        for name in BUDGETS:
+            allowed = getattr(whole, name)
+            if isinstance(allowed, int) and not is_unlimited(allowed):
+                spent[name] = allowed - getattr(left, name)
+        if "requests" in spent:
+            usual = min(whole.requests, self.environment.budget.requests)
+            spent["requests"] = max(spent["requests"], usual)
+        if "restart" in prop.after and spent.keys() >= {"crashes", "restarts"}:
+            # Its recovery restarts the nodes that are still down.
+            spent["restarts"] = max(spent["restarts"], min(spent["crashes"], total(whole.restarts)))
+        smaller = self.scope(dict(scope.parameters), dict(scope.rules) | spent)
+        return scope if self.refusal(smaller) else smaller
 
     def command(self, scope: Scope, options: Sequence[str]) -> str:
         """The plain command that checks a scope, with further options."""

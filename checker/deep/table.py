@@ -1,4 +1,4 @@
-"""The result of a deep check, and the rules by which a row holds and the check passes."""
+"""The result of a deep check, and the rules by which it passes."""
 
 from typing import Literal
 
@@ -7,112 +7,17 @@ import attrs
 from splitbrain.checks.grades import Grade
 from splitbrain.checks.report import EXIT, STUCK, Report
 from splitbrain.checks.verdicts import ENDLESS_REPORTS
-from splitbrain.deep.shrinking import Finding
+from splitbrain.deep.findings import Finding
+from splitbrain.deep.rows import COMBINATIONS, Row
 from splitbrain.deep.space import Scope, Space
-from splitbrain.deep.trials import Outcome, Trial
-from splitbrain.deep.wording import causes_in, changes_in
+from splitbrain.deep.wording import changes_in, failure_text
 from splitbrain.errors import ModelError
 from splitbrain.search.monitor import Verdict
-from splitbrain.semantics.environment import Budget
 from splitbrain.traces.scope import counted, listed
 
 Conclusion = Literal["passed", "violated", "error", "vacuous", "undetermined"]
 
-BASE = "base"
-COMBINATIONS = "combinations"
 INTERRUPTED = 130
-NOT_SEARCHED = "not searched"
-_FAULT_ACTIONS = {field.name: field.metadata["action"] for field in attrs.fields(Budget)}
-
-
-@attrs.define(eq=False)
-class Row:
-    """The results for one kind of fault, or one value of a bound."""
-
-    name: str
-    title: str
-    #: The budget that a search must spend to show anything about this row, if any.
-    budget: str = ""
-    #: Whether the model claims that some property holds here.
-    is_claimed: bool = True
-    findings: list[Finding] = attrs.field(factory=list)
-    #: How the model has broken the rules for models, if no run shows that, and whether it counts.
-    error: str = ""
-    is_error_claimed: bool = False
-    #: The largest scope in which the properties hold, and those of them that it does not decide.
-    held: Scope | None = None
-    unshown: tuple[str, ...] = ()
-    #: The scopes that were searched only in part, and the sums of those searches.
-    sampled: list[Scope] = attrs.field(factory=list)
-    states: int = 0
-    walks: int = 0
-    #: Why the latest other scope has shown nothing.
-    problem: Grade = Grade.UNDETERMINED
-    reason: str = NOT_SEARCHED
-
-    def add(self, trial: Trial, outcome: Outcome, required: set[str], checked: set[str]) -> None:
-        """Record a search without a violation.
-
-        Args:
-            required: The properties that must hold for the row to hold.
-            checked: All that were wanted.
-        """
-        if outcome.refusal:
-            self.refuse(outcome.refusal)
-        elif not outcome.is_complete:
-            self.add_sample(trial, outcome)
-        elif (action := _FAULT_ACTIONS.get(self.budget)) in outcome.missing:
-            self.problem = Grade.VACUOUS
-            self.reason = f"no {action} ever happens"
-        elif blocking := _blocking(trial, outcome, required):
-            name, verdict, reason = blocking[0]
-            self.problem = Grade(verdict)
-            self.reason = f"{name}: {reason}"
-        elif required <= {*trial.properties}:
-            self.held = trial.scope
-            unshown = {name for name, _, _ in outcome.unshown}
-            self.unshown = tuple(sorted(unshown | (checked - {*trial.properties})))
-
-    def add_sample(self, trial: Trial, outcome: Outcome) -> None:
-        """Record a search that shows nothing about the whole row."""
-        if not (outcome.walks or outcome.states):
-            return
-        if trial.scope not in self.sampled:
-            self.sampled.append(trial.scope)
-        self.states += outcome.states
-        self.walks += outcome.walks
-
-    def refuse(self, reason: str) -> None:
-        """Record that the model does not accept a scope."""
-        if self.reason == NOT_SEARCHED or self.problem is Grade.REFUSED:
-            self.problem = Grade.REFUSED
-            self.reason = reason
-
-    @property
-    def finding(self) -> Finding | None:
-        """The worst one."""
-        return min(self.findings, key=lambda finding: bool(finding.limit), default=None)
-
-    @property
-    def grade(self) -> Grade:
-        """The worst result."""
-        finding = self.finding
-        if finding and not finding.limit:
-            return Grade.ERROR if finding.is_error else Grade.BUG
-        if self.error:
-            return Grade.ERROR
-        if finding and self.name != COMBINATIONS:
-            return Grade.ERROR if finding.is_error else Grade.LIMIT
-        if self.held is not None:
-            return Grade.HOLDS
-        return Grade.SAMPLED if self.sampled else self.problem
-
-
-def _blocking(trial: Trial, outcome: Outcome, required: set[str]) -> list[tuple[str, str, str]]:
-    """The undecided or vacuous properties of a complete search because of which no row holds."""
-    if len(outcome.unshown) == len(trial.properties):
-        return [*outcome.unshown]
-    return [each for each in outcome.unshown if each[0] in required]
 
 
 @attrs.define
@@ -131,9 +36,9 @@ class Table:
 
     @property
     def findings(self) -> list[Finding]:
-        """Each finding once, with those that fail the check first."""
+        """Each finding once, with the worst first."""
         distinct = dict.fromkeys(finding for row in self.rows for finding in row.findings)
-        return sorted(distinct, key=lambda finding: bool(finding.limit))
+        return sorted(distinct, key=lambda finding: finding.order)
 
     @property
     def failures(self) -> list[Finding]:
@@ -144,12 +49,12 @@ class Table:
     def unsearched(self) -> list[Row]:
         """The claimed rows for which there was no time."""
         rows = [row for row in self.rows if row.is_claimed and row.name != COMBINATIONS]
-        return [r for r in rows if r.grade is Grade.UNDETERMINED and r.reason == NOT_SEARCHED]
+        return [row for row in rows if row.is_unsearched]
 
     @property
     def lacks_losses(self) -> bool:
         """Whether the model has kept the outages of a claimed row from losing messages."""
-        return any(row.is_claimed and row.reason.endswith(ENDLESS_REPORTS) for row in self.rows)
+        return any(row.is_claimed and row.lacks_losses for row in self.rows)
 
     @property
     def verdict(self) -> Conclusion:
@@ -184,11 +89,7 @@ class Table:
 
     def failure_text(self, finding: Finding) -> str:
         """A finding as a clause: "one_leader fails with a crash and a restart"."""
-        subject = "the model raises an exception" if finding.is_error else f"{finding.name} fails"
-        if finding.trial.scope == Scope():
-            return f"{subject} in the base scope"
-        causes = causes_in(self.space, finding.trial.scope)
-        return f"{subject} with {causes}" if causes else f"{subject} without any fault"
+        return failure_text(self.space, finding)
 
     def detail(self, row: Row) -> str:
         """The scope or the reason that goes with the grade of a row."""
@@ -203,7 +104,7 @@ class Table:
             text = self._scope_text(row.held)
             if row.held in self.livelock_scopes:
                 text += "; some runs never settle"
-            return f"{text}; not shown for {listed(row.unshown)}" if row.unshown else text
+            return f"{text}; not shown for {listed(row.undecided)}" if row.undecided else text
         if grade is not Grade.SAMPLED:
             return row.reason
         counts = [counted(row.states, "states")] if row.states else []

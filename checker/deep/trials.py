@@ -1,4 +1,4 @@
-"""One search of a deep check, and its outcome as plain data."""
+"""One search of a deep check, and its result as plain data."""
 
 from collections.abc import Callable
 from typing import Any, NamedTuple
@@ -8,24 +8,22 @@ import attrs
 from splitbrain.checks.check import check
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.report import Report, Result
+from splitbrain.deep.claim import Claim
 from splitbrain.deep.excuses import excusing
 from splitbrain.deep.space import Scope, Space
 from splitbrain.errors import ModelError, UnsoundError, UsageError
-from splitbrain.search.api import ENDLESS, Limits, Search
+from splitbrain.search.api import Limits, Search
+from splitbrain.search.hunt.statistics import SATURATED, SHORT_WALKS
+from splitbrain.search.hunt.strategies.mix import RESTART_PERIOD, has_restarts
 from splitbrain.search.monitor import Verdict
 from splitbrain.search.request import REDUCTIONS, Engine
-from splitbrain.search.work import (
-    RANDOM_STATE_COST,
-    RANDOM_WALK_COST,
-    STATES_PER_UNIT,
-    work_of_random_walks,
-)
+from splitbrain.search.work import STATES_PER_UNIT
 from splitbrain.spec.majority import declared_name
 
-#: The work of building a system, of starting an engine and of confirming a search.
-SETUP_WORK = 6_000
-#: In a smaller search, the passes and the verification of reductions cost more than they save.
-WORK_FOR_REDUCTIONS = 100_000
+#: The work of building a system and of confirming a search: the time of the tutorial with two nodes.
+SETUP_WORK = 4_000
+#: Reductions must be verified, so their work takes about twice as long, as measured on Raft and Kafka.
+REDUCTION_COST = 2
 #: A large cluster has so many partitions that a state costs more; once more for this many of them.
 CUTS_PER_STATE = 32
 #: The time limit of a hunt that has none, which would otherwise get the default one.
@@ -50,6 +48,9 @@ class Trial(NamedTuple):
     work: int
     search: Search = "bfs"
     seed: int = 0
+    is_reduced: bool = False
+    #: Whether walks report a violation only if the model claims the faults that its run has spent.
+    applies_claim: bool = False
 
     @property
     def takes_walks(self) -> bool:
@@ -61,38 +62,53 @@ class Trial(NamedTuple):
         limits = Limits(seconds=resources.seconds, memory=resources.memory, work=self.work)
         if self.search == "hunt":
             seconds = _NO_TIME_LIMIT_SECONDS if limits.seconds is None else limits.seconds
-            limits = attrs.evolve(limits, seconds=seconds, walks=ENDLESS)
+            # It takes either the restarts of its period, or the whole walks.
+            walks = 1 if has_restarts(self.seed, 0) else RESTART_PERIOD - 1
+            limits = attrs.evolve(limits, seconds=seconds, walks=walks)
+            if self.applies_claim:
+                claim = Claim(space)
+                # Otherwise the walks within the claim would have no unflushed writes.
+                claim.has_synced = True
+                plan = attrs.evolve(plan, is_claimed=claim.run_filter(self.scope))
             return plan.searched(search="hunt", seed=self.seed, limits=limits)
-        work = self.work
+        work = self.work // REDUCTION_COST if self.is_reduced else self.work
+        limits = attrs.evolve(limits, work=work)
         if plan.environment.budget.partitions:
             cuts = 2 ** (len(plan.protocol.processes()) - 1)
             work = max(work // max(cuts // CUTS_PER_STATE, 1), 1)
         plan = plan.searched(engine=resources.engine)
-        if self.search == "random":
-            # Most of the work is for new states. The walks end the search of a small scope.
-            walks = max(work // (4 * RANDOM_WALK_COST), 1)
-            states = max(work // RANDOM_STATE_COST, 1)
-            limits = attrs.evolve(limits, states=states, walks=walks)
-            return plan.searched(search="random", seed=self.seed, limits=limits)
         # The work is tested between levels, and a single level may be huge.
         limits = attrs.evolve(limits, states=STATES_PER_UNIT * work)
-        reduce = resources.reductions if self.work >= WORK_FOR_REDUCTIONS else frozenset[str]()
+        reduce = resources.reductions if self.is_reduced else frozenset[str]()
         return plan.searched(reduce=reduce, limits=limits)
 
 
-class Outcome(NamedTuple):
+class Undecided(NamedTuple):
+    """A property that a search has neither shown nor violated."""
+
+    name: str
+    #: "vacuous" or "undetermined".
+    verdict: str
+    reason: str
+
+
+class TrialResult(NamedTuple):
     """The result of a trial."""
 
     work: int = SETUP_WORK
     states: int = 0
+    #: The distinct local states and histories; see `LevelMeter`.
+    parts: int = 0
+    is_reduced: bool = False
     walks: int = 0
+    #: Whether the walks have ended because they showed nothing new.
+    is_saturated: bool = False
     #: Whether every state was visited, and whether a signal ended the search.
     is_complete: bool = False
     is_interrupted: bool = False
     #: The property with the shortest counterexample, which may be NO_FAILURE, or "".
     violated: str = ""
-    #: The properties that neither hold nor are violated, each with its verdict and the reason.
-    unshown: tuple[tuple[str, str, str], ...] = ()
+    undecided: tuple[Undecided, ...] = ()
     #: The names of the faults that the scope allows but that never occurred.
     missing: tuple[str, ...] = ()
     #: The handlers that have run, and whether any has flushed its writes.
@@ -110,27 +126,29 @@ def violation_in(report: Report) -> Result | None:
     return next((each for each in report.decisive if each.verdict is Verdict.VIOLATED), None)
 
 
-def outcome_of(report: Report) -> Outcome:
+def result_of(report: Report) -> TrialResult:
     """Summarise a search."""
     exploration = report.exploration
     result = violation_in(report)
-    unshown = [
-        (declared_name(each.property), str(each.verdict), each.reason)
+    undecided = [
+        Undecided(declared_name(each.property), str(each.verdict), each.reason)
         for each in report.results
         if each.verdict in (Verdict.VACUOUS, Verdict.UNDETERMINED)
     ]
     counts = exploration.counts
-    work = report.tally.work
-    if report.plan.request.search == "random":
-        work = work_of_random_walks(counts.walks, counts.distinct)
-    return Outcome(
+    is_reduced = not {*report.reductions}.isdisjoint(REDUCTIONS)
+    work = report.tally.work * (REDUCTION_COST if is_reduced else 1)
+    return TrialResult(
         work=SETUP_WORK + work,
         states=counts.distinct,
-        walks=counts.walks,
+        parts=report.tally.parts,
+        is_reduced=is_reduced,
+        walks=counts.tallies.get(SHORT_WALKS, counts.walks),
+        is_saturated=bool(counts.tallies.get(SATURATED)),
         is_complete=exploration.complete,
         is_interrupted=exploration.interrupted,
         violated=declared_name(result.property) if result else "",
-        unshown=tuple(unshown),
+        undecided=tuple(undecided),
         missing=tuple(report.missing),
         fired=tuple(report.handlers[0]),
         has_synced=report.system.model_cache.has_synced(),
@@ -151,16 +169,17 @@ def search(space: Space, trial: Trial, resources: Resources, tick: Callable[[], 
 
 def run_trial(
     space: Space, trial: Trial, resources: Resources, tick: Callable[[], None]
-) -> Outcome:
-    """Run a trial, and turn the errors that are due to its scope into outcomes."""
+) -> tuple[TrialResult, Report | None]:
+    """Run a trial, and turn the errors that are due to its scope into results."""
     try:
-        return outcome_of(search(space, trial, resources, tick))
+        report = search(space, trial, resources, tick)
     except (UsageError, UnsoundError) as error:
-        return Outcome(refusal=str(error))
+        return TrialResult(refusal=str(error)), None
     except ModelError as error:
-        return Outcome(error=str(error))
+        return TrialResult(error=str(error)), None
+    return result_of(report), report
 
 
 def as_tuples(value: Any) -> Any:
-    """Restore the tuples of a trial or an outcome that has passed through JSON."""
+    """Restore the tuples of a trial or a result that has passed through JSON."""
     return tuple(map(as_tuples, value)) if isinstance(value, list) else value

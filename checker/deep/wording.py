@@ -5,8 +5,9 @@ from collections.abc import Iterator
 
 from splitbrain.checks.plan import Plan
 from splitbrain.deep.faults import FAULTS, total
+from splitbrain.deep.findings import Finding
 from splitbrain.deep.space import Scope, Space
-from splitbrain.deep.steps import is_lowered
+from splitbrain.deep.variations import is_lowered
 from splitbrain.spec.knobs import value_text
 from splitbrain.traces.scope import amount, budget_words, listed
 
@@ -29,6 +30,15 @@ def causes_in(space: Space, scope: Scope) -> str:
     bounds = _bound_words(space, scope, plan, lower=False)
     causes = listed([*faults, *_rule_words(space, plan), *bounds])
     return f"{causes} on lossy links" if has_lossy_links(scope) else causes
+
+
+def failure_text(space: Space, finding: Finding) -> str:
+    """A finding as a clause: "one_leader fails with a crash and a restart"."""
+    subject = "the model raises an exception" if finding.is_error else f"{finding.name} fails"
+    if finding.scope == Scope():
+        return f"{subject} in the base scope"
+    causes = causes_in(space, finding.scope)
+    return f"{subject} with {causes}" if causes else f"{subject} without any fault"
 
 
 def has_lossy_links(scope: Scope) -> bool:

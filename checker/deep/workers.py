@@ -1,17 +1,23 @@
-"""Runs the trials of a round, in other processes if there are several cores."""
+"""Runs the trials of a deep check, in other processes if there are several cores.
+
+The check asks for one result at a time. Idle workers begin the trials that will probably follow, but a
+result counts only once it is asked for. The table is therefore the same with any number of workers.
+"""
 
 import gc
 import json
 import os
 import sys
 from collections import deque
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterable
 from contextlib import ExitStack, suppress
+from itertools import chain, islice
 from time import monotonic
 
 from splitbrain.checks.hunt_workers import JobProcess, read_job
+from splitbrain.checks.report import Report
 from splitbrain.deep.space import Scope, Space
-from splitbrain.deep.trials import Outcome, Resources, Trial, as_tuples, run_trial
+from splitbrain.deep.trials import Resources, Trial, TrialResult, Undecided, as_tuples, run_trial
 from splitbrain.host.exiting import exit_quickly
 from splitbrain.host.memory import resident
 from splitbrain.loading.transfer import MARK, TransferError
@@ -22,10 +28,15 @@ MIN_WORKER_BYTES = 220 << 20
 POLL_SECONDS = 0.01
 #: A worker keeps the time limit itself. It is given up if it has not answered this much later.
 LATE_SECONDS = 2.0
+#: With a second trial in view, a worker stays busy while another has a long one.
+TRIALS_PER_WORKER = 2
+#: The tables of a search are in reference cycles. A full collection takes longer than a small search, so
+#: it waits for this much work, whose tables take some tens of megabytes.
+WORK_PER_COLLECTION = 400_000
 
 
 class Runner:
-    """Gives each trial to an idle process. The outcomes do not depend on who has run them."""
+    """Gives each trial to an idle process. The results do not depend on who has run them."""
 
     def __init__(
         self,
@@ -48,7 +59,12 @@ class Runner:
         self._deadline = deadline
         self._tick = tick
         # A module that runs a check at import would otherwise start workers without end.
-        self._wanted = 0 if MARK in os.environ or workers == 1 else workers
+        self._workers = 0 if MARK in os.environ or workers == 1 else workers
+        self._may_start_workers = True
+        self._busy: dict[JobProcess, Trial] = {}
+        self._results: dict[Trial, TrialResult] = {}
+        self._latest_violation: dict[Trial, Report] = {}
+        self._uncollected_work = 0
         self._idle: list[JobProcess] = []
         self._worker_memory: int | None = None
         #: Whether a signal has arrived. The caller sets this too.
@@ -65,52 +81,79 @@ class Runner:
     def _seconds_left(self) -> float | None:
         return None if self._deadline is None else max(self._deadline - monotonic(), 0)
 
-    def run(self, trials: Sequence[Trial]) -> dict[Trial, Outcome]:
-        """The outcomes. Some are missing if the check must stop."""
-        outcomes: dict[Trial, Outcome] = {}
-        waiting = deque(dict.fromkeys(trials))
-        if len(waiting) > 1:
+    def run(self, trial: Trial, upcoming: Iterable[Trial] = ()) -> TrialResult | None:
+        """The result of a trial; None if the check must stop.
+
+        upcoming: the trials that will probably follow, which other processes may begin now.
+        """
+        waiting = deque(islice(chain([trial], upcoming), TRIALS_PER_WORKER * self._workers or 1))
+        if len(waiting) > 1 and self._may_start_workers:
             self._start_workers()
-        busy: dict[JobProcess, Trial] = {}
-        while (waiting or busy) and not self.is_interrupted and not self._is_late():
-            if self.must_stop():
-                waiting.clear()
-            while waiting and self._idle:
-                process = self._idle.pop()
-                busy[process] = waiting.popleft()
-                self._send(process, busy[process])
-            if waiting and not busy:
-                trial = waiting.popleft()
-                outcomes[trial] = self._run_here(trial)
-            for process, trial in [*busy.items()]:
-                if lines := process.lines(POLL_SECONDS / len(busy)):
-                    outcomes[busy.pop(process)] = Outcome(*as_tuples(json.loads(lines[0])))
-                    self._idle.append(process)
-                elif process.has_ended:
-                    # If the trial was the cause, this process meets the error and reports it.
-                    outcomes[trial] = self._run_here(busy.pop(process))
+        while not (self.is_interrupted or self._is_late()):
+            self._distribute(waiting)
+            if trial in self._results:
+                return self._results[trial]
+            if self.must_stop() and trial not in self._busy.values():
+                break
+            if not self._busy:
+                # If the trial has ended a worker, this process meets the error and reports it.
+                return self.run_here(trial, self.resources())
+            self._collect()
             self._tick()
-        return outcomes
+        return None
+
+    def _distribute(self, waiting: deque[Trial]) -> None:
+        while waiting and self._idle and not self.must_stop():
+            trial = waiting.popleft()
+            if trial not in self._results and trial not in self._busy.values():
+                process = self._idle.pop()
+                self._busy[process] = trial
+                self._send(process, trial)
+
+    def _collect(self) -> None:
+        for process in [*self._busy]:
+            if lines := process.lines(POLL_SECONDS / len(self._busy)):
+                result = TrialResult(*as_tuples(json.loads(lines[0])))
+                undecided = tuple(Undecided(*each) for each in result.undecided)
+                self._results[self._busy.pop(process)] = result._replace(undecided=undecided)
+                self._idle.append(process)
+            elif process.has_ended:
+                del self._busy[process]
 
     def _is_late(self) -> bool:
         return self._deadline is not None and monotonic() > self._deadline + LATE_SECONDS
 
-    def _run_here(self, trial: Trial) -> Outcome:
-        outcome = run_trial(self._space, trial, self.resources(), self._tick)
-        gc.collect()
-        self.is_interrupted |= outcome.is_interrupted
-        return outcome
+    def run_here(self, trial: Trial, resources: Resources) -> TrialResult:
+        """Run a trial in this process."""
+        if self._uncollected_work > WORK_PER_COLLECTION:
+            gc.collect()
+            self._uncollected_work = 0
+        else:
+            gc.collect(generation=1)
+        result, report = run_trial(self._space, trial, resources, self._tick)
+        self._latest_violation = {trial: report} if report and result.violated else {}
+        self._uncollected_work += result.work
+        self.is_interrupted |= result.is_interrupted
+        return result
+
+    def report_of(self, trial: Trial) -> Report | None:
+        """The report of a trial that has had a violation; None if that does not repeat."""
+        if trial not in self._latest_violation:
+            # Its work is bounded, so the time limit does not apply.
+            self.run_here(trial, self._resources)
+        return self._latest_violation.get(trial)
 
     def _start_workers(self) -> None:
-        count = self._wanted
-        self._wanted = 0
-        if count and self._resources.memory is not None:
+        count = self._workers
+        self._may_start_workers = False
+        if self._resources.memory is not None:
             free = self._resources.memory - resident()
             count = min(count, free // MIN_WORKER_BYTES)
             self._worker_memory = free // max(count, 1)
         with suppress(TransferError, OSError):
             for _ in range(count):
                 self._idle.append(JobProcess(self._stack, __name__, self._space))
+        self._workers = len(self._idle)
 
     def _send(self, process: JobProcess, trial: Trial) -> None:
         engine, reductions, _, seconds = self.resources()
@@ -127,8 +170,8 @@ def serve() -> None:
     for line in sys.stdin.buffer:
         (scope, *rest), engine, reductions, memory, seconds = as_tuples(json.loads(line))
         resources = Resources(engine, frozenset(reductions), memory, seconds)
-        outcome = run_trial(space, Trial(Scope(*scope), *rest), resources, lambda: None)
-        print(json.dumps(outcome), file=output, flush=True)
+        result = run_trial(space, Trial(Scope(*scope), *rest), resources, lambda: None)[0]
+        print(json.dumps(result), file=output, flush=True)
         # The tables of a search are in reference cycles, and count against the limit on memory.
         gc.collect()
     exit_quickly(0)

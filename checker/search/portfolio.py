@@ -200,6 +200,7 @@ def with_findings(
     failure = next((each.failure for each in findings.values() if each.failure), None)
     found = {name: each for name, each in findings.items() if not each.failure}
     monitor.decided |= dict.fromkeys(found, "")
+    monitor.recoveries |= {name: each.recovery for name, each in found.items() if each.recovery}
     stopped = exploration.stopped
     if failure and stopped and stopped.kind in ("decided", "violated"):
         stopped = StopReason("failed")

@@ -4,9 +4,12 @@ from collections.abc import Callable, Sequence
 from typing import Any
 
 from splitbrain.errors import SplitbrainError
+from splitbrain.spec.properties import Property
 
 #: (None, initial state), (action, state), (action, state) ...
 Run = tuple[tuple[Any, Any], ...]
+#: Whether the violation of a property counts at the end of a run.
+RunFilter = Callable[[Property, Run], bool]
 
 
 def trace_back(

@@ -56,8 +56,12 @@ def shorten(system: System, prop: Property, run: Run) -> Run:
 
 
 def transplanted(system: System, run: Run, symptom: Symptom) -> Run | None:
-    """The steps of a run of real code in a system with other parameters, if they have the symptom."""
-    start = next(system.initial_states())
+    """The steps of a run in a system with other parameters, if they have the symptom."""
+    starts = system.initial_states()
+    start = next(starts)
+    if system.subject.has_plain_states:
+        # A model may begin in several ways.
+        start = next((each for each in starts if each.locals == run[0][1].locals), start)
     matchings: tuple[Matching, ...] = ("origin", "type")
     for matching in matchings:
         moves = _still_possible(system, start, run[1:], matching)

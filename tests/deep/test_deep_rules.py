@@ -5,8 +5,8 @@ import pytest
 from splitbrain import deep_check
 from splitbrain.checks.grades import Grade
 from splitbrain.deep.space import Scope
-from splitbrain.deep.table import Row
-from splitbrain.deep.trials import Outcome, Trial
+from splitbrain.deep.rows import Row, Shortfall
+from splitbrain.deep.trials import Trial, TrialResult, Undecided
 from splitbrain.errors import ModelError
 from tests.support.elections import DURABLE, build_variant, write_variant
 
@@ -30,14 +30,14 @@ TRIAL = Trial(Scope(rules=(("crashes", 1),)), ("a", "b"), work=1)
 @pytest.mark.parametrize(
     ("outcome", "grade"),
     [
-        (Outcome(states=9, is_complete=True), Grade.HOLDS),
-        (Outcome(states=9), Grade.SAMPLED),
-        (Outcome(walks=9), Grade.SAMPLED),
-        (Outcome(), Grade.UNDETERMINED),
-        (Outcome(refusal="no"), Grade.REFUSED),
-        (Outcome(is_complete=True, missing=("crash",)), Grade.VACUOUS),
-        (Outcome(is_complete=True, unshown=(("a", "vacuous", "why"),)), Grade.VACUOUS),
-        (Outcome(is_complete=True, unshown=(("a", "undetermined", "why"),)), Grade.UNDETERMINED),
+        (TrialResult(states=9, is_complete=True), Grade.HOLDS),
+        (TrialResult(states=9), Grade.SAMPLED),
+        (TrialResult(walks=9), Grade.SAMPLED),
+        (TrialResult(), Grade.UNDETERMINED),
+        (TrialResult(refusal="no"), Grade.REFUSED),
+        (TrialResult(is_complete=True, missing=("crash",)), Grade.VACUOUS),
+        (TrialResult(is_complete=True, undecided=(Undecided("a", "vacuous", "why"),)), Grade.VACUOUS),
+        (TrialResult(is_complete=True, undecided=(Undecided("a", "undetermined", "why"),)), Grade.UNDETERMINED),
     ],
 )
 def test_a_row_holds_only_after_a_complete_search_that_shows_its_properties(outcome, grade):
@@ -48,15 +48,15 @@ def test_a_row_holds_only_after_a_complete_search_that_shows_its_properties(outc
 
 def test_a_row_does_not_hold_if_a_default_property_was_left_out():
     row = Row("crashes", "crash")
-    row.add(TRIAL, Outcome(is_complete=True), required={"a", "c"}, checked={"a", "b", "c"})
+    row.add(TRIAL, TrialResult(is_complete=True), required={"a", "c"}, checked={"a", "b", "c"})
     assert row.grade is not Grade.HOLDS
 
 
 def test_a_row_names_the_optional_properties_that_it_does_not_show():
     row = Row("crashes", "crash")
-    outcome = Outcome(is_complete=True, unshown=(("b", "vacuous", "why"),))
+    outcome = TrialResult(is_complete=True, undecided=(Undecided("b", "vacuous", "why"),))
     row.add(TRIAL, outcome, required={"a"}, checked={"a", "b", "c"})
-    assert (row.grade, row.unshown) == (Grade.HOLDS, ("b", "c"))
+    assert (row.grade, row.undecided) == (Grade.HOLDS, ("b", "c"))
 
 
 def test_faults_of_disks_are_limits_by_default(tmp_path):
@@ -140,8 +140,7 @@ def test_an_incomplete_base_scope_does_not_pass(tmp_path, monkeypatch):
 
 
 def test_a_claimed_row_that_was_not_searched_does_not_pass(tmp_path, monkeypatch):
-    monkeypatch.setattr("splitbrain.deep.workers.Runner.run", lambda self, trials: {})
-    monkeypatch.setattr("splitbrain.deep.combined_steps.CombinedSteps.search", lambda self: None)
+    monkeypatch.setattr("splitbrain.deep.workers.Runner.run", lambda *arguments: None)
     assert deep_check(build_variant(tmp_path), **DISKS).verdict == "undetermined"
 
 

@@ -11,6 +11,7 @@ from splitbrain.search.determinism import walk_again
 from splitbrain.search.failure import find_failure
 from splitbrain.search.hunt.baseline import Signature
 from splitbrain.search.hunt.hunter import Hunter, anomaly_in
+from splitbrain.search.hunt.progress import ProgressTest, symptom_of
 from splitbrain.search.hunt.recovery.endings import endings
 from splitbrain.search.hunt.recovery.failover import FailoverPhase
 from splitbrain.search.hunt.recovery.phase import Phase, Stall
@@ -181,11 +182,19 @@ class Investigation:
                     quick_check(run) and self._on_fresh_nodes(finding._replace(run=run))
                 )
             )
+        is_claimed = self._hunter.is_claimed
+        if is_claimed and not finding.failure:
+            # Without its restart, a crash may be beyond the claim.
+            has_symptom = symptom.check
+            prop = self._properties[0]
+            symptom = symptom._replace(check=lambda run: is_claimed(prop, run) and has_symptom(run))
         shortener = Shortener(testbed.system, finding.run, symptom)
         run = shortener.prune(must_stop, by_origin=self._mode.shortens_by_origin)
         return finding._replace(run=run)
 
     def _symptom(self, finding: Finding, testbed: Testbed) -> Symptom:
+        if self._lacks_progress(finding):
+            return symptom_of(testbed.system, self._properties[0])
         monitor = testbed.watcher.monitor
         stall = finding.stall
         if stall is None:
@@ -197,6 +206,9 @@ class Investigation:
         stalls_alike = cache(lambda state: _stalls_alike(testbed.system, state, stall))
         return Symptom(monitor.sharing(()), check=lambda run: stalls_alike(run[-1][1]))
 
+    def _lacks_progress(self, finding: Finding) -> bool:
+        return not finding.failure and self._properties[0].is_progress
+
     # -- confirmation ----------------------------------------------------------------------
 
     def _adopt(self, finding: Finding, testbed: Testbed) -> bool:
@@ -204,6 +216,9 @@ class Investigation:
         result: Finding | None = finding
         if finding.failure:
             result = self._as_replay_reports_it(finding, testbed.system)
+        elif self._lacks_progress(finding):
+            test = ProgressTest(testbed.system, self._properties[0])
+            result = finding._replace(recovery=test.violation(finding.run))
         elif self._needs_fresh_nodes:
             result = self._on_fresh_nodes(finding)
         if result is None:

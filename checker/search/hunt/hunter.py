@@ -9,6 +9,7 @@ from random import Random
 
 from splitbrain.search.hunt.baseline import OUTAGE, Baseline, Signature
 from splitbrain.search.hunt.causes import Sighting
+from splitbrain.search.hunt.guided.restarts import Referee
 from splitbrain.search.hunt.modes import HUNT_IN_MODEL, Mode
 from splitbrain.search.hunt.recovery.progress import LEADER
 from splitbrain.search.hunt.sampling import shares
@@ -16,12 +17,12 @@ from splitbrain.search.hunt.sampling.sampler import Sampler
 from splitbrain.search.hunt.scale import Scale
 from splitbrain.search.hunt.settings import Options, Settings, draw_settings
 from splitbrain.search.hunt.statistics import ACCEPTED, Statistics
-from splitbrain.search.hunt.strategies.mix import StrategyMix
+from splitbrain.search.hunt.strategies.mix import StrategyMix, has_restarts
 from splitbrain.search.hunt.testbeds import Testbed, Testbeds
 from splitbrain.search.hunt.trial import Finding, Trial
 from splitbrain.search.hunt.walk import Walk
 from splitbrain.search.monitor import Monitor
-from splitbrain.search.runs import Run
+from splitbrain.search.runs import Run, RunFilter
 from splitbrain.semantics.system import System
 from splitbrain.spec.clients import Linearizability, anomaly
 from splitbrain.spec.panics import is_panic_group
@@ -57,6 +58,12 @@ class Hunter:
         self.has_walk_limit = False
         #: Called after each counted walk of the checker, with its testbed and its run.
         self.after_walk: Callable[[Testbed, Run], None] = lambda testbed, run: None
+        #: If it is set, a violation counts only in the runs that it accepts.
+        self.is_claimed: RunFilter | None = None
+        #: Given the work of a walk with restarts, returns whether a limit ends it early.
+        self.must_stop: Callable[[int], bool] = lambda work: False
+        #: The findings of the walks with restarts, which would take long to repeat.
+        self._restart_findings: dict[int, dict[str, Finding]] = {}
         self._sightings: list[Sighting] = []
         self._seed = seed
         self._options = options or {}
@@ -93,12 +100,14 @@ class Hunter:
         if is_sampled:
             counted = statistics if counts else None
             found = self.sampler.walk(random, settings, names, known, self.baseline, counted)
+        elif self.has_restarts(number):
+            found = self._walk_with_restarts(number, names, random, counts=counts)
         else:
             testbed = self.testbed(settings)
             scale = Scale()
             if self.mode.varies_scope:
                 scale = Scale.draw(random, testbed.table, number)
-            trial = Trial(testbed, self.properties, names, random, statistics)
+            trial = Trial(testbed, self.properties, names, random, statistics, self.is_claimed)
             found = trial.run(self._driving(testbed, scale), known, self.baseline)
             if counts:
                 self.after_walk(testbed, tuple(trial.walk.run))
@@ -114,6 +123,31 @@ class Hunter:
             if name not in known:
                 new[name] = finding
         return new
+
+    def has_restarts(self, number: int) -> bool:
+        """Whether this walk consists of many short ones, and so takes seconds."""
+        return self.mode.restarts_walks and has_restarts(self._seed, number)
+
+    def _walk_with_restarts(
+        self, number: int, names: Collection[str], random: Random, *, counts: bool
+    ) -> dict[str, Finding]:
+        earlier = self._restart_findings.get(number, {})
+        if not counts and earlier.keys() >= {*names}:
+            return earlier
+        testbed = self.testbed({})
+        statistics = self.statistics if counts else Statistics()
+        trial = Trial(testbed, self.properties, names, random, statistics, self.is_claimed)
+
+        def is_over() -> bool:
+            if trial.found and (self.mode.ends_at_finding or not counts):
+                return True
+            # A repetition must reach its finding, even if the time has run out.
+            return counts and self.must_stop(trial.work)
+
+        referee = Referee(trial.test_progress, is_over)
+        drive = partial(self._mix.drive_restarts, table=testbed.table, referee=referee)
+        self._restart_findings[number] = trial.run(drive, (), self.baseline)
+        return trial.found
 
     def take_sightings(self) -> list[Sighting]:
         """The stuck clusters since the last call, including those with known symptoms."""

@@ -1,4 +1,4 @@
-"""The three modes of guided walks, and all that differs between them."""
+"""The modes of a hunt, and all that differs between them."""
 
 from math import inf
 
@@ -15,6 +15,10 @@ class Mode:
     uses_all_strategies: bool
     #: Whether other processes take walks too.
     has_workers: bool
+    #: Whether some walks restart from rare states (`guided/`). Only those test properties of progress.
+    restarts_walks: bool = False
+    #: Whether the first finding ends the hunt, and so the restarts too.
+    ends_at_finding: bool = False
     #: Whether walks vary the adapter's options, and how much of the scope they use (`scale.py`).
     varies_scope: bool = False
     #: Whether a driver with plans takes most walks (`sampling/`).
@@ -35,8 +39,10 @@ class Mode:
     shortens_long_alternatives: bool = False
 
 
-#: `--search hunt` in a model, or in real code whose states a property must compare.
+#: The hunt beside a breadth-first search, or in real code whose states a property must compare.
 HUNT_IN_MODEL = Mode(has_live_nodes=False, uses_all_strategies=True, has_workers=True)
+#: `--search hunt` in a model.
+GUIDED_HUNT = attrs.evolve(HUNT_IN_MODEL, restarts_walks=True)
 #: `--search hunt` in real code.
 HUNT_IN_CODE = Mode(
     has_live_nodes=True,

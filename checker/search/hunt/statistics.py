@@ -5,6 +5,7 @@ from collections.abc import Iterable
 
 import attrs
 
+from splitbrain.search.work import work_of_walks
 from splitbrain.spec.clients import ClientEvent
 from splitbrain.spec.objects import SequentialObject
 
@@ -19,6 +20,8 @@ SAMPLED = "sampled_walks"
 DISMISSED = "dismissed_suspicions"
 UNEXAMINED = "unexamined_suspicions"
 UNCHECKED = "unchecked_histories"
+SHORT_WALKS = "short_walks"
+SATURATED = "saturated_walks"
 #: The key for each outcome of a client's operation.
 OPERATIONS = {"called": "operations", "done": "answered", "refused": "refused"}
 
@@ -31,6 +34,8 @@ class Statistics:
     #: All steps, including those of recovery phases and those that were rolled back.
     steps: int = 0
     longest_run: int = 0
+    #: The states that the tests of progress have expanded.
+    expanded: int = 0
     #: How often each event occurred before the recovery phase.
     coverage: Counter[str] = attrs.field(factory=Counter)
     tallies: Counter[str] = attrs.field(factory=Counter)
@@ -55,6 +60,11 @@ class Statistics:
     #: Digests of the local states that were reached. They are the same in every process.
     local_states: set[int] = attrs.field(factory=set)
 
+    @property
+    def work(self) -> int:
+        """See `search/work.py`."""
+        return work_of_walks(self.walks, self.steps, len(self.local_states), self.expanded)
+
     def count_operations(
         self, service: SequentialObject | None, events: Iterable[ClientEvent]
     ) -> None:
@@ -72,6 +82,7 @@ class Statistics:
         """Add the counts of other walks."""
         self.walks += other.walks
         self.steps += other.steps
+        self.expanded += other.expanded
         self.longest_run = max(self.longest_run, other.longest_run)
         self.coverage.update(other.coverage)
         self.tallies.update(other.tallies)

@@ -70,7 +70,8 @@ class Testbeds:
 
     def _create(self, settings: Settings) -> Testbed:
         system = self._new_system(**settings)
-        watcher = Watcher(system, [p for p in self.properties if p.kind != RECOVERS.kind])
+        watched = [p for p in self.properties if p.kind != RECOVERS.kind and not p.is_progress]
+        watcher = Watcher(system, watched)
         return Testbed(settings, system, EventTable(system), watcher, [*system.initial_states()])
 
 

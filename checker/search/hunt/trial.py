@@ -9,6 +9,7 @@ from zlib import adler32, crc32
 from splitbrain.errors import CallError
 from splitbrain.search.failure import NO_FAILURE, Failure, failed_action
 from splitbrain.search.hunt.baseline import Baseline, Signature
+from splitbrain.search.hunt.progress import ProgressTest
 from splitbrain.search.hunt.recovery.endings import Ending, choose_ending, endings
 from splitbrain.search.hunt.recovery.failover import FailoverPhase
 from splitbrain.search.hunt.recovery.phase import Stall
@@ -19,13 +20,17 @@ from splitbrain.search.hunt.statistics import (
     PHASES,
     RECOVERED,
     RECOVERY_STEPS,
+    SATURATED,
+    SHORT_WALKS,
     UNCHECKED,
     Statistics,
 )
 from splitbrain.search.hunt.testbeds import Testbed
 from splitbrain.search.hunt.view_fields import leads
 from splitbrain.search.hunt.walk import Walk, WalkEndedError
-from splitbrain.search.runs import Run
+from splitbrain.search.lasso import Recovery
+from splitbrain.search.runs import Run, RunFilter
+from splitbrain.search.work import work_of_walks
 from splitbrain.semantics.state import Action, ClusterState
 from splitbrain.semantics.system import System
 from splitbrain.spec.clients import Linearizability, quick_verdict
@@ -58,6 +63,8 @@ class Finding(NamedTuple):
     objection: str = ""
     #: In that case, the reason for its `Signature`.
     sampled_reason: str = ""
+    #: For a property of progress, the lasso that begins with the run.
+    recovery: Recovery | None = None
 
 
 class _NodePanickedError(Exception):
@@ -74,11 +81,16 @@ class Trial:
         names: Collection[str],
         random: Random,
         statistics: Statistics,
+        is_claimed: RunFilter | None = None,
     ) -> None:
+        self._is_claimed = is_claimed
         self._testbed = testbed
         self._system = testbed.system
         self._names = names
         self._properties = [prop for prop in properties if prop.name in names]
+        self._progress_tests = {
+            prop: ProgressTest(self._system, prop) for prop in self._properties if prop.is_progress
+        }
         self._statistics = statistics
         self.found: dict[str, Finding] = {}
         self._has_unchecked_history = False
@@ -139,6 +151,26 @@ class Trial:
         run = tuple(self.walk.run)
         return Finding(run, len(run) - 1, self._testbed.settings, self._testbed)
 
+    @property
+    def work(self) -> int:
+        """That of the walk so far; see `search/work.py`."""
+        new_states = len(self._testbed.table.reached_states)
+        return work_of_walks(1, self.walk.steps_taken, new_states, self._expanded())
+
+    def _expanded(self) -> int:
+        return sum(test.expanded for test in self._progress_tests.values())
+
+    def test_progress(self) -> None:
+        """Evaluate the properties of progress at the end of the run so far."""
+        for prop, test in self._progress_tests.items():
+            if prop.name not in self.found and test.is_violated_by(tuple(self.walk.run)):
+                self._add_finding(prop)
+
+    def _add_finding(self, prop: Property) -> None:
+        finding = self.finding()
+        if self._is_claimed is None or self._is_claimed(prop, finding.run):
+            self.found[prop.name] = finding
+
     def _failure(self, error: CallError) -> Finding:
         state = self.walk.state
         run = (*self.walk.run, (failed_action(error, self._system, state), state))
@@ -174,7 +206,7 @@ class Trial:
             if prop.name not in self._names or self._is_too_long(prop, after):
                 continue
             if prop.name not in self.found and watcher.decides(prop, before, action, after):
-                self.found[prop.name] = self.finding()
+                self._add_finding(prop)
             if prop.name not in statistics.evaluated and watcher.applies(prop, after):
                 statistics.evaluated.add(prop.name)
 
@@ -234,6 +266,10 @@ class Trial:
         statistics = self._statistics
         statistics.walks += 1
         statistics.steps += walk.steps_taken
+        statistics.expanded += self._expanded()
+        if walk.restarts:
+            statistics.tallies[SHORT_WALKS] += walk.restarts
+            statistics.tallies[SATURATED] += walk.is_saturated
         statistics.longest_run = max(statistics.longest_run, len(walk.run) - 1)
         statistics.varied.update(self._testbed.settings)
         subject = self._system.subject

@@ -5,6 +5,7 @@ from collections.abc import Callable, Collection, Iterable
 from random import Random
 from typing import Any, NamedTuple
 
+from splitbrain.search.runs import Run
 from splitbrain.semantics.outages import MESSAGE_LOST
 from splitbrain.semantics.state import Action, ClusterState, Move
 from splitbrain.semantics.system import System
@@ -51,6 +52,15 @@ class Savepoint(NamedTuple):
     last_actor: int
 
 
+class Snapshot(NamedTuple):
+    """A position from which `Walk.restart` can continue, as often as it likes."""
+
+    run: Run
+    in_flight: tuple[PendingMessage, ...]
+    delivered: tuple[PendingMessage, ...]
+    last_actor: int
+
+
 class WalkEndedError(Exception):
     """The walk has reached its length."""
 
@@ -67,24 +77,32 @@ class Walk:
         observe: Observer,
     ) -> None:
         self.system = system
-        self.state = start
         #: The source of every choice in the walk, so that a seed repeats it.
         self.random = random
         self.max_steps = max_steps
-        self.run: list[tuple[Action | None, ClusterState]] = [(None, start)]
         #: All nodes, followed by shared components such as a store.
         self.nodes = list(range(len(system.ids)))
         self.index_of = {id: node for node, id in enumerate(system.ids)}
+        #: The steps so far, including those that were rolled back.
+        self.steps_taken = 0
+        #: How often it has restarted, and whether it has ended because that showed nothing new.
+        self.restarts = 0
+        self.is_saturated = False
+        self.observers = [observe]
+        self._steps_before_restart = 0
+        self._network = system.environment.network
+        self.begin(start)
+
+    def begin(self, start: ClusterState) -> None:
+        """Replace the run by an initial state."""
+        self.state = start
+        self.run: list[tuple[Action | None, ClusterState]] = [(None, start)]
         #: The messages that await delivery, oldest first.
         self.in_flight: list[PendingMessage] = []
         #: The messages that a set network may deliver again.
         self.delivered: list[PendingMessage] = []
         #: The node that took the latest step.
         self.last_actor = 0
-        #: The steps so far, including those that were rolled back.
-        self.steps_taken = 0
-        self._observe = observe
-        self._network = system.environment.network
         self._track(start.flight, hop=1)
 
     @property
@@ -120,6 +138,20 @@ class Walk:
         self.delivered = savepoint.delivered
         self.last_actor = savepoint.last_actor
 
+    def snapshot(self) -> Snapshot:
+        """The current position, with its whole run."""
+        return Snapshot((*self.run,), (*self.in_flight,), (*self.delivered,), self.last_actor)
+
+    def restart(self, snapshot: Snapshot) -> None:
+        """Continue from a position of any earlier run."""
+        self.run = [*snapshot.run]
+        _, self.state = self.run[-1]
+        self.in_flight = [*snapshot.in_flight]
+        self.delivered = [*snapshot.delivered]
+        self.last_actor = snapshot.last_actor
+        self.restarts += 1
+        self._steps_before_restart = self.steps_taken
+
     def take(self, move: Move, hop: int = 1) -> bool:
         """Take an enabled step, and return whether it changed the state.
 
@@ -140,7 +172,8 @@ class Walk:
         self.steps_taken += 1
         self.state = after
         self._track(action.sends, hop)
-        self._observe(before, action, after)
+        for observe in self.observers:
+            observe(before, action, after)
         return True
 
     def take_one(self, moves: list[Move]) -> bool:
@@ -195,7 +228,8 @@ class Walk:
         return True
 
     def _is_at_limit(self) -> bool:
-        return len(self.run) > self.max_steps or self.steps_taken > MAX_WORK_FACTOR * self.max_steps
+        steps = self.steps_taken - self._steps_before_restart
+        return len(self.run) > self.max_steps or steps > MAX_WORK_FACTOR * self.max_steps
 
     def _track(self, envelopes: Iterable[Envelope], hop: int) -> None:
         step = len(self.run) - 1

@@ -1,10 +1,12 @@
 """Chooses the strategy of a walk."""
 
 from collections.abc import Sequence
+from functools import partial
 from random import Random
 from typing import TypeVar
 
 from splitbrain.search.hunt.events import EventTable
+from splitbrain.search.hunt.guided.restarts import Referee, Restarts
 from splitbrain.search.hunt.modes import Mode
 from splitbrain.search.hunt.plans.builder import PlanBuilder
 from splitbrain.search.hunt.plans.interpreter import Interpreter
@@ -43,6 +45,10 @@ RANDOM_STRATEGIES = (Interleaving, Phases)
 #: The default length of a walk is this for each node, and at least MIN_STEPS.
 STEPS_PER_NODE = 40
 MIN_STEPS = 200
+
+#: One walk of this many consists of `Restarts`, which then take about half of all steps. It is a prime,
+#: so that the workers take turns. The seed shifts the period: see `hunt_seed`.
+RESTART_PERIOD = 307
 
 S = TypeVar("S", bound=type[Strategy])
 
@@ -83,6 +89,12 @@ class StrategyMix:
         if self._must_rest:
             scheduler.come_to_rest()
 
+    def drive_restarts(self, walk: Walk, table: EventTable, referee: Referee) -> None:
+        """Like `drive`, for a walk that `has_restarts`."""
+        walk.max_steps = self._length(len(walk.nodes), 1)
+        run_scenario = partial(self.drive, walk, table, None, Scale())
+        Restarts(Scheduler(walk, table, Scale()), referee, run_scenario).run()
+
     def draw_for_driver(self, table: EventTable, random: Random) -> tuple[type[PlanStrategy], int]:
         """The strategy of a walk inside a driver, and its length."""
         strategy = _draw(self._plan_strategies, table, random)
@@ -92,6 +104,17 @@ class StrategyMix:
         if self.depth is not None:
             return self.depth
         return int(max(STEPS_PER_NODE * node_count, MIN_STEPS) * factor)
+
+
+def has_restarts(seed: int, number: int) -> bool:
+    """Whether this walk of a hunt in a model consists of `Restarts`."""
+    return (seed + number + 1) % RESTART_PERIOD == 0
+
+
+def hunt_seed(index: int, *, restarts_first: bool) -> int:
+    """A seed whose first period begins or ends with its restarts. Each index gives another."""
+    seed = index * RESTART_PERIOD
+    return seed + RESTART_PERIOD - 1 if restarts_first else seed
 
 
 def _draw(strategies: Sequence[S], table: EventTable, random: Random) -> S:

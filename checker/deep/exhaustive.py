@@ -1,0 +1,299 @@
+"""Searches the points of the lattice completely, the cheapest and likeliest first.
+
+The rank of a point is its predicted work, times a factor for each reason to doubt that it shows a new
+bug. The factors follow the scopes that the catalogue's bugs need: mostly one variation, sometimes one
+fault with a size or a bound, and rarely two kinds of faults.
+"""
+
+from collections.abc import Iterator
+from functools import cache
+
+from splitbrain.deep.findings import Finding
+from splitbrain.deep.lattice import Lattice, Point, Size
+from splitbrain.deep.ledger import Ledger, Names
+from splitbrain.deep.rows import Row, Shortfall
+from splitbrain.deep.space import Scope, Space
+from splitbrain.deep.trials import SETUP_WORK, Trial, TrialResult
+from splitbrain.deep.variations import OPTIONAL, OWN_FAULTS, Variation, scope_with
+from splitbrain.spec.majority import asks_for_progress
+
+#: The factors for each variation after the first, for each node beyond the base scope beside each
+#: variation, and for each further kind of fault.
+VARIATION_FACTOR = 2
+NODE_FACTOR = 1.5
+KIND_FACTOR = 4
+#: The factor of a fault is this, divided by its weight.
+FAULT_FACTOR = 3
+#: The factor of a fault that adds no local state. The second applies if it may still stop progress,
+#: or if its row could then hold.
+INERT_FACTOR = 8
+RELEVANT_INERT_FACTOR = 2
+UNCLAIMED_FACTOR = 2
+#: The factor of a combination with lower bounds or fewer nodes. Most bugs need a second round,
+#: and a quorum that leaves a node out.
+SMALLNESS_FACTOR = 4
+#: No point with a higher product of factors is searched. This admits an unclaimed fault with two more
+#: nodes, and a restart beside a partition, but no inert fault in a combination.
+MAX_DOUBT = 15
+#: The limits of searches. Each gets the first that exceeds its prediction by MARGIN, or is not started.
+#: With few values, a worker that begins a search early has usually guessed its limit.
+WORK_LIMITS = (40_000, 160_000, 400_000)
+MARGIN = 2
+#: The bounds begin lower by one for each of these amounts that the base scope's work exceeds. Below
+#: the first, a search costs little more than its setup, and one round multiplies the work by about 5.
+WORK_FOR_LOWERING = (12_000, 60_000, 300_000)
+
+
+class ExhaustiveSearches:
+    """Gives each row its largest complete scope, and searches the small combinations."""
+
+    def __init__(self, space: Space, ledger: Ledger, base: TrialResult) -> None:
+        self._space = space
+        self._ledger = ledger
+        self._nodes = space.protocol.nodes
+        self._scope_of = cache(self._build_scope)
+        self._scale = 1
+        self._needs_progress = any(
+            map(asks_for_progress, ledger.claim.properties(space.plan(Scope())))
+        )
+        usable = [variation for variation in ledger.rows if any(ledger.row_split(variation))]
+        self._resizes = {each.nodes: each for each in usable if each.nodes}
+        variations = [each for each in usable if (each.rules or each.parameters) and not each.nodes]
+        self._has_own_faults = scope_with(space, [OWN_FAULTS]) != scope_with(space, [])
+        if self._has_own_faults:
+            variations.insert(0, OWN_FAULTS)
+        sizes = sorted([self._nodes, *self._resizes])
+        lowerings = self._lowerings(Size.of(base))
+        self._lattice = Lattice(sizes, lowerings, variations)
+        #: The limit with which each point was cut off.
+        self._failed_limits: dict[Point, int] = {}
+        for nodes in sizes[: sizes.index(self._nodes)]:
+            self._lattice.add_root(Point(nodes, lowerings[0]), Size(0, 1))
+        # No scope below the base scope is larger than that.
+        self._lattice.add_root(
+            Point(self._nodes, lowerings[0]), Size(min(base.work, WORK_FOR_LOWERING[0]), 1)
+        )
+        self._lattice.add_root(Point(self._nodes, 0, (), self._has_own_faults), Size.of(base))
+
+    def _lowerings(self, base: Size) -> list[int]:
+        most = sum(base.work > work for work in WORK_FOR_LOWERING)
+        distinct: dict[Scope, int] = {}
+        for lowering in range(most + 1):
+            distinct.setdefault(scope_with(self._space, [], lowering), lowering)
+        return sorted(distinct.values(), reverse=True)
+
+    def inert_variations(self) -> set[Variation]:
+        """The faults that have made no difference so far."""
+        if self._needs_progress:
+            return set()
+        return {variation for variation, times in self._lattice.inert if times == 1}
+
+    def search(self, share: float, scale: int) -> None:
+        """Spend up to this share of the remaining work.
+
+        scale: by how much a time limit has raised the work of a check.
+        """
+        ledger = self._ledger
+        ledger.activity = "exhaustive searches"
+        self._scale = scale
+        spent_before = ledger.spent_work
+        while not ledger.is_over():
+            spent = ledger.spent_work - spent_before
+            # Without an open property, the walks need no work.
+            reserve = (1 - share) * (spent + ledger.remaining_work) if ledger.open_names else 0
+            points = self._ranked(ledger.remaining_work - reserve)
+            if not points:
+                return
+            self._search_point(points[0], self._trials(points[1:]))
+
+    # -- the order -------------------------------------------------------------------------
+
+    def _ranked(self, available_work: float) -> list[Point]:
+        ranks = {}
+        for point in filter(self._is_wanted, self._lattice.candidates):
+            work = self._lattice.predict(point).work + SETUP_WORK
+            doubt = self._doubt(point)
+            if work <= available_work and doubt <= self._scale * MAX_DOUBT and self._limit(point):
+                ranks[point] = work * doubt
+        return sorted(ranks, key=lambda point: ranks[point])
+
+    def _limit(self, point: Point) -> int | None:
+        """The work that a search may take; None if it would probably be cut off."""
+        needed = max(MARGIN * self._lattice.predict(point).work, self._failed_limits.get(point, 0))
+        limits = (self._scale * limit for limit in WORK_LIMITS)
+        return next((limit for limit in limits if limit > needed), None)
+
+    def _is_wanted(self, point: Point) -> bool:
+        ledger = self._ledger
+        if not (ledger.open_names or self._row_variations(point) or not point.variations):
+            return False
+        if any(parent.nodes >= self._nodes for parent in self._lattice.slack_parents(point)):
+            return False
+        for variation in point.variations:
+            if not ledger.row_split(variation).claimed:
+                # An unclaimed fault is crossed only with the sizes.
+                return point.variations == (variation,) and self._seeks_limit(variation)
+        return True
+
+    def _seeks_limit(self, variation: Variation) -> bool:
+        ledger = self._ledger
+        return not (ledger.is_short or ledger.base_row.findings or ledger.rows[variation].findings)
+
+    def _doubt(self, point: Point) -> float:
+        variations = point.variations
+        if not variations:
+            return 1
+        ledger = self._ledger
+        has_row = bool(self._row_variations(point))
+        doubt: float = 1 if ledger.row_split(variations[0]).claimed else UNCLAIMED_FACTOR
+        if has_row and point.nodes > 1 and ledger.rows[variations[0]].is_unsearched:
+            return doubt
+        faults = [each.fault for each in dict.fromkeys(variations) if each.fault]
+        for fault in faults:
+            doubt *= FAULT_FACTOR / fault.weight
+        # A second crash, with or without a restart, is of the same kind.
+        kinds = {next(iter(fault.changes)) for fault in faults}
+        doubt *= KIND_FACTOR ** max(len(kinds) - 1, 0)
+        doubt *= VARIATION_FACTOR ** (len(variations) - 1)
+        doubt *= NODE_FACTOR ** (max(point.nodes - self._nodes, 0) * len(variations))
+        if point.lowering and not has_row:
+            doubt *= SMALLNESS_FACTOR
+        if point.nodes < self._nodes and (point.nodes == 1 or not has_row):
+            doubt *= SMALLNESS_FACTOR
+        if any(variations.count(each) >= times for each, times in self._lattice.inert):
+            doubt *= RELEVANT_INERT_FACTOR if has_row or self._needs_progress else INERT_FACTOR
+        return doubt
+
+    # -- one point -------------------------------------------------------------------------
+
+    def _build_scope(self, point: Point) -> Scope:
+        variations = [*point.variations]
+        if point.nodes != self._nodes:
+            variations.append(self._resizes[point.nodes])
+        if point.has_own_faults:
+            variations.append(OWN_FAULTS)
+        return scope_with(self._space, variations, point.lowering)
+
+    def _row_variations(self, point: Point) -> list[Variation]:
+        """The variations whose rows may hold in a point."""
+        if point.variations:
+            is_single = len(point.variations) == 1 and point.nodes <= self._nodes
+            return [*point.variations] if is_single else []
+        variations = [self._resizes[point.nodes]] if point.nodes != self._nodes else []
+        if point.nodes <= self._nodes:
+            shared = [OPTIONAL, OWN_FAULTS] if point.has_own_faults else [OPTIONAL]
+            rows = self._ledger.rows
+            if self._ledger.base_row.held is None:
+                shared += [each for each in rows if each.is_implied]
+            variations += [each for each in shared if each in rows]
+        return variations
+
+    def _shortfall(self, point: Point, variation: Variation) -> Shortfall:
+        missing_nodes = (variation.nodes or self._nodes) - point.nodes
+        lacks_own_faults = self._has_own_faults and not point.has_own_faults
+        return Shortfall(missing_nodes, point.lowering, lacks_own_faults)
+
+    def _known_findings(self, point: Point) -> list[Finding]:
+        scope = self._scope_of(point)
+        if not any(self._ledger.split(scope)):
+            return []
+        return [each for each in self._ledger.findings if each.recurs_in(self._space, scope)]
+
+    def _groups(self, point: Point) -> list[Names]:
+        """The properties of each search of a point: the claimed ones, and those of a limit."""
+        ledger = self._ledger
+        claimed, unclaimed, _ = ledger.split(self._scope_of(point))
+        known = self._known_findings(point)
+        failures = [each for each in known if not each.limit]
+        if any(each.is_error for each in failures):
+            return []
+        rows = [ledger.rows[each] for each in self._row_variations(point)]
+        if ledger.base_row.findings or (point.variations and all(row.findings for row in rows)):
+            # No row could hold, so a second counterexample to a property would add little.
+            failures = [each for each in ledger.findings if not each.limit]
+        groups = [_without(claimed, failures)]
+        variation = point.variations[0] if point.variations else self._resizes.get(point.nodes)
+        if variation and len(point.variations) <= 1 and self._seeks_limit(variation):
+            own = ledger.row_split(variation).unclaimed
+            groups.append(_without(tuple(name for name in unclaimed if name in own), known))
+        return [names for names in groups if names]
+
+    def _trials(self, points: list[Point]) -> Iterator[Trial]:
+        for point in points:
+            limit = self._limit(point)
+            assert limit
+            is_reduced = self._lattice.predict(point).is_reduced
+            for names in self._groups(point):
+                yield Trial(self._scope_of(point), names, limit, is_reduced=is_reduced)
+
+    def _search_point(self, point: Point, upcoming: Iterator[Trial]) -> None:
+        results = {}
+        for trial in [*self._trials([point])]:
+            results[trial] = self._search_trial(point, trial, upcoming)
+        for trial, result in filter(None, results.values()):
+            self._add_to_rows(point, trial, result)
+        # The claimed properties decide how the point is extended.
+        first = next(iter(results.values()), None)
+        if first is None or first[1].refusal:
+            self._lattice.skip(point)
+            return
+        trial, result = first
+        if not result.is_complete:
+            self._failed_limits[point] = trial.work
+        self._lattice.add_result(point, result)
+
+    def _search_trial(
+        self, point: Point, trial: Trial, upcoming: Iterator[Trial]
+    ) -> tuple[Trial, TrialResult] | None:
+        """After a violation, repeat it with the other properties. Returns the search without any."""
+        ledger = self._ledger
+        while trial.properties and (result := ledger.run(trial, upcoming)):
+            if not (result.violated or result.error):
+                return trial, result
+            finding = ledger.add_failure(self._main_row(point), trial, result)
+            if finding is None:
+                break
+            self._share_finding(point, finding)
+            if finding.limit or finding.is_error:
+                break
+            trial = trial._replace(properties=_without(trial.properties, [finding]))
+        return None
+
+    def _main_row(self, point: Point) -> Row:
+        variations = self._row_variations(point)
+        return self._ledger.rows[variations[0]] if variations else self._ledger.combinations
+
+    def _share_finding(self, point: Point, finding: Finding) -> None:
+        """A row whose own scope has a violation shows it, even if that needs less."""
+        if point.has_own_faults:
+            return
+        for variation in self._row_variations(point):
+            is_own = variation in point.variations or variation.nodes
+            if is_own and not self._shortfall(point, variation).missing_nodes:
+                self._ledger.show_in_row(variation, finding)
+
+    def _add_to_rows(self, point: Point, trial: Trial, result: TrialResult) -> None:
+        ledger = self._ledger
+        if point.variations and not self._row_variations(point):
+            ledger.combinations.add_sample(trial, result)
+        for variation in self._row_variations(point):
+            claimed, unclaimed, default = ledger.row_split(variation)
+            wanted = {*(claimed or unclaimed)}
+            checked = {*claimed, *unclaimed}
+            required = wanted & {*default}
+            own_trial, own_result = trial, result
+            if variation is OPTIONAL:
+                wanted = checked = wanted - required
+                required = set()
+                names = tuple(name for name in trial.properties if name in wanted)
+                undecided = tuple(each for each in result.undecided if each.name in wanted)
+                own_trial = trial._replace(properties=names)
+                own_result = result._replace(undecided=undecided)
+            if wanted <= {*trial.properties}:
+                shortfall = self._shortfall(point, variation)
+                ledger.rows[variation].add(own_trial, own_result, required, checked, shortfall)
+
+
+def _without(names: Names, findings: list[Finding]) -> Names:
+    violated = {finding.name for finding in findings}
+    return tuple(name for name in names if name not in violated)

@@ -1,0 +1,87 @@
+"""A violation that a deep check reports."""
+
+import attrs
+
+from splitbrain.checks.report import Report, Result
+from splitbrain.deep.faults import FAULTS, total
+from splitbrain.deep.space import BUDGETS, Scope, Space
+from splitbrain.deep.trials import Trial
+from splitbrain.deep.variations import is_lowered
+from splitbrain.search.failure import NO_FAILURE
+from splitbrain.semantics.outages import MESSAGE_LOST
+from splitbrain.spec.majority import asks_for_progress, declared_name
+
+
+@attrs.define(eq=False)
+class Finding:
+    """A violation, with the search that has found it."""
+
+    trial: Trial
+    report: Report
+    result: Result
+    #: The scope that its run needs. That of the trial is wider if only walks there have found it.
+    scope: Scope
+    #: Why it does not fail the check; "" if it does.
+    limit: str = ""
+
+    @property
+    def name(self) -> str:
+        """The name of the violated property."""
+        return declared_name(self.result.property)
+
+    @property
+    def is_error(self) -> bool:
+        """Whether the model has raised an exception."""
+        return self.result.property is NO_FAILURE
+
+    @property
+    def order(self) -> tuple[bool, bool, bool]:
+        """A sort key. Failures precede limits, and safety precedes progress."""
+        prop = self.result.property
+        return bool(self.limit), asks_for_progress(prop), prop.is_progress
+
+    def recurs_in(self, space: Space, scope: Scope) -> bool:
+        """Whether a scope has the same sizes, and at least the faults and rules, of this one."""
+        needed = dict(self.scope.parameters)
+        given = dict(scope.parameters)
+        for name in {*needed, *given}:
+            is_raised_again = name not in given and is_lowered(space, name, needed[name])
+            if needed.get(name) != given.get(name) and not is_raised_again:
+                return False
+        own = space.plan(self.scope).environment
+        other = space.plan(scope).environment
+        if any(fault.amount(own) > fault.amount(other) for fault in FAULTS):
+            return False
+        if total(own.budget.requests) > total(other.budget.requests):
+            return False
+        rules = [name for name, _ in self.scope.rules if name not in BUDGETS]
+        return all(getattr(own, name) == getattr(other, name) for name in rules)
+
+    def advice(self, space: Space) -> str:
+        """How to declare reliable links, if the run loses a message in an outage; otherwise ""."""
+        kinds = {action.kind for action, _ in self.result.run or () if action}
+        if MESSAGE_LOST not in kinds or self.limit or "links" in space.rules:
+            return ""
+        condition = "The failing run loses a message. If the transport resends it until it arrives"
+        if space.protocol.world() is None:
+            return (
+                f"{condition}, import Environment from splitbrain, and write in the model:"
+                ' environment = Environment(links="reliable")'
+            )
+        return f'{condition}, write in the model\'s Environment: links="reliable"'
+
+    def command(self, space: Space) -> str:
+        """The plain command that finds it."""
+        trial = self.trial
+        options = []
+        # A walk depends on all properties of its search, and an error may lie in any of them.
+        needs_all = trial.takes_walks or self.is_error
+        for prop in self.report.plan.properties if needs_all else [self.result.property]:
+            options += ["--property", prop.name]
+        if trial.takes_walks:
+            options += ["--search", trial.search]
+        if trial.seed:
+            options += ["--seed", str(trial.seed)]
+        if not trial.takes_walks and self.report.reductions:
+            options.append("--reduce")
+        return space.command(trial.scope, options)

@@ -1,0 +1,165 @@
+"""One row of a deep check's table, and the rules by which it holds."""
+
+from typing import NamedTuple
+
+import attrs
+
+from splitbrain.checks.grades import Grade
+from splitbrain.checks.verdicts import ENDLESS_REPORTS
+from splitbrain.deep.findings import Finding
+from splitbrain.deep.space import Scope
+from splitbrain.deep.trials import Trial, TrialResult, Undecided
+from splitbrain.semantics.environment import Budget
+
+BASE = "base"
+COMBINATIONS = "combinations"
+NOT_SEARCHED = "not searched"
+_FAULT_ACTIONS = {field.name: field.metadata["action"] for field in attrs.fields(Budget)}
+
+
+class Shortfall(NamedTuple):
+    """How far a scope is below the full one of its row. The least says most about the row."""
+
+    missing_nodes: int = 0
+    lowering: int = 0
+    lacks_own_faults: bool = False
+
+    @property
+    def in_size(self) -> tuple[int, int]:
+        return self.missing_nodes, self.lowering
+
+
+FULL_SCOPE = Shortfall()
+
+
+@attrs.define(eq=False)
+class Row:
+    """The results for one kind of fault, or one value of a bound."""
+
+    name: str
+    title: str
+    #: The budget that a search must spend to show anything about this row, if any.
+    budget: str = ""
+    #: Whether the model claims that some property holds here.
+    is_claimed: bool = True
+    findings: list[Finding] = attrs.field(factory=list)
+    #: How the model has broken the rules for models, if no run shows that, and whether it counts.
+    error: str = ""
+    is_error_claimed: bool = False
+    #: The largest scope in which the properties hold, and those of them that it does not decide.
+    held: Scope | None = None
+    undecided: tuple[str, ...] = ()
+    #: Whether a search with all nodes and bounds of the base scope has visited every state.
+    is_exhausted: bool = False
+    #: Whether the model has kept an outage from losing messages in some search.
+    lacks_losses: bool = False
+    #: The scopes that were searched only in part, and the sums of those searches.
+    sampled: list[Scope] = attrs.field(factory=list)
+    states: int = 0
+    walks: int = 0
+    #: Why the latest other scope has shown nothing.
+    problem: Grade = Grade.UNDETERMINED
+    reason: str = NOT_SEARCHED
+    #: That of the scope which has decided the grade so far.
+    _shortfall: Shortfall | None = None
+
+    def add(
+        self,
+        trial: Trial,
+        result: TrialResult,
+        required: set[str],
+        checked: set[str],
+        shortfall: Shortfall = FULL_SCOPE,
+    ) -> None:
+        """Record an exhaustive search without a violation.
+
+        Args:
+            required: The properties that must hold for the row to hold.
+            checked: All that were wanted.
+        """
+        has_full_size = not any(shortfall.in_size)
+        self.lacks_losses |= any(each.reason == ENDLESS_REPORTS for each in result.undecided)
+        if result.refusal:
+            if has_full_size:
+                self.refuse(result.refusal)
+            return
+        if not result.is_complete:
+            self.add_sample(trial, result)
+            return
+        if not required <= {*trial.properties}:
+            return
+        self.is_exhausted |= has_full_size
+        if self._lacks_fault(result):
+            reason = f"no {_FAULT_ACTIONS[self.budget]} ever happens"
+            self._add_problem(Grade.VACUOUS, reason, shortfall)
+        elif blocking := _blocking(trial, result, required):
+            reason = f"{blocking.name}: {blocking.reason}"
+            self._add_problem(Grade(blocking.verdict), reason, shortfall)
+        elif self._shortfall is None or shortfall <= self._shortfall:
+            self._shortfall = shortfall
+            self.held = trial.scope
+            undecided = {each.name for each in result.undecided}
+            self.undecided = tuple(sorted(undecided | (checked - {*trial.properties})))
+
+    def _add_problem(self, grade: Grade, reason: str, shortfall: Shortfall) -> None:
+        if grade is Grade.VACUOUS and any(shortfall.in_size):
+            # The scope may just be too small to elect a leader.
+            return
+        if self._shortfall is None or shortfall.in_size < self._shortfall.in_size:
+            # What holds with two nodes must not hide what three have left undecided.
+            self._shortfall = shortfall._replace(lacks_own_faults=True)
+            self.held = None
+            self.sampled.clear()
+            self.problem = grade
+            self.reason = reason
+
+    def _lacks_fault(self, result: TrialResult) -> bool:
+        return _FAULT_ACTIONS.get(self.budget) in result.missing
+
+    def add_sample(self, trial: Trial, result: TrialResult) -> None:
+        """Record a search that shows nothing about the whole row."""
+        if self.is_exhausted or not (result.walks or result.states):
+            return
+        if trial.applies_claim and self._lacks_fault(result):
+            # These walks had many kinds of faults, but never that of this row.
+            return
+        if trial.scope not in self.sampled:
+            self.sampled.append(trial.scope)
+        self.states += result.states
+        self.walks += result.walks
+
+    @property
+    def is_unsearched(self) -> bool:
+        """Whether it has no result of any kind."""
+        return self.grade is Grade.UNDETERMINED and self.reason == NOT_SEARCHED
+
+    def refuse(self, reason: str) -> None:
+        """Record that the model does not accept a scope."""
+        if self.reason == NOT_SEARCHED or self.problem is Grade.REFUSED:
+            self.problem = Grade.REFUSED
+            self.reason = reason
+
+    @property
+    def finding(self) -> Finding | None:
+        """The worst one."""
+        return min(self.findings, key=lambda finding: finding.order, default=None)
+
+    @property
+    def grade(self) -> Grade:
+        """The worst result."""
+        finding = self.finding
+        if finding and not finding.limit:
+            return Grade.ERROR if finding.is_error else Grade.BUG
+        if self.error:
+            return Grade.ERROR
+        if finding and self.name != COMBINATIONS:
+            return Grade.ERROR if finding.is_error else Grade.LIMIT
+        if self.held is not None:
+            return Grade.HOLDS
+        return Grade.SAMPLED if self.sampled else self.problem
+
+
+def _blocking(trial: Trial, result: TrialResult, required: set[str]) -> Undecided | None:
+    """An undecided or vacuous property of a complete search because of which no row holds."""
+    shows_nothing = len(result.undecided) == len(trial.properties)
+    return next((each for each in result.undecided if shows_nothing or each.name in required), None)

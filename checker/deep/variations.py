@@ -1,0 +1,233 @@
+"""The variations of the base scope, which are the rows of the table, and the scopes that have them."""
+
+from collections import Counter
+from collections.abc import Iterator, Mapping, Sequence
+from typing import Any
+
+import attrs
+
+from splitbrain.checks.plan import Plan
+from splitbrain.deep.faults import FAULTS, Fault
+from splitbrain.deep.space import BUDGETS, Scope, Space
+from splitbrain.loading.scope import has_fixed_processes
+from splitbrain.semantics.nested_durability import durable_names
+from splitbrain.semantics.shares import is_unlimited
+from splitbrain.spec.knobs import Knob, value_text
+from splitbrain.spec.protocol import handlers
+from splitbrain.spec.tolerance import declared_tolerance
+from splitbrain.traces.scope import amount
+
+#: The changes to the number of nodes. They include an even number and a larger quorum.
+NODE_CHANGES = (-1, 1, 2)
+#: Many correct models never let a node without peers count its own vote.
+MIN_NODES = 2
+FAULT_BUDGETS = tuple(name for name in BUDGETS if name != "requests")
+
+
+@attrs.frozen(eq=False)
+class Variation:
+    """One kind of fault, or one other value of a bound."""
+
+    #: The name of the fault or bound, as in `restarts` or `nodes=4`.
+    name: str
+    title: str
+    parameters: Mapping[str, Any] = attrs.field(factory=dict)
+    rules: Mapping[str, Any] = attrs.field(factory=dict)
+    fault: Fault | None = None
+    #: Whether a combination may take it several times.
+    is_repeatable: bool = False
+
+    @property
+    def nodes(self) -> int | None:
+        """The size of the cluster, if it varies that."""
+        return self.parameters.get("nodes")
+
+    @property
+    def raises_bound(self) -> bool:
+        """Whether it allows one more term or client request, for example."""
+        return self.is_repeatable and self.fault is None
+
+    @property
+    def is_implied(self) -> bool:
+        """Whether every scope has this fault, as a set network has lost messages."""
+        return self.fault is not None and not self.rules
+
+    def is_in(self, plan: Plan) -> bool:
+        """Whether a plan's scope has at least this variation."""
+        if self.fault:
+            return self.is_implied or bool(self.fault.amount(plan.environment))
+        if "requests" in self.rules:
+            return bool(plan.environment.budget.requests >= self.rules["requests"])
+        for name, value in self.parameters.items():
+            actual = getattr(plan.protocol, name)
+            return (
+                actual >= value if self.is_repeatable else value_text(actual) == value_text(value)
+            )
+        return self is not OWN_FAULTS or plan.environment.links == "lossy"
+
+
+#: The faults of the base scope. They have a row only if lossy links make a difference to them.
+OWN_FAULTS = Variation("lossy_links", "base scope with lossy links")
+#: The properties that a plain check leaves out. Every other search has them too.
+OPTIONAL = Variation("optional_properties", "optional properties")
+
+
+def variations_of(space: Space) -> list[Variation]:
+    """All that the model and the options of the user allow, in the order of the rows."""
+    variations = [*_fault_variations(space), *_request_variations(space), *_bound_variations(space)]
+    if "links" in space.implied_rules and space.scope({}, {"links": "lossy"}) != Scope():
+        variations.insert(0, OWN_FAULTS)
+    return variations
+
+
+def _fault_variations(space: Space) -> Iterator[Variation]:
+    kinds = {handler.kind for handler in handlers(space.model.protocol)}
+    start = next(space.plan(Scope()).system().initial_states(), None)
+    classes: list[Any] = [type(local) for local in start.locals] if start else []
+    has_disk = any(map(durable_names, classes))
+    for fault in FAULTS:
+        has_handler = not kinds.isdisjoint(fault.needs_handler)
+        needs_nothing = not (fault.needs_handler or fault.affects_disk)
+        if not (needs_nothing or has_handler or (fault.affects_disk and has_disk)):
+            continue
+        if fault.is_implied_by(space.environment):
+            yield Variation(fault.name, fault.title, fault=fault)
+        elif _can_add(space, fault):
+            is_repeatable = bool(fault.budget)
+            yield Variation(fault.name, fault.title, {}, fault.changes, fault, is_repeatable)
+
+
+def _can_add(space: Space, fault: Fault) -> bool:
+    if fault.option in space.rules:
+        return False
+    if not fault.budget:
+        return not fault.amount(space.environment)
+    scope = space.scope({}, fault.changes)
+    # An option such as `--crashes 0` also rules out restarts. Other refusals get a row.
+    is_restricted = not space.rules.keys().isdisjoint(fault.changes)
+    if is_restricted and space.refusal(scope):
+        return False
+    return not is_restricted or bool(fault.amount(space.plan(scope).environment))
+
+
+def _request_variations(space: Space) -> Iterator[Variation]:
+    requests = space.environment.budget.requests
+    has_clients = any(handler.kind == "request" for handler in handlers(space.model.protocol))
+    if has_clients and "requests" not in space.rules and not is_unlimited(requests):
+        title = amount(requests + 1, "client requests")
+        yield Variation("requests", title, rules={"requests": requests + 1}, is_repeatable=True)
+
+
+def _bound_variations(space: Space) -> Iterator[Variation]:
+    _, tolerance = declared_tolerance(space.model.protocol)
+    for knob in _free_bounds(space):
+        present = getattr(space.protocol, knob.name)
+        is_declared = knob.name in tolerance.bounds
+        values = tolerance.bounds[knob.name] if is_declared else _usual_values(knob, present)
+        is_repeatable = type(present) is int and knob.name != "nodes" and not is_declared
+        for value in values:
+            if value_text(value) == value_text(present):
+                continue
+            name = f"{knob.name}={value_text(value)}"
+            title = amount(value, "nodes") if knob.name == "nodes" else name
+            # A scope is plain data, which a worker reads from JSON.
+            plain = value if type(value) in (int, bool, float) else value_text(value)
+            yield Variation(name, title, {knob.name: plain}, is_repeatable=is_repeatable)
+
+
+def _free_bounds(space: Space) -> list[Knob]:
+    knobs = [knob for knob in space.model.knobs() if knob.bounds and knob.name not in space.values]
+    if has_fixed_processes(space.protocol):
+        return [knob for knob in knobs if knob.name != "nodes"]
+    return knobs
+
+
+def _usual_values(knob: Knob, present: Any) -> list[Any]:
+    if knob.name == "nodes":
+        return [present + change for change in NODE_CHANGES if present + change >= MIN_NODES]
+    if type(present) is bool:
+        return [not present]
+    if knob.choices():
+        return [*knob.choices()]
+    return [present + 1] if type(present) is int else []
+
+
+def unvaried_bounds(space: Space, variations: list[Variation]) -> list[str]:
+    """The bounds that the user has left open, but for which no other value is known."""
+    varied = {name for variation in variations for name in variation.parameters}
+    return [knob.name for knob in _free_bounds(space) if knob.name not in varied]
+
+
+def lower_bounds(space: Space, lowering: int) -> tuple[dict[str, int], dict[str, int]]:
+    """The parameters and the budget of requests, each lower by this much, but at least 1."""
+    _, tolerance = declared_tolerance(space.model.protocol)
+    parameters = {}
+    for knob in _free_bounds(space):
+        present = getattr(space.protocol, knob.name)
+        is_free = knob.name != "nodes" and knob.name not in tolerance.bounds and not knob.choices()
+        # Zero often means "no bound".
+        if is_free and type(present) is int and present > 1:
+            parameters[knob.name] = max(present - lowering, 1)
+    requests = space.environment.budget.requests
+    if requests > 1 and not is_unlimited(requests):
+        return parameters, {"requests": max(requests - lowering, 1)}
+    return parameters, {}
+
+
+def scope_with(space: Space, variations: Sequence[Variation], lowering: int = 0) -> Scope:
+    """The scope with all these variations. A repeated one raises its bound or budget again.
+
+    lowering: by how much the other bounds are lower than in the base scope.
+    """
+    parameters, requests = lower_bounds(space, lowering) if lowering else ({}, {})
+    rules: dict[str, Any] = dict.fromkeys(FAULT_BUDGETS, 0) | requests | space.implied_rules
+    for variation, times in Counter(variations).items():
+        for name, value in variation.parameters.items():
+            parameters[name] = value + times - 1 if variation.is_repeatable else value
+        for name, value in variation.rules.items():
+            if name == "requests":
+                rules[name] = value + times - 1
+            elif name in BUDGETS:
+                rules[name] += value * times
+            else:
+                rules[name] = value
+    if OWN_FAULTS in variations:
+        for name in FAULT_BUDGETS:
+            own = getattr(space.environment.budget, name)
+            if not rules[name] or (isinstance(own, int) and own >= rules[name]):
+                del rules[name]
+    return space.scope(parameters, rules)
+
+
+def is_lowered(space: Space, name: str, value: Any) -> bool:
+    """Whether a value of a bound only makes a search smaller."""
+    present = getattr(space.protocol, name)
+    return name != "nodes" and type(value) is int and type(present) is int and value < present
+
+
+def needed_variation(
+    space: Space, scope: Scope, variations: Sequence[Variation]
+) -> Variation | None:
+    """The variation in whose row a violation with this minimal scope belongs; None for a combination.
+
+    That is its one kind of fault beyond the base scope, whatever the size, or else its one bound.
+    """
+    plan = space.plan(scope)
+    base = space.environment
+    present = [each for each in variations if (each.rules or each.parameters) and each.is_in(plan)]
+    faults = [each for each in present if each.fault]
+    added = [
+        each
+        for each in faults
+        if each.fault and each.fault.amount(plan.environment) > each.fault.amount(base)
+    ]
+    for variation in added:
+        # A lost disk includes a crash and a restart.
+        if all(other.rules.items() <= variation.rules.items() for other in added):
+            return variation
+    bounds = [each for each in present if each not in faults]
+    if added or len(bounds) > 1:
+        return None
+    if bounds:
+        return bounds[0]
+    return OWN_FAULTS if OWN_FAULTS in variations and ("links", "lossy") in scope.rules else None

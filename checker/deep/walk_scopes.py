@@ -1,0 +1,158 @@
+"""Chooses the few wide scopes in which the walks of a deep check take place.
+
+Each has a budget for every claimed fault, and they differ in what a walk cannot vary: the nodes, the
+bounds, and the kinds of storage, network and timing. The weights were chosen by trial on the tuning
+families of `benchmarks.deep_recall`.
+"""
+
+from collections import defaultdict
+from collections.abc import Iterator
+from typing import Any, NamedTuple
+
+from splitbrain.deep.faults import total
+from splitbrain.deep.ledger import Ledger, Names
+from splitbrain.deep.space import BUDGETS, Scope, Space
+from splitbrain.deep.variations import FAULT_BUDGETS, Variation, scope_with
+
+#: The weights of the scopes whose bounds are higher by 1, 0 and 2.
+RISE_WEIGHTS = {1: 3.0, 0: 2.0, 2: 1.5}
+#: The weight of the whole walks with the highest bounds, and that of all their other starts together.
+LONG_RUNS_WEIGHT = 1.5
+OTHER_STARTS_WEIGHT = 4.0
+#: The most that all other scopes weigh together. Each has up to 1, or this if its size is far off.
+ALTERNATIVES_WEIGHT = 7.0
+FAR_SIZE_WEIGHT = 0.5
+#: The budget of each fault. Only three bugs of the catalogue need a third of one kind.
+FAULT_COUNT = 2
+#: The most that a higher budget of the base scope is kept. An unlimited one is never spent.
+MAX_OWN_FAULT_COUNT = 3
+#: The rules that change every run, and so get a scope of their own.
+_SEPARATE_RULES = ("storage", "network", "timing")
+
+
+class WalkScope(NamedTuple):
+    """A scope, with the properties that the model claims for some of its runs."""
+
+    scope: Scope
+    names: Names
+    #: Whether its walks restart from rare states, or are the whole walks of the other strategies.
+    has_restarts: bool = True
+
+
+class _Choice(NamedTuple):
+    variations: list[Variation]
+    #: By how much the numeric bounds are higher than in the base scope.
+    rise: int
+    weight: float
+    has_restarts: bool = True
+
+
+class WalkScopes:
+    """Derives them from the claim."""
+
+    def __init__(self, space: Space, ledger: Ledger) -> None:
+        self._space = space
+        self._ledger = ledger
+        variations = [each for each in ledger.rows if each.rules or each.parameters]
+        self._claimed = [each for each in variations if ledger.row_split(each).claimed]
+
+    def weighted(self) -> dict[WalkScope, float]:
+        """The scopes with their relative amounts of work."""
+        choices = [_Choice([], rise, weight) for rise, weight in RISE_WEIGHTS.items()]
+        choices += self._long_runs()
+        alternatives = [*self._alternatives()]
+        total_weight = max(sum(each.weight for each in alternatives), ALTERNATIVES_WEIGHT)
+        for choice in alternatives:
+            choices.append(
+                choice._replace(weight=ALTERNATIVES_WEIGHT * choice.weight / total_weight)
+            )
+        weights: dict[WalkScope, float] = defaultdict(float)
+        for choice in choices:
+            narrow = scope_with(self._space, self._with_higher_bounds(choice))
+            scope = self._with_all_faults(narrow)
+            if names := self._ledger.split(narrow).claimed or self._ledger.split(scope).claimed:
+                weights[WalkScope(scope, names, choice.has_restarts)] += choice.weight
+        return weights
+
+    def _long_runs(self) -> list[_Choice]:
+        """A bug of four terms, such as figure 8 of the Raft paper, needs whole walks.
+
+        A choice such as `start=settled` can save one of the terms.
+        """
+        if not any(map(self._is_rising, self._claimed)):
+            return []
+        starts = [[each] for each in self._claimed if str in map(type, each.parameters.values())]
+        usual = _Choice([], max(RISE_WEIGHTS), LONG_RUNS_WEIGHT, has_restarts=False)
+        weight = OTHER_STARTS_WEIGHT / max(len(starts), 1)
+        return [usual, *(usual._replace(variations=each, weight=weight) for each in starts)]
+
+    def _alternatives(self) -> Iterator[_Choice]:
+        """The variations that need scopes of their own."""
+        nodes = self._space.protocol.nodes
+        for variation in self._claimed:
+            if variation.nodes:
+                rise = 1 if variation.nodes < nodes else 0
+                is_far = abs(variation.nodes - nodes) > 1
+                yield _Choice([variation], rise, FAR_SIZE_WEIGHT if is_far else 1)
+            elif variation.fault:
+                if self._is_separate(variation):
+                    yield _Choice([variation], 0, 1)
+            elif not self._is_rising(variation):
+                yield _Choice([variation], 1, 1)
+
+    def _is_rising(self, variation: Variation) -> bool:
+        """A bound of 0 often turns a feature off, or means that something is unlimited."""
+        values = [getattr(self._space.protocol, name) for name in variation.parameters]
+        is_limited = bool(self._ledger.row_split(variation).unclaimed)
+        return variation.raises_bound and 0 not in values and not is_limited
+
+    def _is_separate(self, variation: Variation) -> bool:
+        rules = variation.rules
+        if "cuts" in rules:
+            # A budget does not show which shape a run has spent, so a limit would apply to all.
+            return bool(self._ledger.row_split(variation).unclaimed)
+        base = self._space.environment
+        return any(name in rules and rules[name] != getattr(base, name) for name in _SEPARATE_RULES)
+
+    def _with_higher_bounds(self, choice: _Choice) -> list[Variation]:
+        """Bounds rise together, except where the model would refuse that or claim less."""
+        variations = choice.variations
+        claimed = {*self._ledger.split(scope_with(self._space, variations)).claimed}
+        rising = [*filter(self._is_rising, self._claimed)]
+        if not choice.has_restarts and self._space.environment.budget.requests > 1:
+            # Whole walks spend all requests, and two suffice for logs to diverge.
+            rising = [each for each in rising if each.parameters]
+        for variation in choice.rise * rising:
+            wider = [*variations, variation]
+            if claimed <= {*self._ledger.split(scope_with(self._space, wider)).claimed}:
+                variations = wider
+        return variations
+
+    def _with_all_faults(self, scope: Scope) -> Scope:
+        """Add each claimed fault that the model accepts beside those before it."""
+        space = self._space
+        parameters = dict(scope.parameters)
+        rules = dict.fromkeys(FAULT_BUDGETS, 0) | space.implied_rules | dict(scope.rules)
+        for variation in self._claimed:
+            if variation.fault and not self._is_separate(variation):
+                wider = self._with_fault(rules, variation)
+                candidate = space.scope(parameters, wider)
+                if any(self._ledger.split(candidate)):
+                    rules = wider
+                    scope = candidate
+        return scope
+
+    def _with_fault(self, rules: dict[str, Any], variation: Variation) -> dict[str, Any]:
+        base = self._space.environment
+        repeated = scope_with(self._space, FAULT_COUNT * [variation])
+        count = FAULT_COUNT if self._ledger.split(repeated).claimed else 1
+        rules = dict(rules)
+        for name, value in variation.rules.items():
+            if name in BUDGETS:
+                own = min(total(getattr(base.budget, name)), MAX_OWN_FAULT_COUNT)
+                rules[name] = max(rules[name], count, own)
+            elif name == "cuts":
+                rules[name] = tuple(dict.fromkeys((*rules.get(name, base.cuts), *value)))
+            else:
+                rules[name] = value
+        return rules

@@ -1,0 +1,154 @@
+"""Divides the work that the exhaustive searches leave among guided walks."""
+
+from collections import Counter
+from collections.abc import Collection
+from itertools import count
+
+from splitbrain.deep.ledger import Ledger, Names
+from splitbrain.deep.space import Scope, Space
+from splitbrain.deep.trials import Trial, TrialResult
+from splitbrain.deep.variations import OWN_FAULTS, Variation, scope_with
+from splitbrain.deep.walk_scopes import FAULT_COUNT, WalkScope, WalkScopes
+from splitbrain.search.hunt.strategies import mix
+
+#: The least work of a hunt. It allows a few hundred short walks; fewer do not show what is rare.
+MIN_WORK = 25_000
+#: The work of all hunts with unclaimed faults, which is a tenth of a check.
+UNCLAIMED_WORK = 125_000
+
+
+class Walks:
+    """Runs hunts with a limit on their work."""
+
+    def __init__(self, space: Space, ledger: Ledger) -> None:
+        self._space = space
+        self._ledger = ledger
+        self._numbers = count()
+        #: How often the walks in each scope have ended because they showed nothing new.
+        self._saturations = Counter[Scope]()
+        #: How often each scope has had whole walks.
+        self._long_runs = Counter[Scope]()
+        #: The scopes that cannot be searched any further.
+        self._closed: set[Scope] = set()
+
+    def search(self, scale: int) -> None:
+        """Spend the remaining work within the claim, unless the walks show nothing new.
+
+        scale: by how much a time limit has raised the work of a check.
+        """
+        ledger = self._ledger
+        if ledger.is_over() or not ledger.open_names or ledger.remaining_work < MIN_WORK:
+            return
+        ledger.activity = "guided walks"
+        weights = WalkScopes(self._space, ledger).weighted()
+        while trials := self._divide_work(weights, scale):
+            for index, trial in enumerate(trials):
+                result = ledger.run(trial, trials[index + 1 :])
+                if result is None:
+                    return
+                self._add_result(trial, result)
+                if result.violated:
+                    # The remaining work and the open properties have changed.
+                    break
+
+    def _divide_work(self, weights: dict[WalkScope, float], scale: int) -> list[Trial]:
+        """If the work does not suffice for all scopes, those of the least weight get none."""
+        work = self._ledger.remaining_work
+        scopes = [each for each in weights if self._is_open(each, scale)]
+        scopes.sort(key=lambda each: weights[each], reverse=True)
+        while scopes and work * weights[scopes[-1]] < MIN_WORK * sum(weights[s] for s in scopes):
+            scopes.pop()
+        total_weight = sum(weights[each] for each in scopes)
+        trials = []
+        for each in scopes:
+            share = int(work * weights[each] / total_weight)
+            trial = self._trial(
+                each.scope, self._open(each.names), share, has_restarts=each.has_restarts
+            )
+            trials.append(trial._replace(applies_claim=True))
+        return trials
+
+    def _is_open(self, each: WalkScope, scale: int) -> bool:
+        is_finished = each.scope in self._closed or self._saturations[each.scope] >= scale
+        if not each.has_restarts:
+            # Whole walks do not measure what is new, so they get a fixed number of turns.
+            is_finished |= self._long_runs[each.scope] >= scale
+        return bool(self._open(each.names)) and not is_finished
+
+    def _open(self, names: Names) -> Names:
+        return tuple(name for name in names if not self._ledger.is_violated(name))
+
+    def _trial(self, scope: Scope, names: Names, work: int, *, has_restarts: bool = True) -> Trial:
+        seed = mix.hunt_seed(next(self._numbers), restarts_first=has_restarts)
+        return Trial(scope, names, work, "hunt", seed)
+
+    def _add_result(self, trial: Trial, result: TrialResult) -> None:
+        ledger = self._ledger
+        finding = ledger.add_failure(ledger.combinations, trial, result)
+        if finding and not finding.is_error:
+            return
+        if result.violated or result.error or result.refusal or result.is_complete:
+            self._closed.add(trial.scope)
+            return
+        self._saturations[trial.scope] += result.is_saturated
+        self._long_runs[trial.scope] += not mix.has_restarts(trial.seed, 0)
+        ledger.combinations.add_sample(trial, result)
+        plan = self._space.plan(trial.scope)
+        for variation, row in ledger.rows.items():
+            claimed = {*ledger.row_split(variation).claimed}
+            if claimed and claimed <= {*trial.properties} and variation.is_in(plan):
+                row.add_sample(trial, result)
+
+    def search_beyond_claim(self, inert: Collection[Variation]) -> None:
+        """Look for the limits that the exhaustive searches were too small to show.
+
+        inert: the faults that have made no difference in those.
+        """
+        ledger = self._ledger
+        if ledger.has_failure():
+            return
+        ledger.activity = "guided walks beyond the claim"
+        sizes = [each for each in ledger.rows if each.nodes and ledger.row_split(each).claimed]
+        larger = [each for each in sizes if (each.nodes or 0) > self._space.protocol.nodes]
+        usual_scopes = []
+        larger_scopes = []
+        for variation, row in ledger.rows.items():
+            if row.findings or variation in inert or not ledger.row_split(variation).unclaimed:
+                continue
+            if not row.is_exhausted:
+                usual_scopes.append((variation, [variation, OWN_FAULTS]))
+            if variation.fault and larger:
+                larger_scopes.append((variation, [*FAULT_COUNT * [variation], larger[0]]))
+        chosen = [*usual_scopes, *larger_scopes][: UNCLAIMED_WORK // MIN_WORK]
+        trials = {}
+        for variation, variations in chosen:
+            scope = scope_with(self._space, variations)
+            if names := ledger.split(scope).unclaimed:
+                trials[self._trial(scope, names, UNCLAIMED_WORK // len(chosen))] = variation
+        self._sample_rows(trials)
+
+    def sample_unsearched_rows(self) -> None:
+        """A check passes only if each claimed row has some result, so this ignores the work."""
+        ledger = self._ledger
+        trials = {}
+        for variation, row in ledger.rows.items():
+            names = ledger.row_split(variation).claimed
+            if names and row.is_unsearched and not ledger.has_failure():
+                trials[self._trial(ledger.row_scope(variation), names, MIN_WORK)] = variation
+        self._sample_rows(trials)
+
+    def _sample_rows(self, trials: dict[Trial, Variation]) -> None:
+        ledger = self._ledger
+        for index, (trial, variation) in enumerate(trials.items()):
+            row = ledger.rows[variation]
+            if row.findings or ledger.has_failure():
+                continue
+            result = ledger.run(trial, [*trials][index + 1 :])
+            if result is None:
+                return
+            if finding := ledger.add_failure(row, trial, result):
+                ledger.show_in_row(variation, finding)
+            elif result.refusal:
+                row.refuse(result.refusal)
+            else:
+                row.add_sample(trial, result)
