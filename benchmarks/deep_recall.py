@@ -1,128 +1,187 @@
-"""The share of faulty variants that `check --deep` finds: `python -m benchmarks.deep_recall SET`.
+"""The share of faulty variants that `check --deep` finds: `python -m benchmarks.deep_recall variants`.
 
-A variant gets the settings of its catalogue row, but not its bounds, faults or property. A finding
-counts only if the control does not have it. Never tune on the set-aside families. With `shipped`, it
-checks every installed model instead, and lists those that do not pass.
+A variant gets the settings of its catalogue row, but not its bounds, faults or property. It takes part
+if the model claims that property in the row's scope. Its check ends at the first finding that the
+control does not have. With `shipped`, every installed model is checked instead, and should pass.
 """
 
 import argparse
-import json
-import shlex
-import subprocess
-import sys
+import gc
 from collections.abc import Iterator, Mapping
-from concurrent.futures import ThreadPoolExecutor
+from concurrent.futures import ProcessPoolExecutor
+from signal import SIGINT, raise_signal
+from statistics import median
+from time import process_time
 from typing import Any, NamedTuple
 
-from splitbrain.catalogue.catalogue import model_of_bug, read
-from splitbrain.loading.registry import installed
-from splitbrain.spec.knobs import value_text
+from splitbrain import deep_check
+from splitbrain.catalogue.catalogue import Bug, model_of_bug, plan_of_bug, read
+from splitbrain.checks.planner import requested_plan
+from splitbrain.deep.claim import Claim
+from splitbrain.deep.excuses import excusing
+from splitbrain.deep.findings import Finding
+from splitbrain.deep.ledger import BASE_ACTIVITY, Effort, Listener
+from splitbrain.deep.schedule import deep_table
+from splitbrain.deep.space import Scope, Space
+from splitbrain.deep.trials import Resources, Trial, run_trial
+from splitbrain.deep.wording import failure_text
+from splitbrain.errors import SplitbrainError
+from splitbrain.loading.registry import Model, find, installed
+from splitbrain.search.hunt.progress import symptom_of
+from splitbrain.search.request import SearchRequest
+from splitbrain.search.shortening import transplanted
 
-#: The families were dealt out by size, each to the half that had fewer variants so far.
-TUNING = ("raft", "zab", "paxos", "multi-paxos", "etcd", "bully", "rocketmq")
-#: The time for the control to repeat a finding, several times what the deep check spent on it.
-CONTROL_SECONDS = 6
-
-
-class Variant(NamedTuple):
-    """The arguments of `check` for a faulty variant, and for its control."""
-
-    name: str
-    model: str
-    settings: Mapping[str, Any]
-    control: str
-    control_settings: Mapping[str, Any]
-
-
-def variants(*, tuning: bool) -> Iterator[Variant]:
-    """The rows with a faulty class, in one half of the families."""
-    for model in installed():
-        if model.name.startswith(TUNING) != tuning:
-            continue
-        catalogue = read(model)
-        for bug in catalogue.bugs:
-            if not bug.variant:
-                continue
-            faulty = model_of_bug(model, bug)
-            knobs = {faulty.knob(name): value for name, value in bug.set.items()}
-            settings = {knob.name: value for knob, value in knobs.items() if not knob.bounds}
-            control = model_of_bug(model, bug, control=True)
-            changes = {control.knob(name).name: value for name, value in bug.control.items()}
-            yield Variant(catalogue.full_name(bug), faulty.name, settings, control.name, changes)
-
-
-def check(*arguments: str) -> dict[str, Any]:
-    """The JSON result of `splitbrain check` on one core."""
-    command = [sys.executable, "-m", "splitbrain", "check", *arguments, "--json"]
-    output = subprocess.run([*command, "--workers", "1"], capture_output=True, check=False).stdout
-    result: dict[str, Any] = json.loads(output)
-    return result
-
-
-def assignments(settings: Mapping[str, Any]) -> list[str]:
-    """The options for these parameters."""
-    pairs = (("--set", f"{name}={value_text(value)}") for name, value in settings.items())
-    return [word for pair in pairs for word in pair]
-
-
-def control_avoids(variant: Variant, command: str) -> bool:
-    """Whether the control passes the command of a finding, as far as a short search shows."""
-    _, _, _, *words = shlex.split(command)
-    kept: list[str] = []
-    for word in words:
-        if word.partition("=")[0] in variant.control_settings and kept[-1:] == ["--set"]:
-            kept.pop()
-        else:
-            kept.append(word)
-    options = [*kept, *assignments(variant.control_settings), "--time-limit", str(CONTROL_SECONDS)]
-    return check(variant.control, *options)["exit_code"] in (0, 20, 21)
+#: The rows on which the search was tuned. All others are set aside.
+TUNING = (
+    "elasticsearch/stale-master-regains-authority",
+    "etcd-membership/campaign-with-unapplied-change",
+    "kafka/quick-changes-of-three",
+    "kafka/restarted-while-proposed",
+    "multi-paxos/replica-loses-disk",
+    "paxos/acceptor-loses-disk",
+    "paxos/any-reported-value-adopted",
+    "paxos/stale-promises-counted",
+    "raft-membership/stands-before-applying",
+    "raft-reads/late-replies-confirm-leader",
+    "raft/counting-commits-earlier-term",
+    "raft/vote-by-length-only",
+    "redis-cluster/vote-not-saved",
+    "zab/election-by-zxid-alone",
+    "zab/old-database-hides-log",
+    "zab/proposal-acknowledged-before-newleader",
+)
+#: The work of the control's search in the scope of a finding, which takes a few seconds.
+CONTROL_WORK = 60_000
 
 
 class Score(NamedTuple):
-    """Whether the plain check finds the bug of a variant, and whether the deep check does."""
+    """The result for one variant."""
 
-    is_plain: bool
-    is_found: bool
-    #: Whether the model refuses the settings, or the control fails the plain check too.
-    is_masked: bool
+    name: str
+    is_found: bool = False
+    #: The CPU time from the end of the base scope to the finding; None if it was found there.
+    seconds: float | None = None
 
 
-def measure(variant: Variant) -> Score:
+def space_of(model: Model, bug: Bug, *, control: bool) -> Space:
+    """The faulty variant or its control, with the settings of a row that are no bounds."""
+    model = model_of_bug(model, bug, control)
+    given: Mapping[str, Any] = {key: bug.set[key] for key in bug.set if not model.knob(key).bounds}
+    if control:
+        given = {**given, **bug.control}
+    settings = {model.knob(key).name: value for key, value in given.items()}
+    plan = requested_plan(model, model.build(settings), SearchRequest(), {}, (), False)
+    return Space.around(plan, settings, {}, (), all_properties=False)
+
+
+def is_claimed(model: Model, bug: Bug) -> bool:
+    """Whether a deep check of the variant has the property of its row, and claims it there."""
+    try:
+        space = space_of(model, bug, control=False)
+    except SplitbrainError:
+        # The settings need the bounds of the row.
+        return False
+    claim = Claim(space)
+    names = {prop.name for prop in claim.properties(space.plan(Scope()))}
+    return bug.property in names and not claim.limit(plan_of_bug(model, bug), bug.property)
+
+
+def claimed_rows() -> Iterator[str]:
+    """The names of the variants that take part."""
+    for model in installed():
+        catalogue = read(model)
+        for bug in catalogue.bugs:
+            if bug.variant and is_claimed(model, bug):
+                yield catalogue.full_name(bug)
+
+
+def control_has(control: Space, finding: Finding) -> bool:
+    """Whether the control fails on the run of a finding, or in a short search of its scope."""
+    parameters = {
+        key: value for key, value in finding.scope.parameters if key not in control.values
+    }
+    scope = control.scope(parameters, dict(finding.scope.rules))
+    names = finding.trial.properties if finding.is_error else (finding.name,)
+    if not finding.is_error:
+        plan = excusing(control, scope, names)
+        system = plan.system()
+        if transplanted(system, finding.result.run or (), symptom_of(system, plan.properties[0])):
+            return True
+    trial = Trial(scope, names, CONTROL_WORK, finding.trial.search, finding.trial.seed)
+    result, _ = run_trial(control, trial, Resources(), lambda: None)
+    return bool(result.violated)
+
+
+class _Measurement:
+    """Listens to the deep check of one variant."""
+
+    def __init__(self, name: str) -> None:
+        model_name, _, row = name.partition("/")
+        model = find(model_name)
+        bug = next(bug for bug in read(model).bugs if bug.name == row)
+        self.space = space_of(model, bug, control=False)
+        self._control = space_of(model, bug, control=True)
+        self._base_ended: float | None = None
+        self.score = Score(name)
+
+    def show(self, activity: str) -> None:
+        if activity != BASE_ACTIVITY and self._base_ended is None:
+            self._base_ended = process_time()
+
+    def announce(self, finding: Finding) -> None:
+        seconds = None if self._base_ended is None else process_time() - self._base_ended
+        text = failure_text(self.space, finding)
+        if control_has(self._control, finding):
+            print(f"{self.score.name}: as in its control, {text}", flush=True)
+            return
+        print(f"{self.score.name}: found after {seconds or 0:.1f} s: {text}", flush=True)
+        self.score = self.score._replace(is_found=True, seconds=seconds)
+        raise_signal(SIGINT)
+
+
+def measure(name: str) -> Score:
     """Run the deep check on a variant."""
-    result = check(variant.model, *assignments(variant.settings), "--deep")
-    findings = result.get("findings", [])
-    counted = [f for f in findings if not f["limit"] and control_avoids(variant, f["command"])]
-    # The first row is the plain check.
-    ends_at_once = "rows" not in result or result["rows"][0]["grade"] == "bug"
-    how = counted[0]["summary"] if counted else f"missed: {result.get('conclusion', result)}"
-    print(f"{variant.name}: {how}", flush=True)
-    return Score(bool(counted) and ends_at_once, bool(counted), not counted and ends_at_once)
+    measurement = _Measurement(name)
+    listener = Listener(measurement.show, measurement.announce)
+    deep_table(measurement.space, Effort(Resources(), workers=1), listener)
+    if not measurement.score.is_found:
+        print(f"{name}: missed", flush=True)
+    return measurement.score
 
 
-def alarm(name: str) -> str:
-    """Why an installed model does not pass; "" if it does."""
-    result = check(name, "--deep")
-    print(f"{name}: {result.get('verdict')}. {result.get('conclusion', result)}", flush=True)
-    return name if result["exit_code"] else ""
+def passes(name: str) -> bool:
+    """Run the deep check on an installed model."""
+    report = deep_check(find(name).build({}), workers=1)
+    print(f"{name}: {process_time():.0f} s: {report}", flush=True)
+    return bool(report)
+
+
+def print_summary(title: str, scores: list[Score]) -> None:
+    found = [score for score in scores if score.is_found]
+    times = [score.seconds for score in found if score.seconds is not None]
+    print(f"{title}: {len(found)} of {len(scores)}, {len(found) - len(times)} in the base scope")
+    if times:
+        print(f"  the others after a median of {median(times):.1f} CPU seconds")
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("set", choices=["tuning", "set-aside", "shipped"])
+    parser.add_argument("set", choices=["variants", "tuning", "shipped"])
     parser.add_argument("names", nargs="*", help="only these rows or models")
     parser.add_argument("--jobs", type=int, default=2)
     args = parser.parse_args()
-    with ThreadPoolExecutor(args.jobs) as pool:
+    # Each check has a new process, whose collector runs as seldom as that of the command.
+    with ProcessPoolExecutor(
+        args.jobs, initializer=gc.set_threshold, initargs=(100_000, 20, 100), max_tasks_per_child=1
+    ) as pool:
         if args.set == "shipped":
             names = args.names or [model.name for model in installed()]
-            failed = [name for name in pool.map(alarm, names) if name]
-            print(f"{len(names) - len(failed)} of {len(names)} pass; the others: {failed}")
+            print(f"{sum(pool.map(passes, names))} of {len(names)} pass")
             return
-        rows = variants(tuning=args.set == "tuning")
-        results = [*pool.map(measure, (v for v in rows if v.name in args.names or not args.names))]
-    plain, deep, masked = map(sum, zip(*results, strict=True))
-    print(f"of {len(results)} variants, the plain check finds {plain} and the deep check {deep}")
-    print(f"in {masked} of the others, the settings are refused or fail in the control too")
+        names = args.names or (TUNING if args.set == "tuning" else claimed_rows())
+        scores = [*pool.map(measure, names)]
+    print_summary("all", scores)
+    print_summary("set aside", [score for score in scores if score.name not in TUNING])
 
 
 if __name__ == "__main__":

@@ -84,4 +84,8 @@ class Finding:
             options += ["--seed", str(trial.seed)]
         if not trial.takes_walks and self.report.reductions:
             options.append("--reduce")
+        exploration = self.report.exploration
+        if self.result.property.is_progress and not (trial.takes_walks or exploration.complete):
+            # Progress is analysed at the end of a search, which may be far away.
+            options += ["--max-states", str(exploration.counts.distinct)]
         return space.command(trial.scope, options)

@@ -34,9 +34,10 @@ WORK_AFTER_VIOLATION = 400_000
 #: The same once every property is violated. It suffices for the rows of the tutorial.
 WORK_AFTER_LAST_VIOLATION = 100_000
 #: A unit of work takes longer the more handlers and properties a model has, about as their square root.
-#: The amounts are for this many, as in a typical shipped model. A smaller one gets up to twice as much.
-USUAL_FUNCTIONS = 22
-MAX_WORK_FACTOR = 2
+#: The amounts are for this many, as in a typical shipped model. A smaller one gets up to this factor.
+USUAL_FUNCTIONS = 15
+MAX_WORK_FACTOR = 1.5
+BASE_ACTIVITY = "the base scope"
 
 Names = tuple[str, ...]
 
@@ -76,7 +77,7 @@ class Ledger:
         self._space = space
         self._listener = listener
         self.is_short = effort.is_short
-        self.activity = "the base scope"
+        self.activity = BASE_ACTIVITY
         self.claim = Claim(space)
         self.split = cache(self._split)
         self.row_scope = cache(self._row_scope)
@@ -185,8 +186,7 @@ class Ledger:
             if not any(self.row_split(variation)):
                 row.refuse(self._space.refusal(self.row_scope(variation)))
             elif variation.is_implied and self.base_row.held is not None:
-                row.held = Scope()
-                row.is_exhausted = True
+                row.hold_in_base()
 
     def final_rows(self) -> list[Row]:
         """The rows of the table. If the base scope fails, only those with a finding follow it."""
@@ -216,7 +216,7 @@ class Ledger:
             row.findings.append(finding)
             self._limit_work(is_first_failure=True)
         elif base.verdict is Verdict.HOLDS:
-            row.held = Scope()
+            row.hold_in_base()
         else:
             worst = next(each for each in base.results if each.verdict is base.verdict)
             row.problem = Grade(str(base.verdict))
@@ -231,6 +231,7 @@ class Ledger:
         """Run a trial, and charge its work; see `Runner.run`."""
         if self.is_over():
             return None
+        self.tick()
         if self.is_complete(trial):
             return self._complete[trial.scope, trial.properties]
         result = self.runner.run(trial, (each for each in upcoming if not self.is_complete(each)))

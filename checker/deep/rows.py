@@ -49,8 +49,6 @@ class Row:
     #: The largest scope in which the properties hold, and those of them that it does not decide.
     held: Scope | None = None
     undecided: tuple[str, ...] = ()
-    #: Whether a search with all nodes and bounds of the base scope has visited every state.
-    is_exhausted: bool = False
     #: Whether the model has kept an outage from losing messages in some search.
     lacks_losses: bool = False
     #: The scopes that were searched only in part, and the sums of those searches.
@@ -88,7 +86,6 @@ class Row:
             return
         if not required <= {*trial.properties}:
             return
-        self.is_exhausted |= has_full_size
         if self._lacks_fault(result):
             reason = f"no {_FAULT_ACTIONS[self.budget]} ever happens"
             self._add_problem(Grade.VACUOUS, reason, shortfall)
@@ -102,8 +99,8 @@ class Row:
             self.undecided = tuple(sorted(undecided | (checked - {*trial.properties})))
 
     def _add_problem(self, grade: Grade, reason: str, shortfall: Shortfall) -> None:
-        if grade is Grade.VACUOUS and any(shortfall.in_size):
-            # The scope may just be too small to elect a leader.
+        if grade is Grade.VACUOUS and shortfall != FULL_SCOPE:
+            # The scope may just be too small, or too calm, for an election.
             return
         if self._shortfall is None or shortfall.in_size < self._shortfall.in_size:
             # What holds with two nodes must not hide what three have left undecided.
@@ -127,6 +124,16 @@ class Row:
             self.sampled.append(trial.scope)
         self.states += result.states
         self.walks += result.walks
+
+    @property
+    def is_exhausted(self) -> bool:
+        """Whether a complete search with all nodes and bounds of the base scope has decided it."""
+        return self._shortfall is not None and not any(self._shortfall.in_size)
+
+    def hold_in_base(self) -> None:
+        """Record that the plain check has shown it."""
+        self.held = Scope()
+        self._shortfall = FULL_SCOPE
 
     @property
     def is_unsearched(self) -> bool:

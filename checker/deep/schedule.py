@@ -23,7 +23,7 @@ from splitbrain.spec.majority import declared_name
 
 #: The work of a deep check, and of its first part, which is the short look; see `search/work.py`. They
 #: were chosen to take at most about a minute, and a few seconds.
-DEEP_WORK = 1_300_000
+DEEP_WORK = 1_200_000
 LOOK_WORK = 200_000
 #: The shares of exhaustive searches in the first part and afterwards. In `benchmarks.deep_recall`, they
 #: find most of their bugs early, and the walks most of the others.

@@ -13,7 +13,7 @@ from splitbrain.deep.excuses import excusing
 from splitbrain.deep.space import Scope, Space
 from splitbrain.errors import ModelError, UnsoundError, UsageError
 from splitbrain.search.api import Limits, Search
-from splitbrain.search.hunt.statistics import SATURATED, SHORT_WALKS
+from splitbrain.search.hunt.statistics import SHORT_WALKS
 from splitbrain.search.hunt.strategies.mix import RESTART_PERIOD, has_restarts
 from splitbrain.search.monitor import Verdict
 from splitbrain.search.request import REDUCTIONS, Engine
@@ -101,8 +101,6 @@ class TrialResult(NamedTuple):
     parts: int = 0
     is_reduced: bool = False
     walks: int = 0
-    #: Whether the walks have ended because they showed nothing new.
-    is_saturated: bool = False
     #: Whether every state was visited, and whether a signal ended the search.
     is_complete: bool = False
     is_interrupted: bool = False
@@ -144,7 +142,6 @@ def result_of(report: Report) -> TrialResult:
         parts=report.tally.parts,
         is_reduced=is_reduced,
         walks=counts.tallies.get(SHORT_WALKS, counts.walks),
-        is_saturated=bool(counts.tallies.get(SATURATED)),
         is_complete=exploration.complete,
         is_interrupted=exploration.interrupted,
         violated=declared_name(result.property) if result else "",

@@ -1,8 +1,8 @@
 """Chooses the few wide scopes in which the walks of a deep check take place.
 
 Each has a budget for every claimed fault, and they differ in what a walk cannot vary: the nodes, the
-bounds, and the kinds of storage, network and timing. The weights were chosen by trial on the tuning
-families of `benchmarks.deep_recall`.
+bounds, and the kinds of storage, network and timing. The weights follow the catalogue, where most bugs
+need the usual bounds or one more round, and were tried on `benchmarks.deep_recall tuning`.
 """
 
 from collections import defaultdict
@@ -22,7 +22,7 @@ OTHER_STARTS_WEIGHT = 4.0
 #: The most that all other scopes weigh together. Each has up to 1, or this if its size is far off.
 ALTERNATIVES_WEIGHT = 7.0
 FAR_SIZE_WEIGHT = 0.5
-#: The budget of each fault. Only three bugs of the catalogue need a third of one kind.
+#: The budget of each fault. Hardly any bug of the catalogue needs a third of one kind.
 FAULT_COUNT = 2
 #: The most that a higher budget of the base scope is kept. An unlimited one is never spent.
 MAX_OWN_FAULT_COUNT = 3

@@ -6,15 +6,15 @@ from itertools import count
 
 from splitbrain.deep.ledger import Ledger, Names
 from splitbrain.deep.space import Scope, Space
-from splitbrain.deep.trials import Trial, TrialResult
+from splitbrain.deep.trials import SETUP_WORK, Trial, TrialResult
 from splitbrain.deep.variations import OWN_FAULTS, Variation, scope_with
 from splitbrain.deep.walk_scopes import FAULT_COUNT, WalkScope, WalkScopes
-from splitbrain.search.hunt.strategies import mix
+from splitbrain.search.hunt.strategies.mix import hunt_seed
 
 #: The least work of a hunt. It allows a few hundred short walks; fewer do not show what is rare.
 MIN_WORK = 25_000
-#: The work of all hunts with unclaimed faults, which is a tenth of a check.
-UNCLAIMED_WORK = 125_000
+#: The work of all hunts with unclaimed faults, which is under a tenth of a check.
+UNCLAIMED_WORK = 100_000
 
 
 class Walks:
@@ -24,10 +24,8 @@ class Walks:
         self._space = space
         self._ledger = ledger
         self._numbers = count()
-        #: How often the walks in each scope have ended because they showed nothing new.
-        self._saturations = Counter[Scope]()
-        #: How often each scope has had whole walks.
-        self._long_runs = Counter[Scope]()
+        #: How often the walks in each scope have come to their own end, as when they show nothing new.
+        self._completions = Counter[WalkScope]()
         #: The scopes that cannot be searched any further.
         self._closed: set[Scope] = set()
 
@@ -42,16 +40,18 @@ class Walks:
         ledger.activity = "guided walks"
         weights = WalkScopes(self._space, ledger).weighted()
         while trials := self._divide_work(weights, scale):
-            for index, trial in enumerate(trials):
-                result = ledger.run(trial, trials[index + 1 :])
+            for index, (trial, walk_scope) in enumerate(trials.items()):
+                result = ledger.run(trial, [*trials][index + 1 :])
                 if result is None:
                     return
                 self._add_result(trial, result)
                 if result.violated:
                     # The remaining work and the open properties have changed.
                     break
+                if result.work - SETUP_WORK < trial.work:
+                    self._completions[walk_scope] += 1
 
-    def _divide_work(self, weights: dict[WalkScope, float], scale: int) -> list[Trial]:
+    def _divide_work(self, weights: dict[WalkScope, float], scale: int) -> dict[Trial, WalkScope]:
         """If the work does not suffice for all scopes, those of the least weight get none."""
         work = self._ledger.remaining_work
         scopes = [each for each in weights if self._is_open(each, scale)]
@@ -59,27 +59,24 @@ class Walks:
         while scopes and work * weights[scopes[-1]] < MIN_WORK * sum(weights[s] for s in scopes):
             scopes.pop()
         total_weight = sum(weights[each] for each in scopes)
-        trials = []
+        trials = {}
         for each in scopes:
             share = int(work * weights[each] / total_weight)
             trial = self._trial(
                 each.scope, self._open(each.names), share, has_restarts=each.has_restarts
             )
-            trials.append(trial._replace(applies_claim=True))
+            trials[trial._replace(applies_claim=True)] = each
         return trials
 
     def _is_open(self, each: WalkScope, scale: int) -> bool:
-        is_finished = each.scope in self._closed or self._saturations[each.scope] >= scale
-        if not each.has_restarts:
-            # Whole walks do not measure what is new, so they get a fixed number of turns.
-            is_finished |= self._long_runs[each.scope] >= scale
+        is_finished = each.scope in self._closed or self._completions[each] >= scale
         return bool(self._open(each.names)) and not is_finished
 
     def _open(self, names: Names) -> Names:
         return tuple(name for name in names if not self._ledger.is_violated(name))
 
     def _trial(self, scope: Scope, names: Names, work: int, *, has_restarts: bool = True) -> Trial:
-        seed = mix.hunt_seed(next(self._numbers), restarts_first=has_restarts)
+        seed = hunt_seed(next(self._numbers), restarts_first=has_restarts)
         return Trial(scope, names, work, "hunt", seed)
 
     def _add_result(self, trial: Trial, result: TrialResult) -> None:
@@ -90,8 +87,6 @@ class Walks:
         if result.violated or result.error or result.refusal or result.is_complete:
             self._closed.add(trial.scope)
             return
-        self._saturations[trial.scope] += result.is_saturated
-        self._long_runs[trial.scope] += not mix.has_restarts(trial.seed, 0)
         ledger.combinations.add_sample(trial, result)
         plan = self._space.plan(trial.scope)
         for variation, row in ledger.rows.items():

@@ -30,8 +30,8 @@ POLL_SECONDS = 0.01
 LATE_SECONDS = 2.0
 #: With a second trial in view, a worker stays busy while another has a long one.
 TRIALS_PER_WORKER = 2
-#: The tables of a search are in reference cycles. A full collection takes longer than a small search, so
-#: it waits for this much work, whose tables take some tens of megabytes.
+#: The tables of a search are in reference cycles. A full collection takes longer than a small search,
+#: so it waits for this much work, whose tables take some tens of megabytes.
 WORK_PER_COLLECTION = 400_000
 
 

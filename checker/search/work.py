@@ -11,18 +11,20 @@ STATES_PER_UNIT = 3
 PART_COST = 64
 #: The cost of beginning a walk, of a step in it, and of a local state that no earlier walk has met.
 WALK_COST = 60
-STEP_COST = 8
+STEP_COST = 7
 NEW_STATE_COST = 48
-#: The cost of a state whose steps a test of progress computes, with and without their limits.
-EXPANSION_COST = 40
+#: The cost of an event that is tried without taking a step.
+ATTEMPT_COST = 1
+#: The attempts for a state whose steps a test of progress computes, with and without their limits.
+ATTEMPTS_PER_EXPANSION = 40
 #: Counting the parts reads all states, so it is repeated only after they have grown by this factor.
 RECOUNT_GROWTH = 1.25
 
 
-def work_of_walks(walks: int, steps: int, local_states: int, expanded: int) -> int:
+def work_of_walks(walks: int, steps: int, local_states: int, attempts: int) -> int:
     """The work of a hunt."""
     walking = WALK_COST * walks + STEP_COST * steps + NEW_STATE_COST * local_states
-    return walking + EXPANSION_COST * expanded
+    return walking + ATTEMPT_COST * attempts
 
 
 class LevelMeter:

@@ -115,6 +115,12 @@ Replies = dict[Id, Peer | None]
         "the_cluster_forms, leadership_recovers, all_members_rejoin, failed_disks, crashes": (
             "A node that cannot write does not vote, so a crash beside it can cost the quorum."
         ),
+        "the_cluster_forms, leadership_recovers, all_members_rejoin, failed_disks, rollouts": (
+            "A node that cannot write does not vote, so stopping another can cost the quorum."
+        ),
+        "the_cluster_forms, leadership_recovers, all_members_rejoin, failed_disks>1": (
+            "Nodes that cannot write do not vote, so two of them can cost the quorum."
+        ),
         "unflushed_writes": (
             "The model omits write-back storage, because the server fsyncs every change."
         ),

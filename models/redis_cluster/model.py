@@ -109,6 +109,23 @@ from splitbrain.properties.writes import (
             "A replaced master that restarts during a partition can count a majority by its"
             " outdated table."
         ),
+        "no_lasting_split_brain, no_lasting_second_master, stale_reads_end, partitions>1": (
+            "A second partition can leave a replaced master with a majority that has voted, but has"
+            " not heard of the winner."
+        ),
+        "the_last_failover_wins, restarts, partitions": (
+            "A replaced master serves again if it reaches no node that knows its successor."
+        ),
+        "the_last_failover_wins, restarts, pauses": (
+            "A replaced master serves again if it reaches no node that knows its successor."
+        ),
+        "terms_never_fall, failed_disks": (
+            "The winner of an election that cannot save its epoch never serves, and loses that epoch"
+            " when it stops."
+        ),
+        "replicated_updates_survive, failed_disks, rollouts, requests>0, appendonly=false": (
+            "A master that cannot write its snapshot at shutdown restarts without its last writes."
+        ),
         "replicated_updates_survive, restarts, requests>0, appendonly=false": (
             "A master that restarts from a snapshot has lost its last writes, and its replicas"
             " copy it."

@@ -177,3 +177,17 @@ def resume(self, s):
     return Outcome(evolve(s, votes=frozenset({s.id})))"""
     notes = command.json("check", write_variant(tmp_path, body), "--deep", *FEW_ROWS)["notes"]
     assert "never happened in any search: resign" in notes
+
+
+def test_the_short_look_follows_a_search_in_which_nothing_happened(command, tmp_path, full_work):
+    body = """\
+@timeout(when=lambda s: False)
+def campaign(self, s):
+    return Outcome(s)
+@upon(Suspect)
+def take_over(self, s, peer):
+    return Outcome(evolve(s, leads=True))"""
+    assert command("check", write_variant(tmp_path, body, "from splitbrain import Suspect")) == 21
+    line = command.out.splitlines()[-1]
+    assert line.startswith("verdict: vacuous without faults, but fails with a ")
+    assert repeats(command, line.partition("run: ")[2])

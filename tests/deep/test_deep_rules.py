@@ -4,8 +4,8 @@ import pytest
 
 from splitbrain import deep_check
 from splitbrain.checks.grades import Grade
-from splitbrain.deep.space import Scope
 from splitbrain.deep.rows import Row, Shortfall
+from splitbrain.deep.space import Scope
 from splitbrain.deep.trials import Trial, TrialResult, Undecided
 from splitbrain.errors import ModelError
 from tests.support.elections import DURABLE, build_variant, write_variant
@@ -24,6 +24,7 @@ def count(self, s, msg, src):
     votes = s.votes | {src}
     return Outcome(evolve(s, votes=votes, leads=2 * len(votes) >= self.nodes))"""
 ONLY_SIZES = {**DISKS, "crashes": 0}
+VOLATILE = DURABLE.replace("durable(None)", "None")
 TRIAL = Trial(Scope(rules=(("crashes", 1),)), ("a", "b"), work=1)
 
 
@@ -36,8 +37,14 @@ TRIAL = Trial(Scope(rules=(("crashes", 1),)), ("a", "b"), work=1)
         (TrialResult(), Grade.UNDETERMINED),
         (TrialResult(refusal="no"), Grade.REFUSED),
         (TrialResult(is_complete=True, missing=("crash",)), Grade.VACUOUS),
-        (TrialResult(is_complete=True, undecided=(Undecided("a", "vacuous", "why"),)), Grade.VACUOUS),
-        (TrialResult(is_complete=True, undecided=(Undecided("a", "undetermined", "why"),)), Grade.UNDETERMINED),
+        (
+            TrialResult(is_complete=True, undecided=(Undecided("a", "vacuous", "why"),)),
+            Grade.VACUOUS,
+        ),
+        (
+            TrialResult(is_complete=True, undecided=(Undecided("a", "undetermined", "why"),)),
+            Grade.UNDETERMINED,
+        ),
     ],
 )
 def test_a_row_holds_only_after_a_complete_search_that_shows_its_properties(outcome, grade):
@@ -200,3 +207,58 @@ def take_over(self, s, peer):
     above = "from splitbrain import Suspect, request\n" + SMALL.format("")
     report = deep_check(build_variant(tmp_path, body, above), **{**DISKS, "restarts": 0})
     assert "--requests 1 --detector perfect" in report.violations[0].command
+
+
+COMPLETE = TrialResult(is_complete=True)
+SMALLER = TRIAL._replace(scope=Scope((("nodes", 2),), TRIAL.scope.rules))
+
+
+@pytest.mark.parametrize("order", [list, reversed])
+@pytest.mark.parametrize(
+    ("result", "held"),
+    [
+        (COMPLETE, TRIAL.scope),
+        (TrialResult(states=9), SMALLER.scope),
+        (COMPLETE._replace(undecided=(Undecided("a", "undetermined", "why"),)), None),
+    ],
+)
+def test_the_largest_complete_search_decides_a_row(order, result, held):
+    row = Row("crashes", "crash")
+    searches = [(SMALLER, COMPLETE, Shortfall(missing_nodes=1)), (TRIAL, result, Shortfall())]
+    for trial, each, shortfall in order(searches):
+        row.add(trial, each, {"a"}, {"a"}, shortfall)
+    assert row.held == held
+
+
+def test_a_vacuous_smaller_scope_and_walks_without_its_fault_leave_a_row_unsearched():
+    row = Row("crashes", "crash", "crashes")
+    row.add(SMALLER, COMPLETE._replace(missing=("crash",)), {"a"}, {"a"}, Shortfall(lowering=1))
+    row.add_sample(TRIAL._replace(applies_claim=True), TrialResult(walks=9, missing=("crash",)))
+    assert row.is_unsearched
+
+
+@pytest.mark.parametrize(
+    ("conditions", "verdict"),
+    [("restarts, pauses", "violated"), ("restarts, one_leader", "passed")],
+)
+def test_walks_apply_the_claim_to_the_faults_that_a_run_has_spent(
+    tmp_path, command, monkeypatch, conditions, verdict
+):
+    monkeypatch.setattr("splitbrain.deep.exhaustive.WORK_LIMITS", ())
+    above = "@invariant()\ndef few_votes(nodes):\n    return len(nodes[0].votes) < 4\n"
+    above += SMALL.format(f'limits={{"{conditions}": "Why."}}, ')
+    name = write_variant(tmp_path, "properties = (one_leader, few_votes)", above, VOLATILE)
+    result = command.json("check", name, "--deep", "--partitions", 0, "--drops", 0)
+    assert result["verdict"] == verdict
+    summaries = [finding["summary"] for finding in result["findings"]]
+    assert summaries == ["one_leader fails with a crash and a restart"]
+
+
+@pytest.mark.parametrize(("down", "where"), [(0, "in the base scope"), (1, "with a crash")])
+def test_a_lack_of_progress_does_not_hide_a_violation_of_safety(tmp_path, command, down, where):
+    above = LEADS_AT_REST.format(down) + SMALL.format("")
+    name = write_variant(tmp_path, "properties = (leads_at_rest, one_leader)", above, VOLATILE)
+    result = command.json("check", name, "--deep", "--partitions", 0, "--pauses", 0)
+    expected = ["one_leader fails with a crash and a restart", f"leads_at_rest fails {where}"]
+    assert [finding["summary"] for finding in result["findings"]] == expected
+    assert f"found: {expected[0]}" in command.err

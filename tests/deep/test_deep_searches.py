@@ -1,64 +1,125 @@
-"""The scopes that a deep check combines, and the commands that repeat its searches."""
+"""The order of a deep check's searches, and the commands that repeat them."""
 
 import shlex
 
 import pytest
 
-from splitbrain.checks.planner import requested_plan
-from splitbrain.deep.combinations import pairs
-from splitbrain.deep.shrinking import Finding
-from splitbrain.deep.space import Space
-from splitbrain.deep.steps import steps_of
-from splitbrain.deep.trials import Outcome, Resources, Trial, outcome_of, search, violation_in
-from splitbrain.loading.registry import find
-from splitbrain.search.request import SearchRequest
+from splitbrain import deep_check
+from splitbrain.checks.grades import Grade
+from splitbrain.deep import workers
+from splitbrain.deep.findings import Finding
+from splitbrain.deep.lattice import Lattice, Point, Size
+from splitbrain.deep.trials import SETUP_WORK, Resources, Trial, TrialResult, search, violation_in
+from splitbrain.deep.variations import needed_variation, variations_of
+from splitbrain.search.hunt.strategies.mix import hunt_seed
+from tests.support.elections import build_variant, space_of, write_variant
 from tests.support.places import ROOT
 
-
-def space_of(name):
-    model = find(name)
-    plan = requested_plan(model, model.build({}), SearchRequest(), {}, (), False)
-    return Space.around(plan, (), {}, (), all_properties=False)
+TUTORIAL = str(ROOT / "examples/tutorial.py")
+RESTART = {"crashes": 1, "restarts": 1}
 
 
-@pytest.mark.parametrize("kind", ["bfs", "hunt", "random"])
-def test_the_command_of_each_kind_of_search_repeats_its_run(command, kind):
-    space = space_of(str(ROOT / "examples/tutorial.py"))
-    scope = space.scope({}, {"crashes": 1, "restarts": 1})
-    trial = Trial(scope, ("one_leader",), 200_000, kind, seed=0 if kind == "bfs" else 3)
-    report = search(space, trial, Resources(reductions=frozenset()), lambda: None)
-    finding = Finding(trial, report, violation_in(report))
+@pytest.mark.parametrize(
+    ("kind", "seed"), [("bfs", 0), ("hunt", 3), ("hunt", hunt_seed(1, restarts_first=True))]
+)
+def test_the_command_of_each_kind_of_search_repeats_its_run(command, kind, seed):
+    space = space_of(TUTORIAL)
+    trial = Trial(space.scope({}, RESTART), ("one_leader",), 200_000, kind, seed)
+    report = search(space, trial, Resources(), lambda: None)
+    finding = Finding(trial, report, violation_in(report), trial.scope)
     result = command.json(*shlex.split(finding.command(space))[1:])
     assert result["verdict"] == "violated"
     assert result["properties"][0]["trace_length"] == len(finding.result.run) - 1
 
 
-def test_the_command_of_random_walks_allows_as_many_as_were_needed(command):
-    space = space_of(str(ROOT / "examples/tutorial.py"))
-    scope = space.scope({}, {"crashes": 1, "restarts": 1})
-    trial = Trial(scope, ("one_leader",), 200_000, "random")
-    report = search(space, trial, Resources(), lambda: None)
-    words = shlex.split(Finding(trial, report, violation_in(report)).command(space))[1:]
-    assert command(*words) == 12
-    assert words[-2] == "--walks"
-    assert command(*words[:-1], int(words[-1]) - 1) == 20
+def searched(states, *, is_complete=True):
+    return TrialResult(SETUP_WORK + 1000 + states // 3, states, parts=15, is_complete=is_complete)
 
 
-def test_random_walks_do_the_same_work_on_both_engines():
-    space = space_of("paxos")
-    trial = Trial(space.scope({}, {"crashes": 1}), ("agreement",), 8_000, "random")
-    first, second = (
-        outcome_of(search(space, trial, Resources(engine), lambda: None))
-        for engine in ("reference", "table")
-    )
-    assert first.walks > 1
-    assert not first.is_complete
-    assert (first.work, first.states, first.walks) == (second.work, second.states, second.walks)
+@pytest.fixture
+def pause():
+    return next(each for each in variations_of(space_of(TUTORIAL)) if each.name == "pauses")
 
 
-def test_all_numeric_bounds_rise_together_beside_each_fault():
-    space = space_of("paxos")
-    alone = dict.fromkeys(steps_of(space), Outcome(states=10))
-    scopes = [scope for _, scope in pairs(space, alone)]
-    assert space.scope({"ballots": 3, "proposers": 3}, {"pauses": 1}) in scopes
-    assert space.scope({"ballots": 3}, {"pauses": 1}) not in scopes
+@pytest.fixture
+def lattice(pause):
+    lattice = Lattice([2, 3], [0], [pause])
+    lattice.add_root(Point(2, 0), Size(0, 1))
+    return lattice
+
+
+def test_only_a_complete_scope_is_extended(lattice, pause):
+    lattice.add_result(Point(2, 0), searched(30, is_complete=False))
+    assert [*lattice.candidates] == [Point(2, 0)]
+    lattice.add_result(Point(2, 0), searched(60))
+    assert [*lattice.candidates] == [Point(3, 0), Point(2, 0, (pause,))]
+
+
+def test_a_fault_is_predicted_to_multiply_the_states_as_in_a_smaller_cluster(lattice, pause):
+    lattice.add_result(Point(2, 0), searched(30))
+    lattice.add_result(Point(2, 0, (pause,)), searched(210))
+    lattice.add_result(Point(3, 0), searched(900))
+    assert lattice.predict(Point(3, 0, (pause,))).states == pytest.approx(6300)
+    assert lattice.inert == {(pause, 1)}
+
+
+@pytest.fixture
+def trials(monkeypatch):
+    """The results of all searches after the base scope."""
+    results = {}
+
+    def recording(space, trial, *arguments, run=workers.run_trial):
+        results[trial], report = run(space, trial, *arguments)
+        return results[trial], report
+
+    monkeypatch.setattr(workers, "run_trial", recording)
+    return results
+
+
+NO_FAULTS = {"crashes": 0, "partitions": 0, "pauses": 0, "drops": 0, "duplicates": 0, "workers": 1}
+
+
+def test_a_scope_that_is_predicted_to_be_cut_off_is_only_sampled(tmp_path, trials, monkeypatch):
+    monkeypatch.setattr("splitbrain.deep.exhaustive.WORK_LIMITS", (20_000,))
+    grades = deep_check(build_variant(tmp_path), **NO_FAULTS).grades
+    assert (grades["nodes=4"], grades["nodes=5"]) == (Grade.HOLDS, Grade.SAMPLED)
+    assert all(result.is_complete for trial, result in trials.items() if not trial.takes_walks)
+
+
+def test_a_small_model_ends_when_nothing_is_new(tmp_path, trials, monkeypatch):
+    monkeypatch.setattr("splitbrain.deep.schedule.DEEP_WORK", 10**9)
+    model = build_variant(tmp_path, above='@tolerates(bounds={"nodes": ()})')
+    deep_check(model, **NO_FAULTS | {"crashes": 3, "restarts": 3}).assert_passes()
+    assert sum(result.work for result in trials.values()) < 200_000
+
+
+COUNTS_TWICE = """\
+@upon(Vote)
+def count(self, s, msg, src):
+    votes = s.votes | {(src, sum(vote != s.id and vote[0] == src for vote in s.votes))}
+    return Outcome(evolve(s, votes=votes, leads=2 * len(votes) > self.nodes))"""
+
+
+@pytest.mark.ci
+@pytest.mark.parametrize(("claim", "grade"), [('"duplicates"', Grade.BUG), ("", Grade.LIMIT)])
+def test_a_fault_is_crossed_with_larger_clusters(tmp_path, claim, grade, full_work):
+    model = build_variant(tmp_path, COUNTS_TWICE, f"@tolerates({claim})")
+    report = deep_check(model, crashes=0, partitions=0, pauses=0, workers=1)
+    assert report.grades["duplicates"] is grade
+    assert "--nodes" in report.violations[0].command
+
+
+@pytest.mark.parametrize(
+    ("parameters", "rules", "row"),
+    [
+        ({"nodes": 4}, {}, "nodes=4"),
+        ({"nodes": 4}, RESTART, "restarts"),
+        ({}, {"crashes": 2}, "crashes"),
+        ({}, RESTART | {"lost_disks": 1}, "lost_disks"),
+        ({}, RESTART | {"pauses": 1}, None),
+    ],
+)
+def test_a_finding_belongs_to_the_row_of_its_one_fault(tmp_path, parameters, rules, row):
+    space = space_of(write_variant(tmp_path))
+    variation = needed_variation(space, space.scope(parameters, rules), variations_of(space))
+    assert (variation and variation.name) == row

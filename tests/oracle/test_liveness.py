@@ -12,6 +12,8 @@ import splitbrain as sb
 from splitbrain.checks.check import check
 from splitbrain.checks.plan import Plan, change_environment
 from splitbrain.loading.registry import Model
+from splitbrain.search.api import Limits
+from splitbrain.search.hunt.strategies.mix import hunt_seed
 from splitbrain.search.request import SearchRequest
 from tests.oracle import fairness
 from tests.oracle.interpreter import Interpreter, TooLargeError
@@ -141,3 +143,21 @@ def test_restricted_healing(models, run_seed):
 @pytest.mark.usefixtures("endless_reports_are_allowed")
 def test_lossy_links(models, run_seed):
     assert_agreement(run_seed + models * 1_000, models, with_lossy_links(FairModel))
+
+
+@pytest.mark.release(ci=1)
+@pytest.mark.parametrize("models", iterations(3, release=40, soak=400))
+def test_a_hunt_refutes_only_what_the_oracle_refutes(models):
+    seed = hunt_seed(0, restarts_first=True)
+    request = SearchRequest("hunt", seed=seed, until="decided", limits=Limits(walks=1, work=5_000))
+    refuted = 0
+    for case, expected in islice(solved(0), models):
+        model = Model("random", type(case.model))
+        goals = tuple(goal[3] for goal in case.goals)
+        report = check(
+            Plan(model, case.model, change_environment(None, case.scope), goals, request)
+        )
+        for result, verdict in zip(report.results, expected, strict=True):
+            assert result.verdict == "undetermined" or result.verdict == verdict == "violated"
+            refuted += result.verdict == "violated"
+    assert refuted

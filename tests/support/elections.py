@@ -2,6 +2,7 @@
 
 import re
 
+from splitbrain.deep.space import Space
 from splitbrain.loading.registry import find
 from tests.support.places import ROOT
 
@@ -24,3 +25,9 @@ def write_variant(folder, body="pass", above="", base=DURABLE):
 def build_variant(folder, body="pass", above="", **values):
     """An instance of such a subclass."""
     return find(write_variant(folder, body, above)).build(values)
+
+
+def space_of(name):
+    """The scopes around a model without any options."""
+    model = find(name)
+    return Space(model, model.build({}), {}, {}, (), all_properties=False)

@@ -21,7 +21,6 @@ DISMISSED = "dismissed_suspicions"
 UNEXAMINED = "unexamined_suspicions"
 UNCHECKED = "unchecked_histories"
 SHORT_WALKS = "short_walks"
-SATURATED = "saturated_walks"
 #: The key for each outcome of a client's operation.
 OPERATIONS = {"called": "operations", "done": "answered", "refused": "refused"}
 
@@ -34,8 +33,8 @@ class Statistics:
     #: All steps, including those of recovery phases and those that were rolled back.
     steps: int = 0
     longest_run: int = 0
-    #: The states that the tests of progress have expanded.
-    expanded: int = 0
+    #: The events that were tried without taking a step.
+    attempts: int = 0
     #: How often each event occurred before the recovery phase.
     coverage: Counter[str] = attrs.field(factory=Counter)
     tallies: Counter[str] = attrs.field(factory=Counter)
@@ -63,7 +62,7 @@ class Statistics:
     @property
     def work(self) -> int:
         """See `search/work.py`."""
-        return work_of_walks(self.walks, self.steps, len(self.local_states), self.expanded)
+        return work_of_walks(self.walks, self.steps, len(self.local_states), self.attempts)
 
     def count_operations(
         self, service: SequentialObject | None, events: Iterable[ClientEvent]
@@ -82,7 +81,7 @@ class Statistics:
         """Add the counts of other walks."""
         self.walks += other.walks
         self.steps += other.steps
-        self.expanded += other.expanded
+        self.attempts += other.attempts
         self.longest_run = max(self.longest_run, other.longest_run)
         self.coverage.update(other.coverage)
         self.tallies.update(other.tallies)

@@ -20,7 +20,6 @@ from splitbrain.search.hunt.statistics import (
     PHASES,
     RECOVERED,
     RECOVERY_STEPS,
-    SATURATED,
     SHORT_WALKS,
     UNCHECKED,
     Statistics,
@@ -30,7 +29,7 @@ from splitbrain.search.hunt.view_fields import leads
 from splitbrain.search.hunt.walk import Walk, WalkEndedError
 from splitbrain.search.lasso import Recovery
 from splitbrain.search.runs import Run, RunFilter
-from splitbrain.search.work import work_of_walks
+from splitbrain.search.work import ATTEMPTS_PER_EXPANSION, work_of_walks
 from splitbrain.semantics.state import Action, ClusterState
 from splitbrain.semantics.system import System
 from splitbrain.spec.clients import Linearizability, quick_verdict
@@ -155,10 +154,11 @@ class Trial:
     def work(self) -> int:
         """That of the walk so far; see `search/work.py`."""
         new_states = len(self._testbed.table.reached_states)
-        return work_of_walks(1, self.walk.steps_taken, new_states, self._expanded())
+        return work_of_walks(1, self.walk.steps_taken, new_states, self._attempts())
 
-    def _expanded(self) -> int:
-        return sum(test.expanded for test in self._progress_tests.values())
+    def _attempts(self) -> int:
+        expanded = sum(test.expanded for test in self._progress_tests.values())
+        return self.walk.failed_attempts + ATTEMPTS_PER_EXPANSION * expanded
 
     def test_progress(self) -> None:
         """Evaluate the properties of progress at the end of the run so far."""
@@ -266,10 +266,9 @@ class Trial:
         statistics = self._statistics
         statistics.walks += 1
         statistics.steps += walk.steps_taken
-        statistics.expanded += self._expanded()
+        statistics.attempts += self._attempts()
         if walk.restarts:
             statistics.tallies[SHORT_WALKS] += walk.restarts
-            statistics.tallies[SATURATED] += walk.is_saturated
         statistics.longest_run = max(statistics.longest_run, len(walk.run) - 1)
         statistics.varied.update(self._testbed.settings)
         subject = self._system.subject

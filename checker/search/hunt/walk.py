@@ -85,9 +85,10 @@ class Walk:
         self.index_of = {id: node for node, id in enumerate(system.ids)}
         #: The steps so far, including those that were rolled back.
         self.steps_taken = 0
-        #: How often it has restarted, and whether it has ended because that showed nothing new.
+        #: The events that were tried in vain. They are most of the work in a model with many timers.
+        self.failed_attempts = 0
+        #: How often it has restarted.
         self.restarts = 0
-        self.is_saturated = False
         self.observers = [observe]
         self._steps_before_restart = 0
         self._network = system.environment.network
@@ -162,6 +163,7 @@ class Walk:
         if action.process is not None:
             self.last_actor = self.index_of[action.process]
         if after.locals is before.locals and after == before:
+            self.failed_attempts += 1
             # Resending does not change a set network, but should cause another delivery.
             if self._network == "set" and action.kind != "deliver":
                 self._track(action.sends, hop)
@@ -182,6 +184,7 @@ class Walk:
             move = moves.pop(self.random_index(len(moves)))
             if self.take(move):
                 return True
+        self.failed_attempts += 1
         return False
 
     def messages_within(self, group: Collection[int]) -> list[PendingMessage]:
@@ -209,6 +212,7 @@ class Walk:
             return True
         moves = self.system.moves_of(self.state, kind, "", message.envelope)
         if not moves:
+            self.failed_attempts += 1
             return False
         # Stop before the message is untracked, so that `in_flight` still agrees with the state.
         if self._is_at_limit():

@@ -3,7 +3,7 @@
 Pairs measure novelty as in width-based planning (Lipovetzky and Geffner, ECAI 2012). Returning to a
 stored position is the idea of Go-Explore (Ecoffet et al., Nature 590, 2021).
 
-The constants were chosen by trial on the tuning families of `benchmarks.deep_recall`.
+The constants were chosen by trial (see `restarts.py`).
 """
 
 from collections import defaultdict

@@ -1,7 +1,8 @@
 """Restarts short walks from rare states, until they show nothing new.
 
-Unless a constant has another reason, it was chosen by trial on the tuning families of
-`benchmarks.deep_recall`.
+Unless a constant has another reason, it was chosen by trial: on `benchmarks.deep_recall tuning`, and on
+five small protocols that accept a stale message after 16 to 18 steps. The measure was the number of
+findings in a fixed number of steps. It is noisy, so a similar value is as good.
 """
 
 from collections import Counter, defaultdict
@@ -23,9 +24,12 @@ from splitbrain.semantics.system import System
 
 #: The most steps of all restarts. The other walks of a period take about as many; see `mix.py`.
 MAX_STEPS = 20_000
-#: After this many restarts, they end once their second half has added less than this share of the pairs.
+#: After this many restarts, they end once the second half has added under this share of the pairs.
 MIN_RESTARTS = 200
 MIN_GAIN = 0.04
+#: Faults give ever new pairs, even in a tiny model. So the restarts also end once they are this many
+#: times as many as at the last new local state, or as MIN_RESTARTS.
+PATIENCE_FACTOR = 4
 #: The probability of a short walk from an initial state, and that of a whole walk of another strategy.
 FRESH_START_PROBABILITY = 0.03
 SCENARIO_PROBABILITY = 0.02
@@ -73,6 +77,9 @@ class Restarts(StepStrategy):
         self._facts = Facts(system, ignores_delays=only_delays)
         #: By `Position.outdated`. The states after such a message look ordinary, so they count apart.
         self._rarities: dict[type | None, Rarity] = defaultdict(lambda: Rarity(self._facts))
+        #: The `id()` of each local state with its `Position.outdated`, and the restart of the latest.
+        self._local_states: set[tuple[int, type | None]] = set()
+        self._last_discovery = 0
         self._tried_faults = Counter[Hashable]()
         self._short_walk = ShortWalk(scheduler, self._faults, self._tried_faults)
         #: The positions of the current run since its restart, by their numbers of states.
@@ -95,7 +102,8 @@ class Restarts(StepStrategy):
                 self._restart()
             sizes.append(self._size())
             if len(sizes) >= MIN_RESTARTS and sizes[-1] <= (1 + MIN_GAIN) * sizes[len(sizes) // 2]:
-                self.walk.is_saturated = True
+                return
+            if len(sizes) > PATIENCE_FACTOR * max(self._last_discovery, MIN_RESTARTS):
                 return
 
     def _size(self) -> int:
@@ -145,6 +153,11 @@ class Restarts(StepStrategy):
             if self._size() > known_pairs:
                 remaining = max(remaining, STEPS_AFTER_NOVELTY)
 
+    def _note_local_state(self, local: object, outdated: type | None) -> None:
+        if (id(local), outdated) not in self._local_states:
+            self._local_states.add((id(local), outdated))
+            self._last_discovery = self.walk.restarts
+
     def _outdated_type(
         self, before: ClusterState, action: Action, after: ClusterState
     ) -> type | None:
@@ -158,12 +171,12 @@ class Restarts(StepStrategy):
     def _observe(self, before: ClusterState, action: Action, after: ClusterState) -> None:
         length = len(self.walk.run)
         parent = self._positions[length - 1]
+        self._short_walk.observe(before, action, after)
         held = self._short_walk.held
-        if held:
-            held = self._short_walk.held = held.after(before, action, after)
         has_spent = after.world is not before.world and after.world.budget != before.world.budget
         is_fault = has_spent and action.kind not in ("request", "restart")
         outdated = parent.outdated or self._outdated_type(before, action, after)
+        self._note_local_state(after.locals[self.walk.last_actor], outdated)
         cost = parent.cost + (FAULT_COST if is_fault else 1)
         position = self._positions[length] = Position(
             self.walk.snapshot(), parent, cost, outdated, held

@@ -1,7 +1,7 @@
 """The steps of one short walk, with parameters that it draws for itself.
 
 A value that is repeated in a tuple below is drawn more often. The values span "never" to "mostly", as
-in swarm testing, and were chosen by trial on the tuning families of `benchmarks.deep_recall`.
+in swarm testing, and were chosen by trial (see `restarts.py`).
 """
 
 from collections import Counter
@@ -13,6 +13,7 @@ from splitbrain.search.hunt.guided.stale import HeldMessage
 from splitbrain.search.hunt.scheduler import Scheduler
 from splitbrain.search.hunt.walk import PendingMessage
 from splitbrain.semantics.outages import MESSAGE_LOST
+from splitbrain.semantics.state import Action, ClusterState
 
 EVENT_WEIGHTS = (0.01, 0.3, 1, 1, 3)
 DELIVERY_WEIGHTS = (1, 3, 10)
@@ -226,6 +227,11 @@ class ShortWalk:
 
     # -- the held message ------------------------------------------------------------------
 
+    def observe(self, before: ClusterState, action: Action, after: ClusterState) -> None:
+        """Note whether a step has made the held message stale."""
+        if self.held:
+            self.held = self.held.after(before, action, after)
+
     def _holds(self, message: PendingMessage) -> bool:
         held = self.held
         return held is not None and held.message is message and held.status != "delivered"
@@ -242,10 +248,15 @@ class ShortWalk:
             return False
         if held.status == "stale":
             return self._is_accepted(held.message) and self._deliver_held_message()
-        before = walk.state
-        if held.awaits == "restart":
+        return self._reboot_receiver()
+
+    def _reboot_receiver(self) -> bool:
+        """Returns False unless the held message waits for that, and the budgets allow it."""
+        before = self._walk.state
+        held = self.held
+        if held and held.awaits == "restart" and held.status == "waiting":
             self._scheduler.reboot(held.message.receiver)
-        return walk.state is not before
+        return self._walk.state is not before
 
     def _hold(self, message: PendingMessage) -> None:
         budget = self._walk.state.world.budget
