@@ -12,7 +12,7 @@ from splitbrain.cli.selection import Selection
 from splitbrain.cli.status import Status
 from splitbrain.deep.ledger import Listener
 from splitbrain.deep.schedule import deep_table
-from splitbrain.deep.wording import causes_in, has_faults
+from splitbrain.deep.wording import causes_of, has_faults
 from splitbrain.traces.characters import printable
 
 #: The counted work usually ends the look long before this. A slow handler must not delay a verdict.
@@ -42,7 +42,7 @@ def short_look(arguments: CheckArguments, selected: Selection, report: Report) -
         finding = table.failures[0]
         held = "in this scope" if has_faults(report.plan) else "without faults"
         fails = "raises an exception" if finding.is_error else "fails"
-        causes = causes_in(space, finding.scope)
+        causes = causes_of(space, finding)
         if finding.is_error or finding.name in {prop.name for prop in report.plan.properties}:
             failure = f"{fails} with {causes or 'lower bounds'}"
         else:

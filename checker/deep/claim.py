@@ -5,9 +5,11 @@ import re
 from functools import cache
 from typing import Any, NamedTuple
 
+import attrs
+
 from splitbrain.checks.plan import Plan
 from splitbrain.deep.faults import FAULTS, UNFLUSHED_WRITES, Fault
-from splitbrain.deep.space import Scope, Space
+from splitbrain.deep.space import Scope, Space, spent_budgets
 from splitbrain.errors import ModelError, SplitbrainError, did_you_mean
 from splitbrain.search.runs import RunFilter
 from splitbrain.semantics.environment import Budget
@@ -91,13 +93,27 @@ class Claim:
                 )
         return ""
 
+    def limit_of_run(self, scope: Scope, name: str, left: Budget) -> str:
+        """Like `limit`, for a run that ends with these budgets.
+
+        Every scope has the faults of the user's options, so only the run shows whether it needs them.
+        """
+        plan = self._space.plan(scope)
+        if not self.limit(plan, name):
+            return ""
+        budget = plan.environment.budget
+        spent = spent_budgets(budget, left)
+        fixed = {key: spent[key] for key in spent if key in self._space.rules}
+        environment = attrs.evolve(plan.environment, budget=attrs.evolve(budget, **fixed))
+        return self.limit(attrs.evolve(plan, environment=environment), name)
+
     def run_filter(self, scope: Scope) -> RunFilter:
         """Applies the claim to the faults that a run has spent, and not to all of its scope."""
 
         @cache
         def is_claimed(prop: Property, left: Budget) -> bool:
             spent = self._space.spent_scope(scope, left, prop)
-            return not self.limit(self._space.plan(spent), declared_name(prop))
+            return not self.limit_of_run(spent, declared_name(prop), left)
 
         return lambda prop, run: is_claimed(prop, run[-1][1].world.budget)
 

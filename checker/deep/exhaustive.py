@@ -39,6 +39,8 @@ MAX_DOUBT = 15
 #: With few values, a worker that begins a search early has usually guessed its limit.
 WORK_LIMITS = (40_000, 160_000, 400_000)
 MARGIN = 2
+#: The work for the plain scope of a row. It covers what a user would find within a second.
+PLAIN_WORK = 15_000
 #: The bounds begin lower by one for each of these amounts that the base scope's work exceeds. Below
 #: the first, a search costs little more than its setup, and one round multiplies the work by about 5.
 WORK_FOR_LOWERING = (12_000, 60_000, 300_000)
@@ -53,13 +55,18 @@ class ExhaustiveSearches:
         self._nodes = space.protocol.nodes
         self._scope_of = cache(self._build_scope)
         self._scale = 1
+        self._is_base_small = base.work < PLAIN_WORK // 2
         self._needs_progress = any(
             map(asks_for_progress, ledger.claim.properties(space.plan(Scope())))
         )
         usable = [variation for variation in ledger.rows if any(ledger.row_split(variation))]
         self._resizes = {each.nodes: each for each in usable if each.nodes}
         variations = [each for each in usable if (each.rules or each.parameters) and not each.nodes]
-        self._has_own_faults = scope_with(space, [OWN_FAULTS]) != scope_with(space, [])
+        # The model may have faults only with another size or bound.
+        bounds = [[], *([each] for each in usable if each.parameters)]
+        self._has_own_faults = any(
+            scope_with(space, [*each, OWN_FAULTS]) != scope_with(space, each) for each in bounds
+        )
         if self._has_own_faults:
             variations.insert(0, OWN_FAULTS)
         sizes = sorted([self._nodes, *self._resizes])
@@ -106,6 +113,26 @@ class ExhaustiveSearches:
                 return
             self._search_point(points[0], self._trials(points[1:]))
 
+    def search_plain_scopes(self) -> None:
+        """Search each unfinished row without lossy links and the implied request, if that is small.
+
+        Those can make every scope of the lattice too large, although a plain command fails at once.
+        """
+        ledger = self._ledger
+        if not self._is_base_small:
+            return
+        for variation, row in ledger.rows.items():
+            has_grade = row.is_exhausted or row.findings
+            if has_grade or ledger.has_failure() or not ledger.row_split(variation).claimed:
+                continue
+            own = ledger.row_scope(variation)
+            omitted = {"links", "requests"} - variation.rules.keys()
+            rules = {name: value for name, value in own.rules if name not in omitted}
+            scope = self._space.scope(dict(own.parameters), rules)
+            trial = Trial(scope, ledger.split(scope).claimed, PLAIN_WORK)
+            if trial.properties and (result := ledger.run(trial)):
+                ledger.add_failure(row, trial, result)
+
     # -- the order -------------------------------------------------------------------------
 
     def _ranked(self, available_work: float) -> list[Point]:
@@ -130,7 +157,7 @@ class ExhaustiveSearches:
         if any(parent.nodes >= self._nodes for parent in self._lattice.slack_parents(point)):
             return False
         for variation in point.variations:
-            if not ledger.row_split(variation).claimed:
+            if not ledger.is_ever_claimed(variation):
                 # An unclaimed fault is crossed only with the sizes.
                 return point.variations == (variation,) and self._seeks_limit(variation)
         return True
@@ -145,7 +172,7 @@ class ExhaustiveSearches:
             return 1
         ledger = self._ledger
         has_row = bool(self._row_variations(point))
-        doubt: float = 1 if ledger.row_split(variations[0]).claimed else UNCLAIMED_FACTOR
+        doubt: float = 1 if ledger.is_ever_claimed(variations[0]) else UNCLAIMED_FACTOR
         if has_row and point.nodes > 1 and ledger.rows[variations[0]].is_unsearched:
             return doubt
         faults = [each.fault for each in dict.fromkeys(variations) if each.fault]
@@ -248,6 +275,10 @@ class ExhaustiveSearches:
         """After a violation, repeat it with the other properties. Returns the search without any."""
         ledger = self._ledger
         while trial.properties and (result := ledger.run(trial, upcoming)):
+            if trial.is_reduced and (result.error or result.refusal):
+                # Reductions call the model with arguments that no run has. A real error recurs.
+                trial = trial._replace(is_reduced=False)
+                continue
             if not (result.violated or result.error):
                 return trial, result
             finding = ledger.add_failure(self._main_row(point), trial, result)

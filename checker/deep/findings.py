@@ -23,6 +23,8 @@ class Finding:
     scope: Scope
     #: Why it does not fail the check; "" if it does.
     limit: str = ""
+    #: Whether a bound of its scope is below that of the base scope, and may be the cause.
+    needs_lower_bounds: bool = False
 
     @property
     def name(self) -> str:
@@ -46,7 +48,8 @@ class Finding:
         given = dict(scope.parameters)
         for name in {*needed, *given}:
             is_raised_again = name not in given and is_lowered(space, name, needed[name])
-            if needed.get(name) != given.get(name) and not is_raised_again:
+            may_differ = is_raised_again and not self.needs_lower_bounds
+            if needed.get(name) != given.get(name) and not may_differ:
                 return False
         own = space.plan(self.scope).environment
         other = space.plan(scope).environment

@@ -80,6 +80,7 @@ class Ledger:
         self.activity = BASE_ACTIVITY
         self.claim = Claim(space)
         self.split = cache(self._split)
+        self.is_ever_claimed = cache(self._is_ever_claimed)
         self.row_scope = cache(self._row_scope)
         #: Those of all properties that can be violated.
         self.names = tuple(prop.name for prop in self.claim.properties(space.plan(Scope())))
@@ -175,6 +176,14 @@ class Ledger:
         """The properties of a variation's row."""
         return self.split(self.row_scope(variation))
 
+    def _is_ever_claimed(self, variation: Variation) -> bool:
+        """A limit such as "restarts, nodes<4" covers the row of a fault, but not every size."""
+        if self.row_split(variation).claimed:
+            return True
+        bounds = [each for each in self.rows if each.parameters and each is not variation]
+        scopes = (scope_with(self._space, [bound, variation]) for bound in bounds)
+        return any(self.split(scope).claimed for scope in scopes)
+
     def add_rows(self) -> None:
         """Add a row for each variation, after the base scope has been searched."""
         variations = variations_of(self._space)
@@ -255,8 +264,9 @@ class Ledger:
     def _claim_unflushed_writes(self) -> None:
         self.claim.has_synced = True
         self.split.cache_clear()
+        self.is_ever_claimed.cache_clear()
         for finding in self.findings:
-            finding.limit = self._shrinker.limit_in(finding.scope, finding.name)
+            finding.limit = self._shrinker.limit_in(finding.scope, finding)
 
     # -- findings --------------------------------------------------------------------------
 
@@ -274,7 +284,8 @@ class Ledger:
             error = f"a search violated {result.violated}, but that did not repeat"
         if error:
             name = result.violated or NO_FAILURE.name
-            is_claimed = trial.applies_claim or not self._shrinker.limit_in(trial.scope, name)
+            plan = self._space.plan(trial.scope)
+            is_claimed = trial.applies_claim or not self.claim.limit(plan, name)
             row.error = error
             row.is_error_claimed |= is_claimed
             self._has_claimed_error |= is_claimed

@@ -118,6 +118,7 @@ class _Schedule:
         # The walks may have left work, because they showed nothing new.
         spend(0, 1)
         walks.sample_unsearched_rows()
+        exhaustive.search_plain_scopes()
         scale = 1
         while self._effort.deadline is not None and not (ledger.is_over() or ledger.has_failure()):
             scale *= 2

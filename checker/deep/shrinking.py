@@ -52,11 +52,14 @@ class Shrinker:
         """Record a search that has visited every state without a violation."""
         self._complete |= {(trial.scope, name) for name in trial.properties}
 
-    def limit_in(self, scope: Scope, name: str) -> str:
-        """Why the violation of a property in a scope does not fail the check; "" if it does."""
+    def limit_in(self, scope: Scope, finding: Finding) -> str:
+        """Why such a violation in a scope does not fail the check; "" if it does."""
         if scope == Scope():
             return ""
-        return self._claim.limit(self._space.plan(scope), name)
+        if not finding.result.run:
+            return self._claim.limit(self._space.plan(scope), finding.name)
+        _, last = finding.result.run[-1]
+        return self._claim.limit_of_run(scope, finding.name, last.world.budget)
 
     def finding_of(self, trial: Trial) -> Finding | None:
         """The violation that a trial has had; None if it does not repeat."""
@@ -68,8 +71,20 @@ class Shrinker:
         if trial.applies_claim and result.run:
             _, last = result.run[-1]
             finding.scope = self._space.spent_scope(trial.scope, last.world.budget, result.property)
-        finding.limit = self.limit_in(finding.scope, finding.name)
+        finding.limit = self.limit_in(finding.scope, finding)
+        finding.needs_lower_bounds = self._needs_lower_bounds(finding)
         return finding
+
+    def _needs_lower_bounds(self, finding: Finding) -> bool:
+        """Fewer terms only end runs earlier, but a smaller buffer may overflow."""
+        space = self._space
+        parameters = dict(finding.scope.parameters)
+        usual = {
+            key: value for key, value in parameters.items() if not is_lowered(space, key, value)
+        }
+        if usual == parameters:
+            return False
+        return not self._fits(finding, space.scope(usual, dict(finding.scope.rules)))
 
     def fitted(self, finding: Finding) -> Finding:
         """The finding with a minimal scope that still has the steps of its run."""
@@ -78,14 +93,19 @@ class Shrinker:
             scope = next(fitting, None)
             if scope is None:
                 return finding
-            finding = attrs.evolve(finding, scope=scope, limit=self.limit_in(scope, finding.name))
+            finding = attrs.evolve(finding, scope=scope, limit=self.limit_in(scope, finding))
 
     def shrink(self, finding: Finding) -> Finding:
         """Find a `fitted` violation again in a minimal scope."""
         last_work = self.work + (LIMIT_WORK if finding.limit else BUG_WORK)
         while not self._runner.must_stop():
             if finding.scope != finding.trial.scope or finding.trial.takes_walks:
-                finding = self._find(finding, self._sure_trials(finding)) or finding
+                found = self._find(finding, self._sure_trials(finding))
+                if found and not found.limit and (fitted := self.fitted(found)) is not found:
+                    # The new run needs even less.
+                    finding = fitted
+                    continue
+                finding = found or finding
             guesses = takewhile(lambda trial: self.work < last_work, self._guesses(finding))
             smaller = self._find(finding, guesses)
             if smaller is None:
@@ -96,7 +116,7 @@ class Shrinker:
     def _smaller_scopes(self, finding: Finding) -> Iterator[Scope]:
         """A bug never shrinks to a limit."""
         for scope in self._candidates(finding.scope):
-            if finding.limit or not self.limit_in(scope, finding.name):
+            if finding.limit or not self.limit_in(scope, finding):
                 yield scope
 
     def _fits(self, finding: Finding, scope: Scope) -> bool:
@@ -182,7 +202,7 @@ class Shrinker:
             if trial not in self._results:
                 self._results[trial] = self._search(trial)
             found = self._results[trial]
-            if found and found.name == finding.name:
+            if found and found.name == finding.name and (finding.limit or not found.limit):
                 return found
         return None
 

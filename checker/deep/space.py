@@ -189,11 +189,7 @@ class Space:
             prop: The property that the run violates.
         """
         whole = self.plan(scope).environment.budget
-        spent = {}
-        for name in BUDGETS:
-            allowed = getattr(whole, name)
-            if isinstance(allowed, int) and not is_unlimited(allowed):
-                spent[name] = allowed - getattr(left, name)
+        spent = spent_budgets(whole, left)
         if "requests" in spent:
             usual = min(whole.requests, self.environment.budget.requests)
             spent["requests"] = max(spent["requests"], usual)
@@ -218,6 +214,16 @@ class Space:
                 continue
             words += [f"--{name.replace('_', '-')}", _option_text(name, value)]
         return shlex.join([*words, *options])
+
+
+def spent_budgets(whole: Budget, left: Budget) -> dict[str, int]:
+    """How much a run has spent of each budget that is a plain number."""
+    spent = {}
+    for name in BUDGETS:
+        allowed = getattr(whole, name)
+        if isinstance(allowed, int) and not is_unlimited(allowed):
+            spent[name] = allowed - total(getattr(left, name))
+    return spent
 
 
 def setting(environment: Environment, name: str) -> Any:

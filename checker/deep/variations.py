@@ -124,7 +124,8 @@ def _bound_variations(space: Space) -> Iterator[Variation]:
         present = getattr(space.protocol, knob.name)
         is_declared = knob.name in tolerance.bounds
         values = tolerance.bounds[knob.name] if is_declared else _usual_values(knob, present)
-        is_repeatable = type(present) is int and knob.name != "nodes" and not is_declared
+        is_listed = is_declared or bool(knob.choices())
+        is_repeatable = type(present) is int and knob.name != "nodes" and not is_listed
         for value in values:
             if value_text(value) == value_text(present):
                 continue
@@ -159,7 +160,7 @@ def unvaried_bounds(space: Space, variations: list[Variation]) -> list[str]:
 
 
 def lower_bounds(space: Space, lowering: int) -> tuple[dict[str, int], dict[str, int]]:
-    """The parameters and the budget of requests, each lower by this much, but at least 1."""
+    """The parameters and the budget of requests, each lower by up to this much."""
     _, tolerance = declared_tolerance(space.model.protocol)
     parameters = {}
     for knob in _free_bounds(space):
@@ -167,11 +168,16 @@ def lower_bounds(space: Space, lowering: int) -> tuple[dict[str, int], dict[str,
         is_free = knob.name != "nodes" and knob.name not in tolerance.bounds and not knob.choices()
         # Zero often means "no bound".
         if is_free and type(present) is int and present > 1:
-            parameters[knob.name] = max(present - lowering, 1)
+            parameters[knob.name] = _lowered(present, lowering)
     requests = space.environment.budget.requests
     if requests > 1 and not is_unlimited(requests):
-        return parameters, {"requests": max(requests - lowering, 1)}
+        return parameters, {"requests": _lowered(requests, lowering)}
     return parameters, {}
+
+
+def _lowered(present: int, lowering: int) -> int:
+    """Only 2 falls to 1, because a model that is written for three acceptors may not work with one."""
+    return max(present - lowering, min(present - 1, 2))
 
 
 def scope_with(space: Space, variations: Sequence[Variation], lowering: int = 0) -> Scope:

@@ -55,6 +55,7 @@ class WalkScopes:
         self._ledger = ledger
         variations = [each for each in ledger.rows if each.rules or each.parameters]
         self._claimed = [each for each in variations if ledger.row_split(each).claimed]
+        self._faults = [each for each in variations if each.fault and ledger.is_ever_claimed(each)]
 
     def weighted(self) -> dict[WalkScope, float]:
         """The scopes with their relative amounts of work."""
@@ -133,8 +134,8 @@ class WalkScopes:
         space = self._space
         parameters = dict(scope.parameters)
         rules = dict.fromkeys(FAULT_BUDGETS, 0) | space.implied_rules | dict(scope.rules)
-        for variation in self._claimed:
-            if variation.fault and not self._is_separate(variation):
+        for variation in self._faults:
+            if not self._is_separate(variation):
                 wider = self._with_fault(rules, variation)
                 candidate = space.scope(parameters, wider)
                 if any(self._ledger.split(candidate)):

@@ -23,11 +23,12 @@ def changes_in(space: Space, scope: Scope) -> str:
     return ", ".join([*faults, *_bound_words(space, scope, plan, lower=True)]) or "no faults"
 
 
-def causes_in(space: Space, scope: Scope) -> str:
-    """What a violation in a shrunk scope needs, as in "a crash and a restart"; "" if nothing."""
+def causes_of(space: Space, finding: Finding) -> str:
+    """What a shrunk violation needs, as in "a crash and a restart"; "" if nothing."""
+    scope = finding.scope
     plan = space.plan(scope)
     faults = [re.sub("^1 ", "a ", words) for words in _fault_words(plan)]
-    bounds = _bound_words(space, scope, plan, lower=False)
+    bounds = _bound_words(space, scope, plan, lower=finding.needs_lower_bounds)
     causes = listed([*faults, *_rule_words(space, plan), *bounds])
     return f"{causes} on lossy links" if has_lossy_links(scope) else causes
 
@@ -37,7 +38,7 @@ def failure_text(space: Space, finding: Finding) -> str:
     subject = "the model raises an exception" if finding.is_error else f"{finding.name} fails"
     if finding.scope == Scope():
         return f"{subject} in the base scope"
-    causes = causes_in(space, finding.scope)
+    causes = causes_of(space, finding)
     return f"{subject} with {causes}" if causes else f"{subject} without any fault"
 
 

@@ -119,6 +119,9 @@ from splitbrain.properties.writes import (
         "the_last_failover_wins, restarts, pauses": (
             "A replaced master serves again if it reaches no node that knows its successor."
         ),
+        "only_the_masters_replicas_take_over, elections>1": (
+            "A replica can replace the winner of an election before the masters have heard of it."
+        ),
         "terms_never_fall, failed_disks": (
             "The winner of an election that cannot save its epoch never serves, and loses that epoch"
             " when it stops."

@@ -122,6 +122,16 @@ class View(LeaderView, WriteView):
             "Two crashes can leave no sentinel to demote a replaced master."
         ),
         "every_node_rejoins, failed_disks": "A replica that cannot write does not synchronise.",
+        "one_vote_per_term, election_safety, failed_disks, restarts": (
+            "A sentinel that cannot write still votes, and has forgotten that after a restart."
+        ),
+        "one_vote_per_term, election_safety, failed_disks, rollouts": (
+            "A sentinel that cannot write still votes, and has forgotten that after a restart."
+        ),
+        "writes_resume_after_restart, failed_disks, nodes=2": (
+            "A failover does not end while its new master cannot write, and the other sentinel alone"
+            " is no quorum."
+        ),
         "writes_can_resume, nodes=2": "One of two sentinels cannot authorise a failover.",
     },
     properties=(

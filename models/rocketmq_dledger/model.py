@@ -71,6 +71,12 @@ class Member(Server):
             "A server that loses its vote and log can vote twice, or elect a stale leader."
         ),
         "unflushed_writes": "DLedger fsyncs neither votes nor entries before it responds.",
+        "election_safety, failed_disks, restarts": (
+            "A server that cannot write still votes, and has forgotten that after a restart."
+        ),
+        "election_safety, failed_disks, rollouts": (
+            "A server that cannot write still votes, and has forgotten that after a restart."
+        ),
         "acknowledged_records_survive, state_machine_safety, leader_completeness, terms>3, "
         "commit_own_term=false": (
             "A leader commits entries of earlier terms by counting, as in Raft's figure 8."

@@ -1,0 +1,89 @@
+"""A deep check searches every scope that the model claims, whatever it claims at its usual size."""
+
+from typing import Literal
+
+from attrs import evolve, frozen
+
+import splitbrain as sb
+from splitbrain.checks.grades import Grade
+from tests.support.counting import Counting
+
+CALM = {"partitions": 0, "pauses": 0, "workers": 1}
+
+
+@frozen
+class FailsAtRestart(Counting):
+    most: int = 1
+
+    @sb.upon(sb.Restart)
+    def recover(self, s):
+        return sb.Outcome(evolve(s, term=3))
+
+
+def failures(model, **options):
+    return [
+        each.summary
+        for each in sb.deep_check(model, **CALM, **options).violations
+        if not each.limit
+    ]
+
+
+def test_a_fault_is_searched_at_the_sizes_that_its_limit_leaves_out():
+    @sb.tolerates(limits={"restarts, nodes<4": "Why."})
+    class Declared(FailsAtRestart):
+        pass
+
+    assert failures(Declared()) == ["low fails with a crash, a restart and 4 nodes"]
+
+
+def test_a_limit_does_not_apply_for_a_fixed_fault_that_the_run_lacks():
+    @sb.tolerates(limits={"crashes, nodes=4": "Why."}, bounds={"nodes": (4,)})
+    class Declared(Counting):
+        def ready(self, s):
+            return s.term < self.nodes - 1
+
+    assert failures(Declared(), crashes=1, restarts=0)
+
+
+def test_the_faults_that_a_model_has_only_with_another_bound_are_searched():
+    @sb.tolerates(bounds={"nodes": ()})
+    @frozen
+    class Declared(Counting):
+        slack: int = sb.bound(0)
+
+        def world(self):
+            return sb.Environment(budget=sb.Budget(failed_disks=self.slack))
+
+        @sb.upon(sb.DiskFailed)
+        def jump(self, s):
+            return sb.Outcome(evolve(s, term=3))
+
+    assert failures(Declared(), crashes=0) == ["low fails with a failed disk and slack=1"]
+
+
+def test_a_small_plain_scope_is_searched_if_the_others_are_too_large(monkeypatch):
+    monkeypatch.setattr("splitbrain.deep.exhaustive.WORK_LIMITS", ())
+    monkeypatch.setattr("splitbrain.search.hunt.guided.restarts.MAX_STEPS", 0)
+    assert failures(FailsAtRestart()) == ["low fails with a crash and a restart"]
+
+
+def test_each_listed_number_of_a_bound_is_tried():
+    @frozen
+    class Declared(Counting):
+        most: Literal[1, 2, 3] = sb.bound(1)
+
+    assert failures(Declared(), crashes=0) == ["low fails with most=3"]
+
+
+def test_a_lower_bound_that_causes_a_violation_is_named_and_fails_only_its_row():
+    @sb.tolerates(bounds={"nodes": (), "slots": (1,)})
+    @frozen
+    class Declared(Counting):
+        slots: int = sb.bound(2)
+
+        def ready(self, s):
+            return s.term < 4 - self.slots
+
+    report = sb.deep_check(Declared(), restarts=0, **CALM)
+    assert [each.summary for each in report.violations] == ["low fails with slots=1"]
+    assert (report.grades["slots=1"], report.grades["crashes"]) == (Grade.BUG, Grade.HOLDS)
