@@ -82,15 +82,21 @@ class Claim:
 
     def limit(self, plan: Plan, name: str) -> str:
         """Why the property of this name need not hold in a plan's scope; "" if it must."""
-        for limit in self._limits:
-            # The base scope is always claimed. A limit that it meets would excuse every violation.
-            if limit.applies(plan, name) and not limit.applies(self._base, name):
-                return limit.reason
+        if reason := self.declared_limit(plan, name):
+            return reason
         for fault in FAULTS:
             if fault.amount(plan.environment) and not self._tolerates(fault, plan):
                 return (
                     f'The model does not claim to survive this; @tolerates("{fault.name}") would.'
                 )
+        return ""
+
+    def declared_limit(self, plan: Plan, name: str) -> str:
+        """Like `limit`, but only for a reason that the model has given."""
+        for limit in self._limits:
+            # The base scope is always claimed. A limit that it meets would excuse every violation.
+            if limit.applies(plan, name) and not limit.applies(self._base, name):
+                return limit.reason
         return ""
 
     def limit_of_run(self, scope: Scope, name: str, left: Budget) -> str:

@@ -19,9 +19,9 @@ from splitbrain.spec.majority import asks_for_progress
 
 #: The factors for each variation after the first, for each node beyond the base scope beside each
 #: variation, and for each further kind of fault.
-VARIATION_FACTOR = 2
+VARIATION_FACTOR = 2.0
 NODE_FACTOR = 1.5
-KIND_FACTOR = 4
+KIND_FACTOR = 4.0
 #: The factor of a fault is this, divided by its weight.
 FAULT_FACTOR = 3
 #: The factor of a fault that adds no local state. The second applies if it may still stop progress,

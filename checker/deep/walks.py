@@ -13,7 +13,8 @@ from splitbrain.search.hunt.strategies.mix import hunt_seed
 
 #: The least work of a hunt. It allows a few hundred short walks; fewer do not show what is rare.
 MIN_WORK = 25_000
-#: The work of all hunts with unclaimed faults, which is under a tenth of a check.
+#: The work of all hunts with unclaimed faults, which is under a tenth of a check. It is exceeded
+#: if many declared limits are still to be shown.
 UNCLAIMED_WORK = 100_000
 
 
@@ -103,24 +104,34 @@ class Walks:
         if ledger.has_failure():
             return
         ledger.activity = "guided walks beyond the claim"
-        sizes = [each for each in ledger.rows if each.nodes and ledger.row_split(each).claimed]
-        larger = [each for each in sizes if (each.nodes or 0) > self._space.protocol.nodes]
-        usual_scopes = []
-        larger_scopes = []
-        for variation, row in ledger.rows.items():
-            if row.findings or variation in inert or not ledger.row_split(variation).unclaimed:
-                continue
-            if not row.is_exhausted:
-                usual_scopes.append((variation, [variation, OWN_FAULTS]))
-            if variation.fault and larger:
-                larger_scopes.append((variation, [*FAULT_COUNT * [variation], larger[0]]))
-        chosen = [*usual_scopes, *larger_scopes][: UNCLAIMED_WORK // MIN_WORK]
+        rows = [each for each in ledger.rows if ledger.row_split(each).unclaimed]
+        rows = [each for each in rows if not ledger.rows[each].findings]
+        unfinished = [each for each in rows if not ledger.rows[each].is_exhausted]
+        # The author expects these rows to fail, so "holds" for two nodes would mislead most.
+        declared = [*filter(self._has_declared_limit, unfinished)]
+        choices = [(each, [each, OWN_FAULTS]) for each in unfinished if each not in declared]
+        if larger := self._larger_cluster():
+            choices += [(each, [*FAULT_COUNT * [each], larger]) for each in rows if each.fault]
+        choices = [(each, variations) for each, variations in choices if each not in inert]
+        choices = choices[: max(UNCLAIMED_WORK // MIN_WORK - len(declared), 1)]
+        choices = [*((each, [each]) for each in declared), *choices]
         trials = {}
-        for variation, variations in chosen:
+        for variation, variations in choices:
             scope = scope_with(self._space, variations)
             if names := ledger.split(scope).unclaimed:
-                trials[self._trial(scope, names, UNCLAIMED_WORK // len(chosen))] = variation
+                work = max(UNCLAIMED_WORK // len(choices), MIN_WORK)
+                trials[self._trial(scope, names, work)] = variation
         self._sample_rows(trials)
+
+    def _has_declared_limit(self, variation: Variation) -> bool:
+        ledger = self._ledger
+        plan = self._space.plan(ledger.row_scope(variation))
+        return any(ledger.claim.declared_limit(plan, name) for name in ledger.names)
+
+    def _larger_cluster(self) -> Variation | None:
+        ledger = self._ledger
+        larger = (each for each in ledger.rows if (each.nodes or 0) > self._space.protocol.nodes)
+        return next((each for each in larger if ledger.row_split(each).claimed), None)
 
     def sample_unsearched_rows(self) -> None:
         """A check passes only if each claimed row has some result, so this ignores the work."""

@@ -174,7 +174,8 @@ class Kraft(Protocol[Voter]):
     #: The voter that leads epoch 1 in the initial state; 0 starts without a leader.
     first_leader: Count = 0
 
-    environment = Environment(network="set", budget=Budget(requests=1))
+    # A candidate resends its request until it gets an answer, which the model omits.
+    environment = Environment(network="set", links="reliable", budget=Budget(requests=1))
     properties = (
         election.election_safety,
         replication.log_matching,

@@ -97,6 +97,12 @@ def pending(s: Member) -> Log:
         "a_working_leader_is_not_deposed, no_lasting_split_brain, one_way_partitions": (
             "The model omits a voter's veto for a primary that the candidate cannot reach."
         ),
+        "the_newer_primary_prevails, partitions, crashes": (
+            "The new primary steps down if it loses its majority, perhaps before the old one does."
+        ),
+        "the_newer_primary_prevails, partitions, rollouts": (
+            "The new primary steps down if it loses its majority, perhaps before the old one does."
+        ),
     },
     properties=(
         "acknowledged_writes_exist",

@@ -63,7 +63,7 @@ def test_the_faults_that_a_model_has_only_with_another_bound_are_searched():
 
 def test_a_small_plain_scope_is_searched_if_the_others_are_too_large(monkeypatch):
     monkeypatch.setattr("splitbrain.deep.exhaustive.WORK_LIMITS", ())
-    monkeypatch.setattr("splitbrain.search.hunt.guided.restarts.MAX_STEPS", 0)
+    monkeypatch.setattr("splitbrain.search.hunt.strategies.guided.restarts.MAX_STEPS", 0)
     assert failures(FailsAtRestart()) == ["low fails with a crash and a restart"]
 
 

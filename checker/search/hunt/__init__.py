@@ -6,8 +6,8 @@ walk depends only on the seed and its number. `Hunter.walk` takes it in these st
 1. For real code, it draws values for the adapter's options (`settings.py`). If the driver runs plans,
    it takes most walks, and only the suspicious ones reach step 4 (`sampling/`).
 2. `strategies/mix.py` draws a strategy. A walk of real code may use only a part of the scope
-   (`scale.py`). In a model, a few walks instead restart from rare states (`guided/`), and test the
-   properties of progress (`progress.py`).
+   (`scale.py`). In a model, a few walks instead restart from rare states (`strategies/guided/`), and
+   test the properties of progress (`progress.py`).
 3. The strategy takes steps until it returns, or the `Walk` reaches its length and raises
    WalkEndedError.
 4. After each step, the `Trial` evaluates the properties that the step can affect (`watching.py`).

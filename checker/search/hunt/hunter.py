@@ -9,7 +9,6 @@ from random import Random
 
 from splitbrain.search.hunt.baseline import OUTAGE, Baseline, Signature
 from splitbrain.search.hunt.causes import Sighting
-from splitbrain.search.hunt.guided.restarts import Referee
 from splitbrain.search.hunt.modes import HUNT_IN_MODEL, Mode
 from splitbrain.search.hunt.recovery.progress import LEADER
 from splitbrain.search.hunt.sampling import shares
@@ -17,6 +16,7 @@ from splitbrain.search.hunt.sampling.sampler import Sampler
 from splitbrain.search.hunt.scale import Scale
 from splitbrain.search.hunt.settings import Options, Settings, draw_settings
 from splitbrain.search.hunt.statistics import ACCEPTED, Statistics
+from splitbrain.search.hunt.strategies.guided.restarts import Referee
 from splitbrain.search.hunt.strategies.mix import StrategyMix, has_restarts
 from splitbrain.search.hunt.testbeds import Testbed, Testbeds
 from splitbrain.search.hunt.trial import Finding, Trial

@@ -15,7 +15,7 @@ class Mode:
     uses_all_strategies: bool
     #: Whether other processes take walks too.
     has_workers: bool
-    #: Whether some walks restart from rare states (`guided/`). Only those test properties of progress.
+    #: Whether some walks restart from rare states. Only those test properties of progress.
     restarts_walks: bool = False
     #: Whether the first finding ends the hunt, and so the restarts too.
     ends_at_finding: bool = False

@@ -8,12 +8,12 @@ from attrs import evolve, frozen
 
 import splitbrain as sb
 from splitbrain.search.hunt.events import EventTable
-from splitbrain.search.hunt.guided.facts import is_outdated
-from splitbrain.search.hunt.guided.short_walk import ShortWalk
-from splitbrain.search.hunt.guided.stale import HeldMessage
 from splitbrain.search.hunt.progress import ProgressTest
 from splitbrain.search.hunt.scale import Scale
 from splitbrain.search.hunt.scheduler import Scheduler
+from splitbrain.search.hunt.strategies.guided.facts import is_outdated
+from splitbrain.search.hunt.strategies.guided.short_walk import ShortWalk
+from splitbrain.search.hunt.strategies.guided.stale import HeldMessage
 from splitbrain.search.hunt.strategies.mix import hunt_seed
 from splitbrain.search.hunt.walk import Walk
 from tests.support.counting import Node, variant

@@ -6,7 +6,6 @@ from random import Random
 from typing import TypeVar
 
 from splitbrain.search.hunt.events import EventTable
-from splitbrain.search.hunt.guided.restarts import Referee, Restarts
 from splitbrain.search.hunt.modes import Mode
 from splitbrain.search.hunt.plans.builder import PlanBuilder
 from splitbrain.search.hunt.plans.interpreter import Interpreter
@@ -18,6 +17,7 @@ from splitbrain.search.hunt.strategies.base import PlanStrategy, StepStrategy, S
 from splitbrain.search.hunt.strategies.clients import Clients
 from splitbrain.search.hunt.strategies.factions import Factions
 from splitbrain.search.hunt.strategies.failovers import Failovers, LateReplies
+from splitbrain.search.hunt.strategies.guided.restarts import Referee, Restarts
 from splitbrain.search.hunt.strategies.interleaving import Interleaving
 from splitbrain.search.hunt.strategies.long_walk import LongWalk
 from splitbrain.search.hunt.strategies.phases import Phases

@@ -3,7 +3,7 @@
 from collections.abc import Hashable
 from typing import Literal, NamedTuple
 
-from splitbrain.search.hunt.guided.facts import has_raised_number
+from splitbrain.search.hunt.strategies.guided.facts import has_raised_number
 from splitbrain.search.hunt.walk import PendingMessage
 from splitbrain.semantics.state import Action, ClusterState
 
@@ -21,7 +21,7 @@ class HeldMessage(NamedTuple):
     @property
     def fact(self) -> Hashable:
         """Sets the run apart, although its states may look ordinary."""
-        return type(self.message.envelope.message), self.awaits, self.status
+        return type(self.message.envelope.message).__qualname__, self.awaits, self.status
 
     def after(self, before: ClusterState, action: Action, state: ClusterState) -> "HeldMessage":
         """Its status after a step."""

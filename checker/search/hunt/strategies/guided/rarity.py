@@ -12,8 +12,8 @@ from typing import NamedTuple
 
 import attrs
 
-from splitbrain.search.hunt.guided.facts import Fact, Facts, Novelty
-from splitbrain.search.hunt.guided.stale import HeldMessage
+from splitbrain.search.hunt.strategies.guided.facts import Fact, Facts, Novelty
+from splitbrain.search.hunt.strategies.guided.stale import HeldMessage
 from splitbrain.search.hunt.walk import Snapshot
 
 #: A pair that was reached this often is no longer counted, which saves most of the time.

@@ -11,11 +11,11 @@ from contextlib import suppress
 from typing import NamedTuple
 
 from splitbrain.search.hunt.events import Event
-from splitbrain.search.hunt.guided.facts import Facts, Novelty, is_outdated
-from splitbrain.search.hunt.guided.rarity import Position, Rarity
-from splitbrain.search.hunt.guided.short_walk import SEQUELS, ShortWalk
 from splitbrain.search.hunt.scheduler import Scheduler
 from splitbrain.search.hunt.strategies.base import StepStrategy
+from splitbrain.search.hunt.strategies.guided.facts import Facts, Novelty, is_outdated
+from splitbrain.search.hunt.strategies.guided.rarity import Position, Rarity
+from splitbrain.search.hunt.strategies.guided.short_walk import SEQUELS, ShortWalk
 from splitbrain.search.hunt.walk import WalkEndedError
 from splitbrain.semantics.outages import has_detector
 from splitbrain.semantics.reductions import Observes

@@ -9,8 +9,8 @@ from collections.abc import Hashable
 from typing import NamedTuple
 
 from splitbrain.search.hunt.events import Event
-from splitbrain.search.hunt.guided.stale import HeldMessage
 from splitbrain.search.hunt.scheduler import Scheduler
+from splitbrain.search.hunt.strategies.guided.stale import HeldMessage
 from splitbrain.search.hunt.walk import PendingMessage
 from splitbrain.semantics.outages import MESSAGE_LOST
 from splitbrain.semantics.state import Action, ClusterState

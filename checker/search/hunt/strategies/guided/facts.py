@@ -93,7 +93,7 @@ class Facts:
             shape = self._shape(envelope.message, envelope.dst)
             known = self._messages[id(envelope)] = (
                 envelope,
-                self.number(type(envelope.message), shape),
+                self.number(type(envelope.message).__qualname__, shape),
             )
         return known[1]
 
