@@ -6,15 +6,15 @@ fault with a size or a bound, and rarely two kinds of faults.
 """
 
 from collections.abc import Iterator
-from functools import cache
+from typing import NamedTuple
 
+from splitbrain.deep.axes import Axes
 from splitbrain.deep.findings import Finding
 from splitbrain.deep.lattice import Lattice, Point, Size
 from splitbrain.deep.ledger import Ledger, Names
-from splitbrain.deep.rows import Row, Shortfall
 from splitbrain.deep.space import Scope, Space
 from splitbrain.deep.trials import SETUP_WORK, Trial, TrialResult
-from splitbrain.deep.variations import OPTIONAL, OWN_FAULTS, Variation, scope_with
+from splitbrain.deep.variations import Variation, scope_with
 from splitbrain.spec.majority import asks_for_progress
 
 #: The factors for each variation after the first, for each node beyond the base scope beside each
@@ -46,6 +46,13 @@ PLAIN_WORK = 15_000
 WORK_FOR_LOWERING = (12_000, 60_000, 300_000)
 
 
+class _Search(NamedTuple):
+    """A trial without a violation."""
+
+    trial: Trial
+    result: TrialResult
+
+
 class ExhaustiveSearches:
     """Gives each row its largest complete scope, and searches the small combinations."""
 
@@ -53,34 +60,24 @@ class ExhaustiveSearches:
         self._space = space
         self._ledger = ledger
         self._nodes = space.protocol.nodes
-        self._scope_of = cache(self._build_scope)
+        self._axes = Axes(space, ledger)
         self._scale = 1
         self._is_base_small = base.work < PLAIN_WORK // 2
         self._needs_progress = any(
             map(asks_for_progress, ledger.claim.properties(space.plan(Scope())))
         )
-        usable = [variation for variation in ledger.rows if any(ledger.row_split(variation))]
-        self._resizes = {each.nodes: each for each in usable if each.nodes}
-        variations = [each for each in usable if (each.rules or each.parameters) and not each.nodes]
-        # The model may have faults only with another size or bound.
-        bounds = [[], *([each] for each in usable if each.parameters)]
-        self._has_own_faults = any(
-            scope_with(space, [*each, OWN_FAULTS]) != scope_with(space, each) for each in bounds
-        )
-        if self._has_own_faults:
-            variations.insert(0, OWN_FAULTS)
-        sizes = sorted([self._nodes, *self._resizes])
+        sizes = sorted([self._nodes, *self._axes.resizes])
         lowerings = self._lowerings(Size.of(base))
-        self._lattice = Lattice(sizes, lowerings, variations)
+        self._lattice = Lattice(sizes, lowerings, self._axes.variations)
         #: The limit with which each point was cut off.
         self._failed_limits: dict[Point, int] = {}
         for nodes in sizes[: sizes.index(self._nodes)]:
             self._lattice.add_root(Point(nodes, lowerings[0]), Size(0, 1))
-        # No scope below the base scope is larger than that.
+        # The lowering was chosen to make this search about as small.
         self._lattice.add_root(
             Point(self._nodes, lowerings[0]), Size(min(base.work, WORK_FOR_LOWERING[0]), 1)
         )
-        self._lattice.add_root(Point(self._nodes, 0, (), self._has_own_faults), Size.of(base))
+        self._lattice.add_root(Point(self._nodes, 0, (), self._axes.has_own_faults), Size.of(base))
 
     def _lowerings(self, base: Size) -> list[int]:
         most = sum(base.work > work for work in WORK_FOR_LOWERING)
@@ -152,7 +149,7 @@ class ExhaustiveSearches:
 
     def _is_wanted(self, point: Point) -> bool:
         ledger = self._ledger
-        if not (ledger.open_names or self._row_variations(point) or not point.variations):
+        if not (ledger.open_names or self._axes.row_variations(point) or not point.variations):
             return False
         if any(parent.nodes >= self._nodes for parent in self._lattice.slack_parents(point)):
             return False
@@ -171,7 +168,7 @@ class ExhaustiveSearches:
         if not variations:
             return 1
         ledger = self._ledger
-        has_row = bool(self._row_variations(point))
+        has_row = bool(self._axes.row_variations(point))
         doubt: float = 1 if ledger.is_ever_claimed(variations[0]) else UNCLAIMED_FACTOR
         if has_row and point.nodes > 1 and ledger.rows[variations[0]].is_unsearched:
             return doubt
@@ -193,35 +190,8 @@ class ExhaustiveSearches:
 
     # -- one point -------------------------------------------------------------------------
 
-    def _build_scope(self, point: Point) -> Scope:
-        variations = [*point.variations]
-        if point.nodes != self._nodes:
-            variations.append(self._resizes[point.nodes])
-        if point.has_own_faults:
-            variations.append(OWN_FAULTS)
-        return scope_with(self._space, variations, point.lowering)
-
-    def _row_variations(self, point: Point) -> list[Variation]:
-        """The variations whose rows may hold in a point."""
-        if point.variations:
-            is_single = len(point.variations) == 1 and point.nodes <= self._nodes
-            return [*point.variations] if is_single else []
-        variations = [self._resizes[point.nodes]] if point.nodes != self._nodes else []
-        if point.nodes <= self._nodes:
-            shared = [OPTIONAL, OWN_FAULTS] if point.has_own_faults else [OPTIONAL]
-            rows = self._ledger.rows
-            if self._ledger.base_row.held is None:
-                shared += [each for each in rows if each.is_implied]
-            variations += [each for each in shared if each in rows]
-        return variations
-
-    def _shortfall(self, point: Point, variation: Variation) -> Shortfall:
-        missing_nodes = (variation.nodes or self._nodes) - point.nodes
-        lacks_own_faults = self._has_own_faults and not point.has_own_faults
-        return Shortfall(missing_nodes, point.lowering, lacks_own_faults)
-
     def _known_findings(self, point: Point) -> list[Finding]:
-        scope = self._scope_of(point)
+        scope = self._axes.scope_of(point)
         if not any(self._ledger.split(scope)):
             return []
         return [each for each in self._ledger.findings if each.recurs_in(self._space, scope)]
@@ -229,17 +199,17 @@ class ExhaustiveSearches:
     def _groups(self, point: Point) -> list[Names]:
         """The properties of each search of a point: the claimed ones, and those of a limit."""
         ledger = self._ledger
-        claimed, unclaimed, _ = ledger.split(self._scope_of(point))
+        claimed, unclaimed, _ = ledger.split(self._axes.scope_of(point))
         known = self._known_findings(point)
         failures = [each for each in known if not each.limit]
         if any(each.is_error for each in failures):
             return []
-        rows = [ledger.rows[each] for each in self._row_variations(point)]
+        rows = [ledger.rows[each] for each in self._axes.row_variations(point)]
         if ledger.base_row.findings or (point.variations and all(row.findings for row in rows)):
             # No row could hold, so a second counterexample to a property would add little.
             failures = [each for each in ledger.findings if not each.limit]
         groups = [_without(claimed, failures)]
-        variation = point.variations[0] if point.variations else self._resizes.get(point.nodes)
+        variation = point.variations[0] if point.variations else self._axes.resizes.get(point.nodes)
         if variation and len(point.variations) <= 1 and self._seeks_limit(variation):
             own = ledger.row_split(variation).unclaimed
             groups.append(_without(tuple(name for name in unclaimed if name in own), known))
@@ -251,17 +221,16 @@ class ExhaustiveSearches:
             assert limit
             is_reduced = self._lattice.predict(point).is_reduced
             for names in self._groups(point):
-                yield Trial(self._scope_of(point), names, limit, is_reduced=is_reduced)
+                yield Trial(self._axes.scope_of(point), names, limit, is_reduced=is_reduced)
 
     def _search_point(self, point: Point, upcoming: Iterator[Trial]) -> None:
-        results = {}
-        for trial in [*self._trials([point])]:
-            results[trial] = self._search_trial(point, trial, upcoming)
-        for trial, result in filter(None, results.values()):
-            self._add_to_rows(point, trial, result)
+        trials = [*self._trials([point])]
+        searches = [self._search_trial(point, trial, upcoming) for trial in trials]
+        for trial, result in filter(None, searches):
+            self._axes.add_to_rows(point, trial, result)
         # The claimed properties decide how the point is extended.
-        first = next(iter(results.values()), None)
-        if first is None or first[1].refusal:
+        first = searches[0] if searches else None
+        if first is None or first.result.refusal:
             self._lattice.skip(point)
             return
         trial, result = first
@@ -271,7 +240,7 @@ class ExhaustiveSearches:
 
     def _search_trial(
         self, point: Point, trial: Trial, upcoming: Iterator[Trial]
-    ) -> tuple[Trial, TrialResult] | None:
+    ) -> _Search | None:
         """After a violation, repeat it with the other properties. Returns the search without any."""
         ledger = self._ledger
         while trial.properties and (result := ledger.run(trial, upcoming)):
@@ -280,49 +249,15 @@ class ExhaustiveSearches:
                 trial = trial._replace(is_reduced=False)
                 continue
             if not (result.violated or result.error):
-                return trial, result
-            finding = ledger.add_failure(self._main_row(point), trial, result)
+                return _Search(trial, result)
+            finding = ledger.add_failure(self._axes.main_row(point), trial, result)
             if finding is None:
                 break
-            self._share_finding(point, finding)
+            self._axes.share_finding(point, finding)
             if finding.limit or finding.is_error:
                 break
             trial = trial._replace(properties=_without(trial.properties, [finding]))
         return None
-
-    def _main_row(self, point: Point) -> Row:
-        variations = self._row_variations(point)
-        return self._ledger.rows[variations[0]] if variations else self._ledger.combinations
-
-    def _share_finding(self, point: Point, finding: Finding) -> None:
-        """A row whose own scope has a violation shows it, even if that needs less."""
-        if point.has_own_faults:
-            return
-        for variation in self._row_variations(point):
-            is_own = variation in point.variations or variation.nodes
-            if is_own and not self._shortfall(point, variation).missing_nodes:
-                self._ledger.show_in_row(variation, finding)
-
-    def _add_to_rows(self, point: Point, trial: Trial, result: TrialResult) -> None:
-        ledger = self._ledger
-        if point.variations and not self._row_variations(point):
-            ledger.combinations.add_sample(trial, result)
-        for variation in self._row_variations(point):
-            claimed, unclaimed, default = ledger.row_split(variation)
-            wanted = {*(claimed or unclaimed)}
-            checked = {*claimed, *unclaimed}
-            required = wanted & {*default}
-            own_trial, own_result = trial, result
-            if variation is OPTIONAL:
-                wanted = checked = wanted - required
-                required = set()
-                names = tuple(name for name in trial.properties if name in wanted)
-                undecided = tuple(each for each in result.undecided if each.name in wanted)
-                own_trial = trial._replace(properties=names)
-                own_result = result._replace(undecided=undecided)
-            if wanted <= {*trial.properties}:
-                shortfall = self._shortfall(point, variation)
-                ledger.rows[variation].add(own_trial, own_result, required, checked, shortfall)
 
 
 def _without(names: Names, findings: list[Finding]) -> Names:

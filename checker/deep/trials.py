@@ -10,6 +10,7 @@ from splitbrain.checks.plan import Plan
 from splitbrain.checks.report import Report, Result
 from splitbrain.deep.claim import Claim
 from splitbrain.deep.excuses import excusing
+from splitbrain.deep.faults import total
 from splitbrain.deep.space import Scope, Space
 from splitbrain.errors import ModelError, UnsoundError, UsageError
 from splitbrain.search.api import Limits, Search
@@ -73,9 +74,11 @@ class Trial(NamedTuple):
             return plan.searched(search="hunt", seed=self.seed, limits=limits)
         work = self.work // REDUCTION_COST if self.is_reduced else self.work
         limits = attrs.evolve(limits, work=work)
-        if plan.environment.budget.partitions:
+        if partitions := total(plan.environment.budget.partitions):
             cuts = 2 ** (len(plan.protocol.processes()) - 1)
-            work = max(work // max(cuts // CUTS_PER_STATE, 1), 1)
+            # With a second partition, even the states after a cut have that many successors.
+            state_cost = max(cuts // CUTS_PER_STATE, 1) ** min(partitions, 2)
+            work = max(work // state_cost, 1)
         plan = plan.searched(engine=resources.engine)
         # The work is tested between levels, and a single level may be huge.
         limits = attrs.evolve(limits, states=STATES_PER_UNIT * work)

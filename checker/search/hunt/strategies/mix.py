@@ -46,8 +46,8 @@ RANDOM_STRATEGIES = (Interleaving, Phases)
 STEPS_PER_NODE = 40
 MIN_STEPS = 200
 
-#: One walk of this many consists of `Restarts`, which then take about half of all steps. It is a prime,
-#: so that the workers take turns. The seed shifts the period: see `hunt_seed`.
+#: One walk of this many consists of `Restarts`, which then take up to about half of all steps. It is a
+#: prime, so that the workers take turns. The seed shifts it: see `hunt_seed`.
 RESTART_PERIOD = 307
 
 S = TypeVar("S", bound=type[Strategy])
