@@ -34,6 +34,10 @@ from splitbrain.search.shortening import transplanted
 #: The rows on which the search was tuned. All others are set aside.
 TUNING = (
     "elasticsearch/stale-master-regains-authority",
+    "elasticsearch/unreachable-node-elected",
+    "consul/lease-counts-non-voters",
+    "etcd/leader-only-sends",
+    "etcd/own-vote-counted-before-fsync",
     "etcd-membership/campaign-with-unapplied-change",
     "kafka/quick-changes-of-three",
     "kafka/restarted-while-proposed",
@@ -129,6 +133,11 @@ class _Measurement:
             self._base_ended = process_time()
 
     def announce(self, finding: Finding) -> None:
+        self.judge(finding)
+        if self.score.is_found:
+            raise_signal(SIGINT)
+
+    def judge(self, finding: Finding) -> None:
         seconds = None if self._base_ended is None else process_time() - self._base_ended
         text = failure_text(self.space, finding)
         if control_has(self._control, finding):
@@ -136,14 +145,17 @@ class _Measurement:
             return
         print(f"{self.score.name}: found after {seconds or 0:.1f} s: {text}", flush=True)
         self.score = self.score._replace(is_found=True, seconds=seconds)
-        raise_signal(SIGINT)
 
 
 def measure(name: str) -> Score:
     """Run the deep check on a variant."""
     measurement = _Measurement(name)
     listener = Listener(measurement.show, measurement.announce)
-    deep_table(measurement.space, Effort(Resources(), workers=1), listener)
+    table = deep_table(measurement.space, Effort(Resources(), workers=1), listener)
+    # A second cause for one property is not announced.
+    for finding in table.failures:
+        if not measurement.score.is_found:
+            measurement.judge(finding)
     if not measurement.score.is_found:
         print(f"{name}: missed", flush=True)
     return measurement.score
@@ -169,7 +181,7 @@ def main() -> None:
     parser.add_argument("set", choices=["variants", "tuning", "shipped"])
     parser.add_argument("names", nargs="*", help="only these rows or models")
     parser.add_argument("--jobs", type=int, default=2)
-    args = parser.parse_args()
+    args = parser.parse_intermixed_args()
     # Each check has a new process, whose collector runs as seldom as that of the command.
     with ProcessPoolExecutor(
         args.jobs, initializer=gc.set_threshold, initargs=(100_000, 20, 100), max_tasks_per_child=1

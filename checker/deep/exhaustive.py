@@ -32,6 +32,10 @@ UNCLAIMED_FACTOR = 2
 #: The factor of a combination with lower bounds or fewer nodes. Most bugs need a second round,
 #: and a quorum that leaves a node out.
 SMALLNESS_FACTOR = 4
+#: The factor of one variation with the usual nodes and bounds, in place of that of its fault, because
+#: most bugs need no more. The second is for a smaller scope of a row that has a result already.
+ROW_FACTOR = 0.4
+SMALL_ROW_FACTOR = 1.5
 #: No point with a higher product of factors is searched. This admits an unclaimed fault with two more
 #: nodes, and a restart beside a partition, but no inert fault in a combination.
 MAX_DOUBT = 15
@@ -137,7 +141,11 @@ class ExhaustiveSearches:
         for point in filter(self._is_wanted, self._lattice.candidates):
             work = self._lattice.predict(point).work + SETUP_WORK
             doubt = self._doubt(point)
-            if work <= available_work and doubt <= self._scale * MAX_DOUBT and self._limit(point):
+            limit = self._limit(point)
+            # A wrong prediction must not cost the walks more than the least limit.
+            if limit is None or limit > available_work + self._scale * min(WORK_LIMITS):
+                continue
+            if work <= available_work and doubt <= self._scale * MAX_DOUBT:
                 ranks[point] = work * doubt
         return sorted(ranks, key=lambda point: ranks[point])
 
@@ -150,6 +158,8 @@ class ExhaustiveSearches:
     def _is_wanted(self, point: Point) -> bool:
         ledger = self._ledger
         if not (ledger.open_names or self._axes.row_variations(point) or not point.variations):
+            return False
+        if point.lowering and self._lattice.is_complete(point._replace(lowering=0)):
             return False
         if any(parent.nodes >= self._nodes for parent in self._lattice.slack_parents(point)):
             return False
@@ -172,6 +182,9 @@ class ExhaustiveSearches:
         doubt: float = 1 if ledger.is_ever_claimed(variations[0]) else UNCLAIMED_FACTOR
         if has_row and point.nodes > 1 and ledger.rows[variations[0]].is_unsearched:
             return doubt
+        is_inert = any(variations.count(each) >= times for each, times in self._lattice.inert)
+        if has_row and point == Point(self._nodes, 0, variations):
+            return doubt * ROW_FACTOR * (RELEVANT_INERT_FACTOR if is_inert else 1)
         faults = [each.fault for each in dict.fromkeys(variations) if each.fault]
         for fault in faults:
             doubt *= FAULT_FACTOR / fault.weight
@@ -184,7 +197,9 @@ class ExhaustiveSearches:
             doubt *= SMALLNESS_FACTOR
         if point.nodes < self._nodes and (point.nodes == 1 or not has_row):
             doubt *= SMALLNESS_FACTOR
-        if any(variations.count(each) >= times for each, times in self._lattice.inert):
+        if has_row and (point.lowering or point.nodes < self._nodes):
+            doubt *= SMALL_ROW_FACTOR
+        if is_inert:
             doubt *= RELEVANT_INERT_FACTOR if has_row or self._needs_progress else INERT_FACTOR
         return doubt
 

@@ -183,6 +183,10 @@ class Lattice:
                 else:
                     self.inert.discard(repetition)
 
+    def is_complete(self, point: Point) -> bool:
+        """Whether a search has visited all its states."""
+        return point in self._complete
+
     def slack_parents(self, point: Point) -> list[Point]:
         """The parents that have not used a higher bound, and to which a point adds no fault."""
         return [
