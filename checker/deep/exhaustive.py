@@ -131,7 +131,7 @@ class ExhaustiveSearches:
             rules = {name: value for name, value in own.rules if name not in omitted}
             scope = self._space.scope(dict(own.parameters), rules)
             trial = Trial(scope, ledger.split(scope).claimed, PLAIN_WORK)
-            if trial.properties and (result := ledger.run(trial)):
+            if scope != own and trial.properties and (result := ledger.run(trial)):
                 ledger.add_failure(row, trial, result)
 
     # -- the order -------------------------------------------------------------------------

@@ -31,7 +31,7 @@ from splitbrain.spec.protocol import handlers
 #: The most work after the first violation, for the other properties. It is twice that of the short
 #: look, within which most bugs of `benchmarks.deep_recall` are found.
 WORK_AFTER_VIOLATION = 400_000
-#: The same once every property is violated. It suffices for the rows of the tutorial.
+#: The same once every property is violated. It suffices for the faults of the tutorial.
 WORK_AFTER_LAST_VIOLATION = 100_000
 #: A unit of work takes longer the more handlers and properties a model has, about as their square root.
 #: The amounts are for this many, as in a typical shipped model. A smaller one gets up to this factor.

@@ -377,9 +377,10 @@ def test_a_worker_must_finish_the_walk_in_which_the_time_ends(
 
         def __init__(self, stack, job, first_walk, stride):
             self.next_walk = 0
+            self.report_count = 0
 
         def reports(self, wait_seconds):
-            self.next_walk = min(self.next_walk + 1, report_count)
+            self.report_count = min(self.report_count + 1, report_count)
             return []
 
         @staticmethod

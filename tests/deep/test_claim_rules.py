@@ -64,7 +64,13 @@ def test_the_faults_that_a_model_has_only_with_another_bound_are_searched():
 def test_a_small_plain_scope_is_searched_if_the_others_are_too_large(monkeypatch):
     monkeypatch.setattr("splitbrain.deep.exhaustive.WORK_LIMITS", ())
     monkeypatch.setattr("splitbrain.search.hunt.strategies.guided.restarts.MAX_STEPS", 0)
-    assert failures(FailsAtRestart()) == ["low fails with a crash and a restart"]
+
+    class WithClient(FailsAtRestart):
+        @sb.request()
+        def reset(self, s):
+            return sb.Outcome(evolve(s, term=0))
+
+    assert failures(WithClient()) == ["low fails with a crash and a restart"]
 
 
 def test_each_listed_number_of_a_bound_is_tried():
