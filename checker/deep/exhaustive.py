@@ -12,7 +12,7 @@ from splitbrain.deep.axes import Axes
 from splitbrain.deep.findings import Finding
 from splitbrain.deep.lattice import Lattice, Point, Size
 from splitbrain.deep.ledger import Ledger, Names
-from splitbrain.deep.space import Scope, Space
+from splitbrain.deep.space import BUDGETS, Scope, Space
 from splitbrain.deep.trials import SETUP_WORK, Trial, TrialResult
 from splitbrain.deep.variations import Variation, scope_with
 from splitbrain.spec.majority import asks_for_progress
@@ -147,7 +147,8 @@ class ExhaustiveSearches:
                 continue
             if work <= available_work and doubt <= self._scale * MAX_DOUBT:
                 ranks[point] = work * doubt
-        return sorted(ranks, key=lambda point: ranks[point])
+        # Of equal ranks, a partition gives a simpler finding than a crash with a restart.
+        return sorted(ranks, key=lambda point: (ranks[point], _budget_count(point)))
 
     def _limit(self, point: Point) -> int | None:
         """The work that a search may take; None if it would probably be cut off."""
@@ -273,6 +274,10 @@ class ExhaustiveSearches:
                 break
             trial = trial._replace(properties=_without(trial.properties, [finding]))
         return None
+
+
+def _budget_count(point: Point) -> int:
+    return sum(name in BUDGETS for variation in point.variations for name in variation.rules)
 
 
 def _without(names: Names, findings: list[Finding]) -> Names:
