@@ -66,7 +66,7 @@ def test_declared_links_keep_the_implied_failure_detector(links):
 @pytest.mark.usefixtures("full_work")
 def test_the_short_look_prints_the_declaration_and_a_command_that_repeats_the_loss(command):
     assert command("check", f"{streams.__file__}:Stream") == 0
-    assert "but fails with a crash and a restart on lossy links" in command.out
+    assert "but fails with a partition on lossy links" in command.out
     assert 'environment = Environment(links="reliable")' in command.out
     assert command(*shlex.split(command.out.partition("run: splitbrain ")[2])) == 12
     assert "lost in the outage" in command.out
