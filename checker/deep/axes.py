@@ -23,9 +23,7 @@ class Axes:
         #: The variation of each other size.
         self.resizes = {each.nodes: each for each in usable if each.nodes}
         #: Those that a point can add. The others change the size, or nothing.
-        self.variations = [
-            each for each in usable if (each.rules or each.parameters) and not each.nodes
-        ]
+        self.variations = [each for each in usable if each.has_changes and not each.nodes]
         # The model may have faults only with another size or bound.
         bounds = [[], *([each] for each in usable if each.parameters)]
         self.has_own_faults = any(

@@ -139,9 +139,10 @@ class ExhaustiveSearches:
     def _ranked(self, available_work: float) -> list[Point]:
         ranks = {}
         for point in filter(self._is_wanted, self._lattice.candidates):
-            work = self._lattice.predict(point).work + SETUP_WORK
+            size = self._lattice.predict(point)
+            work = size.work + SETUP_WORK
             doubt = self._doubt(point)
-            limit = self._limit(point)
+            limit = self._limit(point, size)
             # A wrong prediction must not cost the walks more than the least limit.
             if limit is None or limit > available_work + self._scale * min(WORK_LIMITS):
                 continue
@@ -150,9 +151,9 @@ class ExhaustiveSearches:
         # Of equal ranks, a partition gives a simpler finding than a crash with a restart.
         return sorted(ranks, key=lambda point: (ranks[point], _budget_count(point)))
 
-    def _limit(self, point: Point) -> int | None:
+    def _limit(self, point: Point, predicted: Size) -> int | None:
         """The work that a search may take; None if it would probably be cut off."""
-        needed = max(MARGIN * self._lattice.predict(point).work, self._failed_limits.get(point, 0))
+        needed = max(MARGIN * predicted.work, self._failed_limits.get(point, 0))
         limits = (self._scale * limit for limit in WORK_LIMITS)
         return next((limit for limit in limits if limit > needed), None)
 
@@ -233,11 +234,11 @@ class ExhaustiveSearches:
 
     def _trials(self, points: list[Point]) -> Iterator[Trial]:
         for point in points:
-            limit = self._limit(point)
+            size = self._lattice.predict(point)
+            limit = self._limit(point, size)
             assert limit
-            is_reduced = self._lattice.predict(point).is_reduced
             for names in self._groups(point):
-                yield Trial(self._axes.scope_of(point), names, limit, is_reduced=is_reduced)
+                yield Trial(self._axes.scope_of(point), names, limit, is_reduced=size.is_reduced)
 
     def _search_point(self, point: Point, upcoming: Iterator[Trial]) -> None:
         trials = [*self._trials([point])]

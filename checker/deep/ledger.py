@@ -29,12 +29,13 @@ from splitbrain.search.monitor import Verdict
 from splitbrain.spec.protocol import handlers
 
 #: The most work after the first violation, for the other properties. It is twice that of the short
-#: look, within which most bugs of `benchmarks.deep_recall` are found.
+#: look, and is not tuned.
 WORK_AFTER_VIOLATION = 400_000
 #: The same once every property is violated. It suffices for the faults of the tutorial.
 WORK_AFTER_LAST_VIOLATION = 100_000
-#: A unit of work takes longer the more handlers and properties a model has, about as their square root.
-#: The amounts are for this many, as in a typical shipped model. A smaller one gets up to this factor.
+#: A unit of work takes longer the more handlers and properties a model has, and their square root is
+#: a rough guess. The amounts are for this many, as in a typical shipped model. A smaller one gets up
+#: to this factor.
 USUAL_FUNCTIONS = 15
 MAX_WORK_FACTOR = 1.5
 BASE_ACTIVITY = "the base scope"
@@ -329,7 +330,7 @@ class Ledger:
                 row = self.base_row
         row.findings.append(finding)
         for other in self.rows:
-            has_scope = (other.rules or other.parameters) and any(self.row_split(other))
+            has_scope = other.has_changes and any(self.row_split(other))
             if has_scope and finding.recurs_in(self._space, self.row_scope(other)):
                 self.show_in_row(other, finding)
         return finding

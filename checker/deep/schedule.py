@@ -25,8 +25,8 @@ from splitbrain.spec.majority import declared_name
 #: were chosen to take at most about a minute, and a few seconds.
 DEEP_WORK = 1_200_000
 LOOK_WORK = 200_000
-#: The shares of exhaustive searches in the first part and afterwards. In `benchmarks.deep_recall`, they
-#: find most of their bugs early, and the walks most of the others.
+#: The shares of exhaustive searches in the first part and afterwards. The rows come first. In six
+#: small protocols with long bugs, neither kind of search then found them all.
 LOOK_EXHAUSTIVE_SHARE = 0.7
 EXHAUSTIVE_SHARE = 0.5
 #: The most work for the base scope, which must complete. It is charged up to a quarter of DEEP_WORK.

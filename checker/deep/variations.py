@@ -38,6 +38,11 @@ class Variation:
     is_repeatable: bool = False
 
     @property
+    def has_changes(self) -> bool:
+        """Whether it sets a rule or a parameter. The others are rows about the base scope."""
+        return bool(self.rules or self.parameters)
+
+    @property
     def nodes(self) -> int | None:
         """The size of the cluster, if it varies that."""
         return self.parameters.get("nodes")
@@ -220,7 +225,7 @@ def needed_variation(
     """
     plan = space.plan(scope)
     base = space.environment
-    present = [each for each in variations if (each.rules or each.parameters) and each.is_in(plan)]
+    present = [each for each in variations if each.has_changes and each.is_in(plan)]
     faults = [each for each in present if each.fault]
     added = [
         each

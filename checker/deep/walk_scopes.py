@@ -53,7 +53,7 @@ class WalkScopes:
     def __init__(self, space: Space, ledger: Ledger) -> None:
         self._space = space
         self._ledger = ledger
-        variations = [each for each in ledger.rows if each.rules or each.parameters]
+        variations = [each for each in ledger.rows if each.has_changes]
         self._claimed = [each for each in variations if ledger.row_split(each).claimed]
         self._faults = [each for each in variations if each.fault and ledger.is_ever_claimed(each)]
 

@@ -44,16 +44,7 @@ class PendingMessage(NamedTuple):
 
 
 class Savepoint(NamedTuple):
-    """A position to which `Walk.roll_back` can return."""
-
-    next_step: int
-    in_flight: list[PendingMessage]
-    delivered: list[PendingMessage]
-    last_actor: int
-
-
-class Snapshot(NamedTuple):
-    """A position from which `Walk.restart` can continue, as often as it likes."""
+    """A position to which a walk can return, as often as it likes."""
 
     run: Run
     in_flight: tuple[PendingMessage, ...]
@@ -128,28 +119,20 @@ class Walk:
         return sum(1 for action, _ in self.run if action and action.name == name)
 
     def savepoint(self) -> Savepoint:
-        """The current position."""
-        return Savepoint(self.next_step, [*self.in_flight], [*self.delivered], self.last_actor)
+        """The current position, with its whole run."""
+        return Savepoint((*self.run,), (*self.in_flight,), (*self.delivered,), self.last_actor)
 
     def roll_back(self, savepoint: Savepoint) -> None:
-        """Undo the steps since a savepoint, which can be used only once."""
-        del self.run[savepoint.next_step :]
+        """Return to a position of any earlier run."""
+        self.run[:] = savepoint.run
         _, self.state = self.run[-1]
-        self.in_flight = savepoint.in_flight
-        self.delivered = savepoint.delivered
+        self.in_flight = [*savepoint.in_flight]
+        self.delivered = [*savepoint.delivered]
         self.last_actor = savepoint.last_actor
 
-    def snapshot(self) -> Snapshot:
-        """The current position, with its whole run."""
-        return Snapshot((*self.run,), (*self.in_flight,), (*self.delivered,), self.last_actor)
-
-    def restart(self, snapshot: Snapshot) -> None:
-        """Continue from a position of any earlier run."""
-        self.run = [*snapshot.run]
-        _, self.state = self.run[-1]
-        self.in_flight = [*snapshot.in_flight]
-        self.delivered = [*snapshot.delivered]
-        self.last_actor = snapshot.last_actor
+    def restart(self, savepoint: Savepoint) -> None:
+        """Like `roll_back`, but the steps so far no longer count against the length of the walk."""
+        self.roll_back(savepoint)
         self.restarts += 1
         self._steps_before_restart = self.steps_taken
 

@@ -14,7 +14,7 @@ import attrs
 
 from splitbrain.search.hunt.strategies.guided.facts import Fact, Facts, Novelty
 from splitbrain.search.hunt.strategies.guided.stale import HeldMessage
-from splitbrain.search.hunt.walk import Snapshot
+from splitbrain.search.hunt.walk import Savepoint
 
 #: A pair that was reached this often is no longer counted, which saves most of the time.
 COMMON_COUNT = 30
@@ -30,7 +30,7 @@ CHEAPEST_PROBABILITY = 0.75
 class Position(NamedTuple):
     """A point from which a short walk can continue."""
 
-    snapshot: Snapshot
+    savepoint: Savepoint
     parent: "Position | None" = None
     #: The number of steps, in which a fault counts several times.
     cost: int = 0

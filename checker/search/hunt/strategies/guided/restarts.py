@@ -2,7 +2,7 @@
 
 Unless a constant has another reason, it was chosen by trial: on `benchmarks.deep_recall tuning`, and on
 five small protocols that accept a stale message after 16 to 18 steps. The measure was the number of
-findings in a fixed number of steps. It is noisy, so a similar value is as good.
+findings in a fixed number of steps. It is noisy, and only some of the values were varied.
 """
 
 from collections import Counter, defaultdict
@@ -15,7 +15,7 @@ from splitbrain.search.hunt.scheduler import Scheduler
 from splitbrain.search.hunt.strategies.base import StepStrategy
 from splitbrain.search.hunt.strategies.guided.facts import Facts, Novelty, is_outdated
 from splitbrain.search.hunt.strategies.guided.rarity import Position, Rarity
-from splitbrain.search.hunt.strategies.guided.short_walk import SEQUELS, ShortWalk
+from splitbrain.search.hunt.strategies.guided.short_walk import FOLLOW_UPS, ShortWalk
 from splitbrain.search.hunt.walk import WalkEndedError
 from splitbrain.semantics.outages import has_detector
 from splitbrain.semantics.reductions import Observes
@@ -43,7 +43,7 @@ BACKTRACKED_STEPS = (0, 0, 0, 1, 2, 4)
 FAULT_COST = 12
 #: The probability that the cluster settles after a short walk, if a property needs that.
 SETTLING_PROBABILITY = 0.2
-#: The relative frequencies of faults, by how many bugs of the catalogue need them. The others have 1.
+#: The relative frequencies of faults, which are a guess and not tuned. The others have 1.
 FAULT_WEIGHTS = {"crash": 3, "cut": 2, "suspect": 2, "duplicate": 2}
 #: The frequency of a fault that can only delay messages, which the walks do anyway.
 DELAY_WEIGHT = 0.1
@@ -90,7 +90,7 @@ class Restarts(StepStrategy):
         for event in self.table.events:
             if only_delays and event.kind in ("cut", "pause", "heartbeats", "drop"):
                 weights[event] = DELAY_WEIGHT
-            elif event.is_fault and event.kind not in SEQUELS:
+            elif event.is_fault and event.kind not in FOLLOW_UPS:
                 weights[event] = FAULT_WEIGHTS.get(event.kind, 1)
         return weights
 
@@ -126,7 +126,7 @@ class Restarts(StepStrategy):
 
     def _initial_position(self) -> Position:
         self.walk.begin(self.random.choice(self._starts))
-        return Position(self.walk.snapshot())
+        return Position(self.walk.savepoint())
 
     def _rare_position(self) -> Position:
         rarity, *others = [each for each in self._rarities.values() if each.size]
@@ -138,7 +138,7 @@ class Restarts(StepStrategy):
         return position
 
     def _return_to(self, position: Position) -> None:
-        self.walk.restart(position.snapshot)
+        self.walk.restart(position.savepoint)
         self._positions = {len(self.walk.run): position}
         self._short_walk = ShortWalk(self.scheduler, self._faults, self._tried_faults)
         self._short_walk.held = position.held
@@ -179,7 +179,7 @@ class Restarts(StepStrategy):
         self._note_local_state(after.locals[self.walk.last_actor], outdated)
         cost = parent.cost + (FAULT_COST if is_fault else 1)
         position = self._positions[length] = Position(
-            self.walk.snapshot(), parent, cost, outdated, held
+            self.walk.savepoint(), parent, cost, outdated, held
         )
         for changed, context in self._facts.of_step(before, action, after):
             if held and held.status != "waiting":

@@ -43,7 +43,16 @@ MAX_SETTLING_STEPS = 40
 FINAL_REPAIR_PROBABILITY = 0.5
 
 #: The events that end a fault, or that need one in progress.
-SEQUELS = ("restart", "heal", "resume", "stop", "ready", "disk-lost", "disk-damaged", MESSAGE_LOST)
+FOLLOW_UPS = (
+    "restart",
+    "heal",
+    "resume",
+    "stop",
+    "ready",
+    "disk-lost",
+    "disk-damaged",
+    MESSAGE_LOST,
+)
 
 
 class _Option(NamedTuple):
@@ -216,7 +225,7 @@ class ShortWalk:
         world = walk.state.world
         if not (world.down or world.blocked or world.is_transient or world.rollout.current):
             return False
-        events = self._scheduler.table.faults(*SEQUELS)
+        events = self._scheduler.table.faults(*FOLLOW_UPS)
         nodes = self._random.sample(walk.nodes, len(walk.nodes))
         for event in self._random.sample(events, len(events)):
             is_global = event.kind in ("heal", MESSAGE_LOST)
@@ -248,15 +257,10 @@ class ShortWalk:
             return False
         if held.status == "stale":
             return self._is_accepted(held.message) and self._deliver_held_message()
-        return self._reboot_receiver()
-
-    def _reboot_receiver(self) -> bool:
-        """Returns False unless the held message waits for that, and the budgets allow it."""
-        before = self._walk.state
-        held = self.held
-        if held and held.awaits == "restart" and held.status == "waiting":
+        before = walk.state
+        if held.awaits == "restart":
             self._scheduler.reboot(held.message.receiver)
-        return self._walk.state is not before
+        return walk.state is not before
 
     def _hold(self, message: PendingMessage) -> None:
         budget = self._walk.state.world.budget
