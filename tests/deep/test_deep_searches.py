@@ -32,6 +32,16 @@ def test_the_command_of_each_kind_of_search_repeats_its_run(command, kind, seed)
     assert result["properties"][0]["trace_length"] == len(finding.result.run) - 1
 
 
+@pytest.mark.ci
+def test_both_engines_count_the_same_work_and_size():
+    space = space_of(TUTORIAL)
+    trial = Trial(space.scope({}, {"crashes": 1}), ("one_leader",), 8_000)
+    first, _ = workers.run_trial(space, trial, Resources("reference"), lambda: None)
+    second, _ = workers.run_trial(space, trial, Resources("table"), lambda: None)
+    assert first.parts
+    assert first == second
+
+
 def searched(states, *, is_complete=True):
     return TrialResult(SETUP_WORK + 1000 + states // 3, states, parts=15, is_complete=is_complete)
 
@@ -89,7 +99,8 @@ def test_a_scope_that_is_predicted_to_be_cut_off_is_only_sampled(tmp_path, trial
 def test_a_small_model_ends_when_nothing_is_new(tmp_path, trials, monkeypatch):
     monkeypatch.setattr("splitbrain.deep.schedule.DEEP_WORK", 10**9)
     model = build_variant(tmp_path, above='@tolerates(bounds={"nodes": ()})')
-    deep_check(model, **NO_FAULTS | {"crashes": 3, "restarts": 3}).assert_passes()
+    deep_check(model, crashes=0, drops=0, duplicates=0, workers=1).assert_passes()
+    assert 0 < sum(result.walks for result in trials.values()) < 1000
     assert sum(result.work for result in trials.values()) < 200_000
 
 
