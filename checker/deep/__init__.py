@@ -9,8 +9,8 @@ In reading order:
 3. A `Trial` (`trials.py`) is one ordinary check with a limit on its work. `workers.py` runs it, and
    `ledger.py` keeps its result.
 4. `schedule.py` searches the base scope, and divides the remaining work. `exhaustive.py` searches the
-   small scopes of `lattice.py` completely, which `axes.py` relates to the rows. `walks.py` hunts in
-   the wide ones of `walk_scopes.py`.
+   small scopes of `lattice.py` completely, in the order of `ranking.py`, and `axes.py` relates them to
+   the rows. `walks.py` hunts in the wide scopes of `walk_scopes.py`.
 5. `shrinking.py` finds the minimal scope of a `Finding`. `rows.py` grades a row, and `table.py` the
    check.
 

@@ -9,6 +9,8 @@ from splitbrain.deep.rows import Row, Shortfall
 from splitbrain.deep.space import Scope, Space
 from splitbrain.deep.trials import Trial, TrialResult
 from splitbrain.deep.variations import OPTIONAL, OWN_FAULTS, Variation, scope_with
+from splitbrain.search.work import PART_COST
+from splitbrain.semantics.partitions import Partitions
 
 
 class Axes:
@@ -19,6 +21,8 @@ class Axes:
         self._ledger = ledger
         self._nodes = space.protocol.nodes
         self.scope_of = cache(self._build_scope)
+        #: The least work of a search.
+        self.least_work = cache(self._work_of_cuts)
         usable = [variation for variation in ledger.rows if any(ledger.row_split(variation))]
         #: The variation of each other size.
         self.resizes = {each.nodes: each for each in usable if each.nodes}
@@ -38,10 +42,22 @@ class Axes:
             variations.append(self.resizes[point.nodes])
         if point.has_own_faults:
             variations.append(OWN_FAULTS)
-        return scope_with(self._space, variations, point.lowering)
+        return scope_with(self._space, variations, point.lowering, is_plain=point.is_plain)
+
+    def _work_of_cuts(self, point: Point) -> int:
+        """Each partition is a new fault state, and a large cluster has thousands."""
+        scope = self.scope_of(point)
+        if not any(self._ledger.split(scope)):
+            return 0
+        plan = self._space.plan(scope)
+        if not plan.environment.budget.partitions:
+            return 0
+        return PART_COST * len(Partitions(plan.protocol.processes(), plan.environment.cuts))
 
     def row_variations(self, point: Point) -> list[Variation]:
         """The variations whose rows may hold in a point."""
+        if point.is_plain:
+            return []
         if point.variations:
             is_single = len(point.variations) == 1 and point.nodes <= self._nodes
             return [*point.variations] if is_single else []

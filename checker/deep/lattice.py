@@ -37,6 +37,8 @@ class Point(NamedTuple):
     #: In the order of the rows, without those of the nodes. One may be repeated.
     variations: tuple[Variation, ...] = ()
     has_own_faults: bool = False
+    #: Whether it has only what a plain command with these options has; see `scope_with`.
+    is_plain: bool = False
 
 
 class Size(NamedTuple):
@@ -97,15 +99,26 @@ class Lattice:
     """The candidates, with what their neighbours have shown."""
 
     def __init__(
-        self, sizes: Sequence[int], lowerings: Sequence[int], variations: Sequence[Variation]
+        self,
+        sizes: Sequence[int],
+        lowerings: Sequence[int],
+        variations: Sequence[Variation],
+        *,
+        may_reduce: bool = True,
     ) -> None:
-        """sizes, lowerings: from the smallest scope to the largest."""
+        """
+        Args:
+            sizes, lowerings: From the smallest scope to the largest.
+            may_reduce: Whether a search may have reductions although its parents had none.
+        """
+        self._may_reduce = may_reduce
         self._next_size = dict(pairwise(sizes))
         self._next_lowering = dict(pairwise(lowerings))
         self._variations = variations
         #: The points that may be searched next, in the order in which they became candidates.
         self.candidates: dict[Point, None] = {}
-        #: Those that have added no local state in their latest search, as a pause often does not.
+        #: The faults that have added no local state in their latest search, as a pause often does
+        #: not, and the bounds that have added no state beside another variation.
         #: Each has the number of its repetition, because a second restart may add none either.
         self.inert: set[tuple[Variation, int]] = set()
         #: The complete points whose higher bound was never reached.
@@ -121,6 +134,13 @@ class Lattice:
         """Add a candidate that needs no parent."""
         self.candidates[point] = None
         self._sizes[point] = size
+
+    def add_base(self, point: Point, result: TrialResult) -> None:
+        """Add a point that the plain check has searched."""
+        self.add_root(point, Size.of(result))
+        self.add_result(point, result)
+        if point in self.candidates:
+            self.discard(point)
 
     def predict(self, point: Point) -> Size:
         """The largest size that a neighbour suggests, with reductions if they would pay."""
@@ -139,7 +159,7 @@ class Lattice:
             yield Size(model_work, size.states * growth.states, size.is_reduced)
 
     def _reduced_if_large(self, size: Size) -> Size:
-        if size.is_reduced or size.states < STATES_FOR_REDUCTIONS:
+        if size.is_reduced or size.states < STATES_FOR_REDUCTIONS or not self._may_reduce:
             return size
         states = size.states / self._reduction_gain
         reduced = Size(REDUCTION_COST * size.model_work, states, is_reduced=True)
@@ -173,15 +193,30 @@ class Lattice:
             state_growth = max(size.states / before.states, 1)
             if self._sizes[parent].states > 1:
                 self._growths[extension.key] = _Growth(model_growth, state_growth)
-            variation = extension.variation
-            if variation and variation.raises_bound and size.states == self._sizes[parent].states:
+            if extension.variation:
+                self._learn_effect(point, parent, extension.variation, is_complete=is_complete)
+
+    def _learn_effect(
+        self, point: Point, parent: Point, variation: Variation, *, is_complete: bool
+    ) -> None:
+        size = self._sizes[point]
+        before = self._sizes[parent]
+        repetition = (variation, point.variations.count(variation))
+        if variation.raises_bound:
+            is_inert = size.states == before.states
+            if is_inert:
                 self._slack.add(point)
-            if variation and variation.fault and {*point.variations} == {variation}:
-                repetition = (variation, len(point.variations))
-                if is_complete and size.parts <= before.parts:
-                    self.inert.add(repetition)
-                else:
-                    self.inert.discard(repetition)
+            if not parent.variations:
+                # Often only a fault begins another round.
+                return
+        elif variation.fault and {*point.variations} == {variation}:
+            is_inert = is_complete and size.parts <= before.parts
+        else:
+            return
+        if is_inert:
+            self.inert.add(repetition)
+        else:
+            self.inert.discard(repetition)
 
     def is_complete(self, point: Point) -> bool:
         """Whether a search has visited all its states."""

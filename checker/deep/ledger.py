@@ -294,6 +294,17 @@ class Ledger:
             self._limit_work(is_first_failure=not had_failure)
         return finding
 
+    def add_early_failures(self) -> None:
+        """Record what workers have found in trials for which the time did not suffice."""
+        if self.has_failure():
+            return
+        for trial, result in self.runner.early_failures().items():
+            # Reductions call the model with arguments that no run has.
+            is_doubtful = trial.is_reduced and result.error
+            if not (is_doubtful or self.has_failure()):
+                self._record(trial, result)
+                self.add_failure(self.combinations, trial, result)
+
     def _add_finding(self, finding: Finding) -> Finding:
         activity = self.activity
         self.activity = f"shrinking a violation of {finding.name}"
@@ -306,7 +317,9 @@ class Ledger:
         finally:
             # It must not be lost if a second signal ends the shrinking.
             finding = self._known(finding) or self._keep(finding)
-        self.spent_work += self._shrinker.work - work_before
+        if finding.limit:
+            # Otherwise shrinking one bug could take all the work that the other properties get.
+            self.spent_work += self._shrinker.work - work_before
         self.activity = activity
         return finding
 

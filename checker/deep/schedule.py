@@ -92,6 +92,8 @@ class _Schedule:
         try:
             if ledger.open_names and not base.exploration.failure:
                 self._search_variations(result)
+            if self._effort.deadline is not None:
+                ledger.add_early_failures()
         except KeyboardInterrupt:
             ledger.runner.is_interrupted = True
         return self._table(base)
@@ -118,7 +120,6 @@ class _Schedule:
         # The walks may have left work, because they showed nothing new.
         spend(0, 1)
         walks.sample_unsearched_rows()
-        exhaustive.search_plain_scopes()
         scale = 1
         while self._effort.deadline is not None and not (ledger.is_over() or ledger.has_failure()):
             scale *= 2

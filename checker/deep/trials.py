@@ -73,17 +73,20 @@ class Trial(NamedTuple):
                 plan = attrs.evolve(plan, is_claimed=claim.run_filter(self.scope))
             return plan.searched(search="hunt", seed=self.seed, limits=limits)
         work = self.work // REDUCTION_COST if self.is_reduced else self.work
-        limits = attrs.evolve(limits, work=work)
-        if partitions := total(plan.environment.budget.partitions):
-            cuts = 2 ** (len(plan.protocol.processes()) - 1)
-            # With a second partition, even the states after a cut have that many successors.
-            state_cost = max(cuts // CUTS_PER_STATE, 1) ** min(partitions, 2)
-            work = max(work // state_cost, 1)
-        plan = plan.searched(engine=resources.engine)
         # The work is tested between levels, and a single level may be huge.
-        limits = attrs.evolve(limits, states=STATES_PER_UNIT * work)
+        states = STATES_PER_UNIT * max(work // _state_cost(plan), 1)
+        limits = attrs.evolve(limits, work=work, states=states)
+        plan = plan.searched(engine=resources.engine)
         reduce = resources.reductions if self.is_reduced else frozenset[str]()
         return plan.searched(reduce=reduce, limits=limits)
+
+
+def _state_cost(plan: Plan) -> int:
+    """The factor by which the partitions of a large cluster make each state dearer."""
+    cuts = 2 ** (len(plan.protocol.processes()) - 1)
+    # With a second partition, even the states after a cut have that many successors.
+    partitions = min(total(plan.environment.budget.partitions), 2)
+    return int(max(cuts // CUTS_PER_STATE, 1) ** partitions)
 
 
 class Undecided(NamedTuple):
@@ -138,9 +141,10 @@ def result_of(report: Report) -> TrialResult:
     ]
     counts = exploration.counts
     is_reduced = not {*report.reductions}.isdisjoint(REDUCTIONS)
-    work = report.tally.work * (REDUCTION_COST if is_reduced else 1)
+    # The tally has neither the cost of many partitions, nor a level that was cut off.
+    work = max(report.tally.work, _state_cost(report.plan) * counts.distinct // STATES_PER_UNIT)
     return TrialResult(
-        work=SETUP_WORK + work,
+        work=SETUP_WORK + work * (REDUCTION_COST if is_reduced else 1),
         states=counts.distinct,
         parts=report.tally.parts,
         is_reduced=is_reduced,

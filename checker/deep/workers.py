@@ -2,6 +2,7 @@
 
 The check asks for one result at a time. Idle workers begin the trials that will probably follow, but a
 result counts only once it is asked for. The table is therefore the same with any number of workers.
+With a time limit it is not anyway, so the check then also takes the `early_failures`.
 """
 
 import gc
@@ -63,6 +64,7 @@ class Runner:
         self._may_start_workers = True
         self._busy: dict[JobProcess, Trial] = {}
         self._results: dict[Trial, TrialResult] = {}
+        self._asked: set[Trial] = set()
         self._latest_violation: dict[Trial, Report] = {}
         self._uncollected_work = 0
         self._idle: list[JobProcess] = []
@@ -92,6 +94,7 @@ class Runner:
         while not (self.is_interrupted or self._is_late()):
             self._distribute(waiting)
             if trial in self._results:
+                self._asked.add(trial)
                 return self._results[trial]
             if self.must_stop() and trial not in self._busy.values():
                 break
@@ -101,6 +104,17 @@ class Runner:
             self._collect()
             self._tick()
         return None
+
+    def early_failures(self) -> dict[Trial, TrialResult]:
+        """The violations and errors of the trials that workers have begun without being asked."""
+        while self._busy and not (self.is_interrupted or self._is_late()):
+            self._collect()
+            self._tick()
+        return {
+            trial: result
+            for trial, result in self._results.items()
+            if trial not in self._asked and (result.violated or result.error)
+        }
 
     def _distribute(self, waiting: deque[Trial]) -> None:
         while waiting and self._idle and not self.must_stop():

@@ -62,7 +62,7 @@ def test_the_faults_that_a_model_has_only_with_another_bound_are_searched():
 
 
 def test_a_small_plain_scope_is_searched_if_the_others_are_too_large(monkeypatch):
-    monkeypatch.setattr("splitbrain.deep.exhaustive.WORK_LIMITS", ())
+    monkeypatch.setattr("splitbrain.deep.ranking.WORK_LIMITS", ())
     monkeypatch.setattr("splitbrain.search.hunt.strategies.guided.restarts.MAX_STEPS", 0)
 
     class WithClient(FailsAtRestart):

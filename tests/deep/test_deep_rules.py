@@ -244,7 +244,7 @@ def test_a_vacuous_smaller_scope_and_walks_without_its_fault_leave_a_row_unsearc
 def test_walks_apply_the_claim_to_the_faults_that_a_run_has_spent(
     tmp_path, command, monkeypatch, conditions, verdict
 ):
-    monkeypatch.setattr("splitbrain.deep.exhaustive.WORK_LIMITS", ())
+    monkeypatch.setattr("splitbrain.deep.ranking.WORK_LIMITS", ())
     above = "@invariant()\ndef few_votes(nodes):\n    return len(nodes[0].votes) < 4\n"
     above += SMALL.format(f'limits={{"{conditions}": "Why."}}, ')
     name = write_variant(tmp_path, "properties = (one_leader, few_votes)", above, VOLATILE)

@@ -90,7 +90,7 @@ NO_FAULTS = {"crashes": 0, "partitions": 0, "pauses": 0, "drops": 0, "duplicates
 
 
 def test_a_scope_that_is_predicted_to_be_cut_off_is_only_sampled(tmp_path, trials, monkeypatch):
-    monkeypatch.setattr("splitbrain.deep.exhaustive.WORK_LIMITS", (20_000,))
+    monkeypatch.setattr("splitbrain.deep.ranking.WORK_LIMITS", (20_000,))
     grades = deep_check(build_variant(tmp_path), **NO_FAULTS).grades
     assert (grades["nodes=4"], grades["nodes=5"]) == (Grade.HOLDS, Grade.SAMPLED)
     assert all(result.is_complete for trial, result in trials.items() if not trial.takes_walks)
