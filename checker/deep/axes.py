@@ -42,7 +42,13 @@ class Axes:
             variations.append(self.resizes[point.nodes])
         if point.has_own_faults:
             variations.append(OWN_FAULTS)
-        return scope_with(self._space, variations, point.lowering, is_plain=point.is_plain)
+        scope = scope_with(self._space, variations, point.lowering)
+        if not point.is_plain:
+            return scope
+        # The detector stays, or a model that relies on it would get a false alarm.
+        omitted = {"links", "requests"}.difference(*(each.rules for each in variations))
+        rules = {name: value for name, value in scope.rules if name not in omitted}
+        return self._space.scope(dict(scope.parameters), rules)
 
     def _work_of_cuts(self, point: Point) -> int:
         """Each partition is a new fault state, and a large cluster has thousands."""

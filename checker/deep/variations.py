@@ -185,20 +185,13 @@ def _lowered(present: int, lowering: int) -> int:
     return max(present - lowering, min(present - 1, 2))
 
 
-def scope_with(
-    space: Space, variations: Sequence[Variation], lowering: int = 0, *, is_plain: bool = False
-) -> Scope:
+def scope_with(space: Space, variations: Sequence[Variation], lowering: int = 0) -> Scope:
     """The scope with all these variations. A repeated one raises its bound or budget again.
 
-    Args:
-        lowering: By how much the other bounds are lower than in the base scope.
-        is_plain: Leave out the lossy links and the client request that a deep check implies.
+    lowering: by how much the other bounds are lower than in the base scope.
     """
     parameters, requests = lower_bounds(space, lowering) if lowering else ({}, {})
-    implied = space.implied_rules
-    if is_plain:
-        implied = {name: implied[name] for name in implied if name not in ("links", "requests")}
-    rules: dict[str, Any] = dict.fromkeys(FAULT_BUDGETS, 0) | requests | implied
+    rules: dict[str, Any] = dict.fromkeys(FAULT_BUDGETS, 0) | requests | space.implied_rules
     for variation, times in Counter(variations).items():
         for name, value in variation.parameters.items():
             parameters[name] = value + times - 1 if variation.is_repeatable else value

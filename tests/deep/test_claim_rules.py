@@ -1,11 +1,18 @@
 """A deep check searches every scope that the model claims, whatever it claims at its usual size."""
 
+from contextlib import ExitStack
 from typing import Literal
 
 from attrs import evolve, frozen
 
 import splitbrain as sb
 from splitbrain.checks.grades import Grade
+from splitbrain.deep.axes import Axes
+from splitbrain.deep.lattice import Point
+from splitbrain.deep.ledger import Effort, Ledger, Listener
+from splitbrain.deep.space import Space
+from splitbrain.deep.trials import Resources
+from splitbrain.loading.registry import model_of
 from tests.support.counting import Counting
 
 CALM = {"partitions": 0, "pauses": 0, "workers": 1}
@@ -62,15 +69,64 @@ def test_the_faults_that_a_model_has_only_with_another_bound_are_searched():
 
 
 def test_a_small_plain_scope_is_searched_if_the_others_are_too_large(monkeypatch):
-    monkeypatch.setattr("splitbrain.deep.ranking.WORK_LIMITS", ())
-    monkeypatch.setattr("splitbrain.search.hunt.strategies.guided.restarts.MAX_STEPS", 0)
+    monkeypatch.setattr("splitbrain.deep.ranking.WORK_LIMITS", (5_000,))
+    monkeypatch.setattr("splitbrain.deep.walks.Walks.search", lambda *arguments: None)
+    monkeypatch.setattr("splitbrain.deep.walks.Walks._sample_rows", lambda *arguments: None)
 
+    @sb.tolerates(bounds={"nodes": ()})
     class WithClient(FailsAtRestart):
         @sb.request()
-        def reset(self, s):
-            return sb.Outcome(evolve(s, term=0))
+        def write(self, s):
+            return [sb.Outcome(evolve(s, term=-value)) for value in range(1, 99)]
 
     assert failures(WithClient()) == ["low fails with a crash and a restart"]
+
+
+def test_a_plain_scope_keeps_the_detector_that_lossy_links_imply():
+    @sb.at_rest()
+    def calm(nodes):
+        return True
+
+    class Suspicious(Counting):
+        environment = sb.Environment(network="fifo")
+        properties = (calm,)
+
+        @sb.upon(sb.Suspect)
+        def notice(self, s, peer):
+            return sb.Outcome(evolve(s, term=0), [sb.to(peer, "again")])
+
+        @sb.upon(str)
+        def receive(self, s, msg, src):
+            return sb.Outcome(s)
+
+    space = Space(model_of(Suspicious), Suspicious(), {}, {}, (), all_properties=False)
+    with ExitStack() as stack:
+        ledger = Ledger(stack, space, Effort(Resources(), workers=1), Listener())
+        ledger.add_rows()
+        partition = next(each for each in ledger.rows if each.name == "partitions")
+        scope = Axes(space, ledger).scope_of(Point(3, 0, (partition,), is_plain=True))
+    assert dict(scope.rules) == {"partitions": 1, "detector": "perfect"}
+
+
+def test_shrinking_one_violation_leaves_the_work_for_the_other_properties(monkeypatch):
+    def shrink_laboriously(shrinker, finding):
+        shrinker.work += 10**9
+        return finding
+
+    monkeypatch.setattr("splitbrain.deep.shrinking.Shrinker.shrink", shrink_laboriously)
+
+    @sb.invariant()
+    def all_up(nodes, world):
+        return not world.down
+
+    @sb.tolerates(bounds={"nodes": ()})
+    class Declared(FailsAtRestart):
+        properties = (*FailsAtRestart.properties, all_up)
+
+    assert failures(Declared()) == [
+        "all_up fails with a crash",
+        "low fails with a crash and a restart",
+    ]
 
 
 def test_each_listed_number_of_a_bound_is_tried():

@@ -4,14 +4,17 @@ import shlex
 
 import pytest
 
-from splitbrain import deep_check
+from splitbrain import deep_check, tolerates
 from splitbrain.checks.grades import Grade
 from splitbrain.deep import workers
 from splitbrain.deep.findings import Finding
 from splitbrain.deep.lattice import Lattice, Point, Size
+from splitbrain.deep.space import Space
 from splitbrain.deep.trials import SETUP_WORK, Resources, Trial, TrialResult, search, violation_in
-from splitbrain.deep.variations import needed_variation, variations_of
+from splitbrain.deep.variations import Variation, needed_variation, variations_of
+from splitbrain.loading.registry import model_of
 from splitbrain.search.hunt.strategies.mix import hunt_seed
+from tests.support.counting import Counting
 from tests.support.elections import build_variant, space_of, write_variant
 from tests.support.places import ROOT
 
@@ -94,6 +97,40 @@ def test_a_scope_that_is_predicted_to_be_cut_off_is_only_sampled(tmp_path, trial
     grades = deep_check(build_variant(tmp_path), **NO_FAULTS).grades
     assert (grades["nodes=4"], grades["nodes=5"]) == (Grade.HOLDS, Grade.SAMPLED)
     assert all(result.is_complete for trial, result in trials.items() if not trial.takes_walks)
+
+
+@tolerates(bounds={"nodes": ()})
+class Idle(Counting):
+    def ready(self, s):
+        return False
+
+
+def test_thousands_of_partitions_are_only_sampled(trials):
+    options = NO_FAULTS.copy()
+    del options["partitions"]
+    assert deep_check(Idle(nodes=13), **options).grades["partitions"] is Grade.SAMPLED
+    searched = [dict(trial.scope.rules) for trial in trials if not trial.takes_walks]
+    assert searched
+    assert all("cuts" in rules or "partitions" not in rules for rules in searched)
+
+
+def test_a_search_that_many_partitions_cut_off_has_spent_its_work():
+    space = Space(model_of(Idle), Idle(nodes=10), {}, {}, (), all_properties=False)
+    trial = Trial(space.scope({}, {"partitions": 1}), ("low",), 2_000)
+    result, _ = workers.run_trial(space, trial, Resources(), lambda: None)
+    assert not result.is_complete
+    assert result.work >= SETUP_WORK + trial.work
+
+
+def test_a_higher_bound_that_adds_no_state_beside_a_fault_is_inert(pause):
+    rise = Variation("terms=3", "terms=3", {"terms": 3}, is_repeatable=True)
+    lattice = Lattice([3], [0], [pause, rise])
+    lattice.add_base(Point(3, 0), searched(30))
+    lattice.add_result(Point(3, 0, (rise,)), searched(30))
+    assert (rise, 1) not in lattice.inert
+    lattice.add_result(Point(3, 0, (pause,)), searched(90))
+    lattice.add_result(Point(3, 0, (pause, rise)), searched(90))
+    assert (rise, 1) in lattice.inert
 
 
 def test_a_small_model_ends_when_nothing_is_new(tmp_path, trials, monkeypatch):
