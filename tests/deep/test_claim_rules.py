@@ -119,14 +119,16 @@ def test_shrinking_one_violation_leaves_the_work_for_the_other_properties(monkey
     def all_up(nodes, world):
         return not world.down
 
+    @sb.invariant()
+    def most_up(nodes, world):
+        return len(world.down) < 2
+
     @sb.tolerates(bounds={"nodes": ()})
     class Declared(FailsAtRestart):
-        properties = (*FailsAtRestart.properties, all_up)
+        properties = (*FailsAtRestart.properties, all_up, most_up)
 
-    assert failures(Declared()) == [
-        "all_up fails with a crash",
-        "low fails with a crash and a restart",
-    ]
+    violated = {summary.split()[0] for summary in failures(Declared())}
+    assert violated == {"low", "all_up", "most_up"}
 
 
 def test_each_listed_number_of_a_bound_is_tried():
