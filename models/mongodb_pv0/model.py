@@ -100,6 +100,9 @@ def pending(s: Member) -> Log:
         "the_newer_primary_prevails, partitions, crashes": (
             "The new primary steps down if it loses its majority, perhaps before the old one does."
         ),
+        "the_newer_primary_prevails, partitions, pauses": (
+            "The new primary steps down if it loses its majority, perhaps before the old one does."
+        ),
         "the_newer_primary_prevails, partitions, rollouts": (
             "The new primary steps down if it loses its majority, perhaps before the old one does."
         ),
