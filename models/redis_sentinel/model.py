@@ -118,6 +118,9 @@ class View(LeaderView, WriteView):
         "one_master_after_healing, no_lasting_second_master, crashes>2": (
             "If no sentinel is up, nothing demotes a replaced master."
         ),
+        "one_master_after_healing, no_lasting_second_master, crashes>1, rollouts": (
+            "If no sentinel is up, nothing demotes a replaced master."
+        ),
         "one_master_after_healing, no_lasting_second_master, nodes=2": (
             "Two crashes can leave no sentinel to demote a replaced master."
         ),
