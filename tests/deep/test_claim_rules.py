@@ -82,7 +82,7 @@ def test_a_small_plain_scope_is_searched_if_the_others_are_too_large(monkeypatch
     assert failures(WithClient()) == ["low fails with a crash and a restart"]
 
 
-def test_a_plain_scope_keeps_the_detector_that_lossy_links_imply():
+def test_a_plain_scope_keeps_the_implied_detector_and_decides_no_row():
     @sb.at_rest()
     def calm(nodes):
         return True
@@ -104,8 +104,12 @@ def test_a_plain_scope_keeps_the_detector_that_lossy_links_imply():
         ledger = Ledger(stack, space, Effort(Resources(), workers=1), Listener())
         ledger.add_rows()
         partition = next(each for each in ledger.rows if each.name == "partitions")
-        scope = Axes(space, ledger).scope_of(Point(3, 0, (partition,), is_plain=True))
-    assert dict(scope.rules) == {"partitions": 1, "detector": "perfect"}
+        axes = Axes(space, ledger)
+        full = Point(3, 0, (partition,))
+        plain = full._replace(is_plain=True)
+        assert dict(axes.scope_of(plain).rules) == {"partitions": 1, "detector": "perfect"}
+        assert axes.row_variations(full) == [partition]
+        assert axes.row_variations(plain) == []
 
 
 def test_shrinking_one_violation_leaves_the_work_for_the_other_properties(monkeypatch):
