@@ -16,6 +16,8 @@ from splitbrain.search.checkpoint import DEFAULT_INTERVAL_SECONDS, CheckpointPol
 from splitbrain.search.model_code import ModelCode
 from splitbrain.search.request import SYMMETRY
 from splitbrain.search.sharding import Sharding
+from splitbrain.spec.majority import declared_voters
+from splitbrain.spec.properties import Property
 from splitbrain.spec.views import users_fields
 
 
@@ -157,13 +159,21 @@ def _protect_existing(policy: CheckpointPolicy) -> CheckpointPolicy:
     )
 
 
+def _name_with_voters(plan: Plan, prop: Property) -> str:
+    """The digest of a model omits `@tolerates`, but its voters change what a property means."""
+    voters = declared_voters(plan.protocol)
+    if prop.excuse is None or voters is None:
+        return prop.name
+    return f"{prop.name} of {', '.join(voters) or 'no voters'}"
+
+
 def identity(plan: Plan) -> Mapping[str, Any]:
     """The settings that must match for one search to resume another."""
     return {
         "model": plan.model.name,
         "knobs": {name: str(value) for name, value in plan.knobs().items()},
         "scope": {name: str(value) for name, value in plan.scope().items()},
-        "properties": [p.name for p in plan.properties],
+        "properties": [_name_with_voters(plan, prop) for prop in plan.properties],
         "symmetry": plan.request.symmetry,
         "depth": plan.request.limits.depth,
     }

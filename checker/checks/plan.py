@@ -15,6 +15,7 @@ from splitbrain.search.hunt_outcome import SavedRun
 from splitbrain.search.request import SearchRequest
 from splitbrain.search.runs import RunFilter
 from splitbrain.semantics.environment import Budget, Environment
+from splitbrain.semantics.excuses import with_majority
 from splitbrain.semantics.outages import loss_can_matter
 from splitbrain.semantics.reductions import Observes, observed_by
 from splitbrain.semantics.shares import Shares
@@ -22,7 +23,7 @@ from splitbrain.semantics.system import System
 from splitbrain.spec.components import parted
 from splitbrain.spec.default_properties import default_properties
 from splitbrain.spec.harness import Harness
-from splitbrain.spec.majority import SUFFIX, asks_for_progress, with_majority
+from splitbrain.spec.majority import SUFFIX, asks_for_progress
 from splitbrain.spec.properties import Property, bounds_of, folds_of
 from splitbrain.spec.protocol import Protocol, handlers
 from splitbrain.spec.shorthands import name_of

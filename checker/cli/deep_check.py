@@ -32,6 +32,7 @@ from splitbrain.cli.table_parts import (
 )
 from splitbrain.deep.findings import Finding
 from splitbrain.deep.ledger import Effort, Listener
+from splitbrain.deep.next_steps import next_steps
 from splitbrain.deep.rows import Row
 from splitbrain.deep.schedule import (
     MAX_MEMORY_BYTES,
@@ -41,7 +42,7 @@ from splitbrain.deep.schedule import (
 )
 from splitbrain.deep.space import Scope, Space
 from splitbrain.deep.table import Table
-from splitbrain.deep.wording import failure_text
+from splitbrain.deep.wording import failure_text, row_detail
 from splitbrain.errors import UsageError
 from splitbrain.runs.comparison import record_compared
 from splitbrain.search.request import REDUCTIONS, SYMMETRY
@@ -63,7 +64,9 @@ def check_deeply(arguments: CheckArguments, selected: Selection) -> int:
     refuse_unsuitable(selected.plan)
     space = space_of(arguments, selected)
     with redirect_stdout(sys.stderr), Status() as status:
-        listener = Listener(status.show, partial(_announce, status, space))
+        listener = Listener(
+            status.show, partial(_announce, status, space), partial(_show_row, status, space)
+        )
         table = deep_table(space, effort_for(arguments), listener)
         traces = {
             finding: record_compared(finding.report, finding.result, selected.controls)
@@ -85,6 +88,13 @@ def _announce(status: Status, space: Space, finding: Finding) -> None:
     """Name a violation at once, because shrinking it and searching for others takes a while."""
     status.clear()
     click.echo(printable(f"found: {failure_text(space, finding)}"), err=True)
+
+
+def _show_row(status: Status, space: Space, row: Row) -> None:
+    """A larger scope may still change a row, so the table at the end repeats it."""
+    status.clear()
+    line = f"so far: {row.title}: {_CELLS[row.grade]} ({row_detail(space, row)})"
+    click.echo(printable(line), err=True)
 
 
 def refuse_single_search() -> None:
@@ -170,7 +180,7 @@ def _print_text(
         console.print()
     for note in notes:
         console.print(Text(printable(note)))
-    for advice in _goal_advice(table):
+    for advice in (*_goal_advice(table), *next_steps(table)):
         console.print(Text(printable(advice)), soft_wrap=True)
     print_written(console, pictures)
     colour = _COLOURS.get(table.verdict, "yellow")
@@ -182,7 +192,8 @@ def _goal_advice(table: Table) -> list[str]:
         exemptions = [tuple(outage_exemption(each.report, each.result)) for each in table.failures]
     # A goal that fails with a crash often fails with a partition too.
     lines = [line for exemption in dict.fromkeys(exemptions) for line in exemption]
-    return [*ways_to_decide(table.base), *lines]
+    suspects = [each.report for each in table.blocking_doubts if each.is_suspected]
+    return [*ways_to_decide(suspects[0] if suspects else table.base), *lines]
 
 
 def _detail(table: Table, row: Row) -> str:
@@ -194,7 +205,9 @@ def _detail(table: Table, row: Row) -> str:
 
 def _print_finding(console: Console, table: Table, finding: Finding) -> None:
     label = ("\nlimit: ", "bold yellow") if finding.limit else ("\nviolated: ", "bold red")
-    text = f"{table.failure_text(finding)}. {finding.limit}".strip()
+    if finding.doubt:
+        label = ("\nunknown: ", "bold yellow")
+    text = f"{table.failure_text(finding)}. {finding.limit or finding.doubt}".strip()
     console.print(Text.assemble(label, printable(text)))
     if finding.is_error:
         console.print(
@@ -239,6 +252,7 @@ def _facts(table: Table, pictures: Pictures, traces: dict[Finding, Trace]) -> di
         "rows": [_row_facts(table, row, findings) for row in table.rows],
         "findings": [_finding_facts(table, each, pictures, traces.get(each)) for each in findings],
         "notes": _notes(table),
+        "next_steps": [*next_steps(table)],
     }
 
 
@@ -270,6 +284,7 @@ def _finding_facts(
         "summary": table.failure_text(finding),
         "reason": finding.result.reason,
         "limit": finding.limit,
+        "doubt": finding.doubt,
         **_scope_facts(table.space, finding.scope),
         "trace_length": len(finding.result.run or ()) - 1,
         "command": finding.command(table.space),

@@ -53,6 +53,8 @@ def short_look(arguments: CheckArguments, selected: Selection, report: Report) -
         return Look(f"{report.verdict} {held}, but {failure}", advice)
     if table.is_interrupted:
         return Look("", "The look at other faults was interrupted.")
+    if table.blocking_doubts:
+        return Look("", f"{table.failure_text(table.blocking_doubts[0])}; --deep shows why.")
     if table.verdict == "error" or table.lacks_losses:
         return Look("", table.conclusion())
     return None

@@ -10,6 +10,7 @@ from splitbrain.checks.diagnosis.met_goals import warn_of_met_goals
 from splitbrain.checks.grades import Grade
 from splitbrain.checks.planner import requested_plan
 from splitbrain.deep.ledger import Listener
+from splitbrain.deep.next_steps import next_steps
 from splitbrain.deep.schedule import deep_table, effort_of, refuse_unsuitable
 from splitbrain.deep.space import Space
 from splitbrain.deep.table import Table
@@ -41,6 +42,8 @@ class Violation:
     command: str
     #: The counterexample.
     trace: Trace = attrs.field(repr=False)
+    #: Why the check could not confirm it, or "" if it did.
+    doubt: str = ""
 
 
 @attrs.frozen(repr=False)
@@ -67,7 +70,7 @@ class DeepReport:
 
     @property
     def violations(self) -> list[Violation]:
-        """The findings. Violations of safety come first, then those of progress, and then limits."""
+        """The findings, in this order: safety, progress, those with a `doubt`, and limits."""
         table = self._table
         return [
             Violation(
@@ -76,8 +79,10 @@ class DeepReport:
                 finding.limit,
                 finding.command(table.space),
                 record(finding.report, finding.result),
+                finding.doubt,
             )
             for finding in table.findings
+            if finding.limit or finding.prevents_pass
         ]
 
     def assert_passes(self) -> None:
@@ -97,6 +102,7 @@ class DeepReport:
         for violation in self.violations:
             if not violation.limit:
                 lines += [violation.command, trace_text(violation.trace)]
+        lines += next_steps(self._table)
         lines += dict.fromkeys(each.advice(self._table.space) for each in self._table.failures)
         raise AssertionError("\n".join(filter(None, lines)))
 

@@ -15,8 +15,9 @@ from splitbrain.search.runs import RunFilter
 from splitbrain.semantics.environment import Budget
 from splitbrain.spec.knobs import parse_value
 from splitbrain.spec.locations import class_location
-from splitbrain.spec.majority import declared_name
+from splitbrain.spec.majority import declared_name, roles_of
 from splitbrain.spec.properties import Property
+from splitbrain.spec.protocol import Protocol
 from splitbrain.spec.tolerance import declared_tolerance
 
 _FAULTS = {fault.name: fault for fault in FAULTS}
@@ -58,6 +59,10 @@ class _Limit(NamedTuple):
         return all(condition.is_met(plan) for condition in self.conditions)
 
 
+def _process_names(protocol: Protocol) -> list[str]:
+    return [*dict.fromkeys([*roles_of(protocol), *map(str, protocol.processes())])]
+
+
 class Claim:
     """The faults under which each property must hold. Raises ModelError for an invalid declaration."""
 
@@ -78,6 +83,8 @@ class Claim:
                 raise self._unknown("property", name, sorted(self._known_properties))
         for name, values in tolerance.bounds.items():
             self._validate_bound(name, values)
+        for name in tolerance.voters or ():
+            self._validate_voter(name)
         self._limits = [self._limit(text, reason) for text, reason in tolerance.limits.items()]
 
     def limit(self, plan: Plan, name: str) -> str:
@@ -157,6 +164,16 @@ class Claim:
     def _unknown(self, what: str, name: str, known: list[str]) -> ModelError:
         hint = did_you_mean(name, known)
         return self._error(f"there is no {what} {name!r}{hint}: choose from {', '.join(known)}")
+
+    def _validate_voter(self, name: str) -> None:
+        protocol = self._space.protocol
+        if not self._is_own() or name in _process_names(protocol):
+            return
+        # An option such as `--set witnesses=0` may have removed the role.
+        fields = attrs.fields(type(protocol))
+        has_defaults = all(field.default is not attrs.NOTHING for field in fields if field.init)
+        if not (has_defaults and name in _process_names(type(protocol)())):
+            raise self._unknown("role or process", name, _process_names(protocol))
 
     def _validate_bound(self, name: str, values: tuple[Any, ...]) -> None:
         knobs = {knob.name: knob for knob in self._space.model.knobs()}

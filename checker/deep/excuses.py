@@ -1,64 +1,72 @@
 """Beyond the base scope, progress is required only while a majority works."""
 
-from collections import defaultdict
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 
 import attrs
 
 from splitbrain.checks.plan import Plan
+from splitbrain.checks.report import Report, Result
 from splitbrain.deep.faults import total
 from splitbrain.deep.space import Scope, Space
-from splitbrain.spec.majority import (
-    SUFFIX,
-    Quorum,
-    asks_for_progress,
-    needs_links,
-    with_majority,
-)
+from splitbrain.search.monitor import Monitor
+from splitbrain.semantics.excuses import with_majority
+from splitbrain.spec.majority import SUFFIX, Quorum, VoterGroup, asks_for_progress, declared_name
 from splitbrain.spec.properties import Property
-from splitbrain.traces.scope import listed
 
 
-def excusing(space: Space, scope: Scope, names: Sequence[str]) -> Plan:
-    """The plan of a scope, in which these properties need a majority if that can be lost."""
+def excusing(
+    space: Space, scope: Scope, names: Sequence[str], *, for_any_voters: bool = False
+) -> Plan:
+    """The plan of a scope, in which these properties need a majority if that can be lost.
+
+    for_any_voters: whether only a failure counts that does not depend on a guess of the voters.
+    """
     plan = space.plan(scope, names)
-    if scope == Scope() or not _may_lose_majority(plan):
+    protocol = plan.protocol
+    quorum = Quorum.of_any_voters(protocol) if for_any_voters else Quorum.of(protocol)
+    if scope == Scope() or not any(_may_be_lost(group, plan) for group in quorum.groups):
         return plan
     properties = [
-        with_majority(prop, plan.protocol) if _can_be_excused(plan, prop) else prop
+        with_majority(prop, protocol, quorum) if can_be_excused(plan, prop) else prop
         for prop in plan.properties
     ]
     return attrs.evolve(plan, properties=tuple(properties))
 
 
-def majority_notes(plan: Plan, properties: Sequence[Property]) -> Iterator[str]:
-    """Tells which of these properties need a majority, and of whom."""
-    quorum = Quorum.of(plan.protocol)
-    share = "a majority" if quorum.size > 1 else "one"
-    groups = " and ".join(f"{share} of {', '.join(map(str, ids))}" for ids in quorum.groups)
-    names = defaultdict(list)
-    for prop in properties:
-        if _can_be_excused(plan, prop):
-            names["up and connected" if needs_links(prop) else "up"].append(prop.name)
-    for state, excused in names.items():
-        yield f"beyond the base scope, required only with {groups} {state}: {listed(excused)}"
+def depends_on_voters(space: Space, scope: Scope, report: Report, result: Result) -> bool:
+    """Whether the run of a result would be excused if other roles were the voters."""
+    if not (result.run and asks_for_progress(result.property)):
+        return False
+    name = declared_name(result.property)
+    [prop] = excusing(space, scope, [name], for_any_voters=True).properties
+    # A model may build its properties anew for each instance.
+    prop = attrs.evolve(prop, folds=result.property.folds)
+    system = result.system or report.system
+    monitor = Monitor(system, (), system.folds)
+    loop = result.lasso.loop if result.lasso else None
+    ending = result.run[-1:] if loop is None else result.run[loop:]
+    return all(
+        monitor.is_excused(prop, state)
+        for _, state in ending
+        if monitor.value(result.property, state) is not True
+    )
 
 
-def _can_be_excused(plan: Plan, prop: Property) -> bool:
+def can_be_excused(plan: Plan, prop: Property) -> bool:
+    """Whether a property has a form that needs a majority."""
     # In a command, the new name would select the model's own property of that name.
     is_taken = any(each.name == prop.name + SUFFIX for each in plan.protocol.properties)
     return asks_for_progress(prop) and not is_taken
 
 
-def _may_lose_majority(plan: Plan) -> bool:
+def _may_be_lost(group: VoterGroup, plan: Plan) -> bool:
     """It may be true needlessly, which only makes the name of a property longer."""
     budget = plan.environment.budget
     partitions = total(budget.partitions)
     if partitions > 1 or (partitions and "star" in plan.environment.cuts):
         return True
-    quorum = Quorum.of(plan.protocol)
-    stopped = total(budget.crashes) + total(budget.pauses) + total(budget.rollouts)
-    largest_group = len(quorum.groups[0]) - stopped
+    lost = sum(map(total, (budget.crashes, budget.pauses, budget.rollouts, budget.failed_disks)))
+    largest_side = len(group.members) - lost
     if partitions:
-        largest_group = (largest_group + 1) // 2
-    return largest_group < quorum.size
+        largest_side = (largest_side + 1) // 2
+    return largest_side < group.needed

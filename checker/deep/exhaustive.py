@@ -86,20 +86,22 @@ class ExhaustiveSearches:
         scope = self._axes.scope_of(point)
         if not any(self._ledger.split(scope)):
             return []
-        return [each for each in self._ledger.findings if each.recurs_in(self._space, scope)]
+        confirmed = [each for each in self._ledger.findings if not each.doubt]
+        return [each for each in confirmed if each.recurs_in(self._space, scope)]
 
     def _groups(self, point: Point) -> list[Names]:
         """The properties of each search of a point: the claimed ones, and those of a limit."""
         ledger = self._ledger
         claimed, unclaimed, _ = ledger.split(self._axes.scope_of(point))
         known = self._known_findings(point)
-        failures = [each for each in known if not each.limit]
+        failures = [each for each in known if each.is_failure]
         if any(each.is_error for each in failures):
             return []
         rows = [ledger.rows[each] for each in self._axes.row_variations(point)]
-        if ledger.base_row.findings or (point.variations and all(row.findings for row in rows)):
+        are_rows_violated = point.variations and all(row.has_violation for row in rows)
+        if ledger.base_row.has_violation or are_rows_violated:
             # No row could hold, so a second counterexample to a property would add little.
-            failures = [each for each in ledger.findings if not each.limit]
+            failures = [each for each in ledger.findings if each.is_failure]
         groups = [_without(claimed, failures)]
         variation = point.variations[0] if point.variations else self._axes.resizes.get(point.nodes)
         if variation and len(point.variations) <= 1 and self._ranking.seeks_limit(variation):
@@ -113,7 +115,8 @@ class ExhaustiveSearches:
             limit = self._ranking.limit(point)
             assert limit
             for names in self._groups(point):
-                yield Trial(self._axes.scope_of(point), names, limit, is_reduced=is_reduced)
+                trial = Trial(self._axes.scope_of(point), names, limit, is_reduced=is_reduced)
+                yield trial._replace(seeks_suspect=self._ledger.needs_suspects(trial))
 
     def _search_point(self, point: Point, upcoming: Iterator[Trial]) -> None:
         trials = [*self._trials([point])]

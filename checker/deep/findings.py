@@ -4,12 +4,13 @@ import attrs
 
 from splitbrain.checks.report import Report, Result
 from splitbrain.deep.faults import FAULTS, total
-from splitbrain.deep.space import BUDGETS, Scope, Space
+from splitbrain.deep.space import BUDGETS, Changes, Scope, Space
 from splitbrain.deep.trials import Trial
 from splitbrain.deep.variations import is_lowered
 from splitbrain.search.failure import NO_FAILURE
 from splitbrain.semantics.outages import MESSAGE_LOST
 from splitbrain.spec.majority import asks_for_progress, declared_name
+from splitbrain.traces.scope import listed
 
 
 @attrs.define(eq=False)
@@ -25,6 +26,43 @@ class Finding:
     limit: str = ""
     #: Whether a bound of its scope is below that of the base scope, and may be the cause.
     needs_lower_bounds: bool = False
+    #: Whether its run would be excused if other roles were the voters.
+    depends_on_voters: bool = False
+
+    @property
+    def is_suspected(self) -> bool:
+        """Whether a `limit` has kept the search from confirming it."""
+        return bool(self.result.bounds)
+
+    @property
+    def doubt(self) -> str:
+        """Why it may be no violation, although it is within the claim; "" if it is one, or a limit."""
+        if self.limit:
+            return ""
+        doubts = []
+        if self.is_suspected:
+            timers = listed(self.result.bounds)
+            doubts.append(
+                f"After its run, the goal is unreachable within the limit= of {timers}, and no way"
+                " to it was found beyond that."
+            )
+        if self.depends_on_voters:
+            doubts.append("Whether a majority works in its run depends on which roles vote.")
+        return " ".join(doubts)
+
+    @property
+    def is_failure(self) -> bool:
+        """Whether it is confirmed, and within the claim."""
+        return not (self.limit or self.doubt)
+
+    @property
+    def prevents_pass(self) -> bool:
+        """Whether it is evidence against the claim.
+
+        A correct election reaches the limit of its terms whenever its voters lack a majority. A mere
+        suspicion in a run that may lack one therefore only leaves its row unknown.
+        """
+        return not (self.limit or (self.is_suspected and self.depends_on_voters))
 
     @property
     def name(self) -> str:
@@ -37,10 +75,18 @@ class Finding:
         return self.result.property is NO_FAILURE
 
     @property
-    def order(self) -> tuple[bool, bool, bool]:
-        """A sort key. Failures precede limits, and safety precedes progress."""
+    def order(self) -> tuple[bool, ...]:
+        """A sort key. Failures precede doubts and limits, and safety precedes progress."""
         prop = self.result.property
-        return bool(self.limit), asks_for_progress(prop), prop.is_progress
+        return bool(self.limit), bool(self.doubt), asks_for_progress(prop), prop.is_progress
+
+    def needed_bounds(self, space: Space) -> Changes:
+        """The parameters of its scope, except those that only make the search smaller."""
+        return tuple(
+            (name, value)
+            for name, value in self.scope.parameters
+            if self.needs_lower_bounds or not is_lowered(space, name, value)
+        )
 
     def recurs_in(self, space: Space, scope: Scope) -> bool:
         """Whether a scope has the same sizes, and at least the faults and rules, of this one."""

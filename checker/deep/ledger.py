@@ -13,7 +13,8 @@ from splitbrain.deep.findings import Finding
 from splitbrain.deep.rows import BASE, COMBINATIONS, Row
 from splitbrain.deep.shrinking import Shrinker
 from splitbrain.deep.space import Scope, Space
-from splitbrain.deep.trials import Resources, Trial, TrialResult, result_of, violation_in
+from splitbrain.deep.suspects import suspect_in
+from splitbrain.deep.trials import Resources, Trial, TrialResult, Undecided, result_of, violation_in
 from splitbrain.deep.variations import (
     OPTIONAL,
     OWN_FAULTS,
@@ -39,6 +40,7 @@ WORK_AFTER_LAST_VIOLATION = 100_000
 USUAL_FUNCTIONS = 15
 MAX_WORK_FACTOR = 1.5
 BASE_ACTIVITY = "the base scope"
+GUESSED_VOTERS = "the result depends on which roles vote"
 
 Names = tuple[str, ...]
 
@@ -55,10 +57,12 @@ class Effort(NamedTuple):
 
 
 class Listener(NamedTuple):
-    """Receives the current activity, and the first violation of each property before it is shrunk."""
+    """Receives the current activity, each property's first violation before it is shrunk, and each
+    row when it is decided."""
 
     show: Callable[[str], None] = lambda activity: None
     announce: Callable[[Finding], None] = lambda finding: None
+    show_row: Callable[[Row], None] = lambda row: None
 
 
 class Split(NamedTuple):
@@ -92,6 +96,9 @@ class Ledger:
         stack.enter_context(on_interrupt(lambda frame: self._interrupt()))
         self.base_row = Row(BASE, "base scope")
         self.rows: dict[Variation, Row] = {}
+        #: All of them in their order, with those of the faults that no scope can have.
+        self._listed_rows: list[Row] = []
+        self._shown_grades: dict[Row, Grade] = {}
         self.combinations = Row(COMBINATIONS, "combinations")
         self.findings: list[Finding] = []
         self._complete: dict[tuple[Scope, Names], TrialResult] = {}
@@ -103,6 +110,7 @@ class Ledger:
         functions = len(handlers(space.model.protocol)) + len(self.names)
         self._work_factor = min(sqrt(USUAL_FUNCTIONS / max(functions, 1)), MAX_WORK_FACTOR)
         self._granted_work = 0
+        self._is_work_fixed = False
         self._has_claimed_error = False
 
     # -- work ------------------------------------------------------------------------------
@@ -110,6 +118,13 @@ class Ledger:
     def tick(self) -> None:
         """Report the current activity."""
         self._listener.show(self.activity)
+
+    def _show_decided_rows(self) -> None:
+        for row in (self.base_row, *self._listed_rows):
+            is_decided = row.is_exhausted or row.findings
+            if is_decided and self._shown_grades.get(row) is not row.grade:
+                self._shown_grades[row] = row.grade
+                self._listener.show_row(row)
 
     def _interrupt(self) -> None:
         """The first signal ends the check at a safe point, and the second at once."""
@@ -123,15 +138,16 @@ class Ledger:
 
     def grant(self, work: int) -> None:
         """Allow more work, unless a violation has fixed the rest."""
-        if not self.has_failure():
+        if not self._is_work_fixed:
             self._granted_work += int(self._work_factor * work)
 
     @property
     def remaining_work(self) -> int:
         return self._granted_work - self.spent_work
 
-    def _limit_work(self, *, is_first_failure: bool) -> None:
-        if is_first_failure:
+    def _limit_work(self) -> None:
+        if not self._is_work_fixed:
+            self._is_work_fixed = True
             self._granted_work = self.spent_work + WORK_AFTER_VIOLATION
         if not self.open_names:
             self._granted_work = min(
@@ -142,11 +158,11 @@ class Ledger:
 
     def has_failure(self) -> bool:
         """Whether the check has found a violation or an error within the claim."""
-        return self._has_claimed_error or any(not each.limit for each in self.findings)
+        return self._has_claimed_error or any(each.is_failure for each in self.findings)
 
     def is_violated(self, name: str) -> bool:
         """Whether a property has failed within the claim."""
-        return any(each.name == name and not each.limit for each in self.findings)
+        return any(each.name == name and each.is_failure for each in self.findings)
 
     @property
     def open_names(self) -> Names:
@@ -192,7 +208,12 @@ class Ledger:
             variations.insert(0, OPTIONAL)
         for variation in variations:
             budget = variation.fault.budget if variation.fault and variation.rules else ""
-            row = self.rows[variation] = Row(variation.name, variation.title, budget)
+            row = Row(variation.name, variation.title, budget)
+            self._listed_rows.append(row)
+            if variation.obstacle:
+                row.refuse(variation.obstacle)
+                continue
+            self.rows[variation] = row
             if not any(self.row_split(variation)):
                 row.refuse(self._space.refusal(self.row_scope(variation)))
             elif variation.is_implied and self.base_row.held is not None:
@@ -203,8 +224,8 @@ class Ledger:
         for variation, row in self.rows.items():
             split = self.row_split(variation)
             row.is_claimed = bool(split.claimed) or not split.unclaimed
-        rows = [self.base_row, *self.rows.values(), self.combinations]
-        if self.base_row.findings:
+        rows = [self.base_row, *self._listed_rows, self.combinations]
+        if self.base_row.has_violation:
             return [row for row in rows if row.findings or row.error]
         return rows
 
@@ -224,13 +245,16 @@ class Ledger:
             self._listener.announce(finding)
             self.findings.append(finding)
             row.findings.append(finding)
-            self._limit_work(is_first_failure=True)
+            self._limit_work()
         elif base.verdict is Verdict.HOLDS:
             row.hold_in_base()
         else:
             worst = next(each for each in base.results if each.verdict is base.verdict)
             row.problem = Grade(str(base.verdict))
             row.reason = f"{worst.property.name}: {worst.reason}"
+            if suspect := suspect_in(base):
+                self.findings.append(Finding(trial, base, suspect, Scope()))
+                row.findings.append(self.findings[-1])
         return result
 
     def is_complete(self, trial: Trial) -> bool:
@@ -239,6 +263,26 @@ class Ledger:
 
     def run(self, trial: Trial, upcoming: Iterable[Trial] = ()) -> TrialResult | None:
         """Run a trial, and charge its work; see `Runner.run`."""
+        self._show_decided_rows()
+        result = self._run(trial, upcoming)
+        if result is None or not self._add_doubt(trial, result):
+            return result
+        if not result.depends_on_voters:
+            return result
+        # The search has ended at that run, but another may fail whoever the voters are.
+        undecided = Undecided(result.violated or result.suspected, "undetermined", GUESSED_VOTERS)
+        trial = trial._replace(for_any_voters=True)
+        result = self._run(trial)
+        if result is None:
+            return None
+        self._add_doubt(trial, result)
+        # It was as lenient with the other properties, so the row is undecided as a whole.
+        others = (
+            undecided._replace(name=name) for name in trial.properties if name != undecided.name
+        )
+        return result._replace(undecided=(undecided, *others), for_any_voters=True)
+
+    def _run(self, trial: Trial, upcoming: Iterable[Trial] = ()) -> TrialResult | None:
         if self.is_over():
             return None
         self.tick()
@@ -258,7 +302,7 @@ class Ledger:
             return
         if result.has_livelock:
             self.livelocks.append(trial)
-        if result.is_complete:
+        if result.is_complete and not (trial.for_any_voters or result.depends_on_voters):
             self._complete[trial.scope, trial.properties] = result
             self._shrinker.add_complete(trial)
 
@@ -271,27 +315,55 @@ class Ledger:
 
     # -- findings --------------------------------------------------------------------------
 
+    def _is_claimed(self, trial: Trial, name: str) -> bool:
+        return trial.applies_claim or not self.claim.limit(self._space.plan(trial.scope), name)
+
+    def needs_suspects(self, trial: Trial) -> bool:
+        """Whether a suspected violation in a trial would change the verdict."""
+        may_pass = not any(each.prevents_pass for each in self.findings)
+        return may_pass and trial.properties[0] in self.split(trial.scope).claimed
+
+    def _add_doubt(self, trial: Trial, result: TrialResult) -> bool:
+        """Record a run within the claim that may be a violation. Returns whether there is one."""
+        name = result.violated or result.suspected
+        if not (result.suspected or result.depends_on_voters) or not self._is_claimed(trial, name):
+            return False
+        # One run for each kind of doubt shows the author what to do.
+        doubts = [each for each in self.findings if each.doubt and each.name == name]
+        kinds = [(each.is_suspected, each.depends_on_voters) for each in doubts]
+        if (bool(result.suspected), result.depends_on_voters) not in kinds:
+            self._add_evidence(self.combinations, trial, result, name)
+        return True
+
     def add_failure(self, row: Row, trial: Trial, result: TrialResult) -> Finding | None:
         """Record the violation or the error of a trial, if it has one.
 
         row: that for an error without a run. A finding goes to the row whose variation it needs.
         """
-        had_failure = self.has_failure()
+        if result.for_any_voters:
+            trial = trial._replace(for_any_voters=True)
+        return self._add_evidence(row, trial, result, result.violated)
+
+    def _add_evidence(
+        self, row: Row, trial: Trial, result: TrialResult, name: str
+    ) -> Finding | None:
+        """name: the property for which the trial has a run, or ""."""
         error = result.error
-        finding = self._shrinker.finding_of(trial) if result.violated else None
+        finding = self._shrinker.finding_of(trial) if name else None
         if finding:
-            finding = self._add_finding(finding)
-        elif result.violated and not self.runner.is_interrupted:
-            error = f"a search violated {result.violated}, but that did not repeat"
+            finding = self._keep(finding) if finding.is_suspected else self._add_finding(finding)
+        elif name and not self.runner.is_interrupted:
+            error = f"a search violated {name}, but that did not repeat"
         if error:
-            name = result.violated or NO_FAILURE.name
-            plan = self._space.plan(trial.scope)
-            is_claimed = trial.applies_claim or not self.claim.limit(plan, name)
+            is_claimed = self._is_claimed(trial, name or NO_FAILURE.name)
             row.error = error
             row.is_error_claimed |= is_claimed
             self._has_claimed_error |= is_claimed
-        if self.has_failure():
-            self._limit_work(is_first_failure=not had_failure)
+        is_suspected = finding and finding.is_suspected and finding.prevents_pass
+        if self.has_failure() or is_suspected:
+            self._limit_work()
+        while self._shrinker.errors:
+            self.add_failure(self.combinations, *self._shrinker.errors.pop())
         return finding
 
     def add_early_failures(self) -> None:
@@ -303,7 +375,8 @@ class Ledger:
             is_doubtful = trial.is_reduced and result.error
             if not (is_doubtful or self.has_failure()):
                 self._record(trial, result)
-                self.add_failure(self.combinations, trial, result)
+                if not self._add_doubt(trial, result):
+                    self.add_failure(self.combinations, trial, result)
 
     def _add_finding(self, finding: Finding) -> Finding:
         activity = self.activity
@@ -311,7 +384,7 @@ class Ledger:
         work_before = self._shrinker.work
         try:
             finding = self._shrinker.fitted(finding)
-            if not (finding.limit or self.is_violated(finding.name)):
+            if finding.is_failure and not self.is_violated(finding.name):
                 self._listener.announce(finding)
             finding = self._known(finding) or self._shrinker.shrink(finding)
         finally:
@@ -327,7 +400,11 @@ class Ledger:
         """An earlier finding that needs no more than this one, and is as bad."""
         for other in self.findings:
             is_alike = other.name == finding.name and bool(other.limit) == bool(finding.limit)
-            if is_alike and other.recurs_in(self._space, finding.scope):
+            if (
+                is_alike
+                and other.doubt == finding.doubt
+                and other.recurs_in(self._space, finding.scope)
+            ):
                 return other
         return None
 
@@ -351,7 +428,7 @@ class Ledger:
     def show_in_row(self, variation: Variation, finding: Finding) -> None:
         """Repeat a finding in the row of a variation whose scope has it too."""
         row = self.rows[variation]
-        if self.base_row.findings or finding in row.findings:
+        if self.base_row.has_violation or finding in row.findings:
             return
         if not finding.limit or finding.name in self.row_split(variation).unclaimed:
             row.findings.append(finding)

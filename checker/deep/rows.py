@@ -138,13 +138,19 @@ class Row:
     @property
     def is_unsearched(self) -> bool:
         """Whether it has no result of any kind."""
-        return self.grade is Grade.UNDETERMINED and self.reason == NOT_SEARCHED
+        has_doubt = any(each.doubt for each in self.findings)
+        return self.grade is Grade.UNDETERMINED and self.reason == NOT_SEARCHED and not has_doubt
 
     def refuse(self, reason: str) -> None:
         """Record that the model does not accept a scope."""
         if self.reason == NOT_SEARCHED or self.problem is Grade.REFUSED:
             self.problem = Grade.REFUSED
             self.reason = reason
+
+    @property
+    def has_violation(self) -> bool:
+        """Whether it has a confirmed finding, which may be a limit."""
+        return any(not each.doubt for each in self.findings)
 
     @property
     def finding(self) -> Finding | None:
@@ -155,10 +161,12 @@ class Row:
     def grade(self) -> Grade:
         """The worst result."""
         finding = self.finding
-        if finding and not finding.limit:
+        if finding and finding.is_failure:
             return Grade.ERROR if finding.is_error else Grade.BUG
         if self.error:
             return Grade.ERROR
+        if finding and finding.doubt:
+            return Grade.UNDETERMINED
         if finding and self.name != COMBINATIONS:
             return Grade.ERROR if finding.is_error else Grade.LIMIT
         if self.held is not None:

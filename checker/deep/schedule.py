@@ -7,7 +7,6 @@ import attrs
 from splitbrain.checks.check import Report, check
 from splitbrain.checks.link_caveats import spared_messages
 from splitbrain.checks.plan import Plan
-from splitbrain.deep.excuses import majority_notes
 from splitbrain.deep.exhaustive import ExhaustiveSearches
 from splitbrain.deep.ledger import Effort, Ledger, Listener
 from splitbrain.deep.space import Scope, Space
@@ -15,6 +14,7 @@ from splitbrain.deep.table import Table
 from splitbrain.deep.trials import Resources, TrialResult
 from splitbrain.deep.variations import unvaried_bounds
 from splitbrain.deep.walks import Walks
+from splitbrain.deep.wording import majority_notes
 from splitbrain.errors import UsageError
 from splitbrain.host.undo import restoring
 from splitbrain.search.api import Limits

@@ -11,18 +11,20 @@ from typing import Any
 import attrs
 
 from splitbrain.deep.claim import Claim
-from splitbrain.deep.excuses import excusing
+from splitbrain.deep.excuses import depends_on_voters, excusing
 from splitbrain.deep.findings import Finding
 from splitbrain.deep.space import BUDGETS, Scope, Space
-from splitbrain.deep.trials import Trial, violation_in
+from splitbrain.deep.suspects import suspect_in
+from splitbrain.deep.trials import Trial, TrialResult, violation_in
 from splitbrain.deep.variations import is_lowered
 from splitbrain.deep.workers import Runner
-from splitbrain.errors import CallError, ModelError, UsageError
+from splitbrain.errors import CallError
 from splitbrain.search.failure import NO_FAILURE
 from splitbrain.search.hunt.progress import symptom_of
 from splitbrain.search.hunt.strategies.mix import has_restarts, hunt_seed
 from splitbrain.search.shortening import transplanted
 from splitbrain.semantics.shares import is_unlimited
+from splitbrain.spec.majority import asks_for_progress
 
 #: The work of a search in a smaller scope that may not have the violation. It takes under a second.
 GUESS_WORK = 20_000
@@ -47,6 +49,8 @@ class Shrinker:
         self._complete: set[tuple[Scope, str]] = set()
         #: That of its searches so far.
         self.work = 0
+        #: The errors of the model that it has met on the way, for the caller to report.
+        self.errors: list[tuple[Trial, TrialResult]] = []
 
     def add_complete(self, trial: Trial) -> None:
         """Record a search that has visited every state without a violation."""
@@ -62,16 +66,17 @@ class Shrinker:
         return self._claim.limit_of_run(scope, finding.name, last.world.budget)
 
     def finding_of(self, trial: Trial) -> Finding | None:
-        """The violation that a trial has had; None if it does not repeat."""
+        """The violation that a trial has had or suspected; None if it does not repeat."""
         report = self._runner.report_of(trial)
-        result = violation_in(report) if report else None
+        result = violation_in(report) or suspect_in(report) if report else None
         if report is None or result is None:
             return None
         finding = Finding(trial, report, result, trial.scope)
-        if trial.applies_claim and result.run:
+        if result.run and (trial.applies_claim or finding.is_suspected):
             _, last = result.run[-1]
             finding.scope = self._space.spent_scope(trial.scope, last.world.budget, result.property)
         finding.limit = self.limit_in(finding.scope, finding)
+        finding.depends_on_voters = depends_on_voters(self._space, trial.scope, report, result)
         finding.needs_lower_bounds = self._needs_lower_bounds(finding)
         return finding
 
@@ -82,7 +87,7 @@ class Shrinker:
         usual = {
             key: value for key, value in parameters.items() if not is_lowered(space, key, value)
         }
-        if usual == parameters:
+        if usual == parameters or finding.is_suspected:
             return False
         return not self._fits(finding, space.scope(usual, dict(finding.scope.rules)))
 
@@ -115,7 +120,7 @@ class Shrinker:
 
     def _smaller_scopes(self, finding: Finding) -> Iterator[Scope]:
         """A bug never shrinks to a limit."""
-        for scope in self._candidates(finding.scope):
+        for scope in self._candidates(finding):
             if finding.limit or not self.limit_in(scope, finding):
                 yield scope
 
@@ -123,21 +128,33 @@ class Shrinker:
         """Whether the steps of a finding also violate its property in another scope."""
         if finding.is_error or not finding.result.run or (scope, finding.name) in self._complete:
             return False
+        if not self._has_property(scope, finding):
+            return False
+        plan = excusing(self._space, scope, [finding.name], for_any_voters=finding.is_failure)
+        system = plan.system()
+        start, *moves = finding.result.run
+        # A smaller cluster lacks some nodes, whose steps the violation may not need.
+        run = (start, *(move for move in moves if move[0].process in (None, *system.ids)))
         try:
-            plan = excusing(self._space, scope, [finding.name])
-            system = plan.system()
-            symptom = symptom_of(system, plan.properties[0])
-            return transplanted(system, finding.result.run, symptom) is not None
-        except (CallError, ModelError, UsageError, LookupError, ValueError):
-            # The run names a node or a message that this scope lacks.
+            return transplanted(system, run, symptom_of(system, plan.properties[0])) is not None
+        except CallError as error:
+            self.errors.append((Trial(scope, (finding.name,), 0), TrialResult(error=str(error))))
             return False
 
-    def _candidates(self, scope: Scope) -> Iterator[Scope]:
+    def _has_property(self, scope: Scope, finding: Finding) -> bool:
+        """Whether the model accepts a scope, and offers the properties of a finding there."""
+        if self._space.refusal(scope):
+            return False
+        properties = self._claim.properties(self._space.plan(scope))
+        return {*_names(finding)} <= {prop.name for prop in properties}
+
+    def _candidates(self, finding: Finding) -> Iterator[Scope]:
         """The scopes with one variation less that the model accepts."""
         space = self._space
+        scope = finding.scope
         parameters = dict(scope.parameters)
         rules = dict(scope.rules)
-        scopes = [space.scope(parameters, each) for each in self._smaller_rules(scope)]
+        scopes = [space.scope(parameters, each) for each in self._smaller_rules(finding)]
         for name, value in parameters.items():
             if is_lowered(space, name, value):
                 continue
@@ -147,10 +164,11 @@ class Shrinker:
             if type(value) is int and type(present) is int and value > present + 1:
                 scopes.append(space.scope(others | {name: value - 1}, rules))
         for candidate in dict.fromkeys(scopes):
-            if candidate != scope and not space.refusal(candidate):
+            if candidate != scope and self._has_property(candidate, finding):
                 yield candidate
 
-    def _smaller_rules(self, scope: Scope) -> Iterator[dict[str, Any]]:
+    def _smaller_rules(self, finding: Finding) -> Iterator[dict[str, Any]]:
+        scope = finding.scope
         rules = dict(scope.rules)
         budget = self._space.plan(scope).environment.budget
         for name in BUDGETS:
@@ -162,8 +180,15 @@ class Shrinker:
             yield rules | {name: least}
             if is_count and times - 1 > least:
                 yield rules | {name: times - 1}
+        kept = {*BUDGETS}
+        is_noticed = "detector" in self._space.implied_rules and (
+            budget.has_outages or budget.pauses
+        )
+        if is_noticed and asks_for_progress(finding.result.property):
+            # Without its detector, even a correct model would wait forever.
+            kept.add("detector")
         for name in rules:
-            if name not in BUDGETS:
+            if name not in kept:
                 yield {key: value for key, value in rules.items() if key != name}
         if rules.get("detector") == "eventually-perfect" and not budget.suspicions:
             yield rules | {"detector": "perfect"}
@@ -199,16 +224,24 @@ class Shrinker:
                 break
             if (trial.scope, finding.name) in self._complete:
                 continue
+            # A failure must not shrink to a doubt.
+            trial = trial._replace(for_any_voters=finding.is_failure)
             if trial not in self._results:
-                self._results[trial] = self._search(trial)
+                self._results[trial] = self._search(trial, finding)
             found = self._results[trial]
             if found and found.name == finding.name and (finding.limit or not found.limit):
                 return found
         return None
 
-    def _search(self, trial: Trial) -> Finding | None:
+    def _search(self, trial: Trial, finding: Finding) -> Finding | None:
         result = self._runner.run_here(trial, self._runner.resources())
         self.work += result.work
+        has_new_error = result.error or (
+            result.violated == NO_FAILURE.name and not finding.is_error
+        )
+        # Reductions call the model with arguments that no run has.
+        if has_new_error and not trial.is_reduced:
+            self.errors.append((trial, result))
         if result.violated:
             return self.finding_of(trial)
         if result.is_complete:

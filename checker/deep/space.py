@@ -77,7 +77,7 @@ class Space:
 
     @property
     def implied_rules(self) -> dict[str, Any]:
-        """The rules that every variation has, unless the model declares others.
+        """The rules that every variation has, unless the author has set them.
 
         A fault would otherwise seem harmless, because it loses no message, no node notices it, or
         no client has written.
@@ -85,13 +85,11 @@ class Space:
         rules: dict[str, Any] = {}
         if self.environment.links == "auto":
             rules["links"] = "lossy"
-        own = self.protocol.world()
-        if own not in (None, Environment(links="lossy"), Environment(links="reliable")):
-            return rules
+        own = self.protocol.world() or Environment()
         kinds = {handler.kind for handler in handlers(self.model.protocol)}
-        if kinds & {"suspect", "trust"}:
+        if kinds & {"suspect", "trust"} and not own.is_chosen("detector"):
             rules["detector"] = "perfect"
-        if "request" in kinds:
+        if "request" in kinds and not own.budget.is_chosen("requests"):
             rules["requests"] = 1
         return rules
 
@@ -136,7 +134,7 @@ class Space:
 
     def _may_add_detector(self, protocol: Protocol) -> bool:
         own = protocol.world() or Environment()
-        if "detector" in own.given or "detector" in self.rules:
+        if own.is_chosen("detector") or "detector" in self.rules:
             return False
         return any(handler.kind == "suspect" for handler in handlers(type(protocol)))
 

@@ -7,13 +7,14 @@ import attrs
 from splitbrain.checks.grades import Grade
 from splitbrain.checks.report import EXIT, STUCK, Report
 from splitbrain.checks.verdicts import ENDLESS_REPORTS
+from splitbrain.deep.coverage import coverage_text
 from splitbrain.deep.findings import Finding
 from splitbrain.deep.rows import COMBINATIONS, Row
 from splitbrain.deep.space import Scope, Space
-from splitbrain.deep.wording import changes_in, failure_text
+from splitbrain.deep.wording import failure_text, row_detail
 from splitbrain.errors import ModelError
 from splitbrain.search.monitor import Verdict
-from splitbrain.traces.scope import counted, listed
+from splitbrain.traces.scope import listed
 
 Conclusion = Literal["passed", "violated", "error", "vacuous", "undetermined"]
 
@@ -42,8 +43,18 @@ class Table:
 
     @property
     def failures(self) -> list[Finding]:
-        """The findings within the claim of the model."""
-        return [finding for finding in self.findings if not finding.limit]
+        """The confirmed findings within the claim of the model."""
+        return [finding for finding in self.findings if finding.is_failure]
+
+    @property
+    def doubts(self) -> list[Finding]:
+        """The unconfirmed ones."""
+        return [finding for finding in self.findings if finding.doubt]
+
+    @property
+    def blocking_doubts(self) -> list[Finding]:
+        """Those that prevent a pass."""
+        return [finding for finding in self.doubts if finding.prevents_pass]
 
     @property
     def unsearched(self) -> list[Row]:
@@ -58,7 +69,7 @@ class Table:
 
     @property
     def verdict(self) -> Conclusion:
-        """It is "passed" if the base scope holds, and nothing within the claim is violated."""
+        """It is "passed" if the base scope holds, and no search has evidence against the claim."""
         if any(not finding.is_error for finding in self.failures):
             return "violated"
         if self.failures or any(row.error and row.is_error_claimed for row in self.rows):
@@ -67,7 +78,7 @@ class Table:
             return "vacuous"
         if self.is_interrupted or self.unsearched or self.base.verdict is not Verdict.HOLDS:
             return "undetermined"
-        if self.lacks_losses:
+        if self.lacks_losses or self.blocking_doubts:
             return "undetermined"
         return "passed"
 
@@ -93,30 +104,10 @@ class Table:
 
     def detail(self, row: Row) -> str:
         """The scope or the reason that goes with the grade of a row."""
-        grade = row.grade
-        if grade in (Grade.BUG, Grade.LIMIT, Grade.ERROR):
-            finding = row.finding
-            if finding is None or (row.error and finding.limit):
-                return row.error.partition("\n")[0]
-            return self.failure_text(finding)
-        if grade is Grade.HOLDS:
-            assert row.held is not None
-            text = self._scope_text(row.held)
-            if row.held in self.livelock_scopes:
-                text += "; some runs never settle"
-            return f"{text}; not shown for {listed(row.undecided)}" if row.undecided else text
-        if grade is not Grade.SAMPLED:
-            return row.reason
-        counts = [counted(row.states, "states")] if row.states else []
-        if row.walks:
-            counts.append(counted(row.walks, "walks"))
-        where = self._scope_text(row.sampled[-1])
-        if row.name == COMBINATIONS:
-            where = counted(len(row.sampled), "scopes")
-        return f"{where} ({listed(counts)})"
-
-    def _scope_text(self, scope: Scope) -> str:
-        return "the base scope" if scope == Scope() else changes_in(self.space, scope)
+        text = row_detail(self.space, row)
+        if row.grade is Grade.HOLDS and row.held in self.livelock_scopes:
+            return f"{text}; some runs never settle"
+        return text
 
     def conclusion(self) -> str:
         """The sentences after the verdict."""
@@ -127,29 +118,18 @@ class Table:
             return f"The model is invalid in the row {errors[0].title!r}: {errors[0].error}"
         if self.is_interrupted:
             return "The check was interrupted, and had found no violation within the claim."
+        if doubts := self.blocking_doubts:
+            return " ".join(f"{self.failure_text(each)}. {each.doubt}" for each in doubts)
         if self.base.verdict is not Verdict.HOLDS:
             reason = self.rows[0].reason.removesuffix(".")
-            return f"No violation was found, but the base scope is not shown: {reason}."
+            verb = "tests nothing of" if self.base.verdict is Verdict.VACUOUS else "cannot decide"
+            return f"No violation was found, but even the plain check {verb} {reason}."
         if self.lacks_losses:
             return f"No violation was found, but lossy links were not checked: {ENDLESS_REPORTS}."
         if self.unsearched:
             titles = listed([row.title for row in self.unsearched])
             return f"No violation was found, but these were not searched: {titles}. Raise --time-limit."
-        text = "The base scope holds, and no tolerated fault was seen to break it."
+        text = coverage_text(self.space, self.rows)
         if self.livelock_scopes:
             text += " Some runs never settle, which an @at_rest property cannot detect."
-        return f"{text} {self._counts()}"
-
-    def _counts(self) -> str:
-        phrases = {
-            Grade.HOLDS: "holding up to their scopes",
-            Grade.SAMPLED: "only sampled",
-            Grade.LIMIT: "with a limit",
-            Grade.ERROR: "with an error beyond the claim",
-            Grade.REFUSED: "refused",
-            Grade.VACUOUS: "vacuous",
-            Grade.UNDETERMINED: "unknown",
-        }
-        grades = [row.grade for row in self.rows]
-        parts = [f"{grades.count(g)} {words}" for g, words in phrases.items() if g in grades]
-        return f"Rows: {', '.join(parts)}."
+        return text

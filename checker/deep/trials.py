@@ -9,9 +9,10 @@ from splitbrain.checks.check import check
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.report import Report, Result
 from splitbrain.deep.claim import Claim
-from splitbrain.deep.excuses import excusing
+from splitbrain.deep.excuses import depends_on_voters, excusing
 from splitbrain.deep.faults import total
 from splitbrain.deep.space import Scope, Space
+from splitbrain.deep.suspects import suspect_in
 from splitbrain.errors import ModelError, UnsoundError, UsageError
 from splitbrain.search.api import Limits, Search
 from splitbrain.search.hunt.statistics import SHORT_WALKS
@@ -52,6 +53,10 @@ class Trial(NamedTuple):
     is_reduced: bool = False
     #: Whether walks report a violation only if the model claims the faults that its run has spent.
     applies_claim: bool = False
+    #: Whether a property that a limit leaves undecided is examined further; see `suspects.py`.
+    seeks_suspect: bool = False
+    #: See `excusing`.
+    for_any_voters: bool = False
 
     @property
     def takes_walks(self) -> bool:
@@ -59,7 +64,7 @@ class Trial(NamedTuple):
 
     def plan(self, space: Space, resources: Resources) -> Plan:
         """The plan of this search, which has one thread."""
-        plan = excusing(space, self.scope, self.properties)
+        plan = excusing(space, self.scope, self.properties, for_any_voters=self.for_any_voters)
         limits = Limits(seconds=resources.seconds, memory=resources.memory, work=self.work)
         if self.search == "hunt":
             seconds = _NO_TIME_LIMIT_SECONDS if limits.seconds is None else limits.seconds
@@ -112,6 +117,12 @@ class TrialResult(NamedTuple):
     is_interrupted: bool = False
     #: The property with the shortest counterexample, which may be NO_FAILURE, or "".
     violated: str = ""
+    #: Otherwise, one whose goal seems unreachable after some run.
+    suspected: str = ""
+    #: Whether other voters would excuse that counterexample or run.
+    depends_on_voters: bool = False
+    #: Whether the search was repeated with `Trial.for_any_voters`, and this is its result.
+    for_any_voters: bool = False
     undecided: tuple[Undecided, ...] = ()
     #: The names of the faults that the scope allows but that never occurred.
     missing: tuple[str, ...] = ()
@@ -181,7 +192,16 @@ def run_trial(
         return TrialResult(refusal=str(error)), None
     except ModelError as error:
         return TrialResult(error=str(error)), None
-    return result_of(report), report
+    result = result_of(report)
+    evidence = violation_in(report)
+    if evidence is None and trial.seeks_suspect:
+        evidence = suspect_in(report)
+    if evidence:
+        result = result._replace(
+            suspected=declared_name(evidence.property) if evidence.bounds else "",
+            depends_on_voters=depends_on_voters(space, trial.scope, report, evidence),
+        )
+    return result, report
 
 
 def as_tuples(value: Any) -> Any:

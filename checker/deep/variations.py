@@ -6,10 +6,10 @@ from typing import Any
 
 import attrs
 
-from splitbrain.checks.plan import Plan
+from splitbrain.checks.plan import Plan, change_environment
 from splitbrain.deep.faults import FAULTS, Fault
 from splitbrain.deep.space import BUDGETS, Scope, Space
-from splitbrain.loading.scope import has_fixed_processes
+from splitbrain.loading.scope import has_fixed_processes, without_effect
 from splitbrain.semantics.nested_durability import durable_names
 from splitbrain.semantics.shares import is_unlimited
 from splitbrain.spec.knobs import Knob, value_text
@@ -36,6 +36,8 @@ class Variation:
     fault: Fault | None = None
     #: Whether a combination may take it several times.
     is_repeatable: bool = False
+    #: Why no scope can have this fault, which the model claims by name.
+    obstacle: str = ""
 
     @property
     def has_changes(self) -> bool:
@@ -90,16 +92,29 @@ def _fault_variations(space: Space) -> Iterator[Variation]:
     start = next(space.plan(Scope()).system().initial_states(), None)
     classes: list[Any] = [type(local) for local in start.locals] if start else []
     has_disk = any(map(durable_names, classes))
+    _, tolerance = declared_tolerance(space.model.protocol)
     for fault in FAULTS:
+        is_named = fault.name in tolerance.faults
         has_handler = not kinds.isdisjoint(fault.needs_handler)
         needs_nothing = not (fault.needs_handler or fault.affects_disk)
-        if not (needs_nothing or has_handler or (fault.affects_disk and has_disk)):
+        if not (is_named or needs_nothing or has_handler or (fault.affects_disk and has_disk)):
             continue
+        implied = Variation(fault.name, fault.title, fault=fault)
+        added = attrs.evolve(implied, rules=fault.changes, is_repeatable=bool(fault.budget))
         if fault.is_implied_by(space.environment):
-            yield Variation(fault.name, fault.title, fault=fault)
+            yield implied
         elif _can_add(space, fault):
-            is_repeatable = bool(fault.budget)
-            yield Variation(fault.name, fault.title, {}, fault.changes, fault, is_repeatable)
+            yield attrs.evolve(added, obstacle=_why_idle(space, fault))
+        elif is_named and fault.amount(space.environment):
+            yield implied
+        elif is_named:
+            yield attrs.evolve(added, obstacle="the options of this check rule it out")
+
+
+def _why_idle(space: Space, fault: Fault) -> str:
+    """Why a fault can have no effect on the model; "" if it can."""
+    environment = change_environment(None, fault.changes)
+    return without_effect(environment, handlers(space.model.protocol)).get(fault.option, "")
 
 
 def _can_add(space: Space, fault: Fault) -> bool:

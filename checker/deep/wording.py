@@ -1,15 +1,22 @@
-"""The scopes of a deep check in words."""
+"""The scopes, rows and findings of a deep check in words."""
 
 import re
-from collections.abc import Iterator
+from collections import Counter
+from collections.abc import Iterator, Sequence
 
+from splitbrain.checks.grades import Grade
 from splitbrain.checks.plan import Plan
+from splitbrain.deep.excuses import can_be_excused
 from splitbrain.deep.faults import FAULTS, total
 from splitbrain.deep.findings import Finding
+from splitbrain.deep.rows import BASE, COMBINATIONS, Row
 from splitbrain.deep.space import Scope, Space
 from splitbrain.deep.variations import is_lowered
 from splitbrain.spec.knobs import value_text
-from splitbrain.traces.scope import amount, budget_words, listed
+from splitbrain.spec.majority import Quorum
+from splitbrain.spec.properties import Property
+from splitbrain.spec.protocol import Protocol
+from splitbrain.traces.scope import amount, budget_words, counted, listed
 
 
 def changes_in(space: Space, scope: Scope) -> str:
@@ -35,11 +42,71 @@ def causes_of(space: Space, finding: Finding) -> str:
 
 def failure_text(space: Space, finding: Finding) -> str:
     """A finding as a clause: "one_leader fails with a crash and a restart"."""
-    subject = "the model raises an exception" if finding.is_error else f"{finding.name} fails"
+    verb = "may fail" if finding.doubt else "fails"
+    subject = "the model raises an exception" if finding.is_error else f"{finding.name} {verb}"
     if finding.scope == Scope():
         return f"{subject} in the base scope"
     causes = causes_of(space, finding)
     return f"{subject} with {causes}" if causes else f"{subject} without any fault"
+
+
+def row_detail(space: Space, row: Row) -> str:
+    """The scope or the reason that goes with the grade of a row."""
+    if row.grade is Grade.HOLDS:
+        assert row.held is not None
+        text = _scope_text(space, row.held)
+        if row.held == Scope() and row.name != BASE:
+            text = "within the base scope"
+        return f"{text}; undecided: {listed(row.undecided)}" if row.undecided else text
+    if row.grade is Grade.SAMPLED:
+        return _sample_text(space, row)
+    finding = row.finding
+    if row.error and not (finding and finding.is_failure):
+        return row.error.partition("\n")[0]
+    if finding and not (finding.limit and row.name == COMBINATIONS):
+        return failure_text(space, finding)
+    return row.reason
+
+
+def _sample_text(space: Space, row: Row) -> str:
+    counts = [counted(row.states, "states")] if row.states else []
+    if row.walks:
+        counts.append(counted(row.walks, "walks"))
+    where = _scope_text(space, row.sampled[-1])
+    if row.name == COMBINATIONS:
+        where = counted(len(row.sampled), "scopes")
+    return f"{where} ({listed(counts)})"
+
+
+def _scope_text(space: Space, scope: Scope) -> str:
+    changes = changes_in(space, scope)
+    return f"{changes}, {cluster_text(space.protocol)}" if scope == Scope() else changes
+
+
+def cluster_text(protocol: Protocol) -> str:
+    """Its size, as in "3 nodes" or "2 data + 1 witness nodes"."""
+    counts = Counter(id.kind for id in protocol.processes())
+    if len(counts) == 1:
+        return amount(counts.total(), "nodes")
+    return " + ".join(f"{count} {role}" for role, count in counts.items()) + " nodes"
+
+
+def majority_notes(plan: Plan, properties: Sequence[Property]) -> Iterator[str]:
+    """Tells which of these properties need a majority, and of whom."""
+    quorum = Quorum.of(plan.protocol)
+    names = [prop.name for prop in properties if can_be_excused(plan, prop)]
+    if not (names and quorum.groups):
+        return
+    groups = " and ".join(
+        f"{'a majority' if needed > 1 else 'one'} of {', '.join(map(str, members))}"
+        for members, needed in quorum.groups
+    )
+    yield (
+        f"beyond the base scope, progress is required only with {groups} up and connected:"
+        f" {listed(names)}"
+    )
+    if quorum != Quorum.of_any_voters(plan.protocol):
+        yield "these voters are a guess; @tolerates(voters=[...]) names their roles"
 
 
 def has_lossy_links(scope: Scope) -> bool:

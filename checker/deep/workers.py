@@ -14,6 +14,7 @@ from collections.abc import Callable, Iterable
 from contextlib import ExitStack, suppress
 from itertools import chain, islice
 from time import monotonic
+from typing import NamedTuple
 
 from splitbrain.checks.hunt_workers import JobProcess, read_job
 from splitbrain.checks.report import Report
@@ -21,7 +22,9 @@ from splitbrain.deep.space import Scope, Space
 from splitbrain.deep.trials import Resources, Trial, TrialResult, Undecided, as_tuples, run_trial
 from splitbrain.host.exiting import exit_quickly
 from splitbrain.host.memory import resident
+from splitbrain.loading.fingerprint import fingerprint
 from splitbrain.loading.transfer import MARK, TransferError
+from splitbrain.spec.protocol import Protocol
 
 #: No more workers start than get this much memory each, which suffices for the default work.
 MIN_WORKER_BYTES = 220 << 20
@@ -34,6 +37,18 @@ TRIALS_PER_WORKER = 2
 #: The tables of a search are in reference cycles. A full collection takes longer than a small search,
 #: so it waits for this much work, whose tables take some tens of megabytes.
 WORK_PER_COLLECTION = 400_000
+
+
+class Job(NamedTuple):
+    """The input of a worker."""
+
+    space: Space
+    #: That of the model in the calling process.
+    fingerprint: str
+
+    @property
+    def protocol(self) -> Protocol:
+        return self.space.protocol
 
 
 class Runner:
@@ -62,6 +77,8 @@ class Runner:
         # A module that runs a check at import would otherwise start workers without end.
         self._workers = 0 if MARK in os.environ or workers == 1 else workers
         self._may_start_workers = True
+        # It is taken before the first search, which may fill the model's caches.
+        self._fingerprint = fingerprint(space.protocol) if self._workers else ""
         self._busy: dict[JobProcess, Trial] = {}
         self._results: dict[Trial, TrialResult] = {}
         self._asked: set[Trial] = set()
@@ -113,7 +130,7 @@ class Runner:
         return {
             trial: result
             for trial, result in self._results.items()
-            if trial not in self._asked and (result.violated or result.error)
+            if trial not in self._asked and (result.violated or result.suspected or result.error)
         }
 
     def _distribute(self, waiting: deque[Trial]) -> None:
@@ -145,7 +162,8 @@ class Runner:
         else:
             gc.collect(generation=1)
         result, report = run_trial(self._space, trial, resources, self._tick)
-        self._latest_violation = {trial: report} if report and result.violated else {}
+        has_run = result.violated or result.suspected
+        self._latest_violation = {trial: report} if report and has_run else {}
         self._uncollected_work += result.work
         self.is_interrupted |= result.is_interrupted
         return result
@@ -164,9 +182,10 @@ class Runner:
             free = self._resources.memory - resident()
             count = min(count, free // MIN_WORKER_BYTES)
             self._worker_memory = free // max(count, 1)
+        job = Job(self._space, self._fingerprint)
         with suppress(TransferError, OSError):
             for _ in range(count):
-                self._idle.append(JobProcess(self._stack, __name__, self._space))
+                self._idle.append(JobProcess(self._stack, __name__, job))
         self._workers = len(self._idle)
 
     def _send(self, process: JobProcess, trial: Trial) -> None:
@@ -176,8 +195,11 @@ class Runner:
 
 
 def serve() -> None:
-    """In a worker: read the space from stdin, and then one trial from each line."""
-    space, _, output = read_job()
+    """In a worker: read the job from stdin, and then one trial from each line."""
+    (space, expected), _, output = read_job()
+    if fingerprint(space.protocol) != expected:
+        # The caller has changed the model since its import, and so runs the trials itself.
+        exit_quickly(1)
     # The model is loaded now. With this variable, a search would not verify the order of its sets.
     del os.environ[MARK]
     gc.freeze()

@@ -37,13 +37,14 @@ def supported_claim(
     """
     # Use a monitor, so that replay and search evaluate properties identically.
     monitor = Monitor(system, [prop], system.folds)
-    if prop.is_liveness != bool(trap and trap.fair):
+    is_suspected = bool(prop.is_progress and trap and trap.bounds)
+    if prop.is_liveness != bool(trap and trap.fair) and not is_suspected:
         return f"a trace of {prop.name} must be a fair lasso if and only if that is a liveness property"
     if trap and trap.fair:
         if why := objection(system, prop, run, trap.first, trap.loop, trap.shift):
             return f"{prop.name} is not violated: {why}"
         reason = goal_missed(system, prop, run[-1])
-    elif prop.kind == "recoverable":
+    elif prop.is_progress:
         if trap is None:
             return (
                 f"{prop.name} is a recoverability property, but the trace marks no unrecoverable"
@@ -146,6 +147,8 @@ def _way_out(goal: Goal, state: ClusterState) -> str:
         return f"{goal.prop.name} is not evaluated during a partition or a pause"
     if goal.is_met(state):
         return f"{goal.prop.name} is met"
+    if goal.monitor.is_excused(goal.prop, state):
+        return f"{goal.prop.name} is not required, because no majority works"
     return "a node is blocked only by a bound of the scope" if goal.is_held(state) else ""
 
 

@@ -7,6 +7,7 @@ from typing import Any, ClassVar
 import attrs
 
 from splitbrain.search.model_code import ModelCode
+from splitbrain.spec.majority import SUFFIX
 
 #: The default interval between checkpoints, in seconds.
 DEFAULT_INTERVAL_SECONDS = 180.0
@@ -17,6 +18,8 @@ REVISION = 2
 ONE_WAY_REVISION = 3
 #: The revision of searches with a user's `fields=`, which could hide a violation up to 894fc0d9.
 FIELDS_REVISION = 4
+#: The revision of searches for `NAME_with_majority`, which excused conflicts in 8e0d6be5.
+MAJORITY_REVISION = 5
 
 
 @attrs.frozen
@@ -59,6 +62,8 @@ class CheckpointPolicy:
     @property
     def revision(self) -> int:
         """The revision of the rules that this search depends on."""
+        if any(SUFFIX in name for name in self.identity.get("properties", ())):
+            return MAJORITY_REVISION
         if self.declares_fields:
             return FIELDS_REVISION
         one_way = "one-way" in self.identity.get("scope", {}).get("cuts", "")

@@ -93,7 +93,7 @@ class PlainGraph:
     def _can_enter_cycle(self, at: int) -> bool:
         if at not in self._components or not self._lacks[at]:
             return False
-        return not self._prop.is_excused_in(self.system.situation(self.state(at)))
+        return not self._monitor.is_excused(self._prop, self.state(at))
 
     def _starts(self) -> Iterator[int]:
         prop = self._prop

@@ -187,7 +187,8 @@ def objection(
     if met and (prop.kind != "eventually_always" or len(met) == len(checked)):
         return f"its goal is met after step {met[0]}"
     cycle = states[begin:]
-    if all(prop.is_excused_in(system.situation(state)) for state in cycle):
+    lacking = (state for state in cycle if monitor.value(prop, state) is not True)
+    if all(monitor.is_excused(prop, state) for state in lacking):
         return f"it is not required during the faults after step {begin}"
     if not _repeats(system, cycle, shift):
         return f"the state after step {last} does not repeat that after step {begin}"

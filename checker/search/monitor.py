@@ -12,9 +12,10 @@ from splitbrain.search.lasso import Recovery
 from splitbrain.semantics.invoke import FAULTS, misused, raised
 from splitbrain.semantics.merged_views import IncompleteFieldsError, MergedViews
 from splitbrain.semantics.state import Action
+from splitbrain.semantics.storage import stuck
 from splitbrain.semantics.watchdog import calls_model
 from splitbrain.spec.locality import combined, instances
-from splitbrain.spec.properties import Event, Fold, Property, Situation
+from splitbrain.spec.properties import Event, Fold, Observation, Property, Situation
 from splitbrain.spec.refinement import Refinement
 from splitbrain.spec.subject import Subject
 from splitbrain.spec.values import Exact, same_items
@@ -81,6 +82,9 @@ class Monitor:
         #: The refinements whose mapped state some step has changed, and their specifications.
         self.moved: set[str] = set()
         self._specs: dict[Property, Any] = {}
+        self._excused: dict[tuple[Any, ...], bool] = {}
+        #: How often a failed disk has excused a quiescent state.
+        self.excused_count = 0
 
     def sharing(self, properties: Iterable[Property]) -> "Monitor":
         """A new monitor of these properties, with the values that this one has memoised."""
@@ -124,6 +128,9 @@ class Monitor:
         for prop in self._open:
             result = self.value_in(prop, views, state)
             if (result is True) == (prop.kind == "reachable") and speaks_of(prop):
+                if self.is_excused(prop, state):
+                    self.excused_count += 1
+                    continue
                 found[prop.name] = result if isinstance(result, str) else ""
         spoken = set()
         for prop in self._silent:
@@ -141,6 +148,22 @@ class Monitor:
             self.decided |= found
             self._open = [p for p in self._open if p.name not in found]
         return list(found)
+
+    def is_excused(self, prop: Property, state: Any) -> bool:
+        """Whether a property may fail in this state, because no majority works."""
+        if prop.excuse is None:
+            return False
+        world = self.system.situation(state)
+        failed_disks = frozenset(local.id for local in state.locals if stuck(local))
+        if not (failed_disks or prop.excuse.may_apply(world)):
+            return False
+        histories = tuple(self._histories(prop, state))
+        messages = state.flight if "messages" in prop.words else ()
+        seen = Observation(self.system.views(state), histories, messages, world)
+        key = prop, failed_disks, Exact(seen)
+        if key not in self._excused:
+            self._excused[key] = prop.excuse.applies(seen, failed_disks)
+        return self._excused[key]
 
     def on_step(self, before: Any, after: Any, action: Action | Event | None = None) -> list[str]:
         """The names of the step properties that this transition violates."""

@@ -43,6 +43,9 @@ from splitbrain.semantics.watchdog import Stopped
 from splitbrain.semantics.world import World
 from splitbrain.spec.properties import Property
 
+#: The bounds of a state in which the goal may be missed only because a process cannot restart.
+NO_RESTART_LEFT = ("restarts",)
+
 
 @attrs.frozen
 class Goal:
@@ -61,12 +64,17 @@ class Goal:
         """Whether a state satisfies the goal."""
         return self.monitor.value(self.prop, state) is True
 
+    def is_met_or_excused(self, state: ClusterState) -> bool:
+        """Whether a run that reaches this state owes nothing more."""
+        return self.is_met(state) or self.monitor.is_excused(self.prop, state)
+
     def is_asked(self, world: World) -> bool:
         """Whether the property applies in this fault state. A pause or partition may end, but no
         step that the analysis follows makes the property stop applying."""
         if world.is_transient or (self.prop.healed and world.blocked):
             return False
-        return not self.prop.is_excused_in(self.system.situation_of(world))
+        excuse = self.prop.excuse
+        return not (excuse and excuse.always_applies(self.system.situation_of(world)))
 
     def is_spent(self, world: World) -> bool:
         """Whether a process stays down only because the restart budget is spent."""
@@ -109,8 +117,8 @@ def find_recovery(goal: Goal, explored: Explored) -> Recovery:
     states = explored.states
     steps = goal.system.unaided
     asked = [at for at, state in enumerate(states) if goal.is_asked(state.world)]
-    good = {at for at in asked if goal.is_met(states[at])}
-    met = bool(good) or any(map(goal.is_met, states))
+    good = {at for at in asked if goal.is_met_or_excused(states[at])}
+    met = any(map(goal.is_met, states))
     after: dict[int, list[int]] = {}
     before: dict[int, list[int]] = {at: [] for at in asked}
     for at in asked:
@@ -148,9 +156,9 @@ class BeyondBounds:
     def __init__(self, goal: Goal) -> None:
         self._goal = goal
 
-    def reaches(self, state: ClusterState) -> bool:
+    def reaches(self, state: ClusterState, walks: int = MAX_WALKS) -> bool:
         """Whether such a run was found."""
-        return any(self._walk(state, walk) for walk in range(MAX_WALKS))
+        return any(self._walk(state, walk) for walk in range(walks))
 
     def _walk(self, state: ClusterState, walk: int) -> bool:
         system = self._goal.system
@@ -158,7 +166,7 @@ class BeyondBounds:
         draws = Draws(0, walk)
         for _ in range(MAX_WALK_STEPS):
             try:
-                if self._goal.is_met(state):
+                if self._goal.is_met_or_excused(state):
                     return True
                 chance = draws.below(SHARE_DENOMINATOR)
                 moves = system.arrivals(state) if chance < DELIVERY_SHARE else []
@@ -178,7 +186,7 @@ class BeyondBounds:
         goal = self._goal
         for path, is_new in breadth_first([state], goal.moves):
             if goal.is_spent(path.state.world):
-                return ("restarts",)
+                return NO_RESTART_LEFT
             if is_new and (names := goal.system.holding(path.state)):
                 return names
         return ()

@@ -69,6 +69,13 @@ class _Fixed:
         object.__setattr__(instance, "given", frozenset([*known[: len(values)], *named]))
         return instance
 
+    def is_chosen(self, name: str) -> bool:
+        """Whether the author has set a field, even if to its default."""
+        fields = attrs.fields_dict(type(self))  # type: ignore[arg-type]
+        # `attrs.evolve` passes every field, so only another value shows a choice.
+        is_named = name in self.given and self.given != fields.keys()
+        return is_named or bool(getattr(self, name) != fields[name].default)
+
     @classmethod
     def _missing(cls, name: str, known: list[str]) -> str:
         return f"has no {name!r}{did_you_mean(name, known)}; it has {', '.join(known)}"

@@ -1,106 +1,129 @@
-"""`NAME_with_majority`: a property of progress that is required only while a majority works.
+"""The voters of a model, and the faults that leave them without a majority.
 
-Every property of progress or of quiescent states has this form. A deep check uses it where its
-faults may leave no majority, and the name lets a plain command and a trace repeat the finding.
+Every property of progress or of quiescent states has a form `NAME_with_majority`, which
+`semantics/excuses.py` builds. A deep check uses it where its faults may leave no majority, and the
+name lets a plain command and a trace repeat the finding.
 """
 
 from collections import Counter
-from functools import wraps
-from typing import Any
+from collections.abc import Collection, Sequence
+from itertools import combinations
+from typing import NamedTuple
 
 import attrs
 
 from splitbrain.spec.properties import Property, Situation
 from splitbrain.spec.protocol import Protocol
+from splitbrain.spec.tolerance import declared_tolerance
 from splitbrain.spec.values import Id
 
 SUFFIX = "_with_majority"
+#: The most roles that may vote together, unless all do. It suits a primary, standbys and a witness.
+MAX_VOTING_ROLES = 3
+
+
+class VoterGroup(NamedTuple):
+    """Processes of which `needed` must be running and connected."""
+
+    members: tuple[Id, ...]
+    needed: int
+
+    @classmethod
+    def of(cls, protocol: Protocol, names: Collection[str]) -> "VoterGroup":
+        """The group of these roles and processes."""
+        members = tuple(id for id in protocol.processes() if id.kind in names or str(id) in names)
+        # A model that is written for a pair, such as a primary and a backup, must survive the loss
+        # of either. That does not apply to a larger model that runs with two nodes.
+        has_usual_size = protocol.nodes == attrs.fields_dict(type(protocol))["nodes"].default
+        if len(members) == 2 and (has_usual_size or _has_single_roles(protocol, members)):
+            return cls(members, 1)
+        return cls(members, len(members) // 2 + 1)
+
+    def is_lost(self, world: Situation) -> bool:
+        """Whether no running member exchanges messages with enough others."""
+        running = running_in(world, self.members)
+        return all(len(side_of(id, running, world)) < self.needed for id in running)
+
+
+def _has_single_roles(protocol: Protocol, members: Sequence[Id]) -> bool:
+    """Whether each is the only one of its role, and not because `nodes` is 1."""
+    counts = Counter(id.kind for id in protocol.processes())
+    is_whole_cluster = len(members) == counts.total()
+    return all(counts[id.kind] == 1 for id in members) and (is_whole_cluster or protocol.nodes > 1)
 
 
 @attrs.frozen
 class Quorum:
-    """Groups of processes, in each of which `size` members must be running and connected."""
+    """Progress is required while each of these groups has its majority."""
 
-    groups: tuple[tuple[Id, ...], ...]
-    size: int
+    groups: tuple[VoterGroup, ...]
 
     @classmethod
     def of(cls, protocol: Protocol) -> "Quorum":
-        """The most numerous roles are taken to form the quorums, whatever their order."""
-        ids = tuple(protocol.processes())
-        counts = Counter(id.kind for id in ids)
+        """That of the declared voters, or else of the most numerous roles."""
+        voters = declared_voters(protocol)
+        if voters is not None:
+            group = VoterGroup.of(protocol, voters)
+            return cls((group,) if group.members else ())
+        counts = Counter(id.kind for id in protocol.processes())
         most = max(counts.values())
-        roles = [role for role in counts if counts[role] == most]
-        groups = tuple(tuple(id for id in ids if id.kind == role) for role in roles)
         if most == 1:
             # No role is replicated, so one must take over from another.
-            groups = (ids,)
-        members = len(groups[0])
-        # A model that is written for a pair, such as a primary and a backup, must survive the loss
-        # of either. That does not apply to a larger model that runs with two nodes.
-        has_usual_size = protocol.nodes == attrs.fields_dict(type(protocol))["nodes"].default
-        if members == 2 and (has_usual_size or most == 1):
-            return cls(groups, 1)
-        return cls(groups, members // 2 + 1)
+            return cls((VoterGroup.of(protocol, counts),))
+        return cls(tuple(VoterGroup.of(protocol, [r]) for r in counts if counts[r] == most))
+
+    @classmethod
+    def of_any_voters(cls, protocol: Protocol) -> "Quorum":
+        """It is lost if any roles that might be the voters lack their majority."""
+        usual = cls.of(protocol)
+        if declared_voters(protocol) is not None:
+            return usual
+        roles = roles_of(protocol)
+        groups = [*usual.groups]
+        for count in (*range(1, MAX_VOTING_ROLES + 1), len(roles)):
+            for names in combinations(roles, count):
+                group = VoterGroup.of(protocol, names)
+                # A lone coordinator is a single point of failure, not a quorum.
+                if len(group.members) > 1 and group not in groups:
+                    groups.append(group)
+        return cls(tuple(groups))
 
     def is_lost(self, world: Situation) -> bool:
-        """Whether a group has no running member that exchanges messages with enough others."""
-        return any(_largest_group(members, world) < self.size for members in self.groups)
+        """Whether a group lacks its majority."""
+        return any(group.is_lost(world) for group in self.groups)
 
     def is_stopped(self, world: Situation) -> bool:
         """Whether a group has too few running members, even if all links work."""
         return self.is_lost(attrs.evolve(world, cut=frozenset()))
 
 
-def _largest_group(members: tuple[Id, ...], world: Situation) -> int:
-    running = [id for id in members if id not in world.down and id not in world.paused]
-    sizes = [
-        sum((id, peer) not in world.cut and (peer, id) not in world.cut for peer in running)
-        for id in running
-    ]
-    return max(sizes, default=0)
+def roles_of(protocol: Protocol) -> list[str]:
+    """The roles of its processes, each once."""
+    return [*dict.fromkeys(id.kind for id in protocol.processes())]
+
+
+def declared_voters(protocol: Protocol) -> tuple[str, ...] | None:
+    """The roles and processes that `@tolerates` names as voters, if it does."""
+    _, tolerance = declared_tolerance(type(protocol))
+    if tolerance.voters and not VoterGroup.of(protocol, tolerance.voters).members:
+        # A subclass may have other roles than the class from which it has the declaration.
+        return None
+    return tolerance.voters
+
+
+def running_in(world: Situation, ids: Sequence[Id]) -> list[Id]:
+    """Those that are neither down nor paused."""
+    return [id for id in ids if id not in world.down and id not in world.paused]
+
+
+def side_of(id: Id, ids: Sequence[Id], world: Situation) -> frozenset[Id]:
+    """A process, and those to which its links work both ways."""
+    return frozenset(peer for peer in ids if world.cut.isdisjoint([(id, peer), (peer, id)]))
 
 
 def asks_for_progress(prop: Property) -> bool:
     """Whether a property may fail only because too few nodes work."""
     return prop.is_progress or prop.kind == "at_rest"
-
-
-def needs_links(prop: Property) -> bool:
-    """Whether a partition without a majority on any side excuses a property.
-
-    A property of quiescent states may be one of safety, and an even split is where "no two nodes
-    lead" fails. It asks for progress if a cluster without nodes violates it, like "some node leads".
-    """
-    if prop.is_progress:
-        return True
-    views = [()] * prop.views
-    histories = [fold.initial for fold in prop.folds]
-    named = [Situation() if word == "world" else () for word in prop.words]
-    try:
-        return prop.function(*views, *histories, *named) is not True
-    except Exception:
-        # It was not written for this argument. In doubt, a violation is reported.
-        return False
-
-
-def with_majority(prop: Property, protocol: Protocol) -> Property:
-    """The form of a property that is not required while no majority works."""
-    quorum = Quorum.of(protocol)
-    excuse = quorum.is_lost if needs_links(prop) else quorum.is_stopped
-    excused = attrs.evolve(prop, name=prop.name + SUFFIX, excuse=excuse, implied_by=None)
-    if prop.is_progress:
-        # A weaker goal would not do: `@eventually` would be met by a majority that is lost briefly.
-        return excused
-    words = prop.words if "world" in prop.words else (*prop.words, "world")
-    position = words.index("world") - len(words)
-    count = prop.views + prop.histories + len(prop.words)
-
-    @wraps(prop.function)
-    def holds(*arguments: Any) -> bool | str:
-        return excuse(arguments[position]) or prop.function(*arguments[:count])
-
-    return attrs.evolve(excused, function=holds, words=words, over="cluster", fields=None)
 
 
 def declared_name(prop: Property) -> str:

@@ -13,9 +13,10 @@ reads besides `id`, so that one call can serve many views.
 
 import inspect as signatures
 import re
+import typing
 from collections.abc import Callable, Iterable
 from inspect import getdoc, isfunction
-from typing import Any, Literal, get_args
+from typing import Any, Literal, NamedTuple, get_args
 
 import attrs
 
@@ -107,6 +108,31 @@ class Event:
     message: Any = None
 
 
+class Observation(NamedTuple):
+    """The arguments that a property of one state can take."""
+
+    views: tuple[Any, ...]
+    histories: tuple[Any, ...]
+    messages: Any
+    world: Situation
+
+
+class Excuse(typing.Protocol):
+    """Decides where a property may fail for lack of a majority; see `semantics/excuses.py`."""
+
+    #: The `Quorum` that progress needs.
+    quorum: Any
+
+    def may_apply(self, world: Situation) -> bool:
+        """Whether these faults leave no majority, even if all disks work."""
+
+    def always_applies(self, world: Situation) -> bool:
+        """Whether every state with these faults is excused."""
+
+    def applies(self, seen: Observation, failed_disks: frozenset[Id]) -> bool:
+        """Whether a failure in this state is excused."""
+
+
 @attrs.frozen(eq=False)
 class Property:
     """A property over views.
@@ -127,8 +153,8 @@ class Property:
             it.
         decorated: The function and the fields that the decorator made. A copy with others, as from
             `attrs.evolve`, does not inherit `on_change` and `is_shipped`.
-        excuse: Whether these faults excuse a lack of progress; see `majority.py`. The function of
-            an at_rest property includes it.
+        excuse: Where it may fail. The function of an at_rest property includes it, except for
+            failed disks, which no argument shows.
     """
 
     name: str
@@ -148,7 +174,7 @@ class Property:
     is_shipped: bool = False
     implied_by: "Property | None" = None
     decorated: tuple[Any, ...] = attrs.field(default=(), repr=False)
-    excuse: Callable[[Situation], bool] | None = attrs.field(default=None, repr=False)
+    excuse: Excuse | None = attrs.field(default=None, repr=False)
 
     def __attrs_post_init__(self) -> None:
         if self.decorated != (self.function, self.fields):
@@ -173,10 +199,6 @@ class Property:
     def is_progress(self) -> bool:
         """Whether it has a goal, and is decided on the graph of all states."""
         return self.kind == "recoverable" or self.is_liveness
-
-    def is_excused_in(self, world: Situation) -> bool:
-        """Whether no progress is required for as long as these faults last."""
-        return self.excuse is not None and self.excuse(world)
 
     @property
     def is_local(self) -> bool:

@@ -8,6 +8,7 @@ import attrs
 from splitbrain.errors import ModelError
 from splitbrain.spec.protocol import Protocol
 from splitbrain.spec.shorthands import name_of
+from splitbrain.spec.values import Id
 
 M = TypeVar("M", bound=type[Protocol[Any]])
 
@@ -23,6 +24,7 @@ class Tolerance:
     limits: Mapping[str, str] = attrs.field(factory=dict)
     properties: tuple[str, ...] = ()
     bounds: Mapping[str, tuple[Any, ...]] = attrs.field(factory=dict)
+    voters: tuple[str, ...] | None = None
 
 
 def tolerates(
@@ -30,6 +32,7 @@ def tolerates(
     limits: Mapping[str, str] | None = None,
     properties: Iterable[Any] = (),
     bounds: Mapping[str, Iterable[Any]] | None = None,
+    voters: Iterable[str | Id] | None = None,
 ) -> Callable[[M], M]:
     """Declare, above `@frozen`, what a model claims to survive in a deep check.
 
@@ -49,6 +52,9 @@ def tolerates(
             cost. A deep check includes them.
         bounds: The values that a deep check may give to a `bound` or to `nodes`, if the usual ones
             do not suit. With `()`, it keeps its value.
+        voters: The roles or processes of which a majority must work for progress, as in
+            `("data", "witness")`. With `()`, progress is required under all claimed faults. The
+            default is the most numerous role.
 
     Returns:
         A decorator for the class of a model.
@@ -74,7 +80,9 @@ def tolerates(
             raise ModelError(
                 f'tolerates takes the names of faults, not {fault!r}: write @tolerates("pauses")'
             )
-    tolerance = Tolerance(faults, _limits(limits), _names(properties), _bounds(bounds))
+    tolerance = Tolerance(
+        faults, _limits(limits), _names(properties), _bounds(bounds), _voters(voters)
+    )
 
     def declare(cls: M) -> M:
         if not (isinstance(cls, type) and issubclass(cls, Protocol)):
@@ -113,6 +121,14 @@ def _bounds(bounds: Any) -> dict[str, tuple[Any, ...]]:
     if not (isinstance(bounds, Mapping) and all(map(_is_collection, bounds.values()))):
         raise ModelError(f'tolerates: bounds is {bounds!r}: write bounds={{"nodes": (3, 5)}}')
     return {name: tuple(values) for name, values in bounds.items()}
+
+
+def _voters(voters: Any) -> tuple[str, ...] | None:
+    if voters is None:
+        return None
+    if isinstance(voters, Id) or not _is_collection(voters):
+        raise ModelError(f'tolerates: voters is {voters!r}: write a tuple, voters=("server",)')
+    return tuple(map(str, voters))
 
 
 def _is_collection(value: Any) -> bool:

@@ -161,6 +161,7 @@ REFINEMENTS = (
         "unflushed_writes": "The model takes each write to be on disk before its reply.",
         "lost_disks": "An acceptor that loses its promises and votes lets a second value be chosen.",
     },
+    voters=("a",),
 )
 @frozen
 class Paxos(Protocol[Proposer | Acceptor]):

@@ -108,6 +108,7 @@ def _idle(s: Proposer) -> Proposer:
         "unflushed_writes": "The model takes each write to be on disk before its reply.",
         "lost_disks": "An acceptor that loses its promises and votes lets a second value be chosen.",
     },
+    voters=("a",),
 )
 @frozen
 class PaxosElection(Protocol[Proposer | Acceptor]):

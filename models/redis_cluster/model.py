@@ -152,6 +152,7 @@ from splitbrain.properties.writes import (
         "every_node_rejoins",
     ),
     bounds={"replicas": (0, 1, 3)},
+    voters=("m",),
 )
 @frozen
 class RedisCluster(Failover):

@@ -81,6 +81,9 @@ class Member(Server):
         "commit_own_term=false": (
             "A leader commits entries of earlier terms by counting, as in Raft's figure 8."
         ),
+        "leadership_recovers, sends_resume_after_restart, all_members_rejoin, nodes=2": (
+            "A member with a larger term and an older log never rejoins (dledger#247)."
+        ),
     },
     properties=(
         "leader_completeness",

@@ -8,7 +8,8 @@ import pytest
 from splitbrain import at_rest, ids
 from splitbrain.loading.registry import find
 from splitbrain.loading.transfer import MARK
-from splitbrain.spec.majority import Quorum, with_majority
+from splitbrain.semantics.excuses import with_majority
+from splitbrain.spec.majority import Quorum
 from splitbrain.spec.properties import Situation
 
 MODEL = """
@@ -147,4 +148,4 @@ def test_an_even_split_suspends_only_a_property_that_needs_somebody(tmp_path):
     nobody = (False, False, False, False)
     assert with_majority(somebody_leads, protocol).function(nobody, split)
     assert not with_majority(at_most_one_leads, protocol).function((True, False) * 2, split)
-    assert not with_majority(first_leads, protocol).function(nobody, split)
+    assert with_majority(first_leads, protocol).function(nobody, split)

@@ -20,6 +20,7 @@ def advances(views):
     [
         (3, {"crashes": 1}, False),
         (3, {"crashes": 2}, True),
+        (3, {"crashes": 1, "failed_disks": 1}, True),
         (3, {"partitions": 1}, False),
         (3, {"partitions": 2}, True),
         (4, {"partitions": 1}, True),

@@ -1,6 +1,8 @@
-"""What becomes of a violation that a worker finds before the check asks for it."""
+"""Workers check the model that the caller has, and their early violations are not lost."""
 
 import json
+import sys
+from contextlib import ExitStack
 from types import SimpleNamespace
 
 import pytest
@@ -9,9 +11,12 @@ from splitbrain import deep_check
 from splitbrain.deep import workers
 from splitbrain.deep.space import Scope
 from splitbrain.deep.trials import Resources, Trial, as_tuples
-from splitbrain.loading.registry import find
+from splitbrain.loading.fingerprint import fingerprint
+from splitbrain.loading.registry import find, installed
 from splitbrain.loading.transfer import MARK
+from tests.support.elections import space_of
 from tests.support.places import ROOT
+from tests.support.quorums import build_pings, write_pings
 
 
 class InstantWorker:
@@ -19,8 +24,8 @@ class InstantWorker:
 
     has_ended = False
 
-    def __init__(self, stack, module, space):
-        self._space = space
+    def __init__(self, stack, module, job):
+        self._space = job.space
         self._answers = []
         self.pipes = SimpleNamespace(send=self._run)
 
@@ -48,3 +53,76 @@ def test_an_early_violation_counts_only_with_a_time_limit(monkeypatch, time_limi
     report = deep_check(model, workers=2, max_memory=64 << 30, time_limit=time_limit)
     summaries = [each.summary for each in report.violations]
     assert summaries == count * ["one_leader fails with a crash and a restart"]
+
+
+def answer_of_worker(space, trial):
+    """The result from a real worker; None if it has declined."""
+    with ExitStack() as stack:
+        runner = workers.Runner(stack, space, Resources(), 2, None, lambda: None)
+        runner.run_here = lambda *arguments: None
+        return runner.run(trial, [trial])
+
+
+@pytest.mark.parametrize("slack", [pytest.param(0, marks=pytest.mark.ci), 1])
+def test_a_worker_declines_a_model_whose_constant_the_caller_has_patched(
+    tmp_path, monkeypatch, slack
+):
+    monkeypatch.delenv(MARK)
+    space = space_of(write_pings(tmp_path))
+    monkeypatch.setattr(sys.modules[type(space.protocol).__module__], "SLACK", slack)
+    answer = answer_of_worker(space, Trial(Scope(), ("goal",), 1000))
+    assert (answer is None) == bool(slack)
+
+
+@pytest.mark.release(ci=1, cases=8)
+@pytest.mark.parametrize("name", [model.name for model in installed()])
+def test_a_worker_accepts_a_shipped_model(monkeypatch, name):
+    monkeypatch.delenv(MARK)
+    assert answer_of_worker(space_of(name), Trial(Scope(), (), 100))
+
+
+SETTINGS = """
+import math
+from functools import cache
+from types import SimpleNamespace
+from attrs import field
+
+TABLE = {"sizes": [1]}
+CONFIG = SimpleNamespace(size=1)
+DEFAULT = HIDDEN = UNUSED = 1
+
+class Limits:
+    size = 1
+
+@cache
+def helper():
+    return HIDDEN
+"""
+READS_SETTINGS = """\
+size: int = field(factory=lambda: DEFAULT)
+def is_quorum(self, count):
+    return count > math.floor(TABLE["sizes"][0] * CONFIG.size * Limits.size * helper())"""
+
+
+@pytest.mark.parametrize(
+    "change",
+    [
+        "TABLE['sizes'][0] = 0",
+        "CONFIG.size = 0",
+        "Limits.size = 0",
+        "HIDDEN = 0",
+        "DEFAULT = 0",
+        "helper = lambda: 0",
+        "Election.votes = lambda self, s: True",
+        "Variant.environment = Environment(network='fifo')",
+        "monkeypatch.setattr(math, 'floor', math.ceil)",
+        "UNUSED = 0",
+    ],
+)
+def test_the_fingerprint_covers_what_the_model_can_reach(tmp_path, monkeypatch, change):
+    model = build_pings(tmp_path, READS_SETTINGS, SETTINGS)
+    namespace = vars(sys.modules[type(model).__module__])
+    namespace["monkeypatch"] = monkeypatch
+    before = fingerprint(model)
+    exec(change, namespace)
+    assert (fingerprint(model) == before) == change.startswith("UNUSED")

@@ -30,7 +30,8 @@ def outage_exemption(report: Report, result: Result) -> Iterator[str]:
     # A shipped property of quiescent states is mostly one of safety, which no outage excuses.
     if prop.is_shipped and (is_shipped(type(plan.protocol)) or not prop.is_progress):
         return
-    if not _is_due_to_outage(result.system or report.system, result):
+    system = result.system or report.system
+    if _is_conflict(system, result) or not _is_due_to_outage(system, result):
         return
     yield (
         f"{name} fails while a node is down, cut off or paused, and such an outage need never end."
@@ -57,6 +58,15 @@ def _preparation(prop: Property) -> str:
     if "world" not in prop.words:
         steps.append("give it a last parameter `world`")
     return f"{', '.join(steps)}, and " if steps else ""
+
+
+def _is_conflict(system: System, result: Result) -> bool:
+    """Without a majority, only a conflict is reported, and the exemption would hide it."""
+    excuse = result.property.excuse
+    if excuse is None or not result.run:
+        return False
+    _, last = result.run[-1]
+    return excuse.may_apply(system.situation(last))
 
 
 def _is_due_to_outage(system: System, result: Result) -> bool:

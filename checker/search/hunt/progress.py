@@ -69,7 +69,7 @@ class ProgressTest:
 
     def _may_escape(self, state: ClusterState) -> bool:
         goal = self._goal
-        if state in self._escaping or goal.is_met(state) or goal.is_spent(state.world):
+        if state in self._escaping or goal.is_met_or_excused(state) or goal.is_spent(state.world):
             return True
         return self._is_at_bound(state)
 

@@ -175,8 +175,10 @@ class PropertyEvaluation:
     ) -> None:
         """Call the monitor, and store a run for each decision. It is an error if nothing changes."""
         non_vacuous = set(self._monitor.non_vacuous)
+        excused_count = self._monitor.excused_count
         names = decide(*seen)
-        if not names and self._monitor.non_vacuous == non_vacuous:
+        is_excused = self._monitor.excused_count > excused_count
+        if not (names or is_excused) and self._monitor.non_vacuous == non_vacuous:
             raise SplitbrainError(f"the tables and the monitor disagree on {seen}")
         for name in names:
             self.runs[name] = run(name)

@@ -98,8 +98,7 @@ class CycleSearch(IndexedStates):
         while k.decompose(graph, conditions, stacks, passes):
             self._look()
             passes += 1
-        if self._prop.excuse:
-            self._unmark_excused()
+        self._unmark_excused()
         if self._first_with(k.FAIR | k.LACKS) < 0:
             held = self._first_with(k.HELD | (k.REGION if self._prop.kind == "eventually" else 0))
             return undecided(self.system, None if held < 0 else self.state(held))
@@ -109,20 +108,11 @@ class CycleSearch(IndexedStates):
         return Recovery(True, True, lasso=fair_lasso(self, self._prop, path[::-1]))
 
     def _unmark_excused(self) -> None:
-        """No violation may enter its cycle in a state whose faults excuse the property."""
+        """No violation may enter its cycle in an excused state."""
         marks = self._graph.marks.flat
-        rows = self._workspace.store.rows
-        tables = self._workspace.tables
-        excused = [
-            self._prop.is_excused_in(self.system.situation_of(world))
-            for world in tables.interners.worlds.items
-        ]
-        for at in range(self._size):
-            if not marks[at] & k.FAIR:
-                continue
-            world = tables.layout.unpack(rows.row(at))[tables.interners.n]
-            if excused[world]:
-                marks[at] &= ~k.FAIR
+        entries = (at for at in range(self._size) if marks[at] & k.FAIR and marks[at] & k.LACKS)
+        for at in self._excused_among(self._prop, entries):
+            marks[at] &= ~k.FAIR
 
     def _first_with(self, marks: int) -> int:
         """The first state that has these marks, or -1."""

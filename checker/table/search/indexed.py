@@ -3,10 +3,12 @@
 The index replaces the visited set. With the marks it takes 7 bytes per state, plus any canonical keys.
 """
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterable, Iterator
 
 from splitbrain.errors import SplitbrainError
 from splitbrain.semantics.watchdog import Stopped
+from splitbrain.semantics.world import World
+from splitbrain.spec.properties import Excuse, Property
 from splitbrain.table.encoding.schema import Tables
 from splitbrain.table.kernels import recovery as r
 from splitbrain.table.kernels.records import Keys
@@ -74,6 +76,34 @@ class IndexedStates:
         """Raise `Stopped` if a limit is exceeded."""
         if stopped := self._workspace.clock.stop_reason():
             raise Stopped(stopped)
+
+    def _excused_among(self, prop: Property, numbers: Iterable[int]) -> Iterator[int]:
+        """Those of these states in which a property may fail, because no majority works."""
+        if prop.excuse is None:
+            return
+        workspace = self._workspace
+        tables = workspace.tables
+        world_field = tables.interners.n
+        may_excuse = [self._may_excuse(prop.excuse, each) for each in tables.interners.worlds.items]
+        # The channels follow the fault state and the histories.
+        field_count = None if "messages" in prop.words else world_field + 2
+        known: dict[tuple[int, ...], bool] = {}
+        for count, at in enumerate(numbers):
+            if count % SPAN == 0:
+                self._look()
+            row = workspace.store.rows.row(at)
+            fields = tuple(tables.layout.unpack(row, field_count))
+            if not may_excuse[fields[world_field]]:
+                continue
+            if fields not in known:
+                known[fields] = workspace.monitor.is_excused(prop, tables.decode(row))
+            if known[fields]:
+                yield at
+
+    def _may_excuse(self, excuse: Excuse, world: World) -> bool:
+        system = self._workspace.system
+        has_failed_disks = bool(system.environment.budget.failed_disks)
+        return has_failed_disks or excuse.may_apply(system.situation_of(world))
 
     def _keys(self, worker: WorkerBuffers) -> Keys:
         """A buffer for the keys of a worker's successors."""

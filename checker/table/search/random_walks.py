@@ -110,6 +110,7 @@ class RandomWalks:
                     self._evaluation.fill_transitions(self._here.row(0), [self._step()])
                 case evaluate.DECIDES:
                     self._confirm_state()
+                    status[w.DOING] = w.END
                 case evaluate.BREAKS:
                     self._confirm_transition(*self._step())
             if stopped := workspace.clock.stop_reason():

@@ -43,6 +43,7 @@ class RecoverySearch(IndexedStates):
         goal = Goal(workspace.system, workspace.monitor, prop)
         self._met = self._met.replace(marks=Block("int8", self._size), restarts=int(goal.restarts))
         is_met = self._mark_goal(goal)
+        self._mark_excused(goal)
         # A state that was not expanded may lead to the goal, so whatever reaches it is not a trap.
         frontier = self._met.marks.flat.cast("B")[self._expanded :]
         frontier[:] = bytes(frontier).translate(
@@ -85,6 +86,17 @@ class RecoverySearch(IndexedStates):
             lambda worker, at: workspace.evaluation.respond(look.UNSEEN, worker, at, at + 1),
         )
         return any(worker.found.flat[1] for worker in workspace.workers)
+
+    def _mark_excused(self, goal: Goal) -> None:
+        """Mark as GOOD the states that lack the goal only for lack of a majority."""
+        excuse = goal.prop.excuse
+        worlds = filter(goal.is_asked, self._workspace.tables.interners.worlds.items)
+        if not (excuse and any(self._may_excuse(excuse, world) for world in worlds)):
+            return
+        marks = self._met.marks.flat
+        lacking = (at for at in range(self._size) if not marks[at] & (r.GOOD | r.ASIDE))
+        for at in self._excused_among(goal.prop, lacking):
+            marks[at] = r.GOOD
 
     def _mark_held(self) -> None:
         """Mark as DOUBTFUL the states that are not GOOD and in which a bound disables a step."""
@@ -234,8 +246,17 @@ class RecoverySearch(IndexedStates):
                 for worker in workers:
                     worker.clear()
                 self._walk_in_python(goal, states, outcomes, b.OPEN, (b.FAILED, b.REACHED))
-        lost = bytes(outcomes.flat).find(b.FAILED)
-        return None if lost < 0 else states.flat[lost]
+        for at, outcome in zip(states.flat, outcomes.flat, strict=True):
+            if outcome == b.FAILED and not self._reaches_excused_state(goal, at):
+                return int(at)
+        return None
+
+    def _reaches_excused_state(self, goal: Goal, at: int) -> bool:
+        """The kernel's walks seek only the goal itself."""
+        if goal.prop.excuse is None:
+            return False
+        workspace = self._workspace
+        return BeyondBounds(goal).reaches(workspace.tables.decode(workspace.store.rows.row(at)))
 
     def _walk_in_python(
         self, goal: Goal, states: Block, outcomes: Block, open_: int, ends: tuple[int, int]

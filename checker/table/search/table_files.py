@@ -158,6 +158,7 @@ def table_file(
     facts = (
         model.__module__, model.__qualname__, json.dumps(knobs), repr(system.environment),
         system.observed, [prop.name for prop in properties], order,
+        [prop.excuse.quorum for prop in properties if prop.excuse],
         sys.version, sys.flags.optimize, sys.byteorder, sorted(texts), script,
         library.st_size, library.st_mtime_ns,
     )  # fmt: skip

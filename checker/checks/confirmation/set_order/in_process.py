@@ -10,8 +10,9 @@ from splitbrain.checks.confirmation.set_order.module_copies import ModuleCopies
 from splitbrain.checks.confirmation.set_order.orders import ORDER_COUNT, Order
 from splitbrain.search.monitor import Monitor
 from splitbrain.search.sources import model_files
+from splitbrain.semantics.excuses import with_majority
 from splitbrain.semantics.system import System
-from splitbrain.spec.majority import declared_name, with_majority
+from splitbrain.spec.majority import declared_name
 from splitbrain.spec.properties import folds_of
 from splitbrain.spec.protocol import NAMED
 from splitbrain.spec.values import SET_ORDER
@@ -59,7 +60,8 @@ class _Copy:
             by_name = {prop.name: copy for prop, copy in counterparts.items()}
             for prop in monitor.properties:
                 if prop.excuse:
-                    counterparts[prop] = with_majority(by_name[declared_name(prop)], new)
+                    strict = by_name[declared_name(prop)]
+                    counterparts[prop] = with_majority(strict, new, prop.excuse.quorum)
             self._properties = [counterparts[prop] for prop in monitor.properties]
             named = dict(zip(folds_of(counterparts), folds_of(counterparts.values()), strict=True))
             folds = tuple(named[fold] for fold in system.folds)

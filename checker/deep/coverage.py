@@ -1,0 +1,91 @@
+"""Says in one sentence what a deep check without a violation has shown."""
+
+from collections import defaultdict
+from collections.abc import Iterator, Sequence
+
+from splitbrain.checks.grades import Grade
+from splitbrain.deep.faults import FAULTS
+from splitbrain.deep.rows import BASE, COMBINATIONS, Row
+from splitbrain.deep.space import Scope, Space
+from splitbrain.deep.variations import OWN_FAULTS, is_lowered
+from splitbrain.deep.wording import changes_in, cluster_text, has_faults
+from splitbrain.spec.knobs import value_text
+from splitbrain.traces.scope import listed
+
+_FAULT_NAMES = {OWN_FAULTS.name, *(fault.name for fault in FAULTS)}
+#: The clause of each other grade.
+_CLAUSES = {
+    Grade.SAMPLED: "only sampled",
+    Grade.UNDETERMINED: "could not decide",
+    Grade.VACUOUS: "had nothing to test with",
+    Grade.REFUSED: "could not try",
+    Grade.LIMIT: "found failures beyond the model's claim with",
+    Grade.ERROR: "found errors beyond the model's claim with",
+}
+
+
+def coverage_text(space: Space, rows: Sequence[Row]) -> str:
+    """The faults and sizes of these rows by their results. The base scope must hold."""
+    rows = [row for row in rows if row.name != BASE]
+    # An unclaimed fault without a failure has no part in the verdict.
+    rows = [row for row in rows if row.is_claimed or row.grade in (Grade.LIMIT, Grade.ERROR)]
+    held = [row for row in rows if row.grade is Grade.HOLDS]
+    clauses = [f"searched every run {listed([*_complete_scopes(space, held)])}"]
+    for grade, words in _CLAUSES.items():
+        if titles := [_title(row) for row in rows if row.grade is grade and not row.is_unsearched]:
+            clauses.append(f"{words} {', '.join(titles)}")
+    if titles := [_title(row) for row in rows if row.is_unsearched]:
+        clauses.append(f"did not search {', '.join(titles)}")
+    if options := [name for name, value in space.rules.items() if value == 0]:
+        clauses.append(f"left out {listed(options).replace('_', ' ')} as requested")
+    return f"{_opening(space, held)} check {'; it '.join(clauses)}."
+
+
+def _opening(space: Space, held: Sequence[Row]) -> str:
+    faults = [row for row in held if row.name in _FAULT_NAMES]
+    # A set network loses messages in every scope, which says nothing about a failing node.
+    faults = [row for row in faults if row.held != Scope()]
+    if has_faults(space.plan(Scope())) or any(row.is_exhausted for row in faults):
+        return "The"
+    if faults:
+        return "No fault was searched completely at the model's own size: the"
+    return "No fault was searched completely: the"
+
+
+def _complete_scopes(space: Space, held: Sequence[Row]) -> Iterator[str]:
+    """As in "of 3 nodes (no faults, crash, pause)", once for each size."""
+    titles = defaultdict(list)
+    titles[cluster_text(space.protocol)].append(_base_faults(space))
+    for row in held:
+        assert row.held is not None
+        title = _title(row)
+        if row.name.startswith("nodes="):
+            title = _base_faults(space) if has_faults(space.plan(row.held)) else "no faults"
+        if row.undecided:
+            title += " for some properties"
+        titles[_size_text(space, row.held)].append(title)
+    for size, each in titles.items():
+        yield f"of {size} ({', '.join(each)})"
+
+
+def _base_faults(space: Space) -> str:
+    return changes_in(space, Scope()).replace(", ", " and ")
+
+
+def _size_text(space: Space, scope: Scope) -> str:
+    plan = space.plan(scope)
+    lower = [
+        f"{name}={value_text(value)}"
+        for name, value in scope.parameters
+        if is_lowered(space, name, value)
+    ]
+    requests = plan.environment.budget.requests
+    if requests < space.environment.budget.requests:
+        lower.append(f"requests={requests}")
+    cluster = cluster_text(plan.protocol)
+    return f"{cluster} at {listed(lower)}" if lower else cluster
+
+
+def _title(row: Row) -> str:
+    titles = {COMBINATIONS: "combined faults and sizes", OWN_FAULTS.name: "lossy links"}
+    return titles.get(row.name, row.title)

@@ -1,0 +1,61 @@
+"""The verdict says what was shown, and each printed declaration does what it promises."""
+
+import pytest
+
+from splitbrain.deep.coverage import coverage_text
+from splitbrain.deep.rows import Row, Shortfall
+from splitbrain.deep.trials import Trial, TrialResult
+from tests.support.elections import space_of
+from tests.support.quorums import ALL, WITNESS, write_pings
+
+FEW_ROWS = ("--deep", "--drops", 0, "--pauses", 0, "--workers", 1)
+NEEDS_THREE = "def is_quorum(self, count):\n    return count >= {3: 2}[self.nodes]"
+
+
+@pytest.mark.parametrize(
+    ("nodes", "is_complete", "expected"),
+    [
+        (3, True, "The check searched every run of 3 nodes (no faults, crash)"),
+        (
+            2,
+            True,
+            "No fault was searched completely at the model's own size: the check searched every run"
+            " of 3 nodes (no faults) and of 2 nodes (crash)",
+        ),
+        (
+            3,
+            False,
+            "No fault was searched completely: the check searched every run of 3 nodes (no faults);"
+            " it only sampled crash",
+        ),
+    ],
+)
+def test_the_verdict_names_each_row_with_its_result(tmp_path, nodes, is_complete, expected):
+    space = space_of(write_pings(tmp_path))
+    trial = Trial(space.scope({"nodes": nodes}, {"crashes": 1}), ("goal",), 1)
+    result = TrialResult(states=9, is_complete=is_complete)
+    crash = Row("crashes", "crash")
+    crash.add(trial, result, {"goal"}, {"goal"}, Shortfall(missing_nodes=3 - nodes))
+    larger = Row("nodes=4", "4 nodes")
+    larger.refuse("too many")
+    text = coverage_text(space, [crash, larger, Row("combinations", "combinations")])
+    rest = "; it could not try 4 nodes; it did not search combined faults and sizes."
+    assert text == expected + rest
+
+
+@pytest.mark.parametrize(
+    ("body", "code", "argument"),
+    [(ALL, 12, "limits="), (NEEDS_THREE, 75, "bounds="), (WITNESS, 20, "voters=")],
+)
+def test_the_printed_declaration_makes_the_check_pass(tmp_path, command, body, code, argument):
+    assert command("check", write_pings(tmp_path / "first", body), *FEW_ROWS) == code
+    [line] = [each.strip() for each in command.out.splitlines() if each.startswith("    @tol")]
+    assert argument in line
+    assert command("check", write_pings(tmp_path / "second", body, line), *FEW_ROWS) == 0
+
+
+def test_rows_appear_as_they_are_decided(tmp_path, command):
+    command("check", write_pings(tmp_path, ALL), *FEW_ROWS, "--nodes", 3)
+    lines = command.err.splitlines()
+    assert lines[0] == "so far: base scope: holds (no faults, 3 nodes)"
+    assert lines.count("so far: crash: violated (goal fails with a crash)") == 1
