@@ -15,6 +15,7 @@ In reading order:
    check. `coverage.py` words a pass, and `next_steps.py` the advice after a failure.
 
 To add a kind of fault, add a row to `faults.py`. A pass rests on `claim.py`, `excuses.py`,
-`spec/majority.py`, `semantics/excuses.py`, `loading/fingerprint.py`, `space.py:spent_scope`,
-`shrinking.py:limit_in`, `findings.py:prevents_pass` and `ledger.py:add_failure`.
+`spec/majority.py`, `semantics/excuses.py`, `semantics/conflicts.py`, `loading/fingerprint.py`,
+`space.py:spent_scope`, `shrinking.py:limit_in`, `findings.py:prevents_pass` and
+`ledger.py:add_failure`.
 """

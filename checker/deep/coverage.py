@@ -1,15 +1,19 @@
-"""Says in one sentence what a deep check without a violation has shown."""
+"""Says what a deep check without a violation has shown."""
 
 from collections import defaultdict
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 
 from splitbrain.checks.grades import Grade
+from splitbrain.checks.plan import Plan
+from splitbrain.deep.excuses import can_be_excused
 from splitbrain.deep.faults import FAULTS
 from splitbrain.deep.rows import BASE, COMBINATIONS, Row
 from splitbrain.deep.space import Scope, Space
 from splitbrain.deep.variations import OWN_FAULTS, is_lowered
 from splitbrain.deep.wording import changes_in, cluster_text, has_faults
 from splitbrain.spec.knobs import value_text
+from splitbrain.spec.majority import Quorum
+from splitbrain.spec.properties import Property
 from splitbrain.traces.scope import listed
 
 _FAULT_NAMES = {OWN_FAULTS.name, *(fault.name for fault in FAULTS)}
@@ -39,6 +43,18 @@ def coverage_text(space: Space, rows: Sequence[Row]) -> str:
     if options := [name for name, value in space.rules.items() if value == 0]:
         clauses.append(f"left out {listed(options).replace('_', ' ')} as requested")
     return f"{_opening(space, held)} check {'; it '.join(clauses)}."
+
+
+def caveats(plan: Plan, properties: Sequence[Property], limited: Collection[str]) -> Iterator[str]:
+    """limited: the handlers whose `limit` has cut a run short."""
+    excused = [prop.name for prop in properties if can_be_excused(plan, prop)]
+    if excused and Quorum.of(plan.protocol).groups:
+        yield f"Without a majority, {listed(excused)} may fail."
+    if limited:
+        text = f"Runs beyond the limit= of {listed(sorted(limited))} were not checked"
+        if any(prop.kind == "at_rest" for prop in properties):
+            text += ", and an @at_rest property cannot detect one that retries forever"
+        yield f"{text}."
 
 
 def _opening(space: Space, held: Sequence[Row]) -> str:

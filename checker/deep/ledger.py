@@ -104,6 +104,8 @@ class Ledger:
         self._complete: dict[tuple[Scope, Names], TrialResult] = {}
         #: The handlers that have run in any search.
         self.fired: set[str] = set()
+        #: Those whose `limit` has cut a run short.
+        self.limited: set[str] = set()
         #: The searches that have found a livelock.
         self.livelocks: list[Trial] = []
         self.spent_work = 0
@@ -296,6 +298,7 @@ class Ledger:
 
     def _record(self, trial: Trial, result: TrialResult) -> None:
         self.fired.update(result.fired)
+        self.limited.update(result.limits)
         if result.has_synced and not self.claim.has_synced:
             self._claim_unflushed_writes()
         if result.violated or result.error or result.refusal:

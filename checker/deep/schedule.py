@@ -7,6 +7,7 @@ import attrs
 from splitbrain.checks.check import Report, check
 from splitbrain.checks.link_caveats import spared_messages
 from splitbrain.checks.plan import Plan
+from splitbrain.deep.coverage import caveats
 from splitbrain.deep.exhaustive import ExhaustiveSearches
 from splitbrain.deep.ledger import Effort, Ledger, Listener
 from splitbrain.deep.space import Scope, Space
@@ -139,6 +140,7 @@ class _Schedule:
             command = self._space.command(livelocks[0].scope, options)
             table.notes.append(f"to see a possible livelock: {command}")
         properties = self._ledger.claim.properties(base.plan)
+        table.caveats += caveats(base.plan, properties, ledger.limited)
         if len(rows) > 1:
             table.notes += majority_notes(base.plan, properties)
         table.notes += self._link_notes(table)

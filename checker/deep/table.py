@@ -31,6 +31,8 @@ class Table:
     #: The names of the properties that can be violated, including optional ones.
     properties: list[str]
     notes: list[str] = attrs.field(factory=list)
+    #: The sentences on what a pass does not show.
+    caveats: list[str] = attrs.field(factory=list)
     is_interrupted: bool = False
     #: The scopes in which some runs never become quiescent.
     livelock_scopes: set[Scope] = attrs.field(factory=set)
@@ -129,7 +131,7 @@ class Table:
         if self.unsearched:
             titles = listed([row.title for row in self.unsearched])
             return f"No violation was found, but these were not searched: {titles}. Raise --time-limit."
-        text = coverage_text(self.space, self.rows)
+        text = " ".join([coverage_text(self.space, self.rows), *self.caveats])
         if self.livelock_scopes:
             text += " Some runs never settle, which an @at_rest property cannot detect."
         return text

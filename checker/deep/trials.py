@@ -131,6 +131,8 @@ class TrialResult(NamedTuple):
     has_synced: bool = False
     #: Whether some runs never become quiescent, so that an `@at_rest` property misses them.
     has_livelock: bool = False
+    #: The handlers whose `limit` has cut some run of a complete search short.
+    limits: tuple[str, ...] = ()
     #: Why the search was not allowed, or how the model has broken the rules without a run.
     refusal: str = ""
     error: str = ""
@@ -168,6 +170,7 @@ def result_of(report: Report) -> TrialResult:
         fired=tuple(report.handlers[0]),
         has_synced=report.system.model_cache.has_synced(),
         has_livelock=bool(report.silent),
+        limits=report.limits,
     )
 
 

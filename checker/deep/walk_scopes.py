@@ -13,6 +13,7 @@ from splitbrain.deep.faults import total
 from splitbrain.deep.ledger import Ledger, Names
 from splitbrain.deep.space import BUDGETS, Scope, Space
 from splitbrain.deep.variations import FAULT_BUDGETS, Variation, scope_with
+from splitbrain.spec.protocol import handlers
 
 #: The weights of the scopes whose bounds are higher by 1, 0 and 2.
 RISE_WEIGHTS = {1: 3.0, 0: 2.0, 2: 1.5}
@@ -56,6 +57,9 @@ class WalkScopes:
         variations = [each for each in ledger.rows if each.has_changes]
         self._claimed = [each for each in variations if ledger.row_split(each).claimed]
         self._faults = [each for each in variations if each.fault and ledger.is_ever_claimed(each)]
+        if all(handler.kind != "disk-failed" for handler in handlers(space.model.protocol)):
+            # A failed disk is then a crash, and four of those would leave few walks a majority.
+            self._faults = [each for each in self._faults if each.name != "failed_disks"]
 
     def weighted(self) -> dict[WalkScope, float]:
         """The scopes with their relative amounts of work."""

@@ -116,6 +116,12 @@ class Observation(NamedTuple):
     messages: Any
     world: Situation
 
+    def value_of(self, prop: "Property") -> bool | str:
+        """Call a property with those that it takes."""
+        views = () if prop.blind else (self.views,)
+        named = [self.world if word == "world" else self.messages for word in prop.words]
+        return prop.function(*views, *self.histories, *named)
+
 
 class Excuse(typing.Protocol):
     """Decides where a property may fail for lack of a majority; see `semantics/excuses.py`."""

@@ -5,9 +5,9 @@ from typing import NamedTuple
 
 import pytest
 
-from splitbrain import Id, at_rest, history, ids
+from splitbrain import Id, at_rest, eventually_always, history, ids
 from splitbrain.semantics.excuses import with_majority
-from splitbrain.spec.properties import Situation
+from splitbrain.spec.properties import Observation, Situation
 from tests.support.counting import Counting, Node, engines
 from tests.support.quorums import ALL, HALF, RETRIES, write_pings
 
@@ -41,6 +41,29 @@ def with_own_quorum(nodes):
     return len(nodes) < 3 or exactly_one(nodes)
 
 
+def one_reaches_half(nodes):
+    terms = [node.term for node in nodes if node.term]
+    return len(terms) == 1 and 2 * terms[0] <= len(nodes)
+
+
+def majority_agrees(nodes):
+    terms = [node.term for node in nodes]
+    return any(2 * terms.count(term) > len(nodes) for term in terms)
+
+
+def majority_has_one_leader(nodes):
+    return majority_agrees(nodes) and any(node.term for node in nodes)
+
+
+def none_too_high(nodes):
+    return all(node.term < 3 for node in nodes)
+
+
+def begun_means_finished(nodes):
+    terms = {node.term for node in nodes}
+    return 1 not in terms or 2 in terms
+
+
 @pytest.mark.parametrize(
     ("function", "terms", "is_excused"),
     [
@@ -49,17 +72,29 @@ def with_own_quorum(nodes):
         (at_most_one, (1, 1, 0, 0), False),
         (at_most_one, (1, 1, 1, 1), False),
         (few_lack_one, (0, 0, 0, 0), True),
+        (one_reaches_half, (2, 0, 2, 0), False),
+        (majority_agrees, (1, 1, 2, 2), True),
+        (majority_has_one_leader, (1, 1, 2, 2), False),
+        (none_too_high, (3, 0, 0, 0), False),
+        (begun_means_finished, (1, 0, 0, 0), True),
         (unpacked, (0, 0, 0, 0), True),
         (unpacked, (1, 0, 1, 0), False),
         (with_own_quorum, (0, 0, 0, 0), True),
         (with_own_quorum, (1, 0, 1, 0), False),
     ],
 )
-def test_a_failure_is_excused_only_if_a_side_fails_alone(function, terms, is_excused):
+def test_an_even_split_excuses_only_a_lack_of_progress(function, terms, is_excused):
     views = tuple(map(Node, NODES, terms))
     prop = with_majority(at_rest(function), Counting(nodes=4))
     assert not function(views)
     assert prop.function(views, SPLIT) is is_excused
+
+
+def test_two_leaders_on_one_side_violate_a_liveness_property():
+    prop = with_majority(eventually_always(at_most_one), Counting(nodes=4))
+    assert not prop.excuse.applies(
+        Observation(tuple(map(Node, NODES, (1, 1, 0, 0))), (), (), SPLIT)
+    )
 
 
 def test_a_conflict_in_a_history_is_not_excused():

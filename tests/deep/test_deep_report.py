@@ -6,7 +6,7 @@ from splitbrain.deep.coverage import coverage_text
 from splitbrain.deep.rows import Row, Shortfall
 from splitbrain.deep.trials import Trial, TrialResult
 from tests.support.elections import space_of
-from tests.support.quorums import ALL, WITNESS, write_pings
+from tests.support.quorums import ALL, RETRIES, WITNESS, write_pings
 
 FEW_ROWS = ("--deep", "--drops", 0, "--pauses", 0, "--workers", 1)
 NEEDS_THREE = "def is_quorum(self, count):\n    return count >= {3: 2}[self.nodes]"
@@ -52,6 +52,14 @@ def test_the_printed_declaration_makes_the_check_pass(tmp_path, command, body, c
     [line] = [each.strip() for each in command.out.splitlines() if each.startswith("    @tol")]
     assert argument in line
     assert command("check", write_pings(tmp_path / "second", body, line), *FEW_ROWS) == 0
+
+
+def test_a_pass_names_its_assumption_and_the_limits_that_cut_runs_short(tmp_path, command):
+    model = write_pings(tmp_path, RETRIES)
+    conclusion = command.json("check", model, *FEW_ROWS, "--nodes=3", "--crashes=0")["conclusion"]
+    assert (
+        "Without a majority, goal may fail. Runs beyond the limit= of ping were not" in conclusion
+    )
 
 
 def test_rows_appear_as_they_are_decided(tmp_path, command):

@@ -31,7 +31,13 @@ def outage_exemption(report: Report, result: Result) -> Iterator[str]:
     if prop.is_shipped and (is_shipped(type(plan.protocol)) or not prop.is_progress):
         return
     system = result.system or report.system
-    if _is_conflict(system, result) or not _is_due_to_outage(system, result):
+    if _is_conflict(system, result):
+        yield (
+            f"No majority works at the end of the run of {name}. That does not excuse it, because the"
+            " nodes conflict or are in a state that it forbids, and do not merely lack progress."
+        )
+        return
+    if not _is_due_to_outage(system, result):
         return
     yield (
         f"{name} fails while a node is down, cut off or paused, and such an outage need never end."
