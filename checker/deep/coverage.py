@@ -60,18 +60,27 @@ def caveats(plan: Plan, properties: Sequence[Property], limited: Collection[str]
 def _opening(space: Space, held: Sequence[Row]) -> str:
     faults = [row for row in held if row.name in _FAULT_NAMES]
     # A set network loses messages in every scope, which says nothing about a failing node.
-    faults = [row for row in faults if row.held != Scope()]
-    if has_faults(space.plan(Scope())) or any(row.is_exhausted for row in faults):
+    implied = [row.title for row in faults if row.held == Scope()]
+    added = [row for row in faults if row.held != Scope()]
+    has_base_faults = has_faults(space.plan(Scope())) and not _lacks_detector(space)
+    if has_base_faults or any(row.is_exhausted for row in added):
         return "The"
-    if faults:
-        return "No fault was searched completely at the model's own size: the"
-    return "No fault was searched completely: the"
+    subject = f"No fault other than {listed(implied)}" if implied else "No fault"
+    where = " at the model's own size" if added else ""
+    return f"{subject} was searched completely{where}: the"
+
+
+def _lacks_detector(space: Space) -> bool:
+    """Whether the base scope has faults that only the other scopes report to the model."""
+    is_implied = "detector" in space.implied_rules and "detector" not in space.rules
+    return is_implied and has_faults(space.plan(Scope()))
 
 
 def _complete_scopes(space: Space, held: Sequence[Row]) -> Iterator[str]:
     """As in "of 3 nodes (no faults, crash, pause)", once for each size."""
     titles = defaultdict(list)
-    titles[cluster_text(space.protocol)].append(_base_faults(space))
+    suffix = " without a failure detector" if _lacks_detector(space) else ""
+    titles[cluster_text(space.protocol)].append(_base_faults(space) + suffix)
     for row in held:
         assert row.held is not None
         title = _title(row)

@@ -72,12 +72,12 @@ class ExhaustiveSearches:
         ledger = self._ledger
         ledger.activity = "exhaustive searches"
         self._ranking.scale = scale
-        spent_before = ledger.spent_work
+        spent_before = ledger.work.spent
         while not ledger.is_over():
-            spent = ledger.spent_work - spent_before
+            spent = ledger.work.spent - spent_before
             # Without an open property, the walks need no work.
-            reserve = (1 - share) * (spent + ledger.remaining_work) if ledger.open_names else 0
-            points = self._ranking.ranked(ledger.remaining_work - reserve)
+            reserve = (1 - share) * (spent + ledger.work.remaining) if ledger.open_names else 0
+            points = self._ranking.ranked(ledger.work.remaining - reserve)
             if not points:
                 return
             self._search_point(points[0], self._trials(points[1:]))

@@ -3,7 +3,6 @@
 from collections.abc import Callable, Iterable
 from contextlib import ExitStack
 from functools import cache
-from math import sqrt
 from typing import NamedTuple
 
 from splitbrain.checks.grades import Grade
@@ -23,22 +22,13 @@ from splitbrain.deep.variations import (
     scope_with,
     variations_of,
 )
+from splitbrain.deep.work_budget import WorkBudget
 from splitbrain.deep.workers import Runner
 from splitbrain.host.signals import on_interrupt
 from splitbrain.search.failure import NO_FAILURE
 from splitbrain.search.monitor import Verdict
 from splitbrain.spec.protocol import handlers
 
-#: The most work after the first violation, for the other properties. It is twice that of the short
-#: look, and is not tuned.
-WORK_AFTER_VIOLATION = 400_000
-#: The same once every property is violated. It suffices for the faults of the tutorial.
-WORK_AFTER_LAST_VIOLATION = 100_000
-#: A unit of work takes longer the more handlers and properties a model has, and their square root is
-#: a rough guess. The amounts are for this many, as in a typical shipped model. A smaller one gets up
-#: to this factor.
-USUAL_FUNCTIONS = 15
-MAX_WORK_FACTOR = 1.5
 BASE_ACTIVITY = "the base scope"
 GUESSED_VOTERS = "the result depends on which roles vote"
 
@@ -108,14 +98,10 @@ class Ledger:
         self.limited: set[str] = set()
         #: The searches that have found a livelock.
         self.livelocks: list[Trial] = []
-        self.spent_work = 0
-        functions = len(handlers(space.model.protocol)) + len(self.names)
-        self._work_factor = min(sqrt(USUAL_FUNCTIONS / max(functions, 1)), MAX_WORK_FACTOR)
-        self._granted_work = 0
-        self._is_work_fixed = False
+        self.work = WorkBudget(len(handlers(space.model.protocol)) + len(self.names))
         self._has_claimed_error = False
 
-    # -- work ------------------------------------------------------------------------------
+    # -- progress --------------------------------------------------------------------------
 
     def tick(self) -> None:
         """Report the current activity."""
@@ -137,24 +123,6 @@ class Ledger:
     def is_over(self) -> bool:
         """Whether no further trial may begin."""
         return self.runner.must_stop() or (self.is_short and self.has_failure())
-
-    def grant(self, work: int) -> None:
-        """Allow more work, unless a violation has fixed the rest."""
-        if not self._is_work_fixed:
-            self._granted_work += int(self._work_factor * work)
-
-    @property
-    def remaining_work(self) -> int:
-        return self._granted_work - self.spent_work
-
-    def _limit_work(self) -> None:
-        if not self._is_work_fixed:
-            self._is_work_fixed = True
-            self._granted_work = self.spent_work + WORK_AFTER_VIOLATION
-        if not self.open_names:
-            self._granted_work = min(
-                self._granted_work, self.spent_work + WORK_AFTER_LAST_VIOLATION
-            )
 
     # -- properties and rows ---------------------------------------------------------------
 
@@ -247,7 +215,7 @@ class Ledger:
             self._listener.announce(finding)
             self.findings.append(finding)
             row.findings.append(finding)
-            self._limit_work()
+            self.work.fix_after_violation(has_open_properties=bool(self.open_names))
         elif base.verdict is Verdict.HOLDS:
             row.hold_in_base()
         else:
@@ -292,7 +260,7 @@ class Ledger:
             return self._complete[trial.scope, trial.properties]
         result = self.runner.run(trial, (each for each in upcoming if not self.is_complete(each)))
         if result:
-            self.spent_work += result.work
+            self.work.spent += result.work
             self._record(trial, result)
         return result
 
@@ -364,7 +332,7 @@ class Ledger:
             self._has_claimed_error |= is_claimed
         is_suspected = finding and finding.is_suspected and finding.prevents_pass
         if self.has_failure() or is_suspected:
-            self._limit_work()
+            self.work.fix_after_violation(has_open_properties=bool(self.open_names))
         while self._shrinker.errors:
             self.add_failure(self.combinations, *self._shrinker.errors.pop())
         return finding
@@ -395,7 +363,7 @@ class Ledger:
             finding = self._known(finding) or self._keep(finding)
         if finding.limit:
             # Otherwise shrinking one bug could take all the work that the other properties get.
-            self.spent_work += self._shrinker.work - work_before
+            self.work.spent += self._shrinker.work - work_before
         self.activity = activity
         return finding
 

@@ -4,12 +4,13 @@ from collections.abc import Iterator
 
 from splitbrain.deep.faults import FAULTS
 from splitbrain.deep.findings import Finding
-from splitbrain.deep.space import Scope, Space
+from splitbrain.deep.space import Space
 from splitbrain.deep.table import Table
 from splitbrain.search.sources import is_shipped
 from splitbrain.spec.knobs import value_text
 from splitbrain.spec.majority import roles_of
 from splitbrain.spec.tolerance import TOLERANCE, declared_tolerance
+from splitbrain.traces.scope import listed
 
 
 def next_steps(table: Table) -> Iterator[str]:
@@ -17,24 +18,9 @@ def next_steps(table: Table) -> Iterator[str]:
     space = table.space
     if is_shipped(space.model.protocol):
         return
-    steps = {}
-    failures = table.failures
-    size_errors = [each for each in failures if each.is_error and _has_other_size(each.scope)]
-    invalid_rows = [row.name for row in table.rows if row.is_error_claimed]
-    if size_errors or any(name.startswith("nodes=") for name in invalid_rows):
-        nodes = space.protocol.nodes
-        condition = f"If the model is written for {nodes} nodes only, pass --nodes {nodes}, or"
-        steps[condition] = 'bounds={"nodes": ()}'
-    keys = dict.fromkeys(_limit_key(space, each) for each in failures if each not in size_errors)
-    if entries := [f'"{key}": "Say why."' for key in keys if key]:
-        steps["If the model is not meant to survive this,"] = f"limits={{{', '.join(entries)}}}"
-    if any(each.depends_on_voters for each in table.doubts):
-        roles = ", ".join(f'"{role}"' for role in roles_of(space.protocol))
-        condition = "To name the voters, omit any role that does not count for a majority, and"
-        steps[condition] = f"voters=[{roles}]"
     owner, _ = declared_tolerance(space.model.protocol)
     is_declared = TOLERANCE in vars(owner)
-    for condition, argument in steps.items():
+    for condition, argument in _arguments(table):
         if is_declared and not is_shipped(owner):
             yield f"{condition} add to the @tolerates of {owner.__name__}:"
             yield f"    {argument}"
@@ -48,15 +34,32 @@ def next_steps(table: Table) -> Iterator[str]:
         is_declared = True
 
 
-def _has_other_size(scope: Scope) -> bool:
-    return "nodes" in dict(scope.parameters)
+def _arguments(table: Table) -> Iterator[tuple[str, str]]:
+    """Each argument for `@tolerates`, after the words that introduce it."""
+    space = table.space
+    size_errors = [each for each in table.failures if each.is_error and each.needed_bounds(space)]
+    sizes = {name for each in size_errors for name, _ in each.needed_bounds(space)}
+    invalid_rows = [row.name for row in table.rows if row.is_error_claimed]
+    sizes |= {name.partition("=")[0] for name in invalid_rows if "=" in name}
+    if sizes:
+        values = [f"{name}={value_text(getattr(space.protocol, name))}" for name in sorted(sizes)]
+        entries = [f'"{name}": ()' for name in sorted(sizes)]
+        yield f"If the model is written only for {listed(values)},", f"bounds={_braced(entries)}"
+    keys = [_limit_key(space, each) for each in table.failures if each not in size_errors]
+    if entries := [f'"{key}": "Say why."' for key in dict.fromkeys(keys) if key]:
+        yield "If the model is not meant to survive this,", f"limits={_braced(entries)}"
+    if any(each.depends_on_voters for each in table.doubts):
+        roles = ", ".join(f'"{role}"' for role in roles_of(space.protocol))
+        words = "To name the voters, omit any role that does not count for a majority, and"
+        yield words, f"voters=[{roles}]"
+
+
+def _braced(entries: list[str]) -> str:
+    return "{" + ", ".join(entries) + "}"
 
 
 def _limit_key(space: Space, finding: Finding) -> str:
     """The conditions of a limit that covers a finding, but not the base scope; "" if there are none."""
-    if finding.is_error:
-        # The limit would cover all properties, only to hide a mistake in the model's code.
-        return ""
     environment = space.plan(finding.scope).environment
     added = [each for each in FAULTS if each.amount(environment) > each.amount(space.environment)]
     conditions = []
@@ -70,4 +73,6 @@ def _limit_key(space: Space, finding: Finding) -> str:
             conditions.append(fault.name)
     if not conditions:
         conditions = [f"{name}={value_text(value)}" for name, value in finding.needed_bounds(space)]
-    return ", ".join([*conditions, finding.name]) if conditions else ""
+    if conditions and not finding.is_error:
+        conditions.append(finding.name)
+    return ", ".join(conditions)

@@ -106,7 +106,7 @@ class _Schedule:
         walks = Walks(self._space, ledger)
 
         def spend(work: int, exhaustive_share: float, scale: int = 1) -> None:
-            ledger.grant(work)
+            ledger.work.grant(work)
             exhaustive.search(exhaustive_share, scale)
             walks.search(scale)
 
@@ -124,9 +124,9 @@ class _Schedule:
         scale = 1
         while self._effort.deadline is not None and not (ledger.is_over() or ledger.has_failure()):
             scale *= 2
-            spent_before = ledger.spent_work
+            spent_before = ledger.work.spent
             spend(scale * DEEP_WORK, EXHAUSTIVE_SHARE, scale)
-            if ledger.spent_work == spent_before:
+            if ledger.work.spent == spent_before:
                 return
 
     def _table(self, base: Report) -> Table:

@@ -36,7 +36,7 @@ class Walks:
         scale: by how much a time limit has raised the work of a check.
         """
         ledger = self._ledger
-        if ledger.is_over() or not ledger.open_names or ledger.remaining_work < MIN_WORK:
+        if ledger.is_over() or not ledger.open_names or ledger.work.remaining < MIN_WORK:
             return
         ledger.activity = "guided walks"
         weights = WalkScopes(self._space, ledger).weighted()
@@ -54,7 +54,7 @@ class Walks:
 
     def _divide_work(self, weights: dict[WalkScope, float], scale: int) -> dict[Trial, WalkScope]:
         """If the work does not suffice for all scopes, those of the least weight get none."""
-        work = self._ledger.remaining_work
+        work = self._ledger.work.remaining
         scopes = [each for each in weights if self._is_open(each, scale)]
         scopes.sort(key=lambda each: weights[each], reverse=True)
         while scopes and work * weights[scopes[-1]] < MIN_WORK * sum(weights[s] for s in scopes):

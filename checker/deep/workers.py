@@ -76,9 +76,9 @@ class Runner:
         self._tick = tick
         # A module that runs a check at import would otherwise start workers without end.
         self._workers = 0 if MARK in os.environ or workers == 1 else workers
-        self._may_start_workers = True
         # It is taken before the first search, which may fill the model's caches.
         self._fingerprint = fingerprint(space.protocol) if self._workers else ""
+        self._may_start_workers = bool(self._fingerprint)
         self._busy: dict[JobProcess, Trial] = {}
         self._results: dict[Trial, TrialResult] = {}
         self._asked: set[Trial] = set()

@@ -28,6 +28,7 @@ from typing import Any
 import attrs
 
 from splitbrain.search.sources import is_model_module, own_packages
+from splitbrain.semantics.environment import Environment
 
 #: These members of a class are filled on demand, or repeat its fields and methods.
 _DERIVED = {
@@ -35,11 +36,15 @@ _DERIVED = {
     "__slotnames__", "__slots__", "__weakref__", "__splitbrain_body__", "_abc_impl",
     "_attrs_cached_hash",
 }  # fmt: skip
+_GENERATED = {"__init__", "__eq__", "__hash__", "__repr__"}
 
 
 def fingerprint(protocol: object) -> str:
-    """The digest of a model's instance."""
-    return _Walk(own_packages(type(protocol))).digest(protocol)
+    """The digest of a model's instance; "" if one of its objects refuses to be examined."""
+    try:
+        return _Walk(own_packages(type(protocol))).digest(protocol)
+    except Exception:
+        return ""
 
 
 class _Walk:
@@ -105,7 +110,7 @@ class _Walk:
                 self._modules[value.__name__] = value
                 return [value.__name__]
             case type() if self._is_own(value.__module__):
-                return [value.__bases__, *_members(vars(value)), *_field_rules(value)]
+                return [value.__bases__, *_class_members(value), *_field_rules(value)]
             case type():
                 return [value.__module__, value.__qualname__]
             case FunctionType():
@@ -120,6 +125,9 @@ class _Walk:
                 return [value.func, value.args, value.keywords]
             case Enum():
                 return [type(value), value.name, value.value]
+            case Environment():
+                # A copy does not know which of its fields the author has set.
+                return [repr(value)]
             case Mapping():
                 return [type(value), *value.items()]
             case list():
@@ -134,8 +142,8 @@ class _Walk:
         for cell in function.__closure__ or ():
             # An empty cell refers to nothing.
             yield from gc.get_referents(cell)
-        # The code that attrs generates has a random hash, and a copy of its module's namespace.
-        is_generated = code.co_filename.startswith("<attrs")
+        # attrs compiles its methods outside the class, and gives `__hash__` a random constant.
+        is_generated = code.co_qualname in _GENERATED
         if is_generated or not self._is_own(function.__globals__.get("__name__")):
             return
         yield code
@@ -162,6 +170,17 @@ def _parts_of_instance(value: Any) -> list[Any]:
     show: Any = cls.__repr__
     is_native = not isinstance(show, FunctionType) and show is not object.__repr__
     return [cls, repr(value)] if is_native else [cls, *_members(fields)]
+
+
+def _class_members(cls: type) -> list[tuple[str, Any]]:
+    """With the inherited ones, because a class that travels by value omits those that it repeats.
+
+    Such a class also loses its slots.
+    """
+    members: dict[str, Any] = {}
+    for base in reversed(cls.__mro__[:-1]):
+        members |= vars(base)
+    return [each for each in _members(members) if not isinstance(each[1], MemberDescriptorType)]
 
 
 def _field_rules(cls: type) -> list[Any]:

@@ -10,6 +10,7 @@ from tests.support.quorums import ALL, RETRIES, WITNESS, write_pings
 
 FEW_ROWS = ("--deep", "--drops", 0, "--pauses", 0, "--workers", 1)
 NEEDS_THREE = "def is_quorum(self, count):\n    return count >= {3: 2}[self.nodes]"
+RAISES_IN_OUTAGE = "def is_quorum(self, count):\n    return {self.nodes: True}[count]"
 
 
 @pytest.mark.parametrize(
@@ -43,9 +44,16 @@ def test_the_verdict_names_each_row_with_its_result(tmp_path, nodes, is_complete
     assert text == expected + rest
 
 
+@pytest.mark.release(ci=2)
 @pytest.mark.parametrize(
     ("body", "code", "argument"),
-    [(ALL, 12, "limits="), (NEEDS_THREE, 75, "bounds="), (WITNESS, 20, "voters=")],
+    [
+        (ALL, 12, "limits="),
+        (NEEDS_THREE, 75, "bounds="),
+        (WITNESS, 20, "voters="),
+        (RAISES_IN_OUTAGE, 75, "limits="),
+    ],
+    ids=["violation", "size", "voters", "exception"],
 )
 def test_the_printed_declaration_makes_the_check_pass(tmp_path, command, body, code, argument):
     assert command("check", write_pings(tmp_path / "first", body), *FEW_ROWS) == code

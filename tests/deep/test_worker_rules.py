@@ -6,14 +6,16 @@ from contextlib import ExitStack
 from types import SimpleNamespace
 
 import pytest
+from attrs import frozen
 
-from splitbrain import deep_check
+from splitbrain import Environment, deep_check
 from splitbrain.deep import workers
-from splitbrain.deep.space import Scope
+from splitbrain.deep.space import Scope, Space
 from splitbrain.deep.trials import Resources, Trial, as_tuples
 from splitbrain.loading.fingerprint import fingerprint
-from splitbrain.loading.registry import find, installed
+from splitbrain.loading.registry import find, installed, model_of
 from splitbrain.loading.transfer import MARK
+from tests.support.counting import variant
 from tests.support.elections import space_of
 from tests.support.places import ROOT
 from tests.support.quorums import build_pings, write_pings
@@ -126,3 +128,18 @@ def test_the_fingerprint_covers_what_the_model_can_reach(tmp_path, monkeypatch, 
     before = fingerprint(model)
     exec(change, namespace)
     assert (fingerprint(model) == before) == change.startswith("UNUSED")
+
+
+@pytest.mark.release
+def test_a_worker_accepts_a_class_that_travels_by_value(monkeypatch):
+    monkeypatch.delenv(MARK)
+    model = model_of(frozen(variant(environment=Environment(network="fifo"))))
+    space = Space(model, model.build({}), {}, {}, (), all_properties=False)
+    assert answer_of_worker(space, Trial(Scope(), (), 100))
+
+
+def test_a_model_that_cannot_be_examined_gets_no_workers(tmp_path, monkeypatch):
+    monkeypatch.delenv(MARK)
+    above = "class Locked(dict):\n    items = None"
+    space = space_of(write_pings(tmp_path, "settings = Locked()", above))
+    assert answer_of_worker(space, Trial(Scope(), (), 100)) is None
