@@ -229,7 +229,7 @@ def test_the_memory_of_stored_states_is_reported() -> None:
     exploration = Question(model, model.environment, (), limits=limits).tables()[0]
     assert exploration.stored is not None
     per_state = exploration.stored / exploration.counts.distinct
-    assert 8 + 4 + 8 / 0.7 <= per_state <= 8 + 4 + 2.05 * 8 / 0.7
+    assert 8 + 4 + 4 / 0.7 <= per_state <= 8 + 4 + 2.05 * 4 / 0.7
 
 
 def test_a_search_that_makes_no_progress_is_a_fault_not_a_hang(

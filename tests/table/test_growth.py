@@ -22,5 +22,5 @@ def test_a_step_of_growth_is_larger_if_the_set_would_be_outgrown(expected, facto
 
 def test_an_expectation_never_uses_scarce_memory(monkeypatch):
     monkeypatch.setattr(state_store, "resident", lambda: 0)
-    assert slots_after_growth(60_000, memory=1 << 21) == 4
+    assert slots_after_growth(60_000, memory=1 << 20) == 4
     assert slots_after_growth(60_000, memory=1 << 30) == 8

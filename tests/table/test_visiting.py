@@ -8,12 +8,13 @@ import pytest
 from splitbrain.table.encoding.capacities import Capacities
 from splitbrain.table.encoding.packing import RowLayout
 from splitbrain.table.kernels import visited_set as v
+from splitbrain.table.kernels.records import Expansions, Keys
 from splitbrain.table.native.buffer import Block
-from splitbrain.table.search.state_store import StateStore
+from splitbrain.table.search.state_store import NoRoomError, StateStore
 from splitbrain.table.search.workers import WorkerPool
 from tests.support.table_arrays import array_of, block_of
 
-#: A hash whose upper bits are as great as can be: it belongs to the last line.
+#: The largest hash, which belongs to the last slot.
 LAST = 0x3FFFFFFFFFFFFFFF
 
 
@@ -21,120 +22,104 @@ def keys(*rows: Any) -> Any:
     return np.array([row if isinstance(row, tuple) else (row,) for row in rows], dtype=np.int64)
 
 
-def empty(places: int, words: int = 1) -> Any:
-    return np.zeros((places, words), dtype=np.int64)
+def insert(store, rows, code=None):
+    """Insert rows as one chunk, all with this hash if it is given. Returns which are new."""
+    count = len(rows)
+    block = block_of(rows)
+    codes = [v.key_hash(block, k) if code is None else code for k in range(count)]
+    chunk = Keys(rows=block, hashes=Block.from_values("int64", codes))
+    ends = Block.from_values("int64", [count])
+    states = Expansions(first=0, count=1, begins=Block("int64", 1), ends=ends)
+    spans = Block.from_values("int64", [0, 1], 1, 2)
+    store.make_room(count)
+    is_new = Block("int8", len(store.shards()), count)
+    calls = []
+    for worker, shard in enumerate(store.shards()):
+        pending = Block("int64", count)
+        counts = Block("int64", 1)
+        new = v.insert_successors(shard, chunk, states, spans, is_new, worker, counts, pending)
+        calls.append((shard, pending, new))
+    flags = array_of(is_new).sum(axis=0)
+    numbers = Block.from_values("int32", store.size + flags.cumsum() - 1)
+    array_of(store.keys)[store.size : store.size + flags.sum()] = rows[flags == 1]
+    store.size += int(flags.sum())
+    for shard, pending, new in calls:
+        v.number_pending(shard, chunk, numbers, pending, new)
+    return flags.tolist()
+
+
+def numbers_in(store):
+    """The number of the state in each slot, or -1."""
+    return ((array_of(store.slots) & ~store.shards()[0].tag_mask) - 1).tolist()
 
 
 def test_equal_hashes_are_compared_in_full() -> None:
-    slots, rows = empty(16), keys(5, 6, 5, 6, 7)
-    found = [v.find_or_put(slots, 0, 16, rows, k, v.home_slot(LAST, slots)) for k in range(5)]
-    assert found == [8, 9, -9, -10, 10]
+    """Both with the pending states of the same chunk, and with the stored ones."""
+    store = StateStore(RowLayout([31]), WorkerPool(1))
+    assert insert(store, keys(5, 6, 5, 6, 7), LAST) == [1, 1, 0, 0, 1]
+    assert insert(store, keys(8, 7, 5, 8, 9), LAST) == [1, 0, 0, 0, 1]
 
 
-@pytest.mark.parametrize("words", [1, 2, 3])
+@pytest.mark.parametrize("words", [1, 2, 3, 4])
 def test_keys_are_compared_word_by_word(words: int) -> None:
     """Keys that differ in one word, whichever it is, are different; 0 is a key like any other."""
-    rows = empty(words + 1, words)
-    for x in range(words):
-        rows[x, x] = 1
-    slots = empty(32, words)
-    first = [v.find_or_put(slots, 0, 32, rows, k, 0) for k in range(words + 1)]
-    assert len(set(first)) == words + 1 and min(first) >= 0
-    again = [v.find_or_put(slots, 0, 32, rows, k, 0) for k in range(words + 1)]
-    assert again == [-1 - place for place in first]
+    rows = np.eye(words + 1, words, dtype=np.int64)
+    store = StateStore(RowLayout([31, 31] * words), WorkerPool(1))
+    assert insert(store, rows, code=0) == [1] * (words + 1)
+    assert insert(store, rows, code=0) == [0] * (words + 1)
+    assert insert(store, 2 * rows, code=0) == [1] * words + [0]
 
 
 def test_probing_stays_within_the_range_of_the_worker() -> None:
-    slots, rows = empty(32), keys(*range(12))
-    assert v.home_slot(LAST, slots) == 24
-    found = [v.find_or_put(slots, 16, 32, rows, k, v.home_slot(LAST, slots)) for k in range(12)]
-    assert found == [*range(24, 32), *range(16, 20)]
+    store = StateStore(RowLayout([31]), WorkerPool(2), capacities=Capacities(places=32))
+    insert(store, keys(*range(12)), LAST)
+    assert numbers_in(store) == [-1] * 16 + [*range(1, 12)] + [-1] * 4 + [0]
 
 
-@pytest.mark.parametrize("words", [1, 2])
-def test_a_search_begins_where_a_line_of_the_cache_does(words: int) -> None:
-    slots = empty(800, words)
-    homes = {v.home_slot(code << 31, slots) for code in range(0, 2**31, 2**20)}
-    assert {home % (8 // words) for home in homes} == {0}
-    assert homes == set(range(0, 800, 8 // words))
+def test_a_state_is_stored_once() -> None:
+    store = StateStore(RowLayout([31] * 4), WorkerPool(1))
+    insert(store, keys((1, 2), (3, 4)))
+    assert store.keys is store.rows
+    assert store.used == 2 * (16 + 4) + 4 * len(store.slots)
 
 
-def test_the_mark_of_an_occupied_slot_does_not_count_in_the_hash() -> None:
-    rows = keys((3, 4), (3, 5))
-    marked = rows | np.array([v.OCCUPIED, 0], dtype=np.int64)
-    codes = [v.key_hash(block_of(rows), k) for k in range(2)]
-    assert codes == [v.key_hash(block_of(marked), k) for k in range(2)]
-    assert codes[0] != codes[1] and min(codes) >= 0
-
-
-def hashes(rows: Any) -> list[int]:
-    """The hash of each key."""
-    block = block_of(rows)
-    return [v.key_hash(block, k) for k in range(len(rows))]
-
-
-def entered(store: StateStore, rows: Any, codes: list[int], k: int) -> int:
-    """The result of a visit by the worker that owns the key."""
-    at = v.home_slot(codes[k], store.slots)
-    low, high = next(r for r in store.ranges() if r[0] <= at < r[1])
-    return int(v.find_or_put(array_of(store.slots), low, high, rows, k, at))
-
-
-def numbered(store: StateStore, rows: Any) -> list[int]:
-    """The numbers under which the keys are found."""
-    found, codes = [], hashes(rows)
-    for k in range(len(rows)):
-        place = entered(store, rows, codes, k)
-        assert place < 0, "it was lost"
-        found.append(store.numbers.flat[-1 - place])
-    return found
+def test_no_state_gets_a_number_that_a_slot_cannot_hold() -> None:
+    """The shards of a cluster have no other limit on their states."""
+    store = StateStore(RowLayout([31]), WorkerPool(1), keeps_rows=False)
+    with pytest.raises(NoRoomError):
+        store.make_room(2**31)
 
 
 @pytest.mark.parametrize(
-    ("workers", "words"),
-    [
-        # Each number once; the others take seconds each.
-        pytest.param(workers, words, marks=[pytest.mark.release] if (workers + words) % 3 else [])
-        for workers in (1, 2, 3)
-        for words in (1, 2, 3)
-    ],
+    ("workers", "words", "symmetry"), [(1, 2, False), (2, 1, True), (3, 3, False)]
 )
 def test_it_says_the_same_after_it_has_grown_and_been_laid_out_anew(
-    workers: int, words: int
-) -> None:
-    """Filled until it grows several times: every key is found under its number, and none twice."""
-    size, layout = 6_000, RowLayout([20] * words * 3)
-    assert layout.words == words
-    store = StateStore(
-        layout, WorkerPool(workers), numbered=True, capacities=Capacities(places=1 << 11)
-    )
+    workers, words, symmetry, monkeypatch
+):
+    """Filled until it grows several times: every key is found, and none twice."""
+    monkeypatch.setattr("splitbrain.table.search.state_store.BUFFERED", 70)
+    size, layout = 1_000, RowLayout([20] * words * 3)
+    small = Capacities(places=64, states=8)
+    store = StateStore(layout, WorkerPool(workers), symmetry=symmetry, capacities=small)
     values = [[(x * x * 7919 + f) % 1_000_003 for f in range(words * 3)] for x in range(size)]
-    rows = np.array([layout.pack(row) for row in values])
-    places, codes = len(store.slots), hashes(rows)
-    for k in range(size):
-        if k >= store.room:
-            store.size = k
-            store.make_room(1)
-        place = entered(store, rows, codes, k)
-        assert place >= 0
-        store.numbers.flat[place] = k
-    assert len(store.slots) > 3 * places
-    assert numbered(store, rows) == list(range(size))
-    assert np.count_nonzero(array_of(store.slots)[:, 0]) == size
-    store.size = 0
-    wider = RowLayout([20] * words * 3 + [1])
-    store.repack(RowLayout([20] * words * 3 + [0]), wider)
-    assert store.slots.shape[1] == wider.words
-    assert numbered(store, np.array([wider.pack([*row, 0]) for row in values])) == [*range(size)]
+    for chunk in np.split(np.array([layout.pack(row) for row in values]), 20):
+        assert all(insert(store, chunk))
+    # The second layout has as many words, and the third has more.
+    for bits in 20, 21, 22:
+        wider = RowLayout([bits] * words * 3)
+        if bits > 20:
+            store.repack(store.layout, wider)
+        assert (wider.words > words) == (bits == 22)
+        assert not any(insert(store, np.array([wider.pack(row) for row in values])))
+        assert sorted(number for number in numbers_in(store) if number >= 0) == [*range(size)]
 
 
 @pytest.mark.parametrize("workers", [1, 2])
 def test_states_that_are_taken_over_are_known(workers: int) -> None:
     rows = keys(*(x * 7919 % 1_000_003 for x in range(9000)))
-    store = StateStore(RowLayout([31]), WorkerPool(workers), numbered=True)
-    store.restore(block_of(rows), Block("int32", len(rows)), len(rows))
-    store.insert_keys(store.rows)
-    assert len(numbered(store, rows)) == np.count_nonzero(array_of(store.slots))
+    store = StateStore(RowLayout([31]), WorkerPool(workers))
+    store.restore(block_of(rows.copy()), Block("int32", len(rows)), len(rows))
+    assert not any(insert(store, rows))
 
 
 @pytest.mark.parametrize(("workers", "brim"), [(1, 9), (4, 7)])

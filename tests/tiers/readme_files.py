@@ -22,6 +22,7 @@ PATTERNS = (
     "systems/*/test_deployments.py",
     # The engines, compared with each other and with an interpreter.
     "table/test_agreement.py",
+    "table/test_visiting.py",
     "oracle/test_oracle.py",
     # The README's first check, and rows of the catalogues.
     "test_readme.py",

@@ -9,7 +9,7 @@ from heapq import heapify, heappop, heapreplace
 from operator import le
 
 from splitbrain.table.native.buffer import Block
-from splitbrain.table.native.kernel import kernel
+from splitbrain.table.native.kernel import inlined, kernel
 from splitbrain.table.native.record import Int64_1D, Int64_2D, Record
 
 #: Bits used per word. Leaving out the sign bit avoids unsigned arithmetic.
@@ -119,7 +119,21 @@ def repack_rows(
     new_rows: Int64_2D,
     after: FieldPlaces,
 ) -> None:
-    """Copy the rows from `begin` to `end` into zeroed rows with another layout.
+    """Copy the rows from `begin` to `end` into zeroed rows with another layout."""
+    _move_fields(rows, begin, end, before, new_rows, after, 0)
+
+
+@inlined
+def _move_fields(
+    rows: Int64_2D,
+    begin: int,
+    end: int,
+    before: FieldPlaces,
+    new_rows: Int64_2D,
+    after: FieldPlaces,
+    offset: int,
+) -> None:
+    """Copy each rows[at] to the zeroed new_rows[offset + at].
 
     Adjacent fields that move by the same distance are copied together, for a batch of rows at a time.
     """
@@ -145,4 +159,20 @@ def repack_rows(
             left = max(distance, 0)
             right = max(-distance, 0)
             for at in range(first, min(first + BATCH, end)):
-                new_rows[at, target] |= ((rows[at, source] & mask) >> right) << left
+                new_rows[offset + at, target] |= ((rows[at, source] & mask) >> right) << left
+
+
+@kernel
+def repack_in_place(
+    rows: Int64_2D, before: FieldPlaces, after: FieldPlaces, buffer: Int64_2D
+) -> None:
+    """Convert rows to a layout of the same width. Fresh pages would cost more than the copying."""
+    begin = 0
+    while begin < rows.shape[0]:
+        count = min(buffer.shape[0], rows.shape[0] - begin)
+        for x in range(rows.shape[1]):
+            for at in range(count):
+                buffer[at, x] = rows[begin + at, x]
+                rows[begin + at, x] = 0
+        _move_fields(buffer, 0, count, before, rows, after, begin)
+        begin += count

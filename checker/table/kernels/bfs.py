@@ -1,7 +1,8 @@
 """Compiled: the parallel phases of breadth-first search.
 
 Each level is processed in chunks. `expand_block` generates successors, `insert_successors` adds them to
-the visited set, and `commit_new_states` numbers the new ones as a single worker would.
+the visited set, `commit_new_states` numbers the new ones as a single worker would, and `number_pending`
+writes those numbers to the set.
 """
 
 from splitbrain.table.encoding.schema import Tables
@@ -10,11 +11,14 @@ from splitbrain.table.kernels.enabled import expand, is_local
 from splitbrain.table.kernels.fields import field
 from splitbrain.table.kernels.local_steps import write_local_steps
 from splitbrain.table.kernels.records import Expansions, Keys, Scratch, Successors
-from splitbrain.table.kernels.visited_set import BATCH, hash_of
+from splitbrain.table.kernels.visited_set import copy_row, hash_of
 from splitbrain.table.kernels.worklists import FULL, MISSES
 from splitbrain.table.native.instructions import lowest, take
 from splitbrain.table.native.kernel import inlined, kernel
 from splitbrain.table.native.record import Int8_2D, Int32_1D, Int64_1D, Int64_2D, Record
+
+#: How many successors one bit mask covers.
+BATCH = 60
 
 
 class Chunk(Record):
@@ -34,6 +38,14 @@ class States(Record):
     rows: Int64_2D
     parents: Int32_1D  #: -1 for an initial state
     units: Int64_2D  #: of each new state, as in `Chunk`
+
+
+class Numbering(Record):
+    """What the visited set needs to know about new states. An empty output is not written."""
+
+    keys: Int64_2D  #: of the successors
+    numbers: Int32_1D  #: output: the number of each new successor
+    canonical_forms: Int64_2D  #: output: the key of each state, if that is not its row
 
 
 @inlined
@@ -127,6 +139,7 @@ def commit_new_states(
     size: int,
     sizes: Int64_1D,
     actions: Int64_1D,
+    numbering: Numbering,
 ) -> None:
     """Number the new successors from `size` on, and count actions as `count_actions` does.
 
@@ -135,7 +148,6 @@ def commit_new_states(
         sizes: Output, the number of visited states after each expansion.
     """
     workers = is_new.shape[0]
-    words = states.rows.shape[1]
     first = size
     for name in range(actions.shape[0]):
         actions[name] = 0
@@ -163,8 +175,11 @@ def commit_new_states(
                 while expansions.ends[state] <= k:
                     sizes[state] = size
                     state += 1
-                for x in range(words):
-                    states.rows[size, x] = successors.rows[k, x]
+                copy_row(successors.rows, k, states.rows, size)
+                if numbering.numbers.shape[0]:
+                    numbering.numbers[k] = size
+                if numbering.canonical_forms.shape[0]:
+                    copy_row(numbering.keys, k, numbering.canonical_forms, size)
                 states.parents[size] = expansions.first + state
                 if states.units.shape[0]:
                     states.units[size - first, 0] = successors.units[k, 0]

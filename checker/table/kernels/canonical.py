@@ -18,8 +18,7 @@ from splitbrain.table.encoding.schema import (
 )
 from splitbrain.table.kernels.epochs import lower_epochs
 from splitbrain.table.kernels.fields import unpack, used_field
-from splitbrain.table.kernels.records import Scratch
-from splitbrain.table.kernels.visited_set import OCCUPIED
+from splitbrain.table.kernels.records import OCCUPIED, Scratch
 from splitbrain.table.kernels.worklists import record_miss
 from splitbrain.table.native.kernel import device, inlined, kernel, linked
 from splitbrain.table.native.record import Int64_1D, Int64_2D

@@ -13,8 +13,8 @@ from splitbrain.table.kernels.evaluate import (
     evaluate_state,
     evaluate_steps,
 )
-from splitbrain.table.kernels.records import Scratch, Successors
-from splitbrain.table.kernels.visited_set import find_or_put, hash_of, home_slot
+from splitbrain.table.kernels.records import Scratch, Shard, Successors
+from splitbrain.table.kernels.visited_set import copy_row, find_or_add, hash_of
 from splitbrain.table.kernels.worklists import FULL, MISSES
 from splitbrain.table.native.kernel import kernel
 from splitbrain.table.native.record import Int8_1D, Int32_1D, Int64_1D, Int64_2D, Record
@@ -41,9 +41,8 @@ class Stack(Record):
     depths: Int32_1D
     expanded: Int8_1D
     waiting: Int32_1D  #: the numbers of the states to expand, the next one last
-    slots: Int64_2D  #: the visited set, and the number of each state in it
-    numbers: Int32_1D
-    room: int  #: how many states the visited set may hold
+    visited: Shard
+    room: int  #: how many states the store may hold
     bounds: Int64_1D
     coverage: Int64_1D  #: how often each action was taken, by the number of its name
 
@@ -60,20 +59,15 @@ def push(
 ) -> None:
     """Push a successor if it is new or, under a depth limit, reached by a shorter path."""
     size = status[SIZE]
-    slots = stack.slots
-    home = home_slot(hash_of(keys, k), slots)
-    place = find_or_put(slots, 0, slots.shape[0], keys, k, home)
-    if place < 0:
-        number = stack.numbers[-1 - place]
+    number = find_or_add(stack.visited, keys, k, hash_of(keys, k), size)
+    if number < size:
         if stack.bounds[MOST_DEPTH] >= 0 and depth < stack.depths[number]:
             stack.parents[number] = parent
             stack.depths[number] = depth
             stack.waiting[status[WAITING]] = number
             status[WAITING] += 1
         return
-    for x in range(stack.rows.shape[1]):
-        stack.rows[size, x] = successors.rows[k, x]
-    stack.numbers[place] = size
+    copy_row(successors.rows, k, stack.rows, size)
     stack.parents[size] = parent
     stack.depths[size] = depth
     stack.waiting[status[WAITING]] = size
@@ -126,11 +120,7 @@ def descend(
         if status[MISSES]:
             return MISSING
         size = status[SIZE] + end
-        if (
-            size > stack.rows.shape[0]
-            or size > stack.room
-            or status[WAITING] + end > stack.waiting.shape[0]
-        ):
+        if size > stack.room or status[WAITING] + end > stack.waiting.shape[0]:
             status[SUCCESSORS] = end
             return STORE
         first = stack.expanded[at] == 0

@@ -2,8 +2,8 @@
 
 from splitbrain.table.encoding.schema import Tables
 from splitbrain.table.kernels.fields import any_differs, unpack_field, unpack_visible
-from splitbrain.table.kernels.records import Expansions, Keys, Successors
-from splitbrain.table.kernels.visited_set import find_or_put, hash_of, home_slot
+from splitbrain.table.kernels.records import Expansions, Keys, Shard, Successors
+from splitbrain.table.kernels.visited_set import find_slot, home_slot, number_in
 from splitbrain.table.native.kernel import kernel
 from splitbrain.table.native.record import (
     Int8_1D,
@@ -16,14 +16,6 @@ from splitbrain.table.native.record import (
 )
 
 
-class NumberedKeys(Record):
-    """A visited set that maps keys to state numbers. Each worker owns `share` slots."""
-
-    slots: Int64_2D
-    numbers: Int32_1D
-    share: int
-
-
 class Escapes(Record):
     """The states that escape a livelock, and the reverse edges between the others."""
 
@@ -34,17 +26,6 @@ class Escapes(Record):
 
 
 @kernel
-def number_keys(visited: NumberedKeys, keys: Int64_2D, first: int, count: int) -> None:
-    """Map the keys to the state numbers first, first + 1, ..."""
-    slots = visited.slots
-    share = visited.share
-    for x in range(count):
-        at = home_slot(hash_of(keys, x), slots)
-        low = at // share * share
-        visited.numbers[-1 - find_or_put(slots, low, low + share, keys, x, at)] = first + x
-
-
-@kernel
 def link_states(
     tables: Tables,
     fields: Int64_1D,
@@ -52,7 +33,7 @@ def link_states(
     states: Expansions,
     successors: Successors,
     keys: Keys,
-    visited: NumberedKeys,
+    visited: Shard,
     escapes: Escapes,
     size: int,
 ) -> int:
@@ -62,13 +43,14 @@ def link_states(
     Returns the new size, or -2 on overflow.
 
     Args:
+        visited: Any worker's shard. All are equally large.
         size: The number of links, or -1 to store none.
     """
     n = tables.n
     free = escapes.free
     links = escapes.links
     slots = visited.slots
-    share = visited.share
+    share = visited.high - visited.low
     # This is the only fault that leaves the world as it is.
     outage_loss = tables.lists[tables.outage_loss + 1] if tables.outage_loss else -1
     # Go backwards, because most edges lead to later states.
@@ -92,8 +74,8 @@ def link_states(
                 rests = False
                 home = home_slot(keys.hashes[k], slots)
                 low = home // share * share
-                place = find_or_put(slots, low, low + share, keys.rows, k, home)
-                after = visited.numbers[-1 - place]
+                slot = find_slot(visited, low, low + share, keys.rows, k, keys.hashes[k])
+                after = number_in(visited, slots[slot])
                 if free[after]:
                     free[at] = 1
                     break

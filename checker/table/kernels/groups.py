@@ -4,7 +4,7 @@ These read most of a state, so the key is the masked row itself rather than an i
 """
 
 from splitbrain.table.encoding.schema import Tables, scrambled
-from splitbrain.table.kernels.visited_set import OCCUPIED, UNMARKED
+from splitbrain.table.kernels.records import OCCUPIED, UNMARKED
 from splitbrain.table.native.kernel import device, kernel
 from splitbrain.table.native.record import Int64_2D
 

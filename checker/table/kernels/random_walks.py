@@ -25,8 +25,8 @@ from splitbrain.table.kernels.evaluate import (
     evaluate_steps,
 )
 from splitbrain.table.kernels.fields import unpack_visible
-from splitbrain.table.kernels.records import Scratch
-from splitbrain.table.kernels.visited_set import find_or_put, hash_of, home_slot
+from splitbrain.table.kernels.records import Scratch, Shard
+from splitbrain.table.kernels.visited_set import find_or_add, hash_of
 from splitbrain.table.kernels.worklists import FULL, MISSES
 from splitbrain.table.native.instructions import signed, unsigned
 from splitbrain.table.native.kernel import device, inlined, kernel
@@ -54,7 +54,7 @@ class Walk(Record):
     starts: Int64_2D  #: the initial states
     here: Int64_2D  # (1, words): the current state
     here_key: Int64_2D  #: and its canonical form; without symmetry the same array
-    slots: Int64_2D  #: the visited set
+    visited: Shard
     room: int  #: how many states it may hold
     shown: Int8_2D  # (views, n): 1 if the process has had this view
     draws: Uint64_1D  #: (2,): the seed, and the state of the generator
@@ -120,7 +120,6 @@ def begin(walk: Walk, status: Int64_1D) -> int:
 def meet(tables: Tables, scratch: Scratch, walk: Walk) -> int:
     """Insert the current state into the visited set."""
     status = scratch.status
-    slots = walk.slots
     if status[SIZE] >= walk.room:
         return STORE
     if tables.symmetric:
@@ -128,8 +127,8 @@ def meet(tables: Tables, scratch: Scratch, walk: Walk) -> int:
         if status[MISSES]:
             return MISSING
     status[DOING] = END
-    home = home_slot(hash_of(walk.here_key, 0), slots)
-    if find_or_put(slots, 0, slots.shape[0], walk.here_key, 0, home) >= 0:
+    number = find_or_add(walk.visited, walk.here_key, 0, hash_of(walk.here_key, 0), status[SIZE])
+    if number == status[SIZE]:
         status[SIZE] += 1
         status[DOING] = LOOK
     return NOTHING

@@ -2,6 +2,10 @@
 
 from splitbrain.table.native.record import Int32_1D, Int64_1D, Int64_2D, Record
 
+#: Set in the first word of a row in a cache, to tell it from a free slot. Rows never use this bit.
+OCCUPIED = -(2**63)
+UNMARKED = 2**63 - 1
+
 
 class Successors(Record):
     """A buffer of successors, in which those of one state are contiguous."""
@@ -54,7 +58,8 @@ class Scratch(Record):
 class Shard(Record):
     """The slots [low, high) of a visited set, which one worker owns."""
 
-    slots: Int64_2D
-    numbers: Int32_1D
+    slots: Int32_1D  #: see splitbrain.table.kernels.visited_set
+    tag_mask: int
+    keys: Int64_2D  #: the key of each state, by its number
     low: int
     high: int

@@ -2,20 +2,14 @@
 
 from splitbrain.table.encoding.schema import spread
 from splitbrain.table.kernels.bfs import States
-from splitbrain.table.kernels.records import Expansions, Keys
-from splitbrain.table.kernels.visited_set import AHEAD, find_or_put, hash_of, home_slot
+from splitbrain.table.kernels.records import Expansions, Keys, Shard
+from splitbrain.table.kernels.visited_set import AHEAD, copy_row, find_or_add, hash_of, home_slot
 from splitbrain.table.native.instructions import prefetch
 from splitbrain.table.native.kernel import inlined, kernel
 from splitbrain.table.native.record import Int8_1D, Int32_1D, Int32_2D, Int64_1D, Int64_2D
 
 #: The mask for an index into the successors of a task.
 PLACE = 2**32 - 1
-
-
-@inlined
-def copy_row(rows: Int64_2D, at: int, out: Int64_2D, to: int) -> None:
-    for x in range(rows.shape[1]):
-        out[to, x] = rows[at, x]
 
 
 @kernel
@@ -42,20 +36,19 @@ def flag_candidates(keys: Keys, states: Expansions, recent: Int64_1D, flags: Int
 
 
 @kernel
-def insert_new_keys(slots: Int64_2D, keys: Int64_2D, is_new: Int8_1D, homes: Int64_1D) -> int:
-    """Insert keys in order into a visited set with enough room. Flags and counts the new ones.
+def insert_new_keys(visited: Shard, size: int, keys: Keys, is_new: Int8_1D) -> int:
+    """Insert keys in order into a set with enough room, and flag the new ones. Returns its new size.
 
-    homes: (keys,), scratch.
+    `keys.hashes` is scratch.
     """
-    count = 0
-    last = keys.shape[0] - 1
+    last = keys.rows.shape[0] - 1
     for k in range(last + 1):
-        homes[k] = home_slot(hash_of(keys, k), slots)
+        keys.hashes[k] = hash_of(keys.rows, k)
     for k in range(last + 1):
-        prefetch(slots, homes[min(k + AHEAD, last)] * slots.shape[1])
-        is_new[k] = find_or_put(slots, 0, slots.shape[0], keys, k, homes[k]) >= 0
-        count += is_new[k]
-    return count
+        prefetch(visited.slots, home_slot(keys.hashes[min(k + AHEAD, last)], visited.slots))
+        is_new[k] = find_or_add(visited, keys.rows, k, keys.hashes[k], size) == size
+        size += is_new[k]
+    return size
 
 
 @inlined

@@ -1,32 +1,30 @@
-"""Compiled: the visited set, an open-addressing hash table of whole keys.
+"""Compiled: the visited set, an open-addressing hash table of state numbers.
 
-slots: (capacity, words); the first word of a free slot is 0. numbers: (capacity,), the state in each
-slot, or empty if the search does not need it. A key is a row or its canonical form.
+A key is a row or its canonical form, and is stored once, in `Shard.keys`. A slot holds:
 
-`home_slot` is monotonic in the hash, so rehashing is one sweep. Each worker probes only its own range
-[low, high). The ranges are equally large, so the hash alone determines the owner at any capacity.
+- 0, if it is free.
+- The number of a state plus 1. The bits that numbers do not need hold a *tag*, a part of the hash,
+  which saves most comparisons. Only the whole key decides, so a collision cannot lose a state.
+- -1 - k, for the new successor k of a chunk. It is *pending* until all workers have found their new
+  states, because its number depends on theirs.
+
+Each worker probes only its own range [low, high), which contains the home slots of its keys.
 """
 
 from splitbrain.table.encoding.schema import scrambled
 from splitbrain.table.kernels.records import Expansions, Keys, Shard
-from splitbrain.table.native.instructions import lowest, prefetch
+from splitbrain.table.native.instructions import prefetch
 from splitbrain.table.native.kernel import inlined, kernel
 from splitbrain.table.native.record import Int8_2D, Int32_1D, Int64_1D, Int64_2D
 
-#: Set in the first word of an occupied slot. Keys never use this bit.
-OCCUPIED = -(2**63)
-UNMARKED = 2**63 - 1
-
 #: Prefetch distance, in lookups.
 AHEAD = 24
-#: How many slots one bit mask covers.
-BATCH = 60
 
 
 @inlined
 def hash_of(keys: Int64_2D, at: int) -> int:
-    """A 62-bit hash of keys[at] that ignores OCCUPIED."""
-    total = keys[at, 0] & UNMARKED
+    """A 62-bit hash of keys[at]."""
+    total = keys[at, 0]
     for x in range(1, keys.shape[1]):
         total = total * -0x61C8864680B583EB
         total = (total ^ ((total >> 32) & 0xFFFFFFFF)) ^ keys[at, x]
@@ -40,36 +38,74 @@ def key_hash(keys: Int64_2D, at: int) -> int:
 
 
 @inlined
-def home_slot(code: int, slots: Int64_2D) -> int:
-    """The first slot to probe. It is aligned to a cache line, so most probes stay in one line."""
-    words = slots.shape[1]
-    line = 3 if words == 1 else (2 if words == 2 else 0)
-    return (((code >> 31) * (slots.shape[0] >> line)) >> 31) << line
+def home_slot(code: int, slots: Int32_1D) -> int:
+    """The first slot to probe. It uses 30 bits of the hash, so that the product cannot overflow."""
+    return ((code >> 32) * slots.shape[0]) >> 30
 
 
 @inlined
-def find_or_put(slots: Int64_2D, low: int, high: int, keys: Int64_2D, k: int, at: int) -> int:
-    """Insert keys[k], probing [low, high) from `at`. Returns its slot if new, otherwise -1 - slot."""
-    first = keys[k, 0] | OCCUPIED
-    words = keys.shape[1]
-    while slots[at, 0] != 0:
-        same = slots[at, 0] == first
-        # Unrolled, because most keys have one or two words.
-        if words > 1:
-            same &= slots[at, 1] == keys[k, 1]
-        if same:
-            for x in range(2, words):
-                if slots[at, x] != keys[k, x]:
-                    same = False
-            if same:
-                return -1 - at
+def entry_of(shard: Shard, code: int, number: int) -> int:
+    """The content of the slot for the state with this hash and number."""
+    return (code & shard.tag_mask) | (number + 1)
+
+
+@inlined
+def number_in(shard: Shard, entry: int) -> int:
+    """The number of the state in a slot that is not pending, or -1 if the slot is free."""
+    return (entry & ~shard.tag_mask) - 1
+
+
+@inlined
+def are_equal(keys: Int64_2D, k: int, others: Int64_2D, at: int) -> bool:
+    # Most keys have one or two words, and need no loop.
+    last = keys.shape[1] - 1
+    difference = (keys[k, 0] ^ others[at, 0]) | (keys[k, last] ^ others[at, last])
+    for x in range(1, last):
+        difference |= keys[k, x] ^ others[at, x]
+    return difference == 0
+
+
+@inlined
+def copy_row(rows: Int64_2D, at: int, out: Int64_2D, to: int) -> None:
+    last = rows.shape[1] - 1
+    out[to, 0] = rows[at, 0]
+    out[to, last] = rows[at, last]
+    for x in range(1, last):
+        out[to, x] = rows[at, x]
+
+
+@inlined
+def find_slot(shard: Shard, low: int, high: int, keys: Int64_2D, k: int, code: int) -> int:
+    """The slot in [low, high) that has keys[k], or else the free one for it.
+
+    Pending slots must refer to `keys`.
+    """
+    slots = shard.slots
+    at = home_slot(code, slots)
+    while slots[at] != 0:
+        entry = slots[at]
+        if entry < 0:
+            if are_equal(keys, k, keys, -1 - entry):
+                return at
+        elif (entry ^ code) & shard.tag_mask == 0 and are_equal(
+            keys, k, shard.keys, number_in(shard, entry)
+        ):
+            return at
         at += 1
         if at == high:
             at = low
-    slots[at, 0] = first
-    for x in range(1, words):
-        slots[at, x] = keys[k, x]
     return at
+
+
+@inlined
+def find_or_add(shard: Shard, keys: Int64_2D, k: int, code: int, size: int) -> int:
+    """The number of keys[k], for a single worker. A new key is stored as number `size`."""
+    at = find_slot(shard, shard.low, shard.high, keys, k, code)
+    if shard.slots[at] != 0:
+        return number_in(shard, shard.slots[at])
+    shard.slots[at] = entry_of(shard, code, size)
+    copy_row(keys, k, shard.keys, size)
+    return size
 
 
 @kernel
@@ -81,22 +117,24 @@ def insert_successors(
     is_new: Int8_2D,
     worker: int,
     counts: Int64_1D,
-    owned: Int64_1D,
-) -> None:
-    """Insert the successors that belong to this worker's shard.
+    pending: Int64_1D,
+) -> int:
+    """Insert the successors that belong to this worker's shard. Returns how many are new.
 
     Args:
         spans: (parts, 2), the states of each part.
         is_new: (workers, successors), output, with a row per worker to avoid false sharing.
         counts: Output, the new states of each part.
-        owned: Scratch.
+        pending: (successors,), output, the slot of each new successor.
     """
     slots = shard.slots
     low = shard.low
     high = shard.high
+    new = 0
     for part in range(spans.shape[0]):
-        new = 0
-        mine = 0
+        # The rest of `pending` first lists the successors that this worker owns.
+        earlier = new
+        mine = new
         state = spans[part, 0]
         while state < spans[part, 1]:
             # One loop covers adjacent successors of many states: the end of each would be mispredicted.
@@ -109,64 +147,57 @@ def insert_successors(
                 at = home_slot(keys.hashes[k], slots)
                 is_new[worker, k] = 0
                 # Branch-free, because ownership is unpredictable with several workers.
-                owned[mine] = k
+                pending[mine] = k
                 mine += (at >= low) & (at < high)
-        for x in range(mine):
-            ahead = home_slot(keys.hashes[owned[min(x + AHEAD, mine - 1)]], slots)
-            prefetch(slots, ahead * slots.shape[1])
-            k = owned[x]
-            at = home_slot(keys.hashes[k], slots)
-            fresh = find_or_put(slots, low, high, keys.rows, k, at) >= 0
-            is_new[worker, k] = fresh
-            new += fresh
-        counts[part] = new
+        for x in range(earlier, mine):
+            prefetch(slots, home_slot(keys.hashes[pending[min(x + AHEAD, mine - 1)]], slots))
+            k = pending[x]
+            at = find_slot(shard, low, high, keys.rows, k, keys.hashes[k])
+            if slots[at] == 0:
+                slots[at] = -1 - k
+                is_new[worker, k] = 1
+                pending[new] = at
+                new += 1
+        counts[part] = new - earlier
+    return new
 
 
 @kernel
-def rehash(shard: Shard, larger: Shard) -> None:
-    """Copy a shard into the same worker's shard of a larger set."""
-    for batch in range((shard.high - shard.low + BATCH - 1) // BATCH):
-        # A bit mask replaces a branch for each slot.
-        begin = shard.low + batch * BATCH
-        occupied = 0
-        for at in range(begin, min(begin + BATCH, shard.high)):
-            occupied |= (shard.slots[at, 0] != 0) << (at - begin)
-        while occupied != 0:
-            at = begin + lowest(occupied)
-            occupied &= occupied - 1
-            place = home_slot(hash_of(shard.slots, at), larger.slots)
-            while larger.slots[place, 0] != 0:
-                place += 1
-                if place == larger.high:
-                    place = larger.low
-            for x in range(shard.slots.shape[1]):
-                larger.slots[place, x] = shard.slots[at, x]
-            if shard.numbers.shape[0]:
-                larger.numbers[place] = shard.numbers[at]
-
-
-@kernel
-def compact(whole: Shard) -> int:
-    """Move all keys and numbers to the first slots, which destroys the set. Returns their count."""
-    slots = whole.slots
-    count = 0
-    for at in range(whole.high):
-        for x in range(slots.shape[1]):
-            slots[count, x] = slots[at, x]
-        if whole.numbers.shape[0]:
-            whole.numbers[count] = whole.numbers[at]
-        count += slots[at, 0] != 0
-    return count
-
-
-@kernel
-def insert_keys(shard: Shard, keys: Int64_2D, numbers: Int32_1D, count: int) -> None:
-    """Insert the keys in keys[:count] that belong to this shard. They must be distinct."""
+def number_pending(
+    shard: Shard, keys: Keys, numbers: Int32_1D, pending: Int64_1D, count: int
+) -> None:
+    """Replace the successor k in each of the slots pending[:count] by the state numbers[k]."""
     slots = shard.slots
-    for k in range(count):
-        prefetch(slots, home_slot(hash_of(keys, min(k + AHEAD, count - 1)), slots) * slots.shape[1])
-        begin = home_slot(hash_of(keys, k), slots)
-        if shard.low <= begin < shard.high:
-            place = find_or_put(slots, shard.low, shard.high, keys, k, begin)
-            if numbers.shape[0]:
-                shard.numbers[place] = numbers[k]
+    for x in range(count):
+        prefetch(slots, pending[min(x + AHEAD, count - 1)])
+        k = -1 - slots[pending[x]]
+        slots[pending[x]] = entry_of(shard, keys.hashes[k], numbers[k])
+
+
+@kernel
+def fill_shard(shard: Shard, size: int, batch: Int64_2D) -> None:
+    """Fill an empty shard with its share of the first `size` keys, which must be distinct.
+
+    Args:
+        batch: (any length, 2), scratch for home slots and entries.
+    """
+    slots = shard.slots
+    begin = 0
+    while begin < size:
+        end = min(begin + batch.shape[0], size)
+        mine = 0
+        for number in range(begin, end):
+            code = hash_of(shard.keys, number)
+            at = home_slot(code, slots)
+            batch[mine, 0] = at
+            batch[mine, 1] = entry_of(shard, code, number)
+            mine += (at >= shard.low) & (at < shard.high)
+        for x in range(mine):
+            prefetch(slots, batch[min(x + 2 * AHEAD, mine - 1), 0])
+            at = batch[x, 0]
+            while slots[at] != 0:
+                at += 1
+                if at == shard.high:
+                    at = shard.low
+            slots[at] = batch[x, 1]
+        begin = end

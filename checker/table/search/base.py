@@ -83,12 +83,11 @@ class Workspace:
         counts: Counts,
         *,
         keeps_rows: bool = True,
-        numbered: bool = False,
         counters: int = 3,
     ) -> None:
         """
         Args:
-            keeps_rows, numbered: See `StateStore`.
+            keeps_rows: See `StateStore`.
             counters: The length of `Scratch.status`.
         """
         limits = context.request.limits
@@ -107,8 +106,8 @@ class Workspace:
         workers = self.request.workers
         self.pool = WorkerPool(workers)
         self.store = StateStore(
-            layout, self.pool, keeps_rows=keeps_rows, numbered=numbered, memory=self.limits.memory,
-            capacities=self.capacities,
+            layout, self.pool, keeps_rows=keeps_rows, symmetry=self.symmetry is not None,
+            memory=self.limits.memory, capacities=self.capacities,
         )  # fmt: skip
         self.workers = [
             WorkerBuffers(
@@ -168,7 +167,7 @@ class Workspace:
         """Sizes of which at least one changes whenever the search makes progress."""
         store = self.store
         return (
-            store.size, len(store.slots), len(store.rows), len(self.tables.storage.combinations),
+            store.size, len(store.slots), len(store.keys), len(self.tables.storage.combinations),
             len(self.tables.storage.sights), self.evaluation.said,
             len(self.workers[0].successors), len(self.evaluation.events),
         )  # fmt: skip

@@ -247,9 +247,13 @@ class Checkpoint:
                 f"{self._policy.directory}: this search has moved to disk or to a cluster, and cannot"
                 " resume in memory. Add --spill DIR or --cluster"
             )
-        self._workspace.store.restore(*self._states(parts, layout))
-        self._workspace.misses.flush()
-        self._enter()
+        workspace = self._workspace
+        store = workspace.store
+        store.restore(*self._states(parts, layout))
+        workspace.misses.flush()
+        if workspace.symmetry:
+            # Replaying the log has filled the rename tables.
+            workspace.write_canonical_forms(store.rows, store.keys, store.size)
 
     def _confirm(self, at: int, fields: list[int] | None, action: int) -> None:
         """Repeat the decision on a state, or on its step to the state with these fields."""
@@ -295,17 +299,6 @@ class Checkpoint:
                 raise ValueError("rows")
         if (before < -1).any() or (before >= np.arange(len(before))).any():
             raise ValueError("parents")
-
-    def _enter(self) -> None:
-        """Rebuild the visited set. Replaying the log has filled the rename tables."""
-        workspace = self._workspace
-        store = self._workspace.store
-        if not workspace.symmetry:
-            store.insert_keys(store.rows)
-            return
-        keys = Block("int64", store.size, store.rows.shape[1])
-        workspace.write_canonical_forms(store.rows, keys, store.size)
-        store.insert_keys(keys)
 
     def _replay(self, log: "array[int]") -> None:
         """Resolve all misses of a log again, in the same order."""

@@ -19,9 +19,7 @@ class DepthFirst:
     """A depth-first search with an optional depth limit."""
 
     def __init__(self, context: SearchContext, counts: Counts) -> None:
-        workspace = self.workspace = Workspace(
-            self, context, counts, numbered=True, counters=d.PLACES
-        )
+        workspace = self.workspace = Workspace(self, context, counts, counters=d.PLACES)
         workspace.misses.row_holders.append(self)
         self._counts = counts
         self._store = workspace.store
@@ -135,8 +133,7 @@ class DepthFirst:
             depths=self._depths,
             expanded=self._expanded,
             waiting=self._stack,
-            slots=store.slots,
-            numbers=store.numbers,
+            visited=store.visited,
             room=store.room,
             bounds=self._bounds,
             coverage=self.workspace.coverage,

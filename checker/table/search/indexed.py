@@ -1,6 +1,7 @@
 """The states of a finished search, indexed by key.
 
-The index replaces the visited set. With the marks it takes 7 bytes per state, plus any canonical keys.
+The index replaces the visited set. Only visited states are looked up in it, so it rarely has to compare
+keys. With the marks it takes 7 bytes per state.
 """
 
 from collections.abc import Callable, Iterable, Iterator
@@ -48,17 +49,11 @@ class IndexedStates:
         size = self._size
         layout = workspace.tables.layout
         rows = workspace.store.rows
-        keys = Block("int64", size, layout.words) if workspace.symmetry else rows
+        keys = workspace.store.keys
         numbers = Block("int32", size * PLACES // STATES + 1)
         tags = (1 << ENTRY_BITS) - (1 << size.bit_length())
         for begin in range(0, size, SPAN):
             end = min(begin + SPAN, size)
-            while workspace.symmetry and not workspace.write_canonical_forms(
-                rows.part(begin, end), keys.part(begin, end), end - begin
-            ):
-                if workspace.tables.layout is not layout:
-                    self._index(marks, restarts)
-                    return
             r.index_states(keys, begin, end, numbers, tags)
             self._look()
         self._layout = layout

@@ -1,6 +1,6 @@
 """Livelocks among the states of a complete breadth-first search: see `splitbrain.search.livelock`.
 
-States are expanded again. This takes 9 bytes per state, 4 per visited-set slot and 8 per stored edge.
+States are expanded again. This takes 9 bytes per state and 8 per stored edge.
 """
 
 from contextlib import suppress
@@ -17,8 +17,6 @@ from splitbrain.table.search.bfs import BreadthFirst
 #: The analysis is skipped beyond these numbers of states and stored edges.
 MOST_STATES = 1_000_000
 MOST_LINKS = 1 << 25
-#: How many states get their numbers in one call.
-SPAN = 1 << 14
 
 
 def find_livelock(search: TableSearch) -> Livelock | Unsought | None:
@@ -29,11 +27,6 @@ def find_livelock(search: TableSearch) -> Livelock | Unsought | None:
     store = workspace.store
     if store.size > MOST_STATES:
         return Unsought(StopReason("states", MOST_STATES))
-    share = len(store.slots) // workspace.pool.workers
-    visited = escapes.NumberedKeys(
-        slots=store.slots, numbers=Block("int32", len(store.slots)), share=share
-    )
-    _number(workspace, visited)
     free = Block("int8", store.size)
     latest = Block("int32", store.size)
     latest.flat.cast("B")[:] = b"\xff" * (4 * store.size)
@@ -44,7 +37,7 @@ def find_livelock(search: TableSearch) -> Livelock | Unsought | None:
         for part in expansion.expand_again(lambda begin, end: 0 in bytes(free.flat[begin:end])):
             size = escapes.link_states(
                 workspace.tables.storage.arrays, part.worker.scratch.fields, store.rows, part.states(),
-                expansion.buffers.successors, expansion.buffers.keys, visited, marks, size,
+                expansion.buffers.successors, expansion.buffers.keys, store.shards()[0], marks, size,
             )  # fmt: skip
             stopped = (
                 workspace.clock.stop_reason() if size > -2 else StopReason("states", MOST_STATES)
@@ -57,17 +50,6 @@ def find_livelock(search: TableSearch) -> Livelock | Unsought | None:
         return None
     run = workspace.run_finder.run_to(found.index(0))
     return Livelock(found.count(0), close(workspace.system, run))
-
-
-def _number(workspace: Workspace, visited: escapes.NumberedKeys) -> None:
-    """Fill in the state number for each slot of the visited set."""
-    store = workspace.store
-    for first in range(0, store.size, SPAN):
-        rows = store.rows.part(first, min(first + SPAN, store.size))
-        keys = Block("int64", *rows.shape) if workspace.symmetry else rows
-        while workspace.symmetry and not workspace.write_canonical_forms(rows, keys, len(rows)):
-            pass
-        escapes.number_keys(visited, keys, first, len(rows))
 
 
 def _held(workspace: Workspace) -> Block:

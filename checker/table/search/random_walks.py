@@ -153,7 +153,7 @@ class RandomWalks:
             "starts": self._starts,
             "here": self._here,
             "here_key": self._here_key,
-            "slots": self._store.slots,
+            "visited": self._store.visited,
             "room": self._store.room,
             "shown": self._shown,
             "draws": self._draws,

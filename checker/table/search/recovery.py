@@ -16,7 +16,7 @@ from splitbrain.table.search.indexed import SPAN, IndexedStates
 
 #: How many states a worker takes at once in a sweep.
 BLOCK = 256
-#: A sweep may store one link per this many row words, reusing the memory of the visited set.
+#: A sweep may store one link per this many row words.
 WORDS_PER_LINK = 2
 #: After PASSES full passes, a sweep that marks under 1/SHARE of its states makes the next store all
 #: links. That takes more memory, and is rarely needed.

@@ -2,7 +2,7 @@
 
 from splitbrain.host.memory import resident
 from splitbrain.table.encoding.capacities import NORMAL, Capacities
-from splitbrain.table.encoding.packing import RowLayout, repack_rows
+from splitbrain.table.encoding.packing import RowLayout, repack_in_place, repack_rows
 from splitbrain.table.kernels import visited_set as v
 from splitbrain.table.kernels.records import Shard
 from splitbrain.table.native.buffer import Block
@@ -15,28 +15,32 @@ BRIM_TENTHS = 9
 #: Shard sizes above which keys spread evenly enough that no shard fills up at those load factors.
 SAFE = 1 << 10
 EVEN = 1 << 14
-#: Visited sets with at least this many slots grow more slowly, and are moved in pieces.
+#: Visited sets with at least this many slots grow more slowly.
 LARGE = 1 << 20
 #: To reach the expected size, a visited set may grow by up to LEAP times, to at most LEAP_SLOTS slots.
 LEAP = 8
 LEAP_SLOTS = 1 << 24
-#: The most slots in a cache line. Shards are aligned to it.
-LINE = 8
+#: The slots in a cache line. Shards are aligned to it.
+LINE = 16
+#: The bits of a slot that the number of a state and its tag share.
+ENTRY_BITS = 31
 #: In how many pieces a large array is moved.
 PIECES = 16
-#: How many rows are repacked in place at a time.
+#: How many rows a worker repacks or hashes at a time.
 BUFFERED = 1 << 13
 
 
 class NoRoomError(Exception):
-    """Growing the store would exceed the memory limit."""
+    """Growing the store would exceed the memory limit, or the range of state numbers."""
 
 
 class StateStore:
     """The states by number, and the visited set (see splitbrain.table.kernels.visited_set).
 
     Attributes:
-        parents: -1 for an initial state.
+        rows: The states. Without `keeps_rows`, their keys.
+        parents: -1 for an initial state. Empty without `keeps_rows`.
+        canonical_forms: The keys of the states, or empty if the rows are the keys.
         size: The number of states.
         layout: May lag behind that of the tables.
         whole: False while rows are moved or repacked, so an interruption can be detected.
@@ -48,14 +52,14 @@ class StateStore:
         pool: WorkerPool,
         *,
         keeps_rows: bool = True,
-        numbered: bool = False,
+        symmetry: bool = False,
         memory: int | None = None,
         capacities: Capacities = NORMAL,
     ) -> None:
         """
         Args:
-            keeps_rows: Store states as well as keys.
-            numbered: Map keys to state numbers.
+            keeps_rows: Store states and their parents, and not only keys.
+            symmetry: Whether keys are canonical forms.
             memory: The limit for this process, in bytes.
         """
         self.layout = layout
@@ -67,30 +71,58 @@ class StateStore:
         self._capacities = capacities
         self._memory = memory
         self._keeps_rows = keeps_rows
-        self._numbered = numbered
-        self.rows = Block("int64", capacities.states if keeps_rows else 0, layout.words)
-        self.parents = Block("int32", len(self.rows))
+        self._keeps_forms = keeps_rows and symmetry
+        self.rows, self.parents, self.canonical_forms = self._arrays(capacities.states)
         lines = max(capacities.places // pool.workers // LINE, 1)
-        self._clear_slots(lines * LINE * pool.workers, layout.words)
+        self._clear_slots(lines * LINE * pool.workers)
+
+    def _arrays(self, states: int) -> tuple[Block, Block, Block]:
+        """New rows, parents and canonical forms."""
+        return (
+            Block("int64", states, self.layout.words),
+            Block("int32", states if self._keeps_rows else 0),
+            Block("int64", states if self._keeps_forms else 0, self.layout.words),
+        )
+
+    @property
+    def keys(self) -> Block:
+        """The key of each state, by its number."""
+        return self.canonical_forms if self._keeps_forms else self.rows
 
     @property
     def room(self) -> int:
-        """The number of states that the visited set can hold before `make_room` is required."""
-        return self._capacity(len(self.slots) // self._pool.workers)
-
-    def ranges(self) -> list[tuple[int, int]]:
-        """The slots of the visited set that each worker owns."""
-        return split(0, len(self.slots), self._pool.workers)
+        """The number of states that the store can hold before `make_room` is required."""
+        return min(self._capacity(len(self.slots) // self._pool.workers), len(self.rows))
 
     def shards(self) -> list[Shard]:
-        return [self._shard(low, high) for low, high in self.ranges()]
+        """Each worker's part of the visited set. They are valid until the store grows or is repacked.
 
-    def _shard(self, low: int, high: int) -> Shard:
-        return Shard(slots=self.slots, numbers=self.numbers, low=low, high=high)
+        The set is filled only now, because the layout often changes several times between two uses.
+        """
+        if not self._shards:
+            # There are fewer states than slots.
+            number_bits = min((len(self.slots) - 1).bit_length(), ENTRY_BITS)
+            tag_mask = (1 << ENTRY_BITS) - (1 << number_bits)
+            shards = [
+                Shard(slots=self.slots, tag_mask=tag_mask, keys=self.keys, low=low, high=high)
+                for low, high in split(0, len(self.slots), self._pool.workers)
+            ]
+            batch = min(self.size, BUFFERED)
+            calls = [(shard, self.size, Block("int64", batch, 2)) for shard in shards]
+            self._pool.run(v.fill_shard, calls)
+            self._shards = shards
+        return self._shards
 
-    def _clear_slots(self, places: int, words: int) -> None:
-        self.slots = Block("int64", places, words)
-        self.numbers = Block("int32", places if self._numbered else 0)
+    @property
+    def visited(self) -> Shard:
+        """The whole visited set of a search with one worker."""
+        (shard,) = self.shards()
+        return shard
+
+    def _clear_slots(self, places: int) -> None:
+        # New pages cost nothing until they are written, by which time the old ones are free.
+        self.slots = Block("int32", places)
+        self._shards: list[Shard] = []
 
     def _capacity(self, share: int, mostly_known: bool = False) -> int:
         """The number of states that fit if each worker has `share` slots."""
@@ -113,22 +145,15 @@ class StateStore:
         return share * workers
 
     @property
-    def _bytes_per_place(self) -> int:
-        return 8 * self.slots.shape[1] + (4 if self._numbered else 0)
-
-    @property
-    def _bytes_per_row(self) -> int:
-        """The size of a state's row and parent."""
-        return 8 * self.rows.shape[1] + 4 if self._keeps_rows else 0
+    def _bytes_per_state(self) -> int:
+        """The size of a state's row, parent and canonical form."""
+        rows = 2 if self._keeps_forms else 1
+        return 8 * self.layout.words * rows + (4 if self._keeps_rows else 0)
 
     @property
     def used(self) -> int:
         """The bytes used by the states and the visited set."""
-        return (
-            self.size * self._bytes_per_row
-            + self._bytes_per_place * len(self.slots)
-            + self._dropped
-        )
+        return self.size * self._bytes_per_state + self.slots.flat.nbytes + self._dropped
 
     def make_room(self, more: int, *, mostly_known: bool = False) -> None:
         """Grow for `more` states, or raise NoRoomError.
@@ -136,30 +161,37 @@ class StateStore:
         Args:
             mostly_known: Allow a higher load factor.
         """
+        states = self.size + more
+        if states >= 1 << ENTRY_BITS:
+            raise NoRoomError
         places = self._places_for(more, mostly_known)
-        # Only the growth of the visited set is large enough to need a check of the memory.
+        # Only the growth of the visited set is sudden enough to need a check of the memory.
         if places > len(self.slots):
             if not self._fits(places, more):
                 raise NoRoomError
             most = min(LEAP * len(self.slots), LEAP_SLOTS)
             while 2 * places <= most and self._is_outgrown(places):
                 places *= 2
-        states = self.size + more
-        if self._keeps_rows and states > len(self.rows):
+            self._clear_slots(places)
+        if states > len(self.rows):
             room = self._capacities.grown(len(self.rows), states, 4)
-            # Allocate both before moving anything, because allocation may fail.
-            rows = Block("int64", room, self.rows.shape[1])
-            parents = Block("int32", room)
+            # Allocate all before moving anything, because allocation may fail.
+            rows, parents, canonical_forms = self._arrays(room)
             self.whole = False
             self.rows = move(self.rows, rows)
             self.parents = move(self.parents, parents)
+            self.canonical_forms = move(self.canonical_forms, canonical_forms)
+            self._shards = [shard.replace(keys=self.keys) for shard in self._shards]
             self.whole = True
-        if places > len(self.slots):
-            self._grow(places)
 
     def _fits(self, places: int, more: int) -> bool:
         """Whether the memory limit allows a new visited set, and `more` further states."""
-        needed = self._bytes_per_place * places + self._bytes_per_row * more
+        if not self._keeps_rows:
+            # No watchdog guards the shards on a host, so count all keys until the next growth.
+            more = max(more, self._capacity(places // self._pool.workers) - self.size)
+        needed = self.slots.flat.itemsize * places + self._bytes_per_state * more
+        if self._shards:
+            needed -= self.slots.flat.nbytes
         return self._memory is None or resident() + needed <= self._memory
 
     def _is_outgrown(self, places: int) -> bool:
@@ -167,73 +199,46 @@ class StateStore:
         capacity = self._capacity(places // self._pool.workers)
         return capacity < self.expected and self._fits(4 * places, self.expected)
 
-    def _grow(self, places: int) -> None:
-        """Rehash into a larger set, releasing the old one in pieces to limit peak memory."""
-        old = self._shard(0, len(self.slots))
-        before = self.ranges()
-        self._clear_slots(places, self.slots.shape[1])
-        after = self.shards()
-        # A small set is faster to move in one piece.
-        pieces = PIECES if old.high >= LARGE else 1
-        for piece in range(pieces):
-            calls = [
-                (old, low, *split(low, high, pieces)[piece], larger)
-                for (low, high), larger in zip(before, after, strict=True)
-            ]
-            self._pool.run(_move_keys, calls)
-
     def repack(self, old: RowLayout, new: RowLayout) -> None:
         """Convert all rows and keys to a new layout."""
+        self._clear_slots(len(self.slots))
+        if self._keeps_forms:
+            self.canonical_forms = self._repacked(self.canonical_forms, old, new)
         self.whole = False
-        if self._dropped and old.words == new.words:
-            self._repack_in_place(old, new)
-        elif self._keeps_rows:
-            self.rows = repacked(self.rows, self.size, old, new, self._pool)
+        self.rows = self._repacked(self.rows, old, new)
         self.layout = new
         self.whole = True
-        places = len(self.slots)
-        numbers = self.numbers
-        count = v.compact(self._shard(0, places))
-        self.slots.release(count, places)
-        keys = repacked(self.slots.part(0, count), count, old, new, self._pool)
-        self._clear_slots(places, new.words)
-        self._pool.run(v.insert_keys, [(shard, keys, numbers, count) for shard in self.shards()])
 
-    def _repack_in_place(self, old: RowLayout, new: RowLayout) -> None:
-        """Repack through a small buffer: fresh pages cost more than the copying."""
-        buffer = Block("int64", BUFFERED, new.words)
-        zeros = Block("int64", *buffer.shape)
-        for begin in range(0, self.size, BUFFERED):
-            rows = self.rows.part(begin, min(begin + BUFFERED, self.size))
-            repack_rows(rows, 0, len(rows), old.places, zeros.copy_to(buffer), new.places)
-            buffer.part(0, len(rows)).copy_to(rows)
+    def _repacked(self, rows: Block, old: RowLayout, new: RowLayout) -> Block:
+        if old.words != new.words:
+            return repacked(rows, self.size, old, new, self._pool)
+        shares = split(0, self.size, self._pool.workers)
+        batch = min(self.size, BUFFERED)
+        calls = [
+            (rows.part(*share), old.places, new.places, Block("int64", batch, new.words))
+            for share in shares
+        ]
+        self._pool.run(repack_in_place, calls)
+        return rows
 
     def drop_visited(self) -> None:
         """Free the visited set once the search has ended. `used` still counts it."""
-        self._dropped = self._bytes_per_place * len(self.slots)
-        self._clear_slots(0, self.layout.words)
+        self._dropped += self.slots.flat.nbytes
+        self._clear_slots(0)
+
+    def drop_canonical_forms(self) -> None:
+        """Keep only rows and parents from now on."""
+        self._keeps_forms = False
+        self.canonical_forms = Block("int64", 0, self.layout.words)
 
     def restore(self, rows: Block, parents: Block, size: int) -> None:
-        """Adopt the first `size` of these states. Call `insert_keys` next."""
+        """Adopt the first `size` of these states. With symmetry, write their `keys` next."""
+        if self._keeps_forms:
+            self.canonical_forms = Block("int64", *rows.shape)
         self.rows = rows
         self.parents = parents
         self.size = size
-        self._clear_slots(self._places_for(), rows.shape[1])
-
-    def insert_keys(self, keys: Block) -> None:
-        """Insert the keys of all states into the empty visited set."""
-        self._pool.run(
-            v.insert_keys, [(shard, keys, Block("int32", 0), self.size) for shard in self.shards()]
-        )
-
-
-def _move_keys(old: Shard, low: int, first: int, last: int, larger: Shard) -> None:
-    """Move the keys in the slots [first, last) of the shard that begins at `low`.
-
-    The worker releases their pages itself, because the system reuses them on the same processor.
-    """
-    v.rehash(old.replace(low=first, high=last), larger)
-    old.slots.release(low, last)
+        self._clear_slots(self._places_for())
 
 
 def enlarged(block: Block, room: int) -> Block:

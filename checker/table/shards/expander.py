@@ -135,21 +135,19 @@ class Expander:
         units = recycled("int64", count if self._sleep_sets else 0, 2)
         sizes = Block("int64", len(self._rows))
         actions = Block("int64", snapshot.actions)
-
-        def select(rows: Block) -> bfs.States:
-            out = bfs.States(
-                rows=recycled("int64", count, self._words), parents=parents, units=units
-            )
-            bfs.commit_new_states(
-                out, self._states, buffers.successors.replace(rows=rows),
-                is_new.shaped(1, top), 0, sizes, actions,
-            )  # fmt: skip
-            return out
-
-        keys = select(buffers.keys.rows)
-        candidates = select(buffers.rows) if self._symmetry else keys
+        rows = recycled("int64", count, self._words)
+        candidates = bfs.States(rows=rows, parents=parents, units=units)
+        forms = recycled("int64", count if self._symmetry else 0, self._words)
+        numbering = bfs.Numbering(
+            keys=buffers.keys.rows, numbers=Block("int32", 0), canonical_forms=forms
+        )
+        bfs.commit_new_states(
+            candidates, self._states, buffers.successors, is_new.shaped(1, top), 0, sizes, actions,
+            numbering,
+        )  # fmt: skip
+        keys = forms if self._symmetry else rows
         taken = [a + b for a, b in zip(actions.flat, self._worker.slept.flat, strict=True)]
-        return Expanded(top, count, taken, self._suspect_steps(snapshot)), candidates, keys.rows
+        return Expanded(top, count, taken, self._suspect_steps(snapshot)), candidates, keys
 
     def keys_of(self, task: Task, snapshot: Snapshot) -> Block:
         """The keys of states that have been visited before."""

@@ -8,6 +8,7 @@ from typing import Protocol
 
 from splitbrain.table.encoding.capacities import Capacities
 from splitbrain.table.kernels import shards as k
+from splitbrain.table.kernels.records import Keys
 from splitbrain.table.native.buffer import Block
 from splitbrain.table.search.state_store import StateStore
 from splitbrain.table.shards.recycling import recycled
@@ -58,7 +59,7 @@ class KeySet:
 
     def __init__(self, bits: Bits, expected: int = 0, memory: int | None = None) -> None:
         """memory: the limit of this process, at which growth raises NoRoomError."""
-        capacities = Capacities(places=3 * expected // 2 + 16)
+        capacities = Capacities(places=2 * expected + 16, states=2 * expected)
         self.store = StateStore(
             layout_of(bits), INLINE, keeps_rows=False, memory=memory, capacities=capacities
         )
@@ -67,12 +68,11 @@ class KeySet:
         """Insert keys in order. Returns a flag for each: whether it was new."""
         is_new = Block("int8", len(rows))
         store = self.store
-        homes = Block("int64", min(len(rows), PIECE))
+        hashes = Block("int64", min(len(rows), PIECE))
         for begin, end in spans(len(rows), PIECE):
             store.make_room(end - begin)
-            store.size += k.insert_new_keys(
-                store.slots, rows.part(begin, end), is_new.part(begin, end), homes
-            )
+            keys = Keys(rows=rows.part(begin, end), hashes=hashes)
+            store.size = k.insert_new_keys(store.visited, store.size, keys, is_new.part(begin, end))
         return is_new
 
 

@@ -23,7 +23,6 @@ from splitbrain.table.search.base import SearchContext
 from splitbrain.table.search.bfs import BreadthFirst
 from splitbrain.table.search.chunk_evaluation import ChunkEvaluation
 from splitbrain.table.search.expansion import ChunkExpansion, Part
-from splitbrain.table.search.state_store import LINE
 from splitbrain.table.shards.expander import Snapshot, Task
 from splitbrain.table.shards.pages import Page, PageLog, read_rows
 from splitbrain.table.shards.storage import Bits, Held, Rows, joined
@@ -111,7 +110,8 @@ class WindowedSearch(BreadthFirst):
         workspace.misses.row_holders.append(self.expansion)
         self._chunk_evaluation = ChunkEvaluation(workspace, self.expansion)
         workspace.run_finder.lineage = self._lineage
-        self._store.slots = Block("int64", LINE * workspace.pool.workers, words)
+        self._store.drop_visited()
+        self._store.drop_canonical_forms()
         self._load(Block("int64", 0, words))
 
     def _load(self, rows: Block, room: int = 0) -> None:
