@@ -21,11 +21,19 @@ from splitbrain.loading.transfer import TransferError
 from splitbrain.search.failure import NO_FAILURE
 from splitbrain.search.hunt.baseline import Baseline
 from splitbrain.search.hunt.modes import HUNT_IN_MODEL
+from splitbrain.search.portfolio import is_large_cluster
 from splitbrain.search.scout import SEED, WalkSummary
 from splitbrain.semantics.watchdog import Watchdog
 
 #: Each process memoises for itself, so more of them would repeat too many calls to the model.
 MAX_PROCESSES = 8
+
+
+def _process_count(plan: Plan) -> int:
+    """Only in a large cluster is the hunt most of the work. Elsewhere half of the cores keep up."""
+    workers = plan.request.workers
+    wanted = workers if is_large_cluster(plan.system().ids) else max(workers // 2, 1)
+    return min(wanted, MAX_PROCESSES)
 
 
 class ScoutWorkers:
@@ -47,7 +55,7 @@ class ScoutWorkers:
         )
         self._processes: list[JobProcess] = []
         with suppress(TransferError, OSError):
-            for _ in range(min(plan.request.workers, MAX_PROCESSES)):
+            for _ in range(_process_count(plan)):
                 self._processes.append(JobProcess(stack, __name__, job))
         self._first_unordered = 0
         self._takers: dict[int, JobProcess] = {}

@@ -1,6 +1,5 @@
 """A search before an engine is chosen, and the file that caches its tables."""
 
-from collections import Counter
 from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING, NamedTuple, TypeVar
 
@@ -9,7 +8,7 @@ import attrs
 from splitbrain.checks.tally import Tally
 from splitbrain.search.api import WALK_DEPTH, Counts, Enough, Limits, Progress
 from splitbrain.search.monitor import Monitor
-from splitbrain.search.portfolio import LARGE_CLUSTER, Companion
+from splitbrain.search.portfolio import Companion, is_large_cluster
 from splitbrain.search.request import SYMMETRY, SearchRequest
 from splitbrain.search.scout import Scout
 from splitbrain.search.symmetry import Symmetry
@@ -73,8 +72,7 @@ class Task(NamedTuple):
             return None
         if self.scout is None or all(prop.is_progress for prop in self.properties):
             return None
-        size = max(Counter(id.kind for id in self.system.ids).values())
-        is_hopeless = size >= LARGE_CLUSTER and not self.reductions
+        is_hopeless = is_large_cluster(self.system.ids) and not self.reductions
         return Companion(
             self.scout, monitor, request.until, self.watchdog, cost=cost, is_hopeless=is_hopeless
         )

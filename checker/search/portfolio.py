@@ -7,9 +7,10 @@ one. The schedule counts states and steps, never time, so the result is the same
 with any number of workers.
 """
 
-from collections.abc import Sequence
+from collections import Counter
+from collections.abc import Iterable, Sequence
 from itertools import pairwise
-from math import inf
+from math import inf, isqrt
 from typing import TYPE_CHECKING, NamedTuple
 
 import attrs
@@ -21,6 +22,7 @@ from splitbrain.search.request import Until
 from splitbrain.search.scout import Scout
 from splitbrain.semantics.stop_reason import Kind, StopReason
 from splitbrain.semantics.watchdog import Watchdog, run_until_stopped
+from splitbrain.spec.values import Id
 
 if TYPE_CHECKING:
     from splitbrain.search.hunt.trial import Finding
@@ -30,6 +32,9 @@ MIN_STATES = 1 << 19
 MIN_GROWTH = 16
 #: It then takes one step for this many states, which costs a small part of its time.
 STATES_PER_STEP = 400
+#: Beyond this many steps, they grow only with the square root of the states. Of the catalogued bugs
+#: that 60,000 steps find in five nodes, about nine in ten need fewer than these.
+FULL_SHARE_STEPS = 10_000
 #: With this many processes of one role an unreduced search rarely completes. It hunts after
 #: EARLY_STATES states, with one step for each state, up to EARLY_STEPS.
 LARGE_CLUSTER = 6
@@ -66,6 +71,19 @@ def projected(totals: Sequence[int]) -> float:
         if size < 1:
             return total
     return inf
+
+
+def steps_due(states: int) -> int:
+    """The total steps of the hunt after this many states. They keep growing, but their share falls."""
+    if states < MIN_STATES:
+        return 0
+    full_share = int(states / STATES_PER_STEP)
+    return min(full_share, isqrt(full_share * FULL_SHARE_STEPS))
+
+
+def is_large_cluster(ids: Iterable[Id]) -> bool:
+    """Whether one role has LARGE_CLUSTER processes."""
+    return max(Counter(id.kind for id in ids).values()) >= LARGE_CLUSTER
 
 
 class _Allowance(NamedTuple):
@@ -119,7 +137,7 @@ class Companion:
             kind: Kind = "decided" if self._cover_all({*self._findings, *decided}) else "violated"
             is_over = distinct >= self._enough and size > GROWTH_AFTER_FINDING * distinct
             return StopReason(kind) if is_over else None
-        steps = work // STATES_PER_STEP if work >= MIN_STATES else 0
+        steps = steps_due(work)
         if self._is_hopeless and distinct >= EARLY_STATES:
             steps += min(distinct, EARLY_STEPS)
         if not steps or size <= MIN_GROWTH * distinct:

@@ -189,6 +189,17 @@ def test_a_search_ends_soon_if_its_levels_are_about_to_shrink(sizes, ends_soon):
     assert (portfolio.projected(totals) <= 4 * totals[-1]) is ends_soon
 
 
+def test_the_share_of_the_hunt_falls_but_its_steps_keep_growing():
+    millions = 0, 1, 4, 16, 64
+    assert [portfolio.steps_due(n * 10**6) for n in millions] == [0, 2_500, 10_000, 20_000, 40_000]
+
+
+@pytest.mark.parametrize(("nodes", "processes"), [(5, 2), (7, 4)])
+def test_only_the_hunt_of_a_large_cluster_gets_every_core(nodes, processes):
+    plan = plan_of("paxos/own-value-beats-accepted", nodes)[0].searched(workers=4)
+    assert scout_workers._process_count(plan) == processes
+
+
 def test_a_nearly_finished_search_takes_no_walks(early, monkeypatch):
     monkeypatch.setattr(portfolio, "projected", lambda totals: 2 * totals[-1])
     monkeypatch.setattr(portfolio.Scout, "walk", None)
