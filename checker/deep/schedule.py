@@ -17,7 +17,7 @@ from splitbrain.deep.variations import unvaried_bounds
 from splitbrain.deep.walks import Walks
 from splitbrain.deep.wording import majority_notes
 from splitbrain.errors import UsageError
-from splitbrain.host.undo import restoring
+from splitbrain.host.undo import freeze_present_objects, restoring
 from splitbrain.search.api import Limits
 from splitbrain.search.request import SearchRequest
 from splitbrain.spec.majority import declared_name
@@ -45,6 +45,8 @@ def deep_table(
     Args:
         base: The plain check, if it has already run.
     """
+    # Collections follow the searches, whose tables are in reference cycles.
+    freeze_present_objects()
     with ExitStack() as stack:
         return _Schedule(stack, space, effort, listener).run(base)
 

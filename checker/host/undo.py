@@ -94,6 +94,18 @@ def pause_garbage_collection() -> None:
         gc.disable()
 
 
+def freeze_present_objects() -> None:
+    """Spare later collections the modules and all else that is alive now."""
+    # Objects cannot be thawed selectively, and those that the caller has frozen must stay so. Their
+    # count does not tell, because Python 3.12 starts with some.
+    if gc.get_freeze_count() and not any(each is sys.modules for each in gc.get_objects()):
+        return
+    # Frozen garbage, such as the states of an earlier search, would count against a memory limit.
+    gc.collect()
+    on_exit(gc.unfreeze)
+    gc.freeze()
+
+
 def set_profile(function: Callable[..., object] | None) -> None:
     """Replace the profile function of this thread."""
     previous: Any = sys.getprofile()

@@ -5,6 +5,7 @@ The copies are private: `sys.modules` does not change.
 
 import ast
 import builtins
+import dis
 import sys
 from collections.abc import Mapping, Sequence
 from enum import Enum
@@ -119,7 +120,20 @@ class ModuleCopies(Copies):
 
 @lru_cache(maxsize=32)
 def _rewritten(source: bytes, file: str) -> CodeType:
-    return compile(_Rewriter().visit(ast.parse(source)), file, "exec", dont_inherit=True)
+    code = compile(_Rewriter().visit(ast.parse(source)), file, "exec", dont_inherit=True)
+    if _uses_opaque_builtin(code):
+        raise NotCopyable
+    return code
+
+
+def _uses_opaque_builtin(code: CodeType) -> bool:
+    """The compiler has resolved the scopes, so a field or a parameter `input` does not count."""
+    if not _OPAQUE.isdisjoint(code.co_names):
+        for instruction in dis.get_instructions(code):
+            may_be_builtin = instruction.opname == "LOAD_NAME" or "GLOBAL" in instruction.opname
+            if may_be_builtin and instruction.argval in _OPAQUE:
+                return True
+    return any(_uses_opaque_builtin(each) for each in code.co_consts if isinstance(each, CodeType))
 
 
 class _Rewriter(ast.NodeTransformer):
@@ -176,8 +190,6 @@ class _Rewriter(ast.NodeTransformer):
             case ast.AugAssign(
                 ast.Subscript(), ast.BitOr() | ast.BitAnd() | ast.BitXor() | ast.Sub()
             ):
-                raise NotCopyable
-            case ast.Name(name) if name in _OPAQUE:
                 raise NotCopyable
             case ast.Name(name) | ast.Attribute(attr=name):
                 is_special = name.startswith("__") and name not in _HARMLESS
