@@ -1,5 +1,6 @@
 """Start-up avoids imports, because a small search is faster than loading many libraries."""
 
+import ast
 import json
 import os
 import platform
@@ -10,6 +11,8 @@ from pathlib import Path
 import click
 import pytest
 
+import splitbrain
+from splitbrain.cli import regress
 from splitbrain.cli.main import cli
 from tests.support.cli_samples import Command, write_model
 from tests.support.places import ROOT
@@ -94,3 +97,62 @@ def test_one_worker_is_the_only_thread(tmp_path: Path) -> None:
     environ = {name: value for name, value in os.environ.items() if "NUM_THREADS" not in name}
     done = subprocess.run(command, capture_output=True, text=True, check=True, env=environ)
     assert done.stderr.splitlines()[-1] == "1"
+
+
+def imported_by(*args):
+    """The modules that a command loads, whatever its exit code."""
+    program = STARTED.replace("== 0", "in (0, 20)")
+    # A secret in the environment can need the names of all systems.
+    environ = {name: os.environ[name] for name in ("PATH", "SYSTEMROOT") if name in os.environ}
+    command = [sys.executable, "-c", program, *args]
+    done = subprocess.run(command, capture_output=True, text=True, check=True, env=environ)
+    return set(done.stderr.splitlines()[-1].split())
+
+
+def packages(names):
+    return {f"splitbrain.{name}" for name in names.split()}
+
+
+def test_help_imports_no_part_of_the_checker():
+    spared = SPARED | {"attrs"} | packages("spec semantics search loading checks table traces")
+    assert not imported_by("--help") & spared
+
+
+def test_a_small_check_with_a_text_report_imports_no_application(tmp_path):
+    modules = imported_by("check", write_model(tmp_path), "--crashes=0", "--engine=reference")
+    spared = packages("catalogue deep runs models failures locks proofs table traces.trace")
+    assert not modules & (spared | {"numpy", "llvmlite", "yaml", "networkx", "graphviz"})
+
+
+def test_a_settings_file_loads_only_its_system():
+    config = f"--config={ROOT}/examples/elasticsearch-unsafe.yml"
+    modules = imported_by("check", "elasticsearch", config, "--engine=reference", "--max-states=1")
+    prefix = "splitbrain.models.systems."
+    assert {name.split(".")[3] for name in modules if name.startswith(prefix)} == {"elasticsearch"}
+
+
+def test_regress_reads_only_the_catalogue_of_a_named_model(monkeypatch):
+    expected = [row.name for _, row in regress._selected([], "paxos", slow=False)]
+    monkeypatch.setattr(regress, "catalogues", None)
+    assert [row.name for _, row in regress._selected(["paxos"], None, slow=False)] == expected
+
+
+def test_lazy_names_are_those_that_type_checkers_see():
+    tree = ast.parse(Path(splitbrain.__file__).read_text(encoding="utf-8"))
+    (block,) = [node for node in tree.body if isinstance(node, ast.If)]
+    declared = {
+        alias.asname or alias.name: line.module.removeprefix("splitbrain.")
+        for line in block.body
+        for alias in line.names
+    }
+    assert declared == splitbrain._MODULE_OF
+
+
+def test_lazy_names_are_listed_before_their_use_and_without_extras():
+    program = (
+        "import inspect, sys; sys.modules['greenlet'] = None; import splitbrain\n"
+        "assert {*splitbrain.__all__, 'tolerates', 'deep_check'} <= {*dir(splitbrain)}\n"
+        "splitbrain.errors.ModelError, splitbrain.spec.protocol.Protocol\n"
+        "inspect.getmembers(splitbrain)"
+    )
+    assert subprocess.run([sys.executable, "-c", program], check=False).returncode == 0

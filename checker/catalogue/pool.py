@@ -1,15 +1,15 @@
 """A process pool that leaves no workers behind.
 
 KeyboardInterrupt inside `concurrent.futures` can leave a lock held, and then the pool never shuts down.
-So callers use `submit_all` and `result_of`, which defer it.
+So callers use `submit_all`, `result_of` and `first_done`, which defer it.
 """
 
 import multiprocessing
 import os
 import signal
 import threading
-from collections.abc import Callable, Iterable, Iterator
-from concurrent.futures import Future, ProcessPoolExecutor
+from collections.abc import Callable, Collection, Iterable, Iterator
+from concurrent.futures import FIRST_COMPLETED, Future, ProcessPoolExecutor
 from concurrent.futures import wait as wait_for_futures
 from contextlib import contextmanager, suppress
 from multiprocessing.connection import Connection, wait
@@ -63,10 +63,17 @@ def submit_all(
 
 def result_of(future: Future[T], tick: Callable[[], None] = lambda: None) -> T:
     """Wait for a result, and call `tick` regularly until then."""
+    first_done([future], tick)
+    with deferring_interrupt():
+        return future.result()
+
+
+def first_done(futures: Collection[Future[T]], tick: Callable[[], None]) -> set[Future[T]]:
+    """Wait until some of these have ended, and call `tick` regularly until then."""
     while True:
         with deferring_interrupt():
-            if wait_for_futures([future], _TICK_SECONDS).done:
-                return future.result()
+            if done := wait_for_futures(futures, _TICK_SECONDS, FIRST_COMPLETED).done:
+                return done
         tick()
 
 

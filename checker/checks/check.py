@@ -253,6 +253,7 @@ def _task(plan: Plan, system: System, search: PlannedSearch, tally: Tally, begun
     resting = any(prop.kind == "at_rest" for prop in plan.properties)
     # Livelock detection recognises faults by their spent budget, and needs states to repeat.
     resting &= plan.environment.budget.is_finite and not spread
+    resting &= not request.fills_table
     return Task(
         system,
         plan.properties,

@@ -25,6 +25,7 @@ from splitbrain.cli.status import Status
 from splitbrain.cli.table_report import TablePrinter
 from splitbrain.configuration.secrets import Secrets
 from splitbrain.errors import ConfigurationError, UsageError
+from splitbrain.failures.batch import EarlyError
 from splitbrain.failures.cells import STATUSES, verdict_of
 from splitbrain.failures.evaluation import Policy, host_names
 from splitbrain.failures.jobs import option_text
@@ -37,6 +38,7 @@ from splitbrain.failures.table import FailureTable, Finding
 from splitbrain.loading.registry import Model, find_with_settings
 from splitbrain.search.request import SearchRequest
 from splitbrain.table.native.cache import Compilation
+from splitbrain.traces.characters import printable
 
 Planner = Callable[[Model, Mapping[str, Any]], Plan]
 
@@ -114,7 +116,8 @@ def check_deployment(
         model, settings = find_with_settings(options["model"], options["settings"])
         prepared, secrets = _prepare(model, options["config"], options["nodes"], settings)
         with Searcher(request, request.workers, status.refresh, compilation) as searcher:
-            judgement = secrets.mask(judge(prepared, searcher, policy))
+            on_error = partial(_show_early, status, secrets)
+            judgement = secrets.mask(judge(prepared, searcher, policy, on_error))
         table = next(t for t in judgement.tables if str(t.verdict) == judgement.verdict)
         traced = [finding for finding in table.findings if finding.trace]
         error = next((f for f in traced if f.diagnostic.severity == "error"), None)
@@ -150,6 +153,17 @@ def check_deployment(
         pictures.report()
         printer.verdict(judgement)
     return code
+
+
+def _show_early(status: Status, secrets: Secrets, error: EarlyError) -> None:
+    """Name a violation without its fix, which is not yet verified or put into a safe order."""
+    error = secrets.mask(error)
+    condition = f", if {' and '.join(error.conditions)}" if error.conditions else ""
+    status.clear()
+    line = (
+        f"found: {error.cell}{condition}: {error.diagnostic.location}: {error.diagnostic.message}"
+    )
+    click.echo(printable(line), err=True)
 
 
 def _rerun_command(options: Mapping[str, Any], table_check: Check, finding: Finding) -> str:

@@ -1,10 +1,14 @@
 """The line after "holds" that names the catalogued bugs which other parameter values show."""
 
-from splitbrain.catalogue.catalogue import Bug, read
+from typing import TYPE_CHECKING
+
 from splitbrain.checks.plan import Plan
 from splitbrain.errors import SplitbrainError
 from splitbrain.traces.characters import printable
 from splitbrain.traces.scope import listed
+
+if TYPE_CHECKING:
+    from splitbrain.catalogue.catalogue import Bug
 
 _MOST_NAMED = 3
 
@@ -14,6 +18,9 @@ def nearby_bugs(plan: Plan) -> str:
     # The rows describe the installed model, and not a variant or another class of a user's file.
     if ":" in plan.model.name or not plan.model.catalogue:
         return ""
+    # Imported late, because a check of a user's file needs no catalogue.
+    from splitbrain.catalogue.catalogue import read
+
     try:
         catalogue = read(plan.model)
         # The bugs that need the fewest changes to the fault model come first.
@@ -37,7 +44,7 @@ def nearby_bugs(plan: Plan) -> str:
     )
 
 
-def _changed_causes(plan: Plan, bug: Bug) -> list[str]:
+def _changed_causes(plan: Plan, bug: "Bug") -> list[str]:
     """The parameters that distinguish a bug from its control, and also from the plan."""
     if bug.variant or bug.repair:
         return []

@@ -51,6 +51,7 @@ class SearchRequest:
     #: The `REDUCTIONS` that are wanted. Only the planner reads this.
     reduce: frozenset[str] = frozenset()
     #: Whether a shipped model's symmetry may rest on its catalogue: see `splitbrain.search.verified`.
+    #: With `fills_table`, so may its determinism.
     trusts_catalogue: bool = True
     #: The `REDUCTIONS` with which a breadth-first search begins again once it proves large.
     reduce_when_large: frozenset[str] = frozenset()
@@ -58,6 +59,8 @@ class SearchRequest:
     may_be_idle: bool = False
     #: Whether a hunt that has not exercised the code may exceed `Limits.walks`, to pass a build.
     seeks_evidence: bool = False
+    #: Whether this is one of the many searches of a failure table, which reports no livelocks.
+    fills_table: bool = False
 
     @property
     def has_levels(self) -> bool:

@@ -14,6 +14,7 @@ from splitbrain.configuration.grouping.clusters import group
 from splitbrain.configuration.system import CheckSpec, SystemSpec
 from splitbrain.errors import SplitbrainError, UsageError
 from splitbrain.failures.advice_order import in_safe_order
+from splitbrain.failures.batch import ErrorListener, search_batch
 from splitbrain.failures.damage import table_now
 from splitbrain.failures.evaluation import Evaluator, Policy
 from splitbrain.failures.preparation import (
@@ -152,13 +153,17 @@ def _size(spec: CheckSpec) -> tuple[str, str]:
     return str(size), str(nodes.origin) if nodes else ""
 
 
-def judge(prepared: Prepared, searcher: Searcher, policy: Policy) -> Judgement:
-    """Fill the failure tables of one cluster."""
+def judge(
+    prepared: Prepared, searcher: Searcher, policy: Policy, on_error: ErrorListener | None = None
+) -> Judgement:
+    """Fill the failure tables of one cluster. `on_error` learns of the first error at once."""
     judgement = describe(prepared)
     if prepared.problems:
         return judgement
     policy = evolve(policy, require=(*policy.require, *prepared.target.require))
     searcher.start_cluster(policy.deep)
+    with_table = [check for check in prepared.checks if not uses_reader(check)]
+    search_batch(searcher, [Evaluator(check, searcher, policy) for check in with_table], on_error)
     tables = tuple(
         default_check(check, searcher.request)
         if uses_reader(check)

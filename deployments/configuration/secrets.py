@@ -199,6 +199,11 @@ class Secrets:
     def _add(self, *values: str) -> None:
         self._values.update((v, v.lower()) for v in values if not _NOT_SECRET.fullmatch(v))
 
+    @property
+    def may_depend_on_products(self) -> bool:
+        """Whether a secret, or a part of one, is short enough to be the name of some product."""
+        return bool(self._named) or any(re.fullmatch(r"[\w-]{1,20}", v) for v in self._values)
+
     def _is_word(self, value: str) -> bool:
         return bool(re.fullmatch(f"(?i)(?:{_WORDS}|{self.products})s?", value))
 

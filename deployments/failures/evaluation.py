@@ -87,12 +87,28 @@ class Evaluator:
         parts += self._warnings([answer.part for answer in advisory], values)
         return Evaluation(values, cells, tuple(parts), tuple(notes), (*results.values(),))
 
+    def first_error(self, values: Mapping[str, Any], search: Search) -> Cell | None:
+        """Return a violation of one search that makes its cell an error."""
+        if search.advisory:
+            return None
+        for answer in self._answers(values, [search]):
+            # One at a time, because each may need further searches of the reference.
+            (part,) = self._graded([answer.part], values)
+            if part.severity == "error":
+                return part
+        return None
+
+    def reference_jobs(self, values: Mapping[str, Any], search: Search) -> list[Job]:
+        """Return the searches of the reference that are needed to grade the result of one search."""
+        parts = [answer.part for answer in self._answers(values, [search])]
+        return [job for _, job in self._counterparts(parts)]
+
     def _with_real_size(
         self, values: Mapping[str, Any], reduced: list[Answer], searches: Sequence[Search]
     ) -> tuple[list[Answer], list[str]]:
         """Add the searches and hunts at the real size. Returns the answers that count, and notes."""
         # The hunts come first, because a search that does not finish leaves no time for them.
-        hunts = (hunt_of(search, self._job(values, search), reduced) for search in searches)
+        hunts = (hunt_of(search, self.job(values, search), reduced) for search in searches)
         hunted = self._answers(values, [hunt for hunt in hunts if hunt.properties], optional=True)
         real = self._answers(values, [s for s in searches if not s.hunt_only], optional=True)
         return combine(reduced, real, hunted, searches)
@@ -107,7 +123,7 @@ class Evaluator:
     def _answers(
         self, values: Mapping[str, Any], searches: Sequence[Search], optional: bool = False
     ) -> list[Answer]:
-        jobs = [self._job(values, search) for search in searches]
+        jobs = [self.job(values, search) for search in searches]
         results = self.searcher.run(jobs, optional)
         return [
             Answer(part, search, job, results[job])
@@ -115,7 +131,8 @@ class Evaluator:
             for part in _parts(search, job, results[job])
         ]
 
-    def _job(self, values: Mapping[str, Any], search: Search) -> Job:
+    def job(self, values: Mapping[str, Any], search: Search) -> Job:
+        """Return the job that runs a search."""
         check = self.check
         model = check.target.model(search.model) if search.model else check.model
         knobs = search.parameters if search.model else check.knobs({**values, **search.parameters})
@@ -127,8 +144,7 @@ class Evaluator:
 
     def _graded(self, parts: list[Cell], values: Mapping[str, Any]) -> list[Cell]:
         """Give each violation its severity and explanation."""
-        violated = [part for part in parts if part.verdict == "violated"]
-        shared = self._reference_violations(violated)
+        shared = self._reference_violations(parts)
         graded = []
         for part in parts:
             if part.result and part.result.trace:
@@ -140,20 +156,24 @@ class Evaluator:
             graded.append(part)
         return graded
 
-    def _reference_violations(self, violated: list[Cell]) -> set[tuple[str, str | None]]:
-        """Return which of these scenarios and properties the reference deployment violates too."""
-        wanted = set(map(_reference_key, violated))
+    def _counterparts(self, parts: list[Cell]) -> list[tuple[str, Job]]:
+        """Return the reference's searches for the violations among these, each with its scenario."""
+        wanted = {_reference_key(part) for part in parts if part.verdict == "violated"}
         if not wanted:
-            return set()
+            return []
         rules = self.check.rules
         values = self.check.complete(rules.reference)
-        jobs = [
-            (search.scenario, self._job(values, search))
+        return [
+            (search.scenario, self.job(values, search))
             for search in rules.scenarios(values)
             if isinstance(search, Search)
             and not search.real_size
             and any((search.scenario, n) in wanted for ns in search.properties.values() for n in ns)
         ]
+
+    def _reference_violations(self, parts: list[Cell]) -> set[tuple[str, str | None]]:
+        """Return which violated scenarios and properties the reference deployment violates too."""
+        jobs = self._counterparts(parts)
         results = self.searcher.run(job for _, job in jobs)
         return {
             (scenario, name)

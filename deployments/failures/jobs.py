@@ -21,12 +21,16 @@ from splitbrain.spec.protocol import handlers
 from splitbrain.traces.plain import plain
 from splitbrain.traces.trace import Trace
 
+#: A partition has several shapes and then heals, and a rollout restarts at least three nodes.
+_RANKS = {"partitions": 3, "rollouts": 6}
+
 
 @frozen
 class Job:
     """A search. Only values that differ from the model's defaults are listed, so equal ones match.
 
     walks: if not 0, the search is a hunt of this many walks.
+    size_rank: a guess that only orders the searches: those with a higher rank take longer.
     """
 
     model: str
@@ -36,6 +40,7 @@ class Job:
     symmetry: bool = False
     reduce: bool = False
     walks: int = 0
+    size_rank: int = field(default=0, eq=False, repr=False)
 
     @classmethod
     def of(cls, model: Model, plan: Plan, symmetry: bool = False, reduce: bool = False) -> "Job":
@@ -56,6 +61,7 @@ class Job:
             tuple(prop.name for prop in plan.properties),
             symmetry,
             reduce,
+            size_rank=_size_rank(plan),
         )
 
     def plan(self, request: SearchRequest) -> Plan:
@@ -95,6 +101,12 @@ class Job:
                 *(["--reduce"] if self.reduce else []),
             ]
         )
+
+
+def _size_rank(plan: Plan) -> int:
+    """Each kind of fault or request multiplies the states."""
+    budget = plan.environment.budget
+    return sum(_RANKS.get(name, 1) for name in attrs.fields_dict(Budget) if getattr(budget, name))
 
 
 def option_text(value: Any) -> str:
@@ -153,7 +165,8 @@ class JobResult:
 
 def run_job(job: Job, request: SearchRequest) -> JobResult:
     """Search until every property is decided. Raises ModelError if the model fails."""
-    report = check(job.plan(attrs.evolve(request, until="decided", may_be_idle=True)))
+    request = attrs.evolve(request, until="decided", may_be_idle=True, fills_table=True)
+    report = check(job.plan(request))
     exploration = report.exploration
     if exploration.interrupted:
         raise KeyboardInterrupt

@@ -9,9 +9,13 @@ from attrs import evolve
 from splitbrain.configuration.cluster import Cluster
 from splitbrain.configuration.diagnostics import Diagnostic, Place, unknown
 from splitbrain.configuration.discovery.inventory import Inventory
+from splitbrain.configuration.discovery.provisioning import format_of
+from splitbrain.configuration.discovery.relevance import is_deployment
 from splitbrain.configuration.grouping.clusters import cluster_of
-from splitbrain.configuration.limits import ReadLimits
+from splitbrain.configuration.limits import LimitExceeded, ReadLimits, reading
 from splitbrain.configuration.secrets import Secrets
+from splitbrain.configuration.sources import STANDARD_INPUT, read_source
+from splitbrain.configuration.system import SystemSpec
 from splitbrain.errors import ConfigurationError, UsageError
 from splitbrain.failures.preparation import (
     Prepared,
@@ -20,7 +24,7 @@ from splitbrain.failures.preparation import (
     prepare_within,
     without_secret_parameters,
 )
-from splitbrain.failures.systems import installed_systems, system_of
+from splitbrain.failures.systems import installed_systems, shipped_system, system_of
 from splitbrain.loading.registry import Model
 from splitbrain.traces.characters import printable
 
@@ -36,7 +40,9 @@ def prepare_named(
 
     secrets: receives those of the files.
     """
-    installed = installed_systems()
+    own = shipped_system(model)
+    limits = ReadLimits.of(time_limit)
+    installed = [own] if own and _concern_only(own, names, limits) else installed_systems()
     system, name = system_of(model, installed)
     target = Target(system, Cluster((), model=name), substitute=model)
     for option in options:
@@ -50,7 +56,7 @@ def prepare_named(
         os.environ,
         expected=system,
         secrets=secrets,
-        limits=ReadLimits.of(time_limit),
+        limits=limits,
     ).read(names)
     nodes = inventory.nodes(system)
     cluster = cluster_of(system, nodes, name)
@@ -70,6 +76,33 @@ def prepare_named(
         problems = list(prepared.problems)
     problems = problems or [_no_cluster(inventory, system.title, names[0])]
     raise ConfigurationError("\n".join(map(str, problems[:5])))
+
+
+def _concern_only(system: SystemSpec, names: Sequence[str], limits: ReadLimits) -> bool:
+    """Whether these are plain settings files that a system recognises by itself.
+
+    No other system is asked about such a file, so none has to be loaded.
+    """
+    # A pipe can be read only once.
+    if STANDARD_INPUT in names or not all(map(os.path.isfile, names)):
+        return False
+    try:
+        with limits.enforced():
+            if any(map(_may_deploy, names)):
+                return False
+        trial = Inventory([system], os.environ, limits=limits).read(names)
+    except (ConfigurationError, LimitExceeded):
+        return False
+    claimed = {node.place.file for node in trial.nodes(system)}
+    are_claimed = all(source.file in claimed for source in trial.named)
+    return are_claimed and not (trial.found.problems or trial.secrets.may_depend_on_products)
+
+
+def _may_deploy(name: str) -> bool:
+    """Whether a file has a format that can deploy any system, such as a script or a manifest."""
+    source = read_source(name)
+    with reading(source.place()):
+        return is_deployment(source) or bool(format_of(source))
 
 
 def _variants(cluster: Cluster) -> list[Diagnostic]:

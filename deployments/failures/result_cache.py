@@ -1,5 +1,6 @@
 """Caches the results of shipped models on disk, keyed by the search and by all source code."""
 
+import os
 import pickle
 import sys
 import time
@@ -60,20 +61,30 @@ def _name(job: Job) -> str:
 
 
 @cache
-def _sources() -> list[Path]:
-    roots = [Path(import_module(package).__path__[0]) for package in _PACKAGES]
-    files = ((file, file.relative_to(root)) for root in roots for file in root.rglob("*.py"))
-    return sorted({file for file, inner in files if _IRRELEVANT.isdisjoint(inner.parts)})
+def _sources() -> list[str]:
+    # With pathlib, this would take longer than many searches.
+    files = set[str]()
+    for package in _PACKAGES:
+        for place, folders, names in os.walk(import_module(package).__path__[0]):
+            folders[:] = {*folders} - {*_IRRELEVANT, "__pycache__"}
+            files.update(os.path.join(place, name) for name in names if name.endswith(".py"))
+    return sorted(files)
 
 
 def _edited() -> float:
-    return max(file.stat().st_mtime if file.exists() else time.time() for file in _sources())
+    try:
+        return max(map(os.path.getmtime, _sources()))
+    except OSError:
+        return time.time()
 
 
 @cache
 def _fingerprint() -> str:
-    texts = (file.read_bytes() for file in _sources())
-    return sha256(b"\0".join((sys.version.encode(), *texts))).hexdigest()
+    digest = sha256(sys.version.encode())
+    for source in _sources():
+        with open(source, "rb", buffering=0) as file:
+            digest.update(b"\0" + file.read())
+    return digest.hexdigest()
 
 
 @cache

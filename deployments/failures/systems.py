@@ -24,20 +24,39 @@ def readers_without_table() -> dict[str, ModuleType]:
 
 def installed_systems() -> list[SystemSpec]:
     """Return the registered systems, then those of third-party models with a `Reader`."""
-    systems = []
-    for entry in sorted(metadata.entry_points(group=GROUP), key=lambda entry: entry.name):
-        try:
-            systems.append(entry.load())
-        except Exception as error:
-            raise ModelError(
-                f"the installed system {entry.name} ({entry.value}) cannot be loaded:"
-                f" {type(error).__name__}: {error}"
-            ) from error
+    systems = [_load(entry) for entry in _entries()]
     for name, model in entry_points().items():
         third_party = not model.module.startswith("splitbrain.")
         if third_party and (reader := find_installed(name).protocol.reader):
             systems.append(adapt(reader(), name))
     return systems
+
+
+def _entries() -> list[metadata.EntryPoint]:
+    return sorted(metadata.entry_points(group=GROUP), key=lambda entry: entry.name)
+
+
+def _load(entry: metadata.EntryPoint) -> SystemSpec:
+    try:
+        return cast(SystemSpec, entry.load())
+    except Exception as error:
+        raise ModelError(
+            f"the installed system {entry.name} ({entry.value}) cannot be loaded:"
+            f" {type(error).__name__}: {error}"
+        ) from error
+
+
+def shipped_system(model: Model) -> SystemSpec | None:
+    """Return the system of a shipped model, and load as few others as possible.
+
+    Returns None if another package has registered a system, which may take the model over.
+    """
+    entries = _entries()
+    if not all(entry.module.startswith("splitbrain.") for entry in entries):
+        return None
+    # Most models are named after their system.
+    entries.sort(key=lambda entry: not model.name.startswith(entry.name))
+    return next((system for system in map(_load, entries) if system.model(model.name)), None)
 
 
 def system_of(model: Model, systems: list[SystemSpec]) -> tuple[SystemSpec, str]:
@@ -57,9 +76,12 @@ def _own_reader(model: Model) -> Reader | None:
     if model.protocol.reader:
         reader: Reader = model.protocol.reader()
         return reader
-    for name, module in readers_without_table().items():
-        if issubclass(model.protocol, find_installed(name).protocol):
-            return cast(Reader, module.READER)
+    modules = {base.__module__ for base in model.protocol.__mro__}
+    for name, module in _READERS.items():
+        # The first test saves the import of that model.
+        may_extend = f"splitbrain.models.{name}.model" in modules
+        if may_extend and issubclass(model.protocol, find_installed(name).protocol):
+            return cast(Reader, import_module(module).READER)
     hook = getattr(model.protocol, "configure", None)
     # An instance method of this name is one of the model's rules.
     if not callable(hook) or "self" in signature(hook).parameters:
@@ -71,4 +93,6 @@ def _own_reader(model: Model) -> Reader | None:
 
 def has_table(model: Model) -> bool:
     """Whether a model has a failure table. A subclass has none: a table may search other models."""
-    return not _own_reader(model) and system_of(model, installed_systems())[1] == model.name
+    if _own_reader(model):
+        return False
+    return bool(shipped_system(model)) or system_of(model, installed_systems())[1] == model.name

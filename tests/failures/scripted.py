@@ -2,6 +2,7 @@
 
 from pathlib import Path
 from types import SimpleNamespace
+from unittest.mock import patch
 
 from attrs import evolve
 
@@ -12,7 +13,9 @@ from splitbrain.configuration.grouping.clusters import group
 from splitbrain.failures.evaluation import Policy
 from splitbrain.failures.jobs import JobResult, PropertyResult
 from splitbrain.failures.preparation import Target, prepare
+from splitbrain.failures.searcher import Searcher
 from splitbrain.search.monitor import Verdict
+from splitbrain.search.request import SearchRequest
 from tests.failures.ledger import SYSTEM
 
 PLACE = Place("ledger.yml", 1)
@@ -52,8 +55,9 @@ def judged(prepared, *script, absent=(), **policy):
         trace = SimpleNamespace(property=name, reason="scripted", lanes=(), steps=())
         return PropertyResult(verdict, "scripted", trace=trace if verdict == "violated" else None)
 
-    def run(jobs, optional=False):
-        return {job: JobResult({n: result(job, n) for n in job.properties}, absent) for job in jobs}
+    def run_job(job, request):
+        return JobResult({name: result(job, name) for name in job.properties}, absent)
 
-    searcher = SimpleNamespace(run=run, start_cluster=lambda deep: None)
-    return judge(prepared, searcher, Policy(**policy))
+    searcher = Searcher(SearchRequest(engine="reference", cache=False))
+    with patch("splitbrain.failures.searcher.run_job", run_job):
+        return judge(prepared, searcher, Policy(**policy))

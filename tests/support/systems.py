@@ -14,6 +14,7 @@ from splitbrain.failures.named import prepare_named
 from splitbrain.failures.searcher import Searcher
 from splitbrain.failures.systems import installed_systems
 from splitbrain.loading.registry import find
+from splitbrain.search.request import SearchRequest
 from tests.support.places import SHARED
 
 SYSTEMS = installed_systems()
@@ -59,7 +60,9 @@ def configured(model, *paths, **settings):
 
 def judged(prepared, **policy):
     """The `Judgement` of a `Prepared`. The whole test run shares the results of equal searches."""
-    return judge(prepared, Searcher(), Policy(**policy))
+    # A user's table relies on the checks of determinism that this makes.
+    searcher = Searcher(SearchRequest(trusts_catalogue=False))
+    return judge(prepared, searcher, Policy(**policy))
 
 
 def read_documents(names, reader, environ):

@@ -20,7 +20,7 @@ from splitbrain.search.request import EPOCH_SHIFT, SYMMETRY
 from splitbrain.search.shift_symmetry import verify_shifts
 from splitbrain.search.shortening import shorten
 from splitbrain.search.sources import is_shipped_check
-from splitbrain.search.verified import is_verified
+from splitbrain.search.verified import is_patched, is_verified
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.system import System
 from splitbrain.semantics.watchdog import Stopped
@@ -51,7 +51,7 @@ def confirm(plan: Plan, task: Task, found: SearchResult) -> Confirmed:
         for name in (name for name in exploration.walked if name not in exploration.systems):
             exploration.runs[name] = repeated(task.system, exploration.runs[name])
         # A halted search reports only its runs, so its other calls need no check.
-        if not exploration.halted:
+        if not (exploration.halted or _is_known_deterministic(task)):
             ask_again(task.system, found.monitor)
             confirmed.notes = _verify_set_order(task, found.monitor)
         if exploration.complete:
@@ -98,6 +98,20 @@ def confirm(plan: Plan, task: Task, found: SearchResult) -> Confirmed:
     except MemoryError:
         confirmed.exploration = attrs.evolve(exploration, stopped=StopReason("memory"))
     return confirmed
+
+
+def _is_known_deterministic(task: Task) -> bool:
+    """Whether a failure table searches a shipped model as it is. The tests repeat that model's calls.
+
+    A plain check always repeats them, because it also serves those who edit a shipped model.
+    """
+    protocol = task.system.protocol
+    return (
+        task.request.fills_table
+        and task.request.trusts_catalogue
+        and is_shipped_check(protocol, task.properties)
+        and not is_patched(type(protocol).__module__)
+    )
 
 
 def _report_verification(task: Task, counts: Counts, verified_calls: int, known_calls: int) -> None:
