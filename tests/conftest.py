@@ -45,7 +45,7 @@ collect_ignore = POSIX_ONLY if sys.platform == "win32" else []
 TIME_LIMITS = (
     "checks.diagnosis.advisor.LARGE_SECONDS",
     "checks.diagnosis.walks._SECONDS",
-    "checks.hunting.SILENT_SECONDS",
+    "checks.hunt_team.SILENT_SECONDS",
     "checks.scout_workers.SILENT_SECONDS",
     "cli.deployment.SECONDS",
     "cli.progress.HINT",

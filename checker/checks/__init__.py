@@ -27,7 +27,7 @@ In a hunt, `hunt_findings.py` divides the time for shortening, `hunt_groups.py` 
 and `gate.py` decides `--ci`. `scout_workers.py` runs the hunt beside an exhaustive search.
 
 An exit code of 0 also rests on `report.py:merged` and `cli/pictures.py:exit_code`. That of a hunt
-rests on `hunt_summary.py`, `unevaluated.py`, `hunt_findings.py` and
-`implementation/adjusted_properties.py`, and in `search/hunt/` on `saved_runs.py`, `baseline.py` and
-`recovery/failover.py`.
+rests on `hunt_summary.py`, `unevaluated.py`, `hunt_findings.py`, `hunt_queue.py`, `hunt_replays.py`,
+`hunt_team.py` and `implementation/adjusted_properties.py`, and in `search/hunt/` on `saved_runs.py`,
+`baseline.py` and `recovery/failover.py`.
 """

@@ -9,7 +9,7 @@ from attrs import evolve
 
 import splitbrain as sb
 from splitbrain.api import CheckReport
-from splitbrain.checks import hunting, verdicts
+from splitbrain.checks import hunt_team, hunting, verdicts
 from splitbrain.checks.confirmation import confirm
 from splitbrain.checks.gate import gate
 from splitbrain.checks.hunt_summary import HuntSummary
@@ -317,7 +317,7 @@ def coordinator(held):
 
 def test_an_accepted_finding_does_not_settle_an_unrepeated_one(coordinator):
     coordinator._hunter.baseline = Baseline((ACCEPTED,))
-    coordinator._count_unrepeated(UNREPEATED)
+    coordinator._queue._count_unrepeated(UNREPEATED)
     assert coordinator.summary(TIME).outcome([]).unrepeated == (UNREPEATED,)
 
 
@@ -333,7 +333,7 @@ def test_a_finding_that_did_not_repeat_in_a_worker_reaches_the_outcome(coordinat
     worker = SimpleNamespace(
         has_ended=False, heard_at=float("inf"), reports=lambda wait_seconds: [report]
     )
-    coordinator._receive(worker, 0)
+    coordinator.team._receive(worker, 0)
     assert coordinator.summary(TIME).outcome([]).unrepeated == (UNREPEATED,)
 
 
@@ -341,10 +341,10 @@ def test_a_finding_is_not_lost_if_the_time_ends_during_its_confirmation(coordina
     def stop(*arguments):
         raise Stopped(TIME)
 
-    coordinator._pending[0]["low"] = UNREPEATED
-    coordinator._accept = stop
+    coordinator._queue._pending[0]["low"] = UNREPEATED
+    coordinator._queue._accept = stop
     with pytest.raises(Stopped):
-        coordinator._accept_before(1)
+        coordinator._queue.accept_before(1)
     assert coordinator.summary(TIME).unexamined == {"low"}
 
 
@@ -358,11 +358,11 @@ def test_the_walks_of_a_silent_worker_are_taken_where_a_hang_is_noticed(coordina
             return []
 
     taken = []
-    coordinator._stride = 2
+    coordinator.team._stride = 2
     coordinator._hunter.walk = lambda number, *arguments, **options: taken.append(number)
     worker = Silent()
     for _ in range(2):
-        coordinator._receive(worker, 0)
+        coordinator.team._receive(worker, 0)
     assert taken == [5, 7]
 
 
@@ -388,11 +388,11 @@ def test_a_worker_must_finish_the_walk_in_which_the_time_ends(
             pass
 
     def start_and_stop(coordinator, stack):
-        coordinator._start_workers(stack)
+        coordinator.team.start_workers(stack, coordinator._job(), 2)
         raise Stopped(TIME)
 
-    monkeypatch.setattr(hunting, "Worker", Busy)
-    monkeypatch.setattr(hunting, "SILENT_SECONDS", 0)
+    monkeypatch.setattr(hunt_team, "Worker", Busy)
+    monkeypatch.setattr(hunt_team, "SILENT_SECONDS", 0)
     monkeypatch.setattr(hunting._Coordinator, "_walk_until_stopped", start_and_stop)
     watchdog = SimpleNamespace(stop_reason=lambda: TIME, is_aborted=lambda: False)
     task = Task(held.system, (low,), evolve(held.plan.request, workers=2), watchdog, Tally())

@@ -7,6 +7,7 @@ _MODULES = (
     "checks.check",
     "checks.engines",
     "checks.hunt_findings",
+    "checks.hunt_team",
     "checks.hunt_workers",
     "checks.hunting",
     "search.reference",
