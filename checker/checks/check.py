@@ -321,7 +321,9 @@ def _fault_notes(system: System) -> tuple[str, ...]:
     who = "its node"
     if len(model.stopping) < len(model.ids):
         who = ", ".join(map(str, sorted(model.stopping)))
-    why = "" if model.handling("disk-failed") else ": the model has no handler of DiskFailed"
+    why = (
+        "" if model.dispatch.handling("disk-failed") else ": the model has no handler of DiskFailed"
+    )
     return (f"a failed disk stops {who}, as a crash does{why}",)
 
 

@@ -22,6 +22,8 @@ from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.watchdog import Stopped
 
 MOST_PASSES = 40
+#: By property, a function that builds its run once the system is unreduced.
+Routes = dict[str, Callable[[], Run]]
 
 
 def search_in_passes(task: Task) -> SearchResult:
@@ -78,16 +80,10 @@ def _concluded(
 ) -> SearchResult | None:
     """The result of a pass with its real runs; None if there must be another pass."""
     exploration = found.exploration
-    monitor = found.monitor
     dead = task.system.dead_messages
     if task.progress is not None:
         task.progress(attrs.evolve(exploration.counts, phase="confirming the reductions"))
-    routes: dict[str, Callable[[], Run]] = {}
-    if explorer:
-        decided = [prop for prop in task.properties if prop.name in monitor.decided]
-        routes = {p.name: explorer.route_to(p) for p in decided if p.name not in exploration.walked}
-    # A hunt finds runs of the unreduced model.
-    routes |= {name: partial(exploration.runs.__getitem__, name) for name in exploration.walked}
+    routes = _routes(task, found, explorer)
     # After a limit, another pass would get no further.
     is_limited = exploration.stopped and exploration.stopped.kind in ("states", "large")
     last = exploration.halted or is_limited or exploration.walked
@@ -97,6 +93,28 @@ def _concluded(
     _unreduce(task)
     if refuted:
         return found._replace(exploration=_unconfirmed(task, found, routes))
+    lifted = _lifted(task, found, routes, had_dead_messages=bool(dead))
+    return found._replace(exploration=lifted)
+
+
+def _routes(task: Task, found: SearchResult, explorer: DeferringExplorer | None) -> Routes:
+    """The runs that need no lifting."""
+    exploration = found.exploration
+    routes: Routes = {}
+    if explorer:
+        decided = [prop for prop in task.properties if prop.name in found.monitor.decided]
+        routes = {p.name: explorer.route_to(p) for p in decided if p.name not in exploration.walked}
+    # A hunt finds runs of the unreduced model.
+    routes |= {name: partial(exploration.runs.__getitem__, name) for name in exploration.walked}
+    return routes
+
+
+def _lifted(
+    task: Task, found: SearchResult, routes: Routes, *, had_dead_messages: bool
+) -> Exploration:
+    """Turn all runs of a confirmed pass, and of its monitor, into runs of the unreduced model."""
+    exploration = found.exploration
+    monitor = found.monitor
     runs = {name: route() for name, route in routes.items()}
     for prop in task.properties:
         if prop.name not in runs and (run := exploration.runs.get(prop.name)):
@@ -109,11 +127,11 @@ def _concluded(
         )
     for prop in (prop for prop in task.properties if prop.is_liveness):
         lasso = prop.name in monitor.recoveries and monitor.recoveries[prop.name].lasso
-        if lasso and dead and lasso_objection(task.system, prop, lasso):
+        if lasso and had_dead_messages and lasso_objection(task.system, prop, lasso):
             raise NotApplicableError(DEAD_MESSAGES, "a cycle is unfair to dead messages")
     if isinstance(livelock := exploration.livelock, Livelock):
         livelock = attrs.evolve(livelock, lasso=lift_lasso(task.system, livelock.lasso))
-    return found._replace(exploration=attrs.evolve(exploration, runs=runs, livelock=livelock))
+    return attrs.evolve(exploration, runs=runs, livelock=livelock)
 
 
 def _unreduce(task: Task) -> None:
@@ -122,9 +140,7 @@ def _unreduce(task: Task) -> None:
     task.system.spread = None
 
 
-def _unconfirmed(
-    task: Task, found: SearchResult, routes: dict[str, Callable[[], Run]]
-) -> Exploration:
+def _unconfirmed(task: Task, found: SearchResult, routes: Routes) -> Exploration:
     """After a limit ends a pass, keep only the runs that exist in the unreduced model."""
     monitor = found.monitor
     runs = {name: route() for name, route in routes.items()}

@@ -6,7 +6,7 @@ from textwrap import shorten
 from typing import NamedTuple
 
 from splitbrain.loading.source import definition_of, own_nodes
-from splitbrain.runs.handler_calls import Execution
+from splitbrain.loading.tracing import Execution
 
 #: The most characters that are shown of a condition.
 LONGEST = 120

@@ -1,19 +1,13 @@
 """Repeats the call of a handler that a step has made, and records the lines that it runs."""
 
-import dis
-import sys
-from collections import defaultdict
 from collections.abc import Callable, Iterator
 from contextlib import suppress
-from functools import lru_cache
-from io import StringIO
-from types import CodeType, FrameType
+from types import CodeType
 from typing import Any, NamedTuple
 
-from attrs import define, field
-
 from splitbrain.errors import ModelError
-from splitbrain.host.undo import on_exit, restoring, set_attribute
+from splitbrain.host.undo import restoring
+from splitbrain.loading.tracing import Execution, trace_lines
 from splitbrain.search.sources import is_users_module, own_packages
 from splitbrain.semantics import invoke
 from splitbrain.semantics.links import unanswered_meetings
@@ -23,9 +17,6 @@ from splitbrain.semantics.system import System
 from splitbrain.spec.protocol import NAMED, Handler
 from splitbrain.spec.signatures import takes_sender
 from splitbrain.spec.values import Id
-
-#: The line and column at which a piece of source begins, and those at which it ends.
-Span = tuple[tuple[int, int], tuple[int, int]]
 
 
 class Call(NamedTuple):
@@ -40,22 +31,6 @@ class Call(NamedTuple):
         return tuple(result) if isinstance(result, Iterator) else result
 
 
-@define
-class Execution:
-    """What one call has run of the model's own code."""
-
-    #: The module of each function, in the order of their first calls.
-    modules: dict[CodeType, str] = field(factory=dict)
-    #: By file, the lines that ran.
-    lines: dict[str, set[int]] = field(factory=lambda: defaultdict(set))
-    #: By file, the source of the instructions in the order in which they ran, if that was asked for.
-    spans: dict[str, list[Span]] = field(factory=lambda: defaultdict(list))
-    #: The functions in the order in which they returned.
-    returns: list[CodeType] = field(factory=list)
-    #: None if the call has raised.
-    result: Any = None
-
-
 def handler_of(system: System, state: ClusterState, action: Action) -> Handler | None:
     """The handler that takes an event in a state; None if the model has none, as for a crash."""
     if action.process not in system.ids:
@@ -68,7 +43,7 @@ def handler_of(system: System, state: ClusterState, action: Action) -> Handler |
             by_name[variant.name] = complete
         return by_name.get(action.name)
     event = type(action.envelope.message) if action.envelope else action.kind
-    return cache.handler_of(event, state.locals[system.ids.index(action.process)])
+    return cache.dispatch.handler_of(event, state.locals[system.ids.index(action.process)])
 
 
 def call_of(system: System, state: ClusterState, action: Action) -> Call | None:
@@ -119,54 +94,19 @@ def _replies(
 @restoring
 def execute(system: System, call: Call, *, with_spans: bool = False) -> Execution:
     """Make a call of a system's model under a tracer."""
-    execution = Execution()
     # A user's model may be installed like a library.
     packages = own_packages(type(system.protocol))
 
-    def is_of_model(module: str) -> bool:
+    def is_of_model(module: str, code: CodeType) -> bool:
+        # attrs and dataclasses generate special methods in the module of their class.
+        if code.co_name.endswith("__"):
+            return False
         if module.startswith("splitbrain.models."):
             return True
         return module.partition(".")[0] in packages or is_users_module(module)
 
-    def on_event(frame: FrameType, event: str, argument: object) -> Any:
-        code = frame.f_code
-        if event == "call":
-            module = str(frame.f_globals.get("__name__"))
-            # attrs and dataclasses generate special methods in the module of their class.
-            if code.co_name.endswith("__") or not is_of_model(module):
-                return None
-            execution.modules[code] = module
-            # From Python 3.13 on, the next line takes effect only in a frame that has its tracer.
-            frame.f_trace = on_event
-            frame.f_trace_opcodes = with_spans
-        elif event == "opcode" and (span := _spans(code).get(frame.f_lasti)):
-            execution.spans[code.co_filename].append(span)
-        elif event == "line":
-            execution.lines[code.co_filename].add(frame.f_lineno)
-        elif event == "return":
-            execution.returns.append(code)
-        return on_event
-
-    # The report is being written, and the model may print.
-    set_attribute(sys, "stdout", StringIO())
-    on_exit(sys.settrace, sys.gettrace())
-    # Python 3.12 reports instructions only if some frame has asked for them before tracing starts.
-    sys._getframe().f_trace_opcodes = with_spans
-    sys.settrace(on_event)
+    execution = trace_lines(is_of_model, with_spans=with_spans)
     # A run may end in the step on which the model fails.
     with suppress(ModelError):
         execution.result = invoke.call(call.run)
     return execution
-
-
-@lru_cache(maxsize=256)
-def _spans(code: CodeType) -> dict[int, Span]:
-    """By offset, the instructions that move values. A jump may have the position of other code."""
-    spans = {}
-    for each in dis.get_instructions(code):
-        if not each.opname.startswith(("LOAD_", "STORE_", "RETURN_CONST", "BUILD_")):
-            continue
-        match each.positions:
-            case (int(line), int(end_line), int(column), int(end_column)):
-                spans[each.offset] = (line, column), (end_line, end_column)
-    return spans

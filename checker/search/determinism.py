@@ -228,9 +228,9 @@ def place_of(system: System, call: MemoisedCall, args: Sequence[Any]) -> str:
     name = call.what.rpartition(" ")[2]
     handler = None
     if call in (model.deliver, model.ignores):
-        handler = model.handler_of(type(args[1].message), args[0])
+        handler = model.dispatch.handler_of(type(args[1].message), args[0])
     elif call.handler and call.handler.kind not in NAMED:
-        handler = model.handler_of(call.handler.kind, args[0])
+        handler = model.dispatch.handler_of(call.handler.kind, args[0])
     function = getattr(system.protocol, handler.name if handler else name, None)
     if not (handler or call.handler):
         for fold in system.folds:

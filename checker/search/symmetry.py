@@ -65,7 +65,7 @@ class Symmetry:
         for group in groups:
             # Budgets of faults may belong to kinds of ids.
             kinds = {id.kind for id in group} if system.environment.budget.has_shares else ()
-            if len(kinds) > 1 or not system.model_cache.alike(group):
+            if len(kinds) > 1 or not system.model_cache.dispatch.alike(group):
                 raise ModelError(
                     f"{place(system.protocol.symmetric)}: symmetric() has nodes of different roles"
                     f" in one group ({', '.join(map(str, group))}): give each role a group of its own"

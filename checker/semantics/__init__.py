@@ -18,7 +18,7 @@ A `ClusterState` (`state.py`) is immutable, and has four parts:
    repeatable.
 2. The `ModelCache` (`handlers.py`) returns the handler's outcome for the local state and the event.
    It calls the model only the first time, through a `MemoisedCall` (`memoised_call.py`), and
-   `invoke.py` checks the result.
+   `invoke.py` checks the result. `dispatch.py` chooses the handler for the role of the process.
 3. The successor has the new local state, the network with the sent messages, and the new histories.
 
 A fault is a step too. Most change only the `World`, which then disables or enables other steps.

@@ -46,10 +46,10 @@ def label_of(
     if kind in NAMED:
         return Label(key, next(h for h in model.of(kind) if h.name == name), process)
     if not isinstance(subject, Envelope):
-        return Label(key, model.handler_of(kind, local), process, subject)
+        return Label(key, model.dispatch.handler_of(kind, local), process, subject)
     envelope = None if model.shifts.span(subject) else subject
     return Label(
-        key, model.handler_of(type(subject.message), local), process, subject.src, envelope
+        key, model.dispatch.handler_of(type(subject.message), local), process, subject.src, envelope
     )
 
 

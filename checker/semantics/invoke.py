@@ -260,7 +260,11 @@ class HandlerCall:
 
     @calls_model
     def __call__(self, local: Any, *event: Any) -> tuple[Effect, ...]:
-        """The distinct effects of this event."""
+        """The distinct effects of this event.
+
+        It prepares the arguments, calls the handler, and checks that this is pure. These steps stay in
+        one function, because a further call costs about as much as a typical handler.
+        """
         method = self._method
         partners = NOTHING
         now = memory(local) if self._fresh else local
@@ -307,14 +311,7 @@ class HandlerCall:
                     " one, made with attrs.evolve"
                 )
         if first is not again and first != again:
-            for outcome in (*first, *again):
-                # An invalid value may not even equal itself.
-                accept(method, outcome.state, self._value)
-                self._sent(local.id, outcome.sends)
-            raise ModelError(
-                f"{place(method)} is not deterministic: for the same state and event it returned"
-                f" first {first} and then {again}. Return all choices as a tuple of outcomes."
-            )
+            raise self._nondeterminism(local, first, again)
         if self._boot:
             first = tuple(
                 attrs.evolve(outcome, state=state)
@@ -323,7 +320,22 @@ class HandlerCall:
             )
         if len(first) < 2:
             return (self._effect(local, first[0], partners, peers),) if first else NOTHING
-        effects = [self._effect(local, outcome, partners, peers) for outcome in first]
+        return self._distinct([self._effect(local, outcome, partners, peers) for outcome in first])
+
+    def _nondeterminism(
+        self, local: Any, first: tuple[Outcome, ...], again: tuple[Outcome, ...]
+    ) -> ModelError:
+        method = self._method
+        for outcome in (*first, *again):
+            # An invalid value may not even equal itself.
+            accept(method, outcome.state, self._value)
+            self._sent(local.id, outcome.sends)
+        return ModelError(
+            f"{place(method)} is not deterministic: for the same state and event it returned"
+            f" first {first} and then {again}. Return all choices as a tuple of outcomes."
+        )
+
+    def _distinct(self, effects: list[Effect]) -> tuple[Effect, ...]:
         # Sort, because the outcomes may come from iterating over a set.
         if len({id(effect.local) for effect in effects}) == len(effects):
             effects.sort(key=lambda effect: (bool(effect.others), self._order_key(effect.local)))

@@ -372,7 +372,9 @@ class Steps:
 
     def _shares(self, event: type | str, local: Any) -> tuple[Share, ...]:
         """The components that take part when a process handles this event."""
-        return self._model_cache.shares(event, local) if self._model_cache.components else ()
+        return (
+            self._model_cache.dispatch.shares(event, local) if self._model_cache.components else ()
+        )
 
     def _joining(
         self, state: ClusterState, id: Id, shares: tuple[Share, ...], world: World | None = None

@@ -13,7 +13,7 @@ from splitbrain.errors import CallError
 from splitbrain.semantics.dead_messages import DeadMessages
 from splitbrain.semantics.environment import Environment
 from splitbrain.semantics.event_names import EventNames
-from splitbrain.semantics.handlers import UNSEEN, ModelCache
+from splitbrain.semantics.handlers import ModelCache
 from splitbrain.semantics.histories import Histories
 from splitbrain.semantics.invoke import is_within
 from splitbrain.semantics.links import detector_link
@@ -22,6 +22,7 @@ from splitbrain.semantics.merged_views import Declaration, MergedViews, Review
 from splitbrain.semantics.network import Network
 from splitbrain.semantics.outages import MESSAGE_LOST, Outages
 from splitbrain.semantics.partitions import LinkPartitions, Partitions
+from splitbrain.semantics.process_views import UNSEEN
 from splitbrain.semantics.reductions import Observes, Reductions, observed_by
 from splitbrain.semantics.state import Action, ClusterState, Move
 from splitbrain.semantics.steps import Steps
@@ -102,7 +103,9 @@ class System:
         self.harmful = tuple(
             kind for kind, name in HARMS.items() if getattr(environment.budget, name)
         )
-        self._hooked = self.model_cache.handling("terminate") if environment.budget.rollouts else ()
+        self._hooked = (
+            self.model_cache.dispatch.handling("terminate") if environment.budget.rollouts else ()
+        )
         self._first_world = World(environment.budget)
         table = self.model_cache.table
         self.event_names = EventNames(table, environment.budget)

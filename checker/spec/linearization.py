@@ -66,17 +66,36 @@ def is_linearizable(
     return _search(service, history, limit, _Budget(inf))
 
 
+def _by_end(history: Sequence[Operation]) -> list[Operation]:
+    """The answered operations that took effect, in the order of their answers."""
+    answered = [op for op in history if op.end < inf and not op.is_refused]
+    return sorted(answered, key=lambda op: op.end)
+
+
+def _concurrent(answered: Sequence[Operation]) -> list[list[int]]:
+    """For each operation, those from itself on that began before its end, and so may precede it."""
+    return [
+        [index for index in range(first, len(answered)) if answered[index].begin < op.end]
+        for first, op in enumerate(answered)
+    ]
+
+
+def _rules_out_a_result(
+    service: SequentialObject, state: Any, answered: Sequence[Operation], done: int, first: int
+) -> bool:
+    """Whether an operation from `first` on, outside the bit set `done`, can never get its result."""
+    pending = (answered[i] for i in range(first, len(answered)) if not done >> i & 1)
+    # A missing `return` must not rule an order out.
+    return any(service.may_return(state, op.name, op.result) is False for op in pending)
+
+
 def _search(
     service: SequentialObject, history: Sequence[Operation], limit: int, budget: _Budget
 ) -> bool:
     budget.spend(len(history))
-    answered = [op for op in history if op.end < inf and not op.is_refused]
-    answered.sort(key=lambda op: op.end)
+    answered = _by_end(history)
     groups = _group_unanswered(service, answered, [op for op in history if op.end == inf])
-    concurrent = [
-        [index for index in range(first, len(answered)) if answered[index].begin < op.end]
-        for first, op in enumerate(answered)
-    ]
+    concurrent = _concurrent(answered)
     prunes = declares(service, "may_return")
     # A partial order is the bit sets of its answered and unanswered operations, and the state.
     queue = deque([(0, 0, service.initial)])
@@ -94,11 +113,8 @@ def _search(
         if any(each & used == each for each in earlier):
             continue
         earlier.append(used)
-        if prunes:
-            pending = (answered[i] for i in range(first, len(answered)) if not done >> i & 1)
-            # A missing `return` must not rule an order out.
-            if any(service.may_return(state, op.name, op.result) is False for op in pending):
-                continue
+        if prunes and _rules_out_a_result(service, state, answered, done, first):
+            continue
         budget.spend(len(concurrent[first]) + len(groups))
         for index in reversed(concurrent[first]):
             if not done >> index & 1:

@@ -14,7 +14,7 @@ reads besides `id`, so that one call can serve many views.
 import inspect as signatures
 import re
 import typing
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Sequence
 from inspect import getdoc, isfunction
 from typing import Any, Literal, NamedTuple, get_args
 
@@ -237,6 +237,35 @@ Decorator = Callable[[Callable[..., bool | str]], Property]
 Precondition = Property | Callable[..., bool | str]
 
 
+def _takes_no_views(
+    name: str, words: Sequence[str], others: Sequence[str], folds: Sequence[Fold]
+) -> bool:
+    """Whether a property of states takes only named inputs and histories, as `def p(messages)` does."""
+    blind = bool(words) and len(others) == len(folds)
+    if blind and "views" in others and all(fold.name != "views" for fold in folds):
+        raise ModelError(
+            f"property {name} would get a history as `views`: add a parameter for each of its folds"
+        )
+    return blind
+
+
+def _view_parameters(kind: Kind, over: Over, *, is_blind: bool) -> list[str]:
+    """The names by which messages call the parameters that receive views."""
+    if kind == "step":
+        return ["before", "after"]
+    if over == "cluster":
+        return [] if is_blind else ["views"]
+    return ["view"] if over == "process" else ["first view", "second view"]
+
+
+def _description(name: str, docstring: str) -> tuple[str, str]:
+    """The sentence and the source in a docstring such as "One node leads. [Raft, figure 3]"."""
+    from_name = name.replace("_", " ").strip().capitalize()
+    doc = " ".join((docstring or f"{from_name}.").split())
+    match = re.fullmatch(r"(.*?)\s*\[([^\]]*)\]", doc)
+    return (match[1], match[2]) if match else (doc, "")
+
+
 def make_property(
     kind: Kind,
     function: Callable[..., bool | str],
@@ -267,23 +296,14 @@ def make_property(
     words, others = _words_of(function)
     if "action" in words and kind != "step":
         raise ModelError(f"property {name} takes an action: only a @step property has one")
-    blind = bool(words) and len(others) == len(folds) and kind != "step"
-    if blind and "views" in others and all(fold.name != "views" for fold in folds):
-        raise ModelError(
-            f"property {name} would get a history as `views`: add a parameter for each of its folds"
-        )
-    views = [] if blind else ["before", "after"] if kind == "step" else ["views"]
+    blind = kind != "step" and _takes_no_views(name, words, others, folds)
     fields = declared_fields(fields)
     _check_locality(name, kind, over, fields, words)
-    if over != "cluster" and kind != "step":
-        views = ["view"] if over == "process" else ["first view", "second view"]
+    views = _view_parameters(kind, over, is_blind=blind)
     taken = [*views, *(fold.name for fold in folds), *words]
     check_signature(function, f"property {name}", ", ".join(taken))
     _check_named_arguments(f"property {name}", others, taken)
-    from_name = name.replace("_", " ").strip().capitalize()
-    doc = " ".join((getdoc(function) or untitled or f"{from_name}.").split())
-    match = re.fullmatch(r"(.*?)\s*\[([^\]]*)\]", doc)
-    sentence, source = match.groups() if match else (doc, "")
+    sentence, source = _description(name, getdoc(function) or untitled)
     is_shipped = is_shipped_declaration(function)
     triggers = fields if is_shipped else None
     on_change = None

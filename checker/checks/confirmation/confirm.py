@@ -14,6 +14,7 @@ from splitbrain.loading.transfer import MARK
 from splitbrain.search.api import VERIFYING, Counts, Exploration
 from splitbrain.search.determinism import ask_again, walk_again
 from splitbrain.search.fair_lassos import lasso_objection
+from splitbrain.search.lasso import Lasso
 from splitbrain.search.monitor import Monitor
 from splitbrain.search.repeating import repeated
 from splitbrain.search.request import EPOCH_SHIFT, SYMMETRY
@@ -24,6 +25,7 @@ from splitbrain.search.verified import is_patched, is_verified
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.system import System
 from splitbrain.semantics.watchdog import Stopped
+from splitbrain.spec.properties import Property
 from splitbrain.spec.views import check_fields
 
 
@@ -45,7 +47,6 @@ def confirm(plan: Plan, task: Task, found: SearchResult) -> Confirmed:
     confirmed = Confirmed(exploration)
     if task.symmetry and plan.request.symmetry:
         confirmed.symmetry_checked = 0.0
-    witnesses_shown = all(prop.kind == "reachable" for prop in plan.properties)
     try:
         confirmed.lengths |= exploration.walked
         for name in (name for name in exploration.walked if name not in exploration.systems):
@@ -59,45 +60,59 @@ def confirm(plan: Plan, task: Task, found: SearchResult) -> Confirmed:
         for prop in plan.properties:
             recovery = found.monitor.recoveries.get(prop.name)
             if recovery and recovery.lasso:
-                walk_again(plan.system(), prop, recovery.lasso.run)
-                if prop.is_liveness and (
-                    why := lasso_objection(plan.system(), prop, recovery.lasso)
-                ):
-                    raise SplitbrainError(f"the lasso of {prop.name} is wrong: {why}")
-            elif prop.name not in exploration.systems and (run := exploration.runs.get(prop.name)):
-                walk_again(plan.system(), prop, run)
-                reduced = task.reductions - {SYMMETRY}
-                if prop.name not in exploration.walked and (
-                    reduced or not kind_of(plan).finds_shortest
-                ):
-                    confirmed.lengths[prop.name] = len(run) - 1
-                    if prop.kind != "reachable" or witnesses_shown:
-                        exploration.runs[prop.name] = shorten(task.system, prop, run)
-        stuck = any(recovery.lasso for recovery in found.monitor.recoveries.values())
-        if EPOCH_SHIFT in task.reductions and (exploration.complete or stuck):
-            verify_shifts(task.system, found.monitor)
-        # The run to a failure is valid even if the model is not symmetric.
-        if (
-            task.symmetry
-            and plan.request.symmetry
-            and exploration.failure is None
-            and not exploration.halted
-        ):
-            progress = partial(_report_verification, task, exploration.counts)
-            progress(0, 0)
-            # A counterexample is a real run. Only claims about all runs depend on the symmetry.
-            exhaustive = exploration.complete or stuck
-            trusted = exhaustive and plan.request.trusts_catalogue
-            trusted = trusted and is_verified(task.system, plan.properties, task.reductions)
-            confirmed.rests_on_catalogue = trusted
-            confirmed.symmetry_checked = task.symmetry.verify(
-                found.monitor, exhaustive and not trusted, progress
-            )
+                _confirm_lasso(plan, prop, recovery.lasso)
+            elif prop.name not in exploration.systems and exploration.runs.get(prop.name):
+                _confirm_run(plan, task, prop, confirmed)
+        _verify_reductions(plan, task, found.monitor, confirmed)
     except Stopped as stopped:
         confirmed.exploration = attrs.evolve(exploration, stopped=stopped.reason)
     except MemoryError:
         confirmed.exploration = attrs.evolve(exploration, stopped=StopReason("memory"))
     return confirmed
+
+
+def _confirm_lasso(plan: Plan, prop: Property, lasso: Lasso) -> None:
+    walk_again(plan.system(), prop, lasso.run)
+    if prop.is_liveness and (why := lasso_objection(plan.system(), prop, lasso)):
+        raise SplitbrainError(f"the lasso of {prop.name} is wrong: {why}")
+
+
+def _confirm_run(plan: Plan, task: Task, prop: Property, confirmed: Confirmed) -> None:
+    """Replay a run on a new system, and shorten it unless its search has done so."""
+    exploration = confirmed.exploration
+    run = exploration.runs[prop.name]
+    walk_again(plan.system(), prop, run)
+    is_shortest = kind_of(plan).finds_shortest and task.reductions <= {SYMMETRY}
+    if is_shortest or prop.name in exploration.walked:
+        return
+    confirmed.lengths[prop.name] = len(run) - 1
+    are_witnesses_shown = all(each.kind == "reachable" for each in plan.properties)
+    if prop.kind != "reachable" or are_witnesses_shown:
+        exploration.runs[prop.name] = shorten(task.system, prop, run)
+
+
+def _verify_reductions(plan: Plan, task: Task, monitor: Monitor, confirmed: Confirmed) -> None:
+    """Verify that the model treats shifted epochs and renamed processes alike."""
+    exploration = confirmed.exploration
+    # A counterexample is a real run, but one that never recovers is a claim about all that follow.
+    is_stuck = any(recovery.lasso for recovery in monitor.recoveries.values())
+    covers_all_runs = exploration.complete or is_stuck
+    if EPOCH_SHIFT in task.reductions and covers_all_runs:
+        verify_shifts(task.system, monitor)
+    if not (task.symmetry and plan.request.symmetry):
+        return
+    # The run to a failure is valid even if the model is not symmetric.
+    if exploration.failure is not None or exploration.halted:
+        return
+    progress = partial(_report_verification, task, exploration.counts)
+    progress(0, 0)
+    confirmed.rests_on_catalogue = (
+        covers_all_runs
+        and plan.request.trusts_catalogue
+        and is_verified(task.system, plan.properties, task.reductions)
+    )
+    needs_every_call = covers_all_runs and not confirmed.rests_on_catalogue
+    confirmed.symmetry_checked = task.symmetry.verify(monitor, needs_every_call, progress)
 
 
 def _is_known_deterministic(task: Task) -> bool:

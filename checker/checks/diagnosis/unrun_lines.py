@@ -7,14 +7,14 @@ import ast
 import sys
 from collections import defaultdict
 from collections.abc import Iterable, Iterator
-from io import StringIO
 from os.path import basename
-from types import CodeType, FrameType
+from types import CodeType
 from typing import Any, NamedTuple
 
 from splitbrain.checks.diagnosis.inactivity import completely_searched, few
 from splitbrain.checks.report import Report
-from splitbrain.host.undo import on_exit, restoring, set_attribute
+from splitbrain.host.undo import restoring
+from splitbrain.loading.tracing import Function, trace_lines
 from splitbrain.search.sources import is_shipped, is_users_module
 from splitbrain.semantics.handlers import ModelCache
 from splitbrain.semantics.memoised_call import MemoisedCall
@@ -26,8 +26,6 @@ MAX_CALLS = 10_000
 #: The calls of a handler are repeated in rounds of about this many, until all its lines have run.
 CALLS_PER_ROUND = 64
 
-#: One of the user's functions: its module and its code.
-Function = tuple[str, CodeType]
 Arguments = tuple[Any, ...]
 
 
@@ -52,20 +50,20 @@ def unrun_lines(report: Report) -> UnrunLines:
         return UnrunLines()
     calls = _handler_calls(system.model_cache)
     stride = 1 + sum(map(len, calls.values())) // MAX_CALLS
-    tracer = _Tracer()
+    coverage = _Coverage()
     for call, arguments in calls.items():
         for of_one_handler in _by_classes(arguments[::stride]):
-            tracer.cover(call, of_one_handler)
-    tracer.confirm()
-    functions = [*tracer.executed]
-    if tracer.has_unrun(functions):
+            coverage.cover(call, of_one_handler)
+    coverage.confirm()
+    functions = [*coverage.executed]
+    if coverage.has_unrun(functions):
         # A handler may share a function with `initial` or `view`.
         for call in system.model_cache.all_calls():
             if call not in calls:
-                tracer.repeat(call, _arguments(call)[:MAX_CALLS])
+                coverage.repeat(call, _arguments(call)[:MAX_CALLS])
     unrun = set()
     for module, code in functions:
-        unrun |= {(basename(code.co_filename), line) for line in tracer.unrun(module, code)}
+        unrun |= {(basename(code.co_filename), line) for line in coverage.unrun(module, code)}
     locations = tuple(f"{file}:{line}" for file, line in sorted(unrun))
     return UnrunLines(locations, stride > 1 or not all(call.has_all_calls for call in calls))
 
@@ -93,7 +91,9 @@ def _by_classes(calls: list[Arguments]) -> Iterable[list[Arguments]]:
     return groups.values()
 
 
-class _Tracer:
+class _Coverage:
+    """The lines of the user's functions that the repeated calls have run."""
+
     def __init__(self) -> None:
         # Imported late, because shipped models need no parser.
         from splitbrain.loading.source import definition_of
@@ -140,26 +140,12 @@ class _Tracer:
     @restoring
     def repeat(self, call: MemoisedCall, calls: list[Arguments]) -> None:
         """Make these calls again, and record the lines that they run."""
-        # The report is being written, and the model may print.
-        set_attribute(sys, "stdout", StringIO())
-        on_exit(sys.settrace, sys.gettrace())
-        sys.settrace(self._on_call)
+        execution = trace_lines(lambda module, code: module in self._modules)
         for arguments in calls:
             call.compute(*arguments)
-
-    def _on_call(self, frame: FrameType, event: str, argument: object) -> Any:
-        module = frame.f_globals.get("__name__")
-        if module not in self._modules:
-            return None
-        self._entered.add((module, frame.f_code))
-        executed = self.executed[module, frame.f_code]
-
-        def on_line(frame: FrameType, event: str, argument: object) -> Any:
-            if event == "line":
-                executed.add(frame.f_lineno)
-            return on_line
-
-        return on_line
+        for function, lines in execution.function_lines.items():
+            self._entered.add(function)
+            self.executed[function] |= lines
 
 
 def _unrun_blocks(block: list[ast.stmt], executed: set[int], compiled: set[int]) -> Iterator[int]:

@@ -100,6 +100,7 @@ class Audit:
         if (id(value), pure) in self._seen:
             return
         self._seen[id(value), pure] = value
+        # One flat list, so that a review of the trusted code sees every kind that is allowed.
         if kind in (tuple, frozenset, Id):
             parts = list(value)
         elif kind is property:

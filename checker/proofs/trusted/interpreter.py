@@ -100,6 +100,7 @@ class Interpreter:
             if cls is None or after not in cls.__mro__:
                 raise cx.unsupported("this use of super()")
             return self._member(cls.__mro__[cls.__mro__.index(after) + 1 :], name, value)
+        # One flat list, so that a review of the trusted code sees every attribute that is allowed.
         match value:
             case None:
                 raise DeadEndError

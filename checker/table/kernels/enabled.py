@@ -322,7 +322,9 @@ def write_enabled(
 ) -> int:
     """Write the successors of rows[at] from index k, except `Tables.healing`. Returns the next index.
 
-    Misses and overflows are recorded in `status`.
+    Misses and overflows are recorded in `status`. The four phases are deliveries, timeouts, joint
+    steps, and reports with faults. The loop is a flat list of the events in the order of the
+    reference engine, so it stays in one piece.
 
     Args:
         resting: Write only enough to decide `System.at_rest`.

@@ -80,7 +80,10 @@ def write_successors(
     loops: int = 0,
 ) -> int:
     """Write a successor for each effect in `Scratch.events` from index k, and clear that list.
-    Self-loops are written only if `loops` is set. Returns the next index."""
+    Self-loops are written only if `loops` is set. Returns the next index.
+
+    It stays in one piece: its parts share many variables, and a kernel can return only one integer.
+    """
     n = tables.n
     words = tables.words
     lists = tables.lists

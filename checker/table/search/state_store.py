@@ -73,6 +73,8 @@ class StateStore:
         self._keeps_rows = keeps_rows
         self._keeps_forms = keeps_rows and symmetry
         self.rows, self.parents, self.canonical_forms = self._arrays(capacities.states)
+        #: Empty until the visited set is filled.
+        self._shards: list[Shard] = []
         lines = max(capacities.places // pool.workers // LINE, 1)
         self._clear_slots(lines * LINE * pool.workers)
 
@@ -122,7 +124,7 @@ class StateStore:
     def _clear_slots(self, places: int) -> None:
         # New pages cost nothing until they are written, by which time the old ones are free.
         self.slots = Block("int32", places)
-        self._shards: list[Shard] = []
+        self._shards = []
 
     def _capacity(self, share: int, mostly_known: bool = False) -> int:
         """The number of states that fit if each worker has `share` slots."""

@@ -5,8 +5,8 @@ from operator import le
 from typing import Any
 
 from splitbrain.semantics.fair_steps import label_of
-from splitbrain.semantics.handlers import UNSEEN
 from splitbrain.semantics.network import Flight
+from splitbrain.semantics.process_views import UNSEEN
 from splitbrain.semantics.reductions import Observes
 from splitbrain.semantics.state import ClusterState
 from splitbrain.semantics.system import System

@@ -17,7 +17,7 @@ import attrs
 
 from splitbrain.errors import ModelError
 from splitbrain.host.undo import UndoScope, hold, set_attribute
-from splitbrain.semantics.handlers import UNSEEN
+from splitbrain.semantics.process_views import UNSEEN
 from splitbrain.semantics.system import System
 from splitbrain.semantics.view_reads import (
     RECORDING_LOCK,

@@ -53,26 +53,35 @@ class PropertyTables:
         is_local = tables.system.merged_views.is_local
         local = [q for q in questions if q.asked and is_local(q.asked)]
         questions = [q for q in questions if q not in local]
+        self._classify_step_properties()
+        self.local = LocalTables(tables, monitor, local + self._local_steps)
+        self._plain = [q for q in questions if q.asked is None or not q.asked.words]
+        others = [q for q in questions if q.asked is not None and q.asked.words]
+        self.groups = GroupTables(tables, monitor, others, keep)
+        self._sights = tables.storage.sights
+        self._seen = tables.sights
+        #: The deciding states and steps, as (fields, successor's fields or None, action).
+        self._decisive: list[tuple[list[int], list[int] | None, int]] = []
+        self._arena.update(plain=self._flags(), step_footprint=self._step_footprint)
+
+    def _classify_step_properties(self) -> None:
+        """Each is local, reads the views of the whole cluster, or reads more than views."""
+        is_local = self.tables.system.merged_views.is_local
         self._local_steps = [
             Question(1 << bit, p, False)
             for bit, p in enumerate(self._step_properties)
             if is_local(p)
         ]
-        self.local = LocalTables(tables, monitor, local + self._local_steps)
         whole_steps = [p for p in self._step_properties if not is_local(p)]
-        self._plain = [q for q in questions if q.asked is None or not q.asked.words]
-        others = [q for q in questions if q.asked is not None and q.asked.words]
-        self.groups = GroupTables(tables, monitor, others, keep)
         self._plain_steps = [p for p in whole_steps if not (p.words or p.folds)]
         self._other_steps = [p for p in whole_steps if p.words or p.folds]
-        self._sights = tables.storage.sights
-        self._seen = tables.sights
-        #: The deciding states and steps, as (fields, successor's fields or None, action).
-        self._decisive: list[tuple[list[int], list[int] | None, int]] = []
         #: The combined inputs of the step properties that read more than views.
         self._step_footprint = 0
         for prop in self._other_steps:
             self._step_footprint |= footprint_of(prop)
+
+    def _flags(self) -> int:
+        """The kinds of property that the kernels must evaluate."""
         flags = 0
         if self._plain:
             flags |= a.PLAIN_STATES
@@ -80,7 +89,7 @@ class PropertyTables:
             flags |= a.PLAIN_STEPS
         if self._local_steps:
             flags |= a.LOCAL_STEPS
-        self._arena.update(plain=flags, step_footprint=self._step_footprint)
+        return flags
 
     def _questions(self) -> list[Question]:
         questions = [

@@ -63,13 +63,11 @@ class WorldTables:
         """Fill all entries of world w."""
         arena = self._storage.arena
         n = self._interners.n
-        place = self._interners.place
         arena.make_room(self._interners.axes())
         if arena.get("known", w):
             return
         world: World = self.worlds.items[w]
         dead = world.dead() if self.system.reductions.discards_dead_letters else frozenset()
-        reach = world.reach(self.ids)
         # This interns the successor worlds, so the tables must grow again below.
         steps = self._world_steps(world)
         moves = [
@@ -97,6 +95,27 @@ class WorldTables:
             for j, peer in enumerate(self._interners.ids):
                 open_ = (peer, id) not in world.blocked and world.steps(id)
                 put("opened", open_, w, i * n + j)
+        self._fill_reach(w, world)
+        for k in range(1, most_lost(world.budget, n) + 1):
+            put("lost", steps["drops", k], w, k)
+        put("graves", bool(dead), w)
+        put("calm", not (world.blocked or world.is_transient), w)
+        put("paused", world.is_transient, w)
+        put("moves", moves_at, w)
+        put("healing", healing, w)
+        for channel, reports in outages.items():
+            put("outages", reports, w, channel)
+        able = [step for kind, step in steps.items() if kind not in _OF_HANDLERS]
+        put("faulty", bool(moves or outages) or max(healing, *able) >= 0, w)
+        put("situations", self._interners.situations(self.system.situation_of(world)), w)
+        put("known", 1, w)
+
+    def _fill_reach(self, w: int, world: World) -> None:
+        """Fill the entries that say which peers and components each process reaches and hears."""
+        arena = self._storage.arena
+        put = arena.put
+        place = self._interners.place
+        reach = world.reach(self.ids)
         for id, peer in product(reach.stepping, self.ids):
             bits = sum(bit for link, bit in _LINKS.items() if world.answers(id, peer, link))
             bits |= a.TRUSTED if world.answers(id, peer, world.detector) else a.SUSPECTED
@@ -112,19 +131,6 @@ class WorldTables:
                 joined = a.JOINED if world.joins(id, component) else a.APART
                 put("reach", joined, w, i, c)
                 put("reach", joined, w, c, i)
-        for k in range(1, most_lost(world.budget, n) + 1):
-            put("lost", steps["drops", k], w, k)
-        put("graves", bool(dead), w)
-        put("calm", not (world.blocked or world.is_transient), w)
-        put("paused", world.is_transient, w)
-        put("moves", moves_at, w)
-        put("healing", healing, w)
-        for channel, reports in outages.items():
-            put("outages", reports, w, channel)
-        able = [step for kind, step in steps.items() if kind not in _OF_HANDLERS]
-        put("faulty", bool(moves or outages) or max(healing, *able) >= 0, w)
-        put("situations", self._interners.situations(self.system.situation_of(world)), w)
-        put("known", 1, w)
 
     def _outages(self, world: World) -> dict[int, int]:
         """The entries of `Tables.outages`, by channel."""
