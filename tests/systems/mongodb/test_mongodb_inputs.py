@@ -193,6 +193,20 @@ READ = {
         resource(PERCONA, "unsafeFlags: {replsetSize: true}, replsets: [{size: 2}]"),
         {"members": "1,nonvoting"},
     ),
+    "percona-override": (
+        resource(PERCONA, "replsets: [{size: 3, replsetOverrides: {db-rs0-1: {priority: 3}}}]"),
+        {"members": "1,2,1"},
+    ),
+    "read-concern-only": (
+        deployed(
+            initiate(ARBITER) + "db.adminCommand({setDefaultRWConcern: 1, defaultReadConcern: {}})"
+        ),
+        {"w": "1"},
+    ),
+    "output-before-script": (
+        deployed(initiate(version=2)) | {"out.txt": config(ARBITER)},
+        {"members": PSA},
+    ),
 }
 REFUSED = {
     "of the image x/db": {
@@ -207,6 +221,13 @@ REFUSED = {
     "localhost": deployed(initiate({"host": "localhost"})),
     "must be a number": deployed(initiate({"priority": "2"})),
     "priority of an arbiter": deployed(initiate(ARBITER | {"priority": 2})),
+    "host must be a string": {"a.js": initiate({"host": 1})},
+    "several votes": deployed(initiate({"votes": 2}), image="mongo:2.6"),
+    "an arbiter must vote": deployed(initiate(ARBITER | {"votes": 0})),
+    "tags must be strings": deployed(initiate({"tags": {"rack": 1}})),
+    "electable member without a vote": deployed(initiate({"votes": 0}), image="mongo:3.0"),
+    "which configuration rs.add() changes": deployed("rs.add('b')"),
+    "rejects or changes this size": resource(PERCONA, "replsets: [{size: 4}]"),
     "called secondaryDelaySecs": deployed(initiate({"slaveDelay": 0})),
     "removed in 4.0": deployed(initiate(protocolVersion=0)),
     "needs version 1": deployed(initiate(version=2)),

@@ -46,6 +46,7 @@ def values(folder, files, key="members"):
         ({"a.md": initiate(), "b.md": initiate(ARBITER)}, [PSS, PSA]),
         ({"README.md": initiate(), "init.js": initiate(ARBITER)}, [PSA]),
         ({"README.md": "rs.addArb('c')", "init.js": "rs.initiate(); rs.add('b')"}, [PSA]),
+        ({"README.md": "rs.initiate()", "add.js": "rs.add('b'); rs.addArb('c')"}, [PSA]),
         ({"init.js": initiate(), "shrink.js": "rs.remove('c')"}, [PSS, "1,1"]),
         ({"init.js": initiate(), "add.sh": "mongosh --eval \"rs.add('$1')\""}, [PSS]),
         ({"init.js": initiate(), "more.js": "{% if x %} rs.addArb('d') {% endif %}"}, []),

@@ -2,10 +2,15 @@
 
 import pytest
 import yaml
+from attrs import evolve
 
+from splitbrain.configuration.diagnostics import InputError
 from splitbrain.configuration.versions import release_of
+from splitbrain.models.systems.zookeeper.checks import checks
+from splitbrain.models.systems.zookeeper.clients import CLIENT
 from splitbrain.models.systems.zookeeper.versions import open_bugs
-from tests.support.systems import audited, write
+from tests.support.systems import audited, with_unread, write
+from tests.systems.zookeeper.deployments import ZOO
 
 ADDRESSES = [f"zk{id}:2888:3888" for id in (1, 2, 3)]
 LINES = " ".join(f"server.{id}={address};2181" for id, address in enumerate(ADDRESSES, 1))
@@ -107,6 +112,47 @@ def test_replicas_without_a_list_are_all_standalone(tmp_path):
 @pytest.mark.parametrize(("path", "lost"), [("/data", "all"), ("/datalog", "all"), ("/logs", None)])
 def test_both_data_directories_must_persist(tmp_path, path, lost):
     assert values(compose(tmp_path, OFFICIAL, tmpfs=path)).get("ephemeral") == lost
+
+
+def test_ephemeral_storage_without_autocreate_gives_no_verdict(tmp_path):
+    cluster = compose(tmp_path, OFFICIAL, {"ZOO_CFG_EXTRA": "db.autocreate=false"}, tmpfs="/data")
+    assert "db.autocreate=false is not modelled" in cluster.problems[0].message
+
+
+def test_a_clients_settings_are_no_ensemble(tmp_path):
+    cluster = compose(tmp_path, OFFICIAL).target.cluster
+    client = evolve(cluster.nodes[0], fragment=CLIENT)
+    with pytest.raises(InputError, match="these are a client's settings"):
+        checks(evolve(cluster, nodes=(client,)), {})
+
+
+def test_an_idle_server_beside_a_leader_is_down(tmp_path):
+    replies = "zk_server_state leader\nThis ZooKeeper instance is not currently serving requests\n"
+    (cluster,) = audited(write(tmp_path, {"zoo.cfg": ZOO, "mntr.txt": replies}))
+    assert "a server has no leader" in str(cluster.checks[0].spec.health.losses)
+
+
+@pytest.mark.parametrize(
+    ("text", "sizes"),
+    [
+        ("replicaCount: 1\nzookeeper: {replicaCount: 3}", [3]),
+        ("replicaCount: 1\nzookeeper: {replicaCount: 3}\nkraft: {enabled: true}", []),
+        ("zookeeper: {replicaCount: 3, enabled: true}\nenabled: false", []),
+        ("zookeeper: {replicaCount: 3, enabled: false}", []),
+        ("zookeeper: {replicaCount: 3, enabled: true, image: {repository: acme/zk}}", []),
+    ],
+)
+def test_bitnamis_subchart_runs_only_if_enabled(tmp_path, text, sizes):
+    clusters = audited(write(tmp_path, {"values.yaml": text}))
+    ensembles = [found for found in clusters if found.target.system.title == "ZooKeeper"]
+    assert [values(found)["nodes"] for found in ensembles] == sizes
+
+
+def test_chart_values_that_may_change_force_sync_are_reported(tmp_path):
+    write(tmp_path, {"values.yaml": f"replicaCount: 3\nminServerId: 1\njvmFlags: {OFF}"})
+    clusters, problems = with_unread(tmp_path)
+    assert not clusters
+    assert "may change the settings that the chart generates" in problems[0].message
 
 
 def test_a_kafka_image_can_run_zookeeper(tmp_path):
