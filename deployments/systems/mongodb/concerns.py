@@ -1,69 +1,25 @@
-"""The version of a replica set, and the write concern that follows from it."""
+"""Decides on the write concerns of a replica set's clients."""
 
 from collections.abc import Iterator
 
 from splitbrain.configuration.conclusions import Origin
-from splitbrain.configuration.diagnostics import UnknownValueError
 from splitbrain.configuration.formats import javascript_values as js
 from splitbrain.configuration.schema import Value, assumed, derived
-from splitbrain.configuration.versions import EVER, Release, release_of
+from splitbrain.configuration.versions import EVER
 from splitbrain.models.mongodb.topology import MAJORITY, Topology
-from splitbrain.models.systems.mongodb import images
+from splitbrain.models.systems.mongodb import images, wording
 from splitbrain.models.systems.mongodb.config import (
     JOURNAL_DEFAULT,
     flag,
     has_custom_defaults,
     known,
     number,
-    rejected,
 )
+from splitbrain.models.systems.mongodb.facts import release, runs_known_image
 from splitbrain.models.systems.mongodb.fragments import STATUS, Description
 from splitbrain.models.systems.mongodb.replica_sets import ReplicaSet
-from splitbrain.models.systems.mongodb.settings import JOURNAL, ROLE, SCHEMA, uses_mmap
+from splitbrain.models.systems.mongodb.settings import JOURNAL, ROLE, SCHEMA
 from splitbrain.models.systems.mongodb.shell import Script
-
-_LAST_4 = (4, 4, *EVER)
-
-
-def _official(found: ReplicaSet) -> bool:
-    """Whether the servers run a known image with a known tag, such as `latest`.
-
-    `latest` was an older release if the files need MMAPv1 or the mongo shell.
-    """
-    shell = found.origin.process.program if found.origin.process else ""
-    dated = shell == "mongo" or any(map(uses_mmap, found.servers))
-    if dated and not any(node.workload.version for node in found.servers):
-        return False
-    return any(
-        node.image not in (None, images.CUSTOM)
-        and node.process
-        and node.process.image
-        and not node.process.image.missing
-        for node in found.servers
-    )
-
-
-def release(found: ReplicaSet) -> Release:
-    """Return the oldest server's release, or else the newest that fits the configuration."""
-    versions = [node.workload.release for node in found.servers if node.workload.version]
-    if versions or _official(found):
-        return min(versions, default=EVER)
-    config = found.config
-    origin = found.origin
-    installed = {release_of(package.text) for package in found.packages}
-    if installed and min(installed) < (5,) and not isinstance(origin, Description):
-        return min(installed)
-    if any(map(uses_mmap, found.servers)) and number(config, "protocolVersion", 1):
-        return (3, 6, *EVER)
-    if isinstance(origin, Description) and origin.fragment == STATUS:
-        old = "votingMembersCount" not in origin.content.entries
-    else:
-        old = any("slaveDelay" in member.entries for member in config.get("members").elements)
-        if old and isinstance(origin, Description) and "protocolVersion" not in config.entries:
-            return (3, 0, *EVER)
-    if not number(config, "protocolVersion", 1):
-        return (3, 6, *EVER)
-    return _LAST_4 if old or has_custom_defaults(config) else EVER
 
 
 def open_default(found: ReplicaSet, layout: Topology) -> str:
@@ -72,11 +28,7 @@ def open_default(found: ReplicaSet, layout: Topology) -> str:
     process = found.origin.process
     if layout.implicit_w != MAJORITY:
         shard = any(SCHEMA.value(node, ROLE).value == "shardsvr" for node in found.servers)
-        return (
-            "a shard takes its default write concern from mongos"
-            if shard and version >= (5,)
-            else ""
-        )
+        return wording.DEFAULT_FROM_MONGOS if shard and version >= (5,) else ""
     legacy = (process and process.program == "mongo") or any(n.contained for n in found.servers)
     if isinstance(found.origin, Description) and found.origin.fragment == STATUS:
         legacy = "writtenOpTime" not in found.origin.content.get("optimes").entries  # New in 8.0.
@@ -84,8 +36,8 @@ def open_default(found: ReplicaSet, layout: Topology) -> str:
         legacy = False
     elif isinstance(found.origin, Script) and found.origin.quoted:
         legacy = True
-    if version == EVER and legacy and not _official(found):
-        return "the version is not in the files, and the default write concern changed in 5.0"
+    if version == EVER and legacy and not runs_known_image(found):
+        return wording.DEFAULT_BY_VERSION
     return ""
 
 
@@ -94,12 +46,9 @@ def require_default(found: ReplicaSet, layout: Topology) -> None:
     implicit = not (
         found.concerns or any(map(images.mode, found.servers)) or open_default(found, layout)
     )
-    recent = _official(found) and release(found) >= (5,)
+    recent = runs_known_image(found) and release(found) >= (5,)
     if found.added_arbiter and implicit and recent and layout.implicit_w != MAJORITY:
-        raise rejected(
-            found.added_arbiter,
-            "this arbiter changes the implicit default write concern; run setDefaultRWConcern first",
-        )
+        raise wording.arbiter_changes_default(found.added_arbiter)
 
 
 def concerns(found: ReplicaSet) -> Iterator[js.Value]:
@@ -122,11 +71,7 @@ def write_concern(found: ReplicaSet, concern: js.Value, layout: Topology) -> Val
     w = known(concern.get("w"), "w")
     version = release(found)
     if isinstance(w.data, str) and w.data != MAJORITY:
-        raise UnknownValueError(
-            w.place,
-            "write concerns that name a tag set are not modelled",
-            "Pass --set w=N for the number of members that it needs.",
-        )
+        raise wording.tag_set(w.place)
     if flag(found.config, "configsvr") or any(
         SCHEMA.value(n, ROLE).value == "configsvr" for n in found.servers
     ):
@@ -137,19 +82,12 @@ def write_concern(found: ReplicaSet, concern: js.Value, layout: Topology) -> Val
         )
         return Value(text, Origin("read", str(w.place)), w.place)
     if version < (5,):
-        return assumed(
-            "1", "clients use the default write concern, which is w: 1 before MongoDB 5.0"
-        )
+        return assumed("1", wording.DEFAULT_BEFORE_5)
     if any(map(images.mode, found.servers)):
         return derived(MAJORITY, "Bitnami's image sets the default write concern")
     if (default := layout.implicit_w) != MAJORITY:
-        return assumed(
-            default, "clients use the default write concern, which an arbiter makes w: 1"
-        )
-    return assumed(
-        default,
-        f"clients use the implicit default write concern of MongoDB 5.0 and later, here w: {default}",
-    )
+        return assumed(default, wording.DEFAULT_WITH_ARBITER)
+    return assumed(default, wording.implicit_default(default))
 
 
 def journaling(found: ReplicaSet, concern: js.Value, w: str, protocol: int) -> Value:

@@ -15,8 +15,8 @@ from splitbrain.configuration.rules.reachability import is_bridged, is_loopback,
 from splitbrain.configuration.rules.runner import rule
 from splitbrain.configuration.system import Values
 from splitbrain.configuration.versions import Release
-from splitbrain.models.systems.mongodb import concerns
 from splitbrain.models.systems.mongodb.config import read_members
+from splitbrain.models.systems.mongodb.facts import release
 from splitbrain.models.systems.mongodb.images import BITNAMI, OFFICIAL, mode
 from splitbrain.models.systems.mongodb.replica_sets import ReplicaSet, replica_sets
 from splitbrain.models.systems.mongodb.settings import ENGINE, PATH, SCHEMA, last, port
@@ -33,7 +33,7 @@ _RENAMED = (
 def facts(cluster: Cluster, given: Values) -> Iterator[Facts]:
     """Yield the facts about the servers of each replica set."""
     for name, found in replica_sets(cluster):
-        members = read_members(found.config, concerns.release(found))
+        members = read_members(found.config, release(found))
         listed = members if len(members) > 1 else ()
         remote = len({m.port for m in listed}) < len(listed) or any(
             is_remote_ip(m.host) for m in listed
