@@ -114,11 +114,9 @@ def _require_fields(document: Value, allowed: str, required: str) -> None:
 
 def _member(entry: Value, release: Release) -> Member:
     _require_fields(entry, _MEMBER_FIELDS, "_id host")
-    delay, other = ("secondaryDelaySecs", "slaveDelay")[:: 1 if release >= (5,) else -1]
-    if other in entry.entries:
-        raise rejected(entry.get(other).place, f"in this version {other} is called {delay}")
+    delay = _delay_field(entry, release)
     host = entry.get("host")
-    if not (host.doubt or isinstance(host.data, str)):
+    if not _may_be_string(host):
         raise rejected(host.place, "host must be a string")
     if release < (3,) and number(entry, "votes", 1) > 1:
         raise UnknownValueError(entry.place, "members with several votes are not modelled")
@@ -128,14 +126,12 @@ def _member(entry: Value, release: Release) -> Member:
     if arbiter:
         priority = 0
     delayed = number(entry, delay, 0, high=366 * 86400) > 0
-    tags = entry.get("tags").entries.values()
-    if arbiter and (tags or not votes):
-        raise rejected(entry.place, "an arbiter must vote, and cannot have tags")
-    if arbiter and release >= (3, 6) and number(entry, "priority", 0) not in (0, 1):
-        raise rejected(entry.place, "the priority of an arbiter must be 0")
-    if not all(tag.doubt or isinstance(tag.data, str) for tag in tags):
-        raise rejected(entry.get("tags").place, "tags must be strings")
-    unindexed = not flag(entry, "buildIndexes", True)
+    if arbiter:
+        _require_valid_arbiter(entry, votes, release)
+    tags = entry.get("tags")
+    if not all(map(_may_be_string, tags.entries.values())):
+        raise rejected(tags.place, "tags must be strings")
+    unindexed = not flag(entry, "buildIndexes", default=True)
     passive = {
         "non-voting": not votes,
         "hidden": flag(entry, "hidden"),
@@ -156,6 +152,28 @@ def _member(entry: Value, release: Release) -> Member:
         delayed,
         unindexed and not arbiter,
     )
+
+
+def _delay_field(entry: Value, release: Release) -> str:
+    """Return this release's name for the delay. Raises InputError if a member has the other name."""
+    if release >= (5,):
+        name, other = "secondaryDelaySecs", "slaveDelay"
+    else:
+        name, other = "slaveDelay", "secondaryDelaySecs"
+    if other in entry.entries:
+        raise rejected(entry.get(other).place, f"in this version {other} is called {name}")
+    return name
+
+
+def _may_be_string(value: Value) -> bool:
+    return bool(value.doubt) or isinstance(value.data, str)
+
+
+def _require_valid_arbiter(entry: Value, votes: int, release: Release) -> None:
+    if entry.get("tags").entries or not votes:
+        raise rejected(entry.place, "an arbiter must vote, and cannot have tags")
+    if release >= (3, 6) and number(entry, "priority", 0) not in (0, 1):
+        raise rejected(entry.place, "the priority of an arbiter must be 0")
 
 
 def _conflicts(listed: Value, members: Sequence[Member]) -> Iterator[tuple[Place, str]]:

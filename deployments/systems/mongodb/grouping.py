@@ -158,29 +158,50 @@ def _attach_changes(groups: Sequence[Group], donors: Sequence[Group]) -> list[Gr
 def _adopt_scripts(groups: list[Group]) -> None:
     """Give each set that nothing initiates the nearest scripts that fit."""
     donors = [group for group in groups if _scripts(group) and _is_initiated(group)]
-    waiting = [g for g in groups if _servers(g) and _has_set(g) and not _is_initiated(g)]
+    waiting = [group for group in groups if _awaits_script(group)]
     used = _attach_changes(groups, donors)
     for group in waiting:
+        # start.sh runs the same mongod commands as setup.sh, which also initiates the set.
         if nearest(group, (donor for donor in donors if _restarts(group, donor))):
             used.append(group)
-            continue
-        found = nearest(group, (donor for donor in donors if _fits(group, donor)))
-        # alpha/dev/ and alpha/prod/ each have a script, and both are equally near to bravo/dev/.
-        found = [donor for donor in found if _variant(donor) == _variant(group)] or found
-        found = [donor for donor in found if _members(group, _scripts(donor))] or found
-        if len({_name(donor) for donor in found}) == 1:
-            group += dict.fromkeys(node for donor in found for node in donor if node.fragment)
-            used += [donor for donor in found if not _servers(donor)]
+        else:
+            used += _adopt(group, _best_donors(group, donors))
     orphans = [donor for donor in donors if not _servers(donor) and donor not in used]
     for group in waiting:
-        if not _name(group) or _is_initiated(group):
-            continue
-        for donor in nearest(group, (d for d in orphans if len(_members(group, _scripts(d))) > 1)):
-            script = _scripts(donor)[0]
-            error = rejected(script.place, "_id differs from the replica set name of its servers")
-            group.append(evolve(script, name="", unknown=(error.diagnostic,)))
-            used.append(donor)
+        used += _adopt_misnamed(group, orphans)
     groups[:] = [group for group in groups if group not in used]
+
+
+def _awaits_script(group: Group) -> bool:
+    return bool(_servers(group)) and _has_set(group) and not _is_initiated(group)
+
+
+def _best_donors(group: Group, donors: Sequence[Group]) -> list[Group]:
+    """Return the nearest donors that fit, or none if they name different sets."""
+    found = nearest(group, (donor for donor in donors if _fits(group, donor)))
+    # alpha/dev/ and alpha/prod/ each have a script, and both are equally near to bravo/dev/.
+    found = [donor for donor in found if _variant(donor) == _variant(group)] or found
+    found = [donor for donor in found if _members(group, _scripts(donor))] or found
+    return found if len({_name(donor) for donor in found}) == 1 else []
+
+
+def _adopt(group: Group, donors: Sequence[Group]) -> list[Group]:
+    """Add the donors' fragments to a group, and return the donors that have nothing else."""
+    group += dict.fromkeys(node for donor in donors for node in donor if node.fragment)
+    return [donor for donor in donors if not _servers(donor)]
+
+
+def _adopt_misnamed(group: Group, orphans: Sequence[Group]) -> list[Group]:
+    """Add an error for the scripts that list a group's servers under another name, and return them."""
+    if not _name(group) or _is_initiated(group):
+        return []
+    # compose.yaml runs a, b and c with --replSet rs0, and init.js lists them with _id: "other".
+    donors = nearest(group, (d for d in orphans if len(_members(group, _scripts(d))) > 1))
+    for donor in donors:
+        script = _scripts(donor)[0]
+        error = rejected(script.place, "_id differs from the replica set name of its servers")
+        group.append(evolve(script, name="", unknown=(error.diagnostic,)))
+    return donors
 
 
 def _adopt_quoted(groups: list[Group], nodes: Sequence[Node]) -> None:

@@ -74,6 +74,29 @@ def _percona(spec: Tree, tree: Tree, pods: Pods) -> Iterator[Node]:
     refuse(spec, "unmanaged")
     refuse(tree, "externalNodes primaryPreferTagSelector")
     size = pod_count(tree.get("size"), 3)
+    _add_percona_pods(tree, size, pods)
+    arbiter = tree.flag("arbiter", "enabled")
+    unsafe = (
+        spec.get("unsafeFlags", "replsetSize") or spec.get("allowUnsafeConfigurations")
+    ).flag()
+    if not unsafe and (size < 3 or (size + arbiter) % 2 == 0):
+        message = "the operator rejects or changes this size, depending on its version"
+        raise UnknownValueError(
+            tree.get("size").place,
+            message,
+            "Use an odd size from 3, or an even size from 4 with an arbiter.",
+        )
+    _limit_votes(pods.members, is_pair_with_arbiter=arbiter and size == 2)
+    concern = spec.get("defaultRWConcern", "writeConcern")
+    wanted = arbiter or spec.flag("sharding", "enabled") or spec.get("defaultRWConcern")
+    sets_default = bool(wanted) and release_of(pods.version) >= (4, 4)
+    yield from pods.nodes(
+        value_of(concern.get("w") or concern) if concern else sets_default and "majority"
+    )
+
+
+def _add_percona_pods(tree: Tree, size: int, pods: Pods) -> None:
+    """Add the ordinary members, then the arbiters and the hidden and non-voting members."""
     pods.add(
         "",
         size,
@@ -99,26 +122,14 @@ def _percona(spec: Tree, tree: Tree, pods: Pods) -> Iterator[Node]:
                 part.get("configuration"),
                 **fields,
             )
-    arbiter = tree.flag("arbiter", "enabled")
-    unsafe = (
-        spec.get("unsafeFlags", "replsetSize") or spec.get("allowUnsafeConfigurations")
-    ).flag()
-    if not unsafe and (size < 3 or (size + arbiter) % 2 == 0):
-        message = "the operator rejects or changes this size, depending on its version"
-        raise UnknownValueError(
-            tree.get("size").place,
-            message,
-            "Use an odd size from 3, or an even size from 4 with an arbiter.",
-        )
-    # The operator keeps the number of votes odd and within the limit, from the last member.
-    votes = sum(member.get("votes", 1) != 0 for member in pods.members)
-    even = votes % 2 == 0 and not (arbiter and size == 2 and len(pods.members) == votes)
-    data = [m for m in pods.members if m.get("votes", 1) != 0 and "arbiterOnly" not in m]
-    for member in data[::-1][: max(votes - MAX_VOTERS, even)]:
+
+
+def _limit_votes(members: list[dict[str, Any]], *, is_pair_with_arbiter: bool) -> None:
+    """Percona's operator keeps the number of votes odd and within the limit, from the last member."""
+    voters = [member for member in members if member.get("votes", 1) != 0]
+    may_stay_even = is_pair_with_arbiter and len(members) == len(voters)
+    surplus = 1 if len(voters) % 2 == 0 and not may_stay_even else 0
+    surplus = max(len(voters) - MAX_VOTERS, surplus)
+    last_first = [member for member in reversed(voters) if "arbiterOnly" not in member]
+    for member in last_first[:surplus]:
         member.update(_NO_VOTE)
-    concern = spec.get("defaultRWConcern", "writeConcern")
-    wanted = arbiter or spec.flag("sharding", "enabled") or spec.get("defaultRWConcern")
-    sets_default = bool(wanted) and release_of(pods.version) >= (4, 4)
-    yield from pods.nodes(
-        value_of(concern.get("w") or concern) if concern else sets_default and "majority"
-    )

@@ -54,7 +54,16 @@ def findings(found: ReplicaSet) -> list[Diagnostic]:
         *_only_some_members_have_a_key_file(nodes),
         *_only_some_members_use_tls(nodes),
     ]
-    return [*{finding.message: finding for finding in reversed(all_found)}.values()][::-1]
+    return _without_repeats(all_found)
+
+
+def _without_repeats(warnings: Sequence[Diagnostic]) -> list[Diagnostic]:
+    """Keep the first finding with each message, at the position of the last."""
+    by_message: dict[str, Diagnostic] = {}
+    for warning in warnings:
+        first = by_message.pop(warning.message, warning)
+        by_message[warning.message] = first
+    return list(by_message.values())
 
 
 @rule(FALSE_FAILOVER)

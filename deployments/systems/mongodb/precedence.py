@@ -39,15 +39,15 @@ def described(cluster: Cluster, *kinds: str) -> list[Description]:
 
 def session_of(cluster: Cluster, servers: Sequence[Node]) -> Session:
     """Apply the interpreted scripts, and quoted commands if servers remain outside the set."""
-    everything = [node for node in cluster.nodes if isinstance(node, Script)]
-    interpreted = [script for script in everything if not script.quoted]
-    read = {script.place.file for script in interpreted}
-    offers = [script for script in everything if script.place.file not in read]
+    interpreted, offers = _scripts_of(cluster)
     programs = [script for script in offers if script.fragment == QUOTED]
-    if not interpreted or not offers or any(INITIATE in s.commands for s in interpreted):
+    # README.md has rs.initiate(), and add.js only rs.add().
+    needs_quoted_start = (
+        interpreted and offers and not any(INITIATE in s.commands for s in interpreted)
+    )
+    if not needs_quoted_start:
         session = _apply(cluster, servers, interpreted)
-        members = sum(len(hosts_of(found.config)) for found in (*session.earlier, *session.sets))
-        if not offers or members >= max(session.running, 1):
+        if not offers or _has_all_servers(session):
             session.skipped += [script.place for script in programs]
             return session
     # Runbooks are applied one by one, because they repeat and vary each other's steps.
@@ -59,6 +59,19 @@ def session_of(cluster: Cluster, servers: Sequence[Node]) -> Session:
         if result.sets:
             return result
     return _apply(cluster, servers, interpreted)
+
+
+def _scripts_of(cluster: Cluster) -> tuple[list[Script], list[Script]]:
+    """Return the interpreted scripts, and the commands that are quoted in other files."""
+    everything = [node for node in cluster.nodes if isinstance(node, Script)]
+    interpreted = [script for script in everything if not script.quoted]
+    read = {script.place.file for script in interpreted}
+    return interpreted, [script for script in everything if script.place.file not in read]
+
+
+def _has_all_servers(session: Session) -> bool:
+    members = sum(len(hosts_of(found.config)) for found in (*session.earlier, *session.sets))
+    return members >= max(session.running, 1)
 
 
 def _add_fitting(result: Session, session: Session, scripts: Sequence[Script]) -> None:
@@ -79,33 +92,36 @@ def _add_fitting(result: Session, session: Session, scripts: Sequence[Script]) -
 def _apply(cluster: Cluster, servers: Sequence[Node], scripts: Sequence[Script]) -> Session:
     """Apply the commands that create a configuration, then those that change it."""
     session = Session(
-        [Initiation(d, Value.of(d.place, d.content)) for d in described(cluster, RESOURCE)],
-        running=sum(node.count or 0 for node in servers),
+        _managed_sets(cluster, servers), running=sum(node.count or 0 for node in servers)
     )
-    sidecar = any(node.image is images.SIDECAR for node in cluster.servers)
-    if automatic := [node for node in servers if sidecar or images.mode(node)]:
-        session.sets += [
-            Initiation(automatic[0], config) for config in images.automatic_configs(automatic)
-        ]
     places = {script.place for script in scripts}
     found = [*scripts, *(script for script in _init_scripts(servers) if script.place not in places)]
     printed = [Initiation(node, node.content) for node in described(cluster, CONF)]
     for script in sorted(found, key=lambda script: INITIATE not in script.commands):
         if not printed or CONCERN in script.commands:
             session.apply(_restricted(script, servers) if script.quoted else script)
-    session.earlier = [] if printed else session.earlier
-    session.sets = (
-        printed
-        or session.sets
-        or [Initiation(d, _from_status(d.content)) for d in described(cluster, STATUS)]
-    )
+    if printed:
+        # The output of rs.conf() shows the result of all scripts, except for the write concern.
+        session.earlier = []
+        session.sets = printed
+    elif not session.sets:
+        session.sets = [Initiation(d, _from_status(d.content)) for d in described(cluster, STATUS)]
     return session
+
+
+def _managed_sets(cluster: Cluster, servers: Sequence[Node]) -> list[Initiation]:
+    """Return the sets that an operator, a chart, a sidecar or Bitnami's image initiates."""
+    sets = [Initiation(d, Value.of(d.place, d.content)) for d in described(cluster, RESOURCE)]
+    sidecar = any(node.image is images.SIDECAR for node in cluster.servers)
+    if automatic := [node for node in servers if sidecar or images.mode(node)]:
+        sets += [Initiation(automatic[0], config) for config in images.automatic_configs(automatic)]
+    return sets
 
 
 def _restricted(script: Script, servers: Sequence[Node]) -> Script:
     """If a text names servers of this set, its other hosts are examples or belong to other sets."""
     own = {host for host in script.hosts if named_servers(servers, address(host)[0])}
-    return evolve(script, foreign=script.hosts - own) if own and servers[1:] else script
+    return evolve(script, foreign=script.hosts - own) if own and len(servers) > 1 else script
 
 
 def _init_scripts(servers: Sequence[Node]) -> Iterator[Script]:

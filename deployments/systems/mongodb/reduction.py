@@ -82,7 +82,6 @@ class Instance:
 def signature(instance: Instance, row: str, catch_up: bool, terms: bool) -> set[str]:
     """Return the comparisons that come out unfavourably for some fault of a row."""
     layout = instance.layout
-    unreachable, restarts = _EXTENT[row]
     everyone = layout.everyone
     electable = layout.electable
     takeover = row == "startup" and len({*map(layout.priority, electable)}) > 1
@@ -91,33 +90,41 @@ def signature(instance: Instance, row: str, catch_up: bool, terms: bool) -> set[
     # In the other rows, the unreachable members return before availability is asked.
     lasting = row.endswith("-down") or "partition" in row or row == DISK_STALL
     found = set()
-    may_fail = instance.marked if row == "host-down" else everyone
-    for away in instance.subsets(may_fail, unreachable):
+    for away, wiped in _faults(instance, row):
         rest = everyone - away
         present = rest if lasting else everyone
-        other_side = "partition" in row and instance.serves(away)
-        most = restarts if "partition" in row else max(restarts - len(away), 0)
-        for wiped in instance.subsets(instance.marked & rest, most):
-            elects = layout.is_majority(rest) and bool(rest & electable - wiped)
-            failover = elects and bool((away | wiped) & primaries or takeover)
-            comparisons = {
-                "never acknowledges": not instance.acknowledges(everyone),
-                "stalls": not (instance.serves(present) or other_side),
-                "strands a write": bool((everyone - present | wiped) & primaries)
-                and _stranded(instance, present, wiped, catch_up, terms),
-                "misses a write": elects and instance.acknowledges(away | wiped),
-                "misses the primary's write": failover and instance.acknowledges(away | wiped),
-                "erases a write": instance.acknowledges(wiped),
-                "erases the primary's write": bool(wiped & primaries) and layout.satisfies(wiped),
-                "erases all data": layout.data <= wiped,
-                "votes twice": elects and instance.elects(away | wiped),
-                "fails over": not terms and failover and _outvoted(instance, rest, 1),
-                "skips a write": not catch_up
-                and failover
-                and _outvoted(instance, rest, layout.majority, wiped),
-            }
-            found |= {name for name, true in comparisons.items() if true}
+        sides = (present, away) if "partition" in row else (present,)
+        elects = layout.is_majority(rest) and bool(rest & electable - wiped)
+        failover = elects and bool((away | wiped) & primaries or takeover)
+        comparisons = {
+            "never acknowledges": not instance.acknowledges(everyone),
+            "stalls": not any(map(instance.serves, sides)),
+            "strands a write": bool((everyone - present | wiped) & primaries)
+            and _stranded(instance, present, wiped, catch_up, terms),
+            "misses a write": elects and instance.acknowledges(away | wiped),
+            "misses the primary's write": failover and instance.acknowledges(away | wiped),
+            "erases a write": instance.acknowledges(wiped),
+            "erases the primary's write": bool(wiped & primaries) and layout.satisfies(wiped),
+            "erases all data": layout.data <= wiped,
+            "votes twice": elects and instance.elects(away | wiped),
+            "fails over": not terms and failover and _outvoted(instance, rest, 1),
+            "skips a write": not catch_up
+            and failover
+            and _outvoted(instance, rest, layout.majority, wiped),
+        }
+        found |= {name for name, true in comparisons.items() if true}
     return found
+
+
+def _faults(instance: Instance, row: str) -> Iterator[tuple[Members, Members]]:
+    """Yield for each fault of a row the unreachable members, and those that restart empty."""
+    unreachable, restarts = _EXTENT[row]
+    everyone = instance.layout.everyone
+    may_fail = instance.marked if row == "host-down" else everyone
+    for away in instance.subsets(may_fail, unreachable):
+        most = restarts if "partition" in row else max(restarts - len(away), 0)
+        for wiped in instance.subsets(instance.marked & (everyone - away), most):
+            yield away, wiped
 
 
 def _stranded(

@@ -109,7 +109,8 @@ def _sets_majority(node: Node) -> bool:
         return node.content.get("w").data in (None, "majority")
     if isinstance(node, Script) and node.commands == {CONCERN}:
         with suppress(InputError):
-            (session := Session()).apply(node)
+            session = Session()
+            session.apply(node)
             return all(concern.get("w").data == "majority" for concern in session.concerns)
     return False
 
@@ -191,6 +192,27 @@ def _require_complete(
 ) -> None:
     """Every server must be a member, and every member must run with --replSet."""
     hosts = [host for found in sets for host in hosts_of(found.config)]
+    _require_replication(cluster, servers, hosts)
+    for found in sets:
+        known(found.config.get("members"), "members")
+    running = sum(node.count or 0 for node in servers)
+    hosts = [
+        host
+        for n, host in enumerate(hosts)
+        if GAP in "".join(host) or host not in hosts[:n] or is_local(host[0])
+    ]
+    if hosts and running > len(hosts) and sets[0].origin.fragment != CONF:
+        message = (
+            f"{running} servers run with this replica set's name, but the files add only"
+            f" {len(hosts)} to it"
+        )
+        raise UnknownValueError(sets[0].config.place, message, "Add the output of rs.conf().")
+
+
+def _require_replication(
+    cluster: Cluster, servers: Sequence[Node], hosts: Sequence[tuple[str, str]]
+) -> None:
+    """Raise if one of these addresses belongs to a standalone mongod."""
     members = {node.workload for node in servers}
     mongods = [
         *servers,
@@ -206,20 +228,6 @@ def _require_complete(
             raise InputError(
                 node.place, "this member runs without --replSet, so it cannot join the replica set"
             )
-    for found in sets:
-        known(found.config.get("members"), "members")
-    running = sum(node.count or 0 for node in servers)
-    hosts = [
-        host
-        for n, host in enumerate(hosts)
-        if GAP in "".join(host) or host not in hosts[:n] or is_local(host[0])
-    ]
-    if hosts and running > len(hosts) and sets[0].origin.fragment != CONF:
-        message = (
-            f"{running} servers run with this replica set's name, but the files add only"
-            f" {len(hosts)} to it"
-        )
-        raise UnknownValueError(sets[0].config.place, message, "Add the output of rs.conf().")
 
 
 def _meant_as_one(

@@ -87,7 +87,7 @@ def command(call: Call) -> tuple[str, Value]:
     argument = arguments[0]
     if match := re.fullmatch(r"rs\.(initiate|add|addArb|remove|reconfig)(ForPSASet)?", call.name):
         name = match[1]
-        argument = arguments[bool(match[2])]
+        argument = arguments[1] if match[2] else arguments[0]
         if name == "add" and known(arguments[1], "this argument").truthy:
             name = "addArb"
     elif re.search(r"\.(?:adminCommand|runCommand|command)$", call.name):
@@ -145,7 +145,8 @@ class Session:
         self._remember(script)
         # A script may first update an existing set, and initiate one if there is none.
         updates_first = {INITIATE, RECONFIG} <= script.commands
-        for handler in (self._initiations, self._call)[not updates_first :]:
+        handlers = [self._initiations, self._call] if updates_first else [self._call]
+        for handler in handlers:
             self._name = script.name
             analyse(script.source, partial(handler, script), script.environ)
 
@@ -181,32 +182,39 @@ class Session:
         current = self._current(script)
         if current and call.name in ("rs.conf", "rs.config"):
             return _with_defaults(current.config)
+        if name:
+            self._run(script, call, name, argument)
+        return builtin(call)
+
+    def _run(self, script: Script, call: Call, name: str, argument: Value) -> None:
+        """Apply a command that concerns this replica set."""
         version = argument.get("version")
         if name == INITIATE and not version.doubt and number(argument, "version", 1) != 1:
             raise rejected(version.place, "rs.initiate() needs version 1")
         if name == INITIATE or (name == RECONFIG and not self.sets):
             self._initiate(script, known(argument, "the configuration"))
-        elif (
-            name in ("add", "addArb", "remove")
-            and host_of(argument).doubt
-            and self.running > 1
-            and self._maintained(script)
-        ):
+        elif self._is_manual_resize(script, name, argument):
             self.skipped.append(call.place)
-        elif name and call.optional:
+        elif call.optional:
             raise UnknownValueError(call.place, "the files do not show whether this command runs")
         elif name == CONCERN:
             if argument.data:
                 self.concerns.append(argument)
-        elif name and current:
+        elif current := self._current(script):
             if script.quoted:
                 self._remember(script)
             room = len(hosts_of(current.config)) < self.running
-            _edit(current, name, argument, script.conditional and not room)
-        elif name:
+            _edit(current, name, argument, conditional=script.conditional and not room)
+        else:
             message = f"the files do not show which configuration rs.{name}() changes"
             raise UnknownValueError(call.place, message, "Check the output of rs.conf() instead.")
-        return builtin(call)
+
+    def _is_manual_resize(self, script: Script, name: str, argument: Value) -> bool:
+        """Whether a command adds an unknown host to a complete set, or removes one."""
+        # init.js lists all servers, and add.sh has rs.add('$1').
+        if name not in ("add", "addArb", "remove") or not host_of(argument).doubt:
+            return False
+        return self.running > 1 and self._maintained(script) is not None
 
     def _current(self, script: Script) -> Initiation | None:
         same = [s for s in self.sets if s.origin.place.file == script.place.file]

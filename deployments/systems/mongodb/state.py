@@ -57,7 +57,7 @@ def status_facts(status: Value, delayed: Collection[str]) -> Iterator[Observatio
         yield from _commit_point(committed.get("ts"), applied.get("ts"), name)
     for member, host, state, time in zip(members, hosts, states, times, strict=True):
         unreachable = member.get("health").data == 0 or "reachable" in state
-        role = Role.LEADER if state == "PRIMARY" else Role.FOLLOWER if newest else Role.LEADERLESS
+        role = _role(leads=state == "PRIMARY", has_primary=bool(newest))
         if unreachable or state not in ("PRIMARY", "SECONDARY", "ARBITER"):
             problem = "is not reachable" if unreachable else f"has the state {printable(state)}"
             yield Down(member.place, host, problem, _ROLE, name, "" if unreachable else INSPECT)
@@ -65,9 +65,20 @@ def status_facts(status: Value, delayed: Collection[str]) -> Iterator[Observatio
             yield Claim(member.place, "the primary", host, name)
         is_late = 0 < time < newest - _MAX_LAG_SECONDS and not (unreachable or host in delayed)
         lag = f"it lags by {newest - time:,.0f} s" if is_late else ""
-        own = status.get("term").data if member.get("self").truthy else None
-        term = int(own) if isinstance(own, float) and own >= 0 else None
+        term = _term(status, member)
         yield Observed(member.place, host, host, role, _TERMS, name, term, lag=lag)
+
+
+def _role(*, leads: bool, has_primary: bool) -> Role:
+    if leads:
+        return Role.LEADER
+    return Role.FOLLOWER if has_primary else Role.LEADERLESS
+
+
+def _term(status: Value, member: Value) -> int | None:
+    """rs.status() shows only the term of the member that answered."""
+    term = status.get("term").data if member.get("self").truthy else None
+    return int(term) if isinstance(term, float) and term >= 0 else None
 
 
 def hello_facts(hello: Value) -> Iterator[Observation]:
@@ -76,7 +87,7 @@ def hello_facts(hello: Value) -> Iterator[Observation]:
     place = hello.place
     me = printable(me) or f"the server at {hello.place}"
     leads = hello.get("isWritablePrimary").truthy or hello.get("ismaster").truthy
-    role = Role.LEADER if leads else Role.FOLLOWER if primary else Role.LEADERLESS
+    role = _role(leads=leads, has_primary=bool(primary))
     yield Observed(place, me, me, role if name else Role.UNINITIATED, _TERMS, name)
     if not (leads or hello.get("secondary").truthy or hello.get("arbiterOnly").truthy):
         yield Down(place, me, "is neither primary nor secondary", _ROLE, name, INSPECT)

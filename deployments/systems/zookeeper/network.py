@@ -25,9 +25,10 @@ from splitbrain.models.systems.zookeeper.inputs import SERVER_LIST
 from splitbrain.models.systems.zookeeper.members import Entry
 from splitbrain.models.systems.zookeeper.servers import Server, read_server
 
+_CONFLUENT_VOLUMES = ("/var/lib/zookeeper/data", "/var/lib/zookeeper/log")
 #: Where the common images and tutorials keep the data.
 _USUAL = (
-    *("/data", "/datalog", "/var/lib/zookeeper/data", "/var/lib/zookeeper/log"),
+    *("/data", "/datalog", *_CONFLUENT_VOLUMES),
     *("/bitnami/zookeeper/data", "/opt/zookeeper/data", "/zookeeper/data", "/tmp/zookeeper"),
 )
 
@@ -44,17 +45,9 @@ def facts(cluster: Cluster, given: Values) -> Iterator[Facts]:
         local = [id for id, entry in entries.items() if is_loopback(entry.host)]
         id = local[0] if len(local) == 1 else server.id
         own = entries.get(id or -1)
-        listeners: list[Address] = []
-        if own:
-            bound = id in local and server.text("quorumListenOnAllIPs").lower() != "true"
-            ports = str(own.port), pitfalls.election_port(server, id)
-            host = own.host if bound else ""
-            listeners += (Address(host, p, own.place, f"server.{id}") for p in ports)
-        image = server.node.process and server.node.process.image
-        confluent = bool(image and "cp-zookeeper" in image.text)
         yield Facts(
             server.node,
-            tuple(listeners),
+            _listeners(server, own, id, on_loopback=id in local) if own else (),
             advertised=(_address(own, id),) if own and not is_local(own.host) else (),
             peers=tuple(
                 _address(e, n) for n, e in entries.items() if e is not own and e.host != "0.0.0.0"
@@ -62,17 +55,30 @@ def facts(cluster: Cluster, given: Values) -> Iterator[Facts]:
             # Servers with the same port are on different hosts.
             remote=len(local) == 1
             and [e.port for e in entries.values()].count(entries[local[0]].port) > 1,
-            directories=tuple(
-                Directory(
-                    path, server.settings.get(name), confluent and path in _USUAL[2:4], usual=_USUAL
-                )
-                for name in ("dataDir", "dataLogDir")
-                if (path := server.text(name))
-            ),
+            directories=tuple(_directories(server)),
             quorum_probes=r"zkServer\S* status|\bMode\b|zkCli" if entries else "",
             refusals=tuple(_server_has_no_client_port(server)),
             address_settings=tuple(server.settings.get(f"server.{n}") for n in entries),
         )
+
+
+def _listeners(
+    server: Server, own: Entry, id: int | None, *, on_loopback: bool
+) -> tuple[Address, ...]:
+    """Return the quorum and election addresses. Only one that is bound to loopback has a host."""
+    bound = on_loopback and server.text("quorumListenOnAllIPs").lower() != "true"
+    ports = str(own.port), pitfalls.election_port(server, id)
+    host = own.host if bound else ""
+    return tuple(Address(host, port, own.place, f"server.{id}") for port in ports)
+
+
+def _directories(server: Server) -> Iterator[Directory]:
+    image = server.node.process and server.node.process.image
+    is_confluent = bool(image and "cp-zookeeper" in image.text)
+    for name in ("dataDir", "dataLogDir"):
+        if path := server.text(name):
+            is_image_volume = is_confluent and path in _CONFLUENT_VOLUMES
+            yield Directory(path, server.settings.get(name), is_image_volume, usual=_USUAL)
 
 
 def _address(entry: Entry, id: int | None) -> Address:

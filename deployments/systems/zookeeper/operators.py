@@ -45,36 +45,14 @@ def chart_nodes(values: Tree) -> Iterator[Node]:
     yield from _pods(workload, replicas, _DATA, settings, persistence(own))
 
 
-def _bitnami(values: Tree) -> Iterator[Node]:
+def _bitnami(chart: Tree) -> Iterator[Node]:
     """Yield the servers of Bitnami's chart, which may be the subchart `zookeeper` of another."""
-    inner = values.get("zookeeper")
-    repository = values.get("image", "repository").text
-    # Other charts, such as Pulsar's, have the key without the subchart's switch.
-    bundled = inner.get("enabled") or values.get("replicaCount")
-    if (inner.get("replicaCount") and bundled and not inner.get("image").text) or (
-        values.get(INSTALLED) and "zookeeper" in values.entries
-    ):
-        # Kafka's chart has had the subchart off by default since it has the key `kraft`.
-        unused = values.get("kraft", "enabled").text == "true" and not inner.get("enabled")
-        if unused or values.get("enabled").text == "false":
-            return
-        values = inner
-        repository = inner.get("image", "repository").text
-    elif not _is_bitnami(values):
+    values = _bitnami_values(chart)
+    if values is None or values.get("enabled").text == "false":
         return
-    if values.get("enabled").text == "false" or not re.fullmatch(
-        r"|.*bitnami\w*/zookeeper", repository
-    ):
+    if not re.fullmatch(r"|.*bitnami\w*/zookeeper", values.get("image", "repository").text):
         return
-    texts = (*values.get("jvmFlags").scalars(), *values.get("extraEnvVars").scalars())
-    unread = [text for text in texts if re.search("forceSync|ZOO_SERVER|ZOO_DATA", text.text)]
-    unread += [text for key in _UNREAD.split() for text in values.get(key).scalars() if text.text]
-    unread += [
-        t for t in values.get("command").scalars() if t.text not in ("", "/scripts/setup.sh")
-    ]
-    if unread:
-        message = "this value may change the settings that the chart generates"
-        raise UnknownValueError(unread[0].place, message, RENDER)
+    _require_generated_settings(values)
     replicas = (values.get("replicaCount") or Tree(values.place, "1")).setting("replicaCount")
     settings = [values.get(key).setting(key) for key in _LIMITS if values.get(key)]
     volume = persistence(values)
@@ -84,6 +62,37 @@ def _bitnami(values: Tree) -> Iterator[Node]:
         values.place, "Helm values", "zookeeper", version, scope=str(values.place), notes=notes
     )
     yield from _pods(workload, replicas, "/bitnami/zookeeper/data", settings, volume)
+
+
+def _bitnami_values(chart: Tree) -> Tree | None:
+    """Return the part of a chart's values that configures Bitnami's ZooKeeper, if any."""
+    if not _has_subchart(chart):
+        return chart if _is_bitnami(chart) else None
+    inner = chart.get("zookeeper")
+    # Kafka's chart has had the subchart off by default since it has the key `kraft`.
+    unused = chart.get("kraft", "enabled").text == "true" and not inner.get("enabled")
+    return None if unused or chart.get("enabled").text == "false" else inner
+
+
+def _has_subchart(chart: Tree) -> bool:
+    if chart.get(INSTALLED) and "zookeeper" in chart.entries:
+        return True
+    inner = chart.get("zookeeper")
+    # Other charts, such as Pulsar's, have the key without the subchart's switch.
+    bundled = inner.get("enabled") or chart.get("replicaCount")
+    return bool(inner.get("replicaCount") and bundled and not inner.get("image").text)
+
+
+def _require_generated_settings(values: Tree) -> None:
+    texts = (*values.get("jvmFlags").scalars(), *values.get("extraEnvVars").scalars())
+    unread = [text for text in texts if re.search("forceSync|ZOO_SERVER|ZOO_DATA", text.text)]
+    unread += [text for key in _UNREAD.split() for text in values.get(key).scalars() if text.text]
+    unread += [
+        t for t in values.get("command").scalars() if t.text not in ("", "/scripts/setup.sh")
+    ]
+    if unread:
+        message = "this value may change the settings that the chart generates"
+        raise UnknownValueError(unread[0].place, message, RENDER)
 
 
 def _is_bitnami(values: Tree) -> bool:

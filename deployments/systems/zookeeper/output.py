@@ -50,25 +50,30 @@ def read_state(paste: Paste) -> list[Node]:
     if not (idle or (modes and re.search(r"zk_server_state|Zookeeper version: ", source.text))):
         return []
     idle += (mode for mode in modes if mode[1] == "read-only")
-    facts: list[Observation] = [
-        Count(source.place_at(synced.start()), int(synced[1]) + 1)
-        for synced in _SYNCED.finditer(source.text)
-    ]
-    # A server that is down sends nothing, so several replies of one kind are taken to be all.
     replies = _replies(paste, modes)
-    states = [mode[1] for mode, _ in replies]
-    if states[1:] and not facts:
-        facts.append(Count(source.place(), sum(s in (*_WRITERS, "follower") for s in states)))
-        followers = [host for mode, host in replies if mode[1] == "follower"]
-        if "leader" in states and len(followers) > 1 and not all(followers):
-            facts.append(_uncounted(source))
-    facts += (Count(source.place(), states.count(state), state) for state in dict.fromkeys(states))
+    facts = list(_counts(source, replies))
     if idle and not all(mode in idle for mode in modes):
         facts.append(
             Down(source.place_at(idle[0].start()), "a server", "has no leader", fix=INSPECT)
         )
     facts += (Version(source.place_at(m.start()), m[1]) for m in _VERSION.finditer(source.text))
     return [reply(source.place(), [*facts, *_members(source, replies, idle), *_views(source)])]
+
+
+def _counts(source: Source, replies: Sequence[tuple[re.Match[str], str]]) -> Iterator[Observation]:
+    """Yield the number of working voters, and that of the servers in each mode."""
+    synced = [*_SYNCED.finditer(source.text)]
+    for line in synced:
+        yield Count(source.place_at(line.start()), int(line[1]) + 1)
+    states = [mode[1] for mode, _ in replies]
+    # A server that is down sends nothing, so several replies of one kind are taken to be all.
+    if len(states) > 1 and not synced:
+        yield Count(source.place(), sum(s in (*_WRITERS, "follower") for s in states))
+        followers = [host for mode, host in replies if mode[1] == "follower"]
+        if "leader" in states and len(followers) > 1 and not all(followers):
+            yield _uncounted(source)
+    for state in dict.fromkeys(states):
+        yield Count(source.place(), states.count(state), state)
 
 
 def _uncounted(source: Source) -> Notice:

@@ -195,9 +195,14 @@ def membership(node: Node) -> Membership:
     tokens = [] if peers else [" ".join(sorted(addresses))]
     if folder and int(folder[2]) in entries:
         tokens += [f"{folder[1]}{id}" for id in entries]
+    return Membership(_member_name(server), peers=peers, tokens=frozenset(tokens))
+
+
+def _member_name(server: Server) -> str:
+    node = server.node
     # Plain files stay unnamed, so that two with one myid are compared instead of taken for variants.
     name = server.myid.text if server.myid and node.count else ""
     if node.process and (host := _HOST_FOLDER.search(node.place.file)):
         # Hosts that share a myid are compared too.
         name = f"{name} {host[2]}".strip()
-    return Membership(name, peers=peers, tokens=frozenset(tokens))
+    return name
