@@ -10,7 +10,7 @@ from splitbrain.configuration.formats.tree import Tree
 from splitbrain.configuration.pods import pod_count, refuse
 from splitbrain.configuration.settings import Document, Workload
 from splitbrain.configuration.versions import release_of
-from splitbrain.models.systems.mongodb.pods import Pods, value_of
+from splitbrain.models.systems.mongodb.pods import MongoPods, value_of
 from splitbrain.models.systems.mongodb.settings import JOURNAL
 from splitbrain.models.systems.mongodb.shell import COMMANDS
 
@@ -25,7 +25,7 @@ def chart(values: Tree) -> Iterator[Node]:
         yield Node(workload, Document(values.place.file, {}))
     elif architecture.text == "replicaset":
         name = values.get("replicaSetName").text or "rs0"
-        yield from _replica_set(values, Pods(workload, name, image.get("tag").text))
+        yield from _replica_set(values, MongoPods(workload, name, image.get("tag").text))
     elif values.get("shardsvr", "dataNode") or values.get("configsvr", "replicaCount"):
         yield from _sharded(values, workload)
     elif values.get("replicaSet", "enabled").text == "true":
@@ -39,7 +39,7 @@ def _stable(values: Tree, workload: Workload) -> Iterator[Node]:
     refuse(values, "configmap initConfigMap")
     name = values.get("replicaSet", "name").text
     counts = values.get("replicaSet", "replicas")
-    pods = Pods(workload, name or "rs0", values.get("image", "tag").text or "4.2")
+    pods = MongoPods(workload, name or "rs0", values.get("image", "tag").text or "4.2")
     _add(pods, "", values, 1 + pod_count(counts.get("secondary"), 1), _ephemeral(values))
     _add_arbiters(pods, values, pod_count(counts.get("arbiter"), 1))
     return _nodes(pods)
@@ -50,7 +50,7 @@ def _stable_replica_set(values: Tree, workload: Workload) -> Iterator[Node]:
     refuse(values, "skipInitialization")
     version = values.get("image", "tag").text
     claim = values.get("persistentVolume", "enabled")
-    pods = Pods(workload, values.get("replicaSetName").text, version or "3.6")
+    pods = MongoPods(workload, values.get("replicaSetName").text, version or "3.6")
     pods.add(
         "",
         _replicas(values, 3),
@@ -60,7 +60,7 @@ def _stable_replica_set(values: Tree, workload: Workload) -> Iterator[Node]:
     return pods.nodes()
 
 
-def _replica_set(values: Tree, pods: Pods) -> Iterator[Node]:
+def _replica_set(values: Tree, pods: MongoPods) -> Iterator[Node]:
     refuse(values, "initdbScriptsConfigMap externalAccess.externalMaster.enabled")
     for key in ("initdbScripts", "extraDeploy"):
         if any(COMMANDS.search(script.text) for script in values.get(key).scalars()):
@@ -85,7 +85,7 @@ def _sharded(values: Tree, workload: Workload) -> Iterator[Node]:
     if values.get("shards").text != "0":
         parts.append(("shard", shard, shard.get("dataNode")))
     for name, part, data in parts:
-        pods = Pods(evolve(workload, place=part.place), name, values.get("image", "tag").text)
+        pods = MongoPods(evolve(workload, place=part.place), name, values.get("image", "tag").text)
         _add(pods, "", data, _replicas(data, 1), _ephemeral(part))
         _add_arbiters(pods, part, _replicas(part.get("arbiter"), 0))
         yield from _nodes(pods, configsvr=part is config)
@@ -100,7 +100,7 @@ def _ephemeral(tree: Tree) -> Tree | None:
     return None if persistence.flag(default=True) else persistence
 
 
-def _add_arbiters(pods: Pods, tree: Tree, count: int) -> None:
+def _add_arbiters(pods: MongoPods, tree: Tree, count: int) -> None:
     """The charts keep an arbiter's data on an emptyDir volume."""
     if count:
         arbiter = tree.get("arbiter")
@@ -108,7 +108,7 @@ def _add_arbiters(pods: Pods, tree: Tree, count: int) -> None:
 
 
 def _add(
-    pods: Pods, suffix: str, tree: Tree, count: int, ephemeral: Tree | None, **fields: Any
+    pods: MongoPods, suffix: str, tree: Tree, count: int, ephemeral: Tree | None, **fields: Any
 ) -> None:
     _require_defaults(tree)
     options = tree.get("configuration") or tree.get("config")
@@ -126,7 +126,7 @@ def _require_defaults(tree: Tree) -> None:
             refuse(tree, key)
 
 
-def _nodes(pods: Pods, **fields: Any) -> Iterator[Node]:
+def _nodes(pods: MongoPods, **fields: Any) -> Iterator[Node]:
     if pods.members:
         member = pods.members[0]
         member["priority"] = 5

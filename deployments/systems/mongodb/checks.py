@@ -17,7 +17,7 @@ from splitbrain.configuration.settings import Guess
 from splitbrain.configuration.system import CheckSpec, Values
 from splitbrain.models.mongodb.topology import MAJORITY, topology
 from splitbrain.models.systems.mongodb import concerns, network, pitfalls, wording
-from splitbrain.models.systems.mongodb.config import Member, roles
+from splitbrain.models.systems.mongodb.config import SetMember, roles
 from splitbrain.models.systems.mongodb.facts import CATCH_UP, CHAINING, MongoFacts, read_facts
 from splitbrain.models.systems.mongodb.replica_sets import ReplicaSet, replica_sets
 from splitbrain.models.systems.mongodb.state import health_of
@@ -162,7 +162,7 @@ def _with_concerns(spec: CheckSpec, found: ReplicaSet, given: Values) -> Iterato
 
 
 def _warnings(
-    members: Sequence[Member], machines: Sequence[str], ephemeral: Value | None
+    members: Sequence[SetMember], machines: Sequence[str], ephemeral: Value | None
 ) -> Iterator[Diagnostic]:
     yield from quorum.voter_warnings(
         [
@@ -192,7 +192,7 @@ def _member_restarts_empty(ephemeral: Value | None) -> Iterator[Diagnostic]:
 
 
 @rule(APART)
-def _set_has_several_arbiters(members: Sequence[Member]) -> Iterator[Diagnostic]:
+def _set_has_several_arbiters(members: Sequence[SetMember]) -> Iterator[Diagnostic]:
     """Since 5.3, MongoDB rejects such a configuration by default."""
     arbiters = [member for member in members if member.arbiter]
     if len(arbiters) > 1:

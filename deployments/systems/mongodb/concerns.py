@@ -19,7 +19,7 @@ from splitbrain.models.systems.mongodb.facts import release, runs_known_image
 from splitbrain.models.systems.mongodb.fragments import STATUS, Description
 from splitbrain.models.systems.mongodb.replica_sets import ReplicaSet
 from splitbrain.models.systems.mongodb.settings import JOURNAL, ROLE, SCHEMA
-from splitbrain.models.systems.mongodb.shell import Script
+from splitbrain.models.systems.mongodb.shell import MongoScript
 
 
 def open_default(found: ReplicaSet, layout: Topology) -> str:
@@ -34,7 +34,7 @@ def open_default(found: ReplicaSet, layout: Topology) -> str:
         legacy = "writtenOpTime" not in found.origin.content.get("optimes").entries  # New in 8.0.
     elif found.packages and not any(node.image is images.OFFICIAL for node in found.servers):
         legacy = False
-    elif isinstance(found.origin, Script) and found.origin.quoted:
+    elif isinstance(found.origin, MongoScript) and found.origin.quoted:
         legacy = True
     if version == EVER and legacy and not runs_known_image(found):
         return wording.DEFAULT_BY_VERSION

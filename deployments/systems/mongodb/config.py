@@ -32,7 +32,7 @@ _MEMBER_FIELDS = (
 
 
 @frozen
-class Member:
+class SetMember:
     place: Place
     host: str
     port: str
@@ -84,7 +84,7 @@ def rejected(place: Place, problem: str) -> InputError:
     return InputError(place, f"MongoDB rejects this configuration: {problem}")
 
 
-def read_members(config: Value, release: Release) -> list[Member]:
+def read_members(config: Value, release: Release) -> list[SetMember]:
     """Return the members of a valid configuration. Raises InputError."""
     _require_fields(known(config, "the configuration"), _FIELDS, "_id members")
     listed = known(config.get("members"), "members")
@@ -112,7 +112,7 @@ def _require_fields(document: Value, allowed: str, required: str) -> None:
             raise rejected(document.place, f"the field {name} is required")
 
 
-def _member(entry: Value, release: Release) -> Member:
+def _member(entry: Value, release: Release) -> SetMember:
     _require_fields(entry, _MEMBER_FIELDS, "_id host")
     delay = _delay_field(entry, release)
     host = entry.get("host")
@@ -143,7 +143,7 @@ def _member(entry: Value, release: Release) -> Member:
     for reason, true in passive.items():
         if true and priority:
             raise rejected(entry.place, f"priority must be 0 for a member that is {reason}")
-    return Member(
+    return SetMember(
         entry.place,
         *address(host.text),
         priority,
@@ -176,7 +176,7 @@ def _require_valid_arbiter(entry: Value, votes: int, release: Release) -> None:
         raise rejected(entry.place, "the priority of an arbiter must be 0")
 
 
-def _conflicts(listed: Value, members: Sequence[Member]) -> Iterator[tuple[Place, str]]:
+def _conflicts(listed: Value, members: Sequence[SetMember]) -> Iterator[tuple[Place, str]]:
     ids = [e if e.get("_id").doubt else number(e, "_id", 0) for e in listed.elements]
     hosts = [f"{member.host}:{member.port}" for member in members]
     for n, member in enumerate(members):
@@ -196,7 +196,7 @@ def _conflicts(listed: Value, members: Sequence[Member]) -> Iterator[tuple[Place
 
 
 def _option_problems(
-    config: Value, members: Sequence[Member], release: Release
+    config: Value, members: Sequence[SetMember], release: Release
 ) -> Iterator[tuple[Place, str]]:
     if not number(config, "protocolVersion", 1, high=1) and release >= (4,):
         yield config.get("protocolVersion").place, "protocolVersion 0 was removed in 4.0"
@@ -224,11 +224,11 @@ def has_custom_defaults(config: Value) -> bool:
     return named or number(defaults, "w", 1) != 1 or number(defaults, "wtimeout", 0) != 0
 
 
-def roles(members: Sequence[Member]) -> str:
+def roles(members: Sequence[SetMember]) -> str:
     """Return the model parameter `members`. Only the order of priorities matters."""
     ranks = sorted({0, *(member.priority for member in members)})
 
-    def role(member: Member) -> str:
+    def role(member: SetMember) -> str:
         if member.arbiter:
             return ARBITER
         if member.delayed:

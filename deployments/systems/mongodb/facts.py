@@ -13,7 +13,7 @@ from splitbrain.configuration.system import Values
 from splitbrain.configuration.versions import EVER, Release, release_of
 from splitbrain.models.systems.mongodb import images
 from splitbrain.models.systems.mongodb.config import (
-    Member,
+    SetMember,
     flag,
     has_custom_defaults,
     number,
@@ -52,11 +52,11 @@ class MongoFacts:
     replica_set: ReplicaSet
     release: Release
     #: The members in the configuration.
-    members: Sequence[Member]
+    members: Sequence[SetMember]
     #: The number of members, which `--nodes` and `--set members` override.
     size: int
     #: The same as `members`, or empty if an option changes their number.
-    checked_members: Sequence[Member]
+    checked_members: Sequence[SetMember]
     #: protocolVersion, which `--set` overrides.
     protocol: int
     #: The set is checked with elections that have terms, as in protocol version 1.
@@ -190,7 +190,7 @@ def _storage(node: Node) -> Storage:
     return node.storage(SCHEMA.value(node, PATH).value if node.contained else "/")
 
 
-def _ephemeral(found: ReplicaSet, members: Sequence[Member]) -> EphemeralMembers | None:
+def _ephemeral(found: ReplicaSet, members: Sequence[SetMember]) -> EphemeralMembers | None:
     """A member whose server is not identified may be any server that no other member is."""
     lost = {node: disk for node in found.servers if (disk := _storage(node)).kind == "ephemeral"}
     servers = [server_of(found.servers, member.host, member.port) for member in members]
@@ -204,6 +204,6 @@ def _ephemeral(found: ReplicaSet, members: Sequence[Member]) -> EphemeralMembers
     return None
 
 
-def _machine(found: ReplicaSet, member: Member) -> str:
+def _machine(found: ReplicaSet, member: SetMember) -> str:
     node = server_of(found.servers, member.host, member.port)
     return (node.workload.host if node else "") or ("" if GAP in member.host else member.host)

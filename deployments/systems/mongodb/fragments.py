@@ -20,7 +20,7 @@ from splitbrain.configuration.sources import Source
 from splitbrain.models.systems.mongodb import shell
 from splitbrain.models.systems.mongodb.config import address
 from splitbrain.models.systems.mongodb.settings import options
-from splitbrain.models.systems.mongodb.shell import COMMANDS, Script
+from splitbrain.models.systems.mongodb.shell import COMMANDS, MongoScript
 from splitbrain.models.systems.mongodb.state import errors, hello_facts, status_facts
 
 TOOLS = r"mongo(?:sh|s|dump|restore|import|export|stat|top|files)?(?:\.exe)?"
@@ -64,14 +64,14 @@ def special(source: Source, environ: Mapping[str, str], files: Files) -> Sequenc
         return None  # Notes, or another language.
 
 
-def unread(source: Source, kind: str) -> Script:
+def unread(source: Source, kind: str) -> MongoScript:
     """Return a fragment for commands that cannot be analysed."""
-    return Script(Workload(source.place()), Document(source.file, {}), kind, source=source)
+    return MongoScript(Workload(source.place()), Document(source.file, {}), kind, source=source)
 
 
 def scripts(
     source: Source, workload: Workload, target: str = "", environ: Mapping[str, str] | None = None
-) -> Iterator[Script]:
+) -> Iterator[MongoScript]:
     """Yield a fragment for each replica set that a script configures."""
     if not COMMANDS.search(source.text):
         return
@@ -96,7 +96,7 @@ def scripts(
     for own in found:
         commands, arguments, calls = zip(*found[own], strict=True)
         members = [m for a in arguments for m in a.get("members").elements or [a]]
-        yield Script(
+        yield MongoScript(
             evolve(workload, place=calls[0].place, version=None),
             Document(source.file, {}),
             "script",

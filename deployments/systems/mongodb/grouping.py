@@ -19,7 +19,7 @@ from splitbrain.models.systems.mongodb.config import address, rejected
 from splitbrain.models.systems.mongodb.fragments import CONF, PACKAGE, RESOURCE, STATUS, URI
 from splitbrain.models.systems.mongodb.replica_sets import membership
 from splitbrain.models.systems.mongodb.settings import SCHEMA, SET, named_servers
-from splitbrain.models.systems.mongodb.shell import INITIATE, QUOTED, RUNBOOK, Script
+from splitbrain.models.systems.mongodb.shell import INITIATE, QUOTED, RUNBOOK, MongoScript
 
 Group = list[Node]
 
@@ -46,8 +46,8 @@ def _servers(group: Group) -> Group:
     return [node for node in group if not node.fragment]
 
 
-def _scripts(group: Sequence[Node]) -> list[Script]:
-    return [node for node in group if isinstance(node, Script)]
+def _scripts(group: Sequence[Node]) -> list[MongoScript]:
+    return [node for node in group if isinstance(node, MongoScript)]
 
 
 def _name(group: Group) -> str:
@@ -71,7 +71,7 @@ def _is_initiated(group: Group) -> bool:
     )
 
 
-def _members(group: Group, scripts: Sequence[Script]) -> set[str]:
+def _members(group: Group, scripts: Sequence[MongoScript]) -> set[str]:
     """Return the hosts in the scripts that name servers of a group."""
     hosts = {address(host)[0] for s in scripts for host in (*s.hosts, s.target)}
     servers = _servers(group)
@@ -226,7 +226,7 @@ def _agree(*names: str) -> bool:
     return len({*names} - {""}) < 2
 
 
-def _addressees(script: Script, sets: Sequence[Group]) -> list[Group]:
+def _addressees(script: MongoScript, sets: Sequence[Group]) -> list[Group]:
     """Quoted commands concern the nearest sets. Among several, they must name a set or a server."""
     near = nearest([script], sets)
     fitting = [group for group in near if _agree(_name(group), script.name)]
@@ -239,7 +239,7 @@ def _addressees(script: Script, sets: Sequence[Group]) -> list[Group]:
 def _join_members(groups: Sequence[Group]) -> list[Group]:
     """Join the groups that run different members of one script. Otherwise they are variants."""
     result: list[Group] = []
-    by_script: dict[Script, list[Group]] = defaultdict(list)
+    by_script: dict[MongoScript, list[Group]] = defaultdict(list)
     for group in sorted(groups, key=_is_spare):
         scripts = [s for s in _scripts(group) if INITIATE in s.commands]
         scripts = [s for s in scripts if not s.quoted] or scripts
@@ -253,7 +253,7 @@ def _join_members(groups: Sequence[Group]) -> list[Group]:
     return sorted(result, key=groups.index)
 
 
-def _complements(group: Group, other: Group, script: Script) -> bool:
+def _complements(group: Group, other: Group, script: MongoScript) -> bool:
     if not _agree(_name(group), _name(other)):
         return False
     room = _running(group + other) <= _size(other)

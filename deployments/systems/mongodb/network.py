@@ -20,7 +20,7 @@ from splitbrain.models.systems.mongodb.facts import release
 from splitbrain.models.systems.mongodb.images import BITNAMI, OFFICIAL, mode
 from splitbrain.models.systems.mongodb.replica_sets import ReplicaSet, replica_sets
 from splitbrain.models.systems.mongodb.settings import ENGINE, PATH, SCHEMA, last, port
-from splitbrain.models.systems.mongodb.shell import RECONFIG, Script
+from splitbrain.models.systems.mongodb.shell import RECONFIG, MongoScript
 
 _ADVERTISED = "MONGODB_ADVERTISED_HOSTNAME"
 _BIND = "net.bindIp bind_ip net.bindIpAll bind_ip_all"
@@ -102,7 +102,7 @@ def _set_is_initiated_with_a_generated_name(found: ReplicaSet) -> Iterator[Diagn
     """A new container with the same data is not in the replica set."""
     origin = found.origin
     servers = found.servers
-    final = isinstance(origin, Script) and RECONFIG not in origin.commands
+    final = isinstance(origin, MongoScript) and RECONFIG not in origin.commands
     if final and servers and found.config.get("_id").data == GAP:
         # rs.initiate() without a configuration takes a bound address, or else the host name.
         binds = (last(node, "net.bindIp bind_ip") for node in servers)

@@ -15,7 +15,7 @@ from splitbrain.configuration.pods import pod_count, refuse
 from splitbrain.configuration.settings import Workload
 from splitbrain.configuration.versions import release_of
 from splitbrain.models.systems.mongodb.config import MAX_VOTERS
-from splitbrain.models.systems.mongodb.pods import Pods, value_of
+from splitbrain.models.systems.mongodb.pods import MongoPods, value_of
 
 KINDS = ("MongoDBCommunity", "PerconaServerMongoDB")
 _NO_VOTE = {"votes": 0, "priority": 0}
@@ -43,7 +43,7 @@ def resource(resource: Resource) -> Iterator[Node]:
         yield from _percona(
             spec,
             tree,
-            Pods(
+            MongoPods(
                 evolve(workload, place=tree.place), name, split_reference(spec.get("image").text)[1]
             ),
         )
@@ -53,7 +53,7 @@ def _community(spec: Tree, workload: Workload) -> Iterator[Node]:
     refuse(spec, "statefulSet.spec.replicas")
     for process in spec.get("automationConfig", "processes").elements:
         refuse(process, "disabled")
-    pods = Pods(workload, workload.name, spec.get("version").text)
+    pods = MongoPods(workload, workload.name, spec.get("version").text)
     arbiters = pod_count(spec.get("arbiters"), 0)
     volumes = spec.get("statefulSet", "spec", "template", "spec", "volumes").elements
     empty = next((v.get("emptyDir") for v in volumes if v.get("name").text == "data-volume"), None)
@@ -70,7 +70,7 @@ def _community(spec: Tree, workload: Workload) -> Iterator[Node]:
     )
 
 
-def _percona(spec: Tree, tree: Tree, pods: Pods) -> Iterator[Node]:
+def _percona(spec: Tree, tree: Tree, pods: MongoPods) -> Iterator[Node]:
     refuse(spec, "unmanaged")
     refuse(tree, "externalNodes primaryPreferTagSelector")
     size = pod_count(tree.get("size"), 3)
@@ -95,7 +95,7 @@ def _percona(spec: Tree, tree: Tree, pods: Pods) -> Iterator[Node]:
     )
 
 
-def _add_percona_pods(tree: Tree, size: int, pods: Pods) -> None:
+def _add_percona_pods(tree: Tree, size: int, pods: MongoPods) -> None:
     """Add the ordinary members, then the arbiters and the hidden and non-voting members."""
     pods.add(
         "",

@@ -16,7 +16,7 @@ from splitbrain.models.systems.mongodb.settings import ENGINE, JOURNAL, SET
 
 
 @define
-class Pods:
+class MongoPods:
     """Collects the servers of one replica set and its configuration."""
 
     workload: Workload

@@ -22,8 +22,8 @@ from splitbrain.models.systems.mongodb.shell import (
     INITIATE,
     QUOTED,
     Initiation,
-    Script,
-    Session,
+    MongoScript,
+    MongoSession,
     hosts_of,
 )
 
@@ -37,7 +37,7 @@ def described(cluster: Cluster, *kinds: str) -> list[Description]:
     ]
 
 
-def session_of(cluster: Cluster, servers: Sequence[Node]) -> Session:
+def session_of(cluster: Cluster, servers: Sequence[Node]) -> MongoSession:
     """Apply the interpreted scripts, and quoted commands if servers remain outside the set."""
     interpreted, offers = _scripts_of(cluster)
     programs = [script for script in offers if script.fragment == QUOTED]
@@ -52,7 +52,7 @@ def session_of(cluster: Cluster, servers: Sequence[Node]) -> Session:
             return session
     # Runbooks are applied one by one, because they repeat and vary each other's steps.
     for alternatives in ([programs], [[script] for script in offers if script not in programs]):
-        result = Session()
+        result = MongoSession()
         for scripts in filter(None, alternatives):
             with suppress(InputError):
                 _add_fitting(result, _apply(cluster, servers, interpreted + scripts), scripts)
@@ -61,20 +61,22 @@ def session_of(cluster: Cluster, servers: Sequence[Node]) -> Session:
     return _apply(cluster, servers, interpreted)
 
 
-def _scripts_of(cluster: Cluster) -> tuple[list[Script], list[Script]]:
+def _scripts_of(cluster: Cluster) -> tuple[list[MongoScript], list[MongoScript]]:
     """Return the interpreted scripts, and the commands that are quoted in other files."""
-    everything = [node for node in cluster.nodes if isinstance(node, Script)]
+    everything = [node for node in cluster.nodes if isinstance(node, MongoScript)]
     interpreted = [script for script in everything if not script.quoted]
     read = {script.place.file for script in interpreted}
     return interpreted, [script for script in everything if script.place.file not in read]
 
 
-def _has_all_servers(session: Session) -> bool:
+def _has_all_servers(session: MongoSession) -> bool:
     members = sum(len(hosts_of(found.config)) for found in (*session.earlier, *session.sets))
     return members >= max(session.running, 1)
 
 
-def _add_fitting(result: Session, session: Session, scripts: Sequence[Script]) -> None:
+def _add_fitting(
+    result: MongoSession, session: MongoSession, scripts: Sequence[MongoScript]
+) -> None:
     """Keep the steps of quoted commands that have as many members as there are servers."""
     sizes = {found: len(hosts_of(found.config)) for found in (*session.earlier, *session.sets)}
     steps = [found for found, size in sizes.items() if size == session.running]
@@ -89,9 +91,11 @@ def _add_fitting(result: Session, session: Session, scripts: Sequence[Script]) -
         result.concerns.append(Value(scripts[0].place, {}))
 
 
-def _apply(cluster: Cluster, servers: Sequence[Node], scripts: Sequence[Script]) -> Session:
+def _apply(
+    cluster: Cluster, servers: Sequence[Node], scripts: Sequence[MongoScript]
+) -> MongoSession:
     """Apply the commands that create a configuration, then those that change it."""
-    session = Session(
+    session = MongoSession(
         _managed_sets(cluster, servers), running=sum(node.count or 0 for node in servers)
     )
     places = {script.place for script in scripts}
@@ -118,13 +122,13 @@ def _managed_sets(cluster: Cluster, servers: Sequence[Node]) -> list[Initiation]
     return sets
 
 
-def _restricted(script: Script, servers: Sequence[Node]) -> Script:
+def _restricted(script: MongoScript, servers: Sequence[Node]) -> MongoScript:
     """If a text names servers of this set, its other hosts are examples or belong to other sets."""
     own = {host for host in script.hosts if named_servers(servers, address(host)[0])}
     return evolve(script, foreign=script.hosts - own) if own and len(servers) > 1 else script
 
 
-def _init_scripts(servers: Sequence[Node]) -> Iterator[Script]:
+def _init_scripts(servers: Sequence[Node]) -> Iterator[MongoScript]:
     for node in servers:
         sources = []
         with suppress(UnknownValueError):

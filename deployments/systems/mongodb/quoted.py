@@ -14,7 +14,7 @@ from splitbrain.configuration.formats.javascript_values import GAP, MAX_LENGTH
 from splitbrain.configuration.settings import Workload
 from splitbrain.configuration.sources import Source
 from splitbrain.models.systems.mongodb.fragments import joined, scripts, unread
-from splitbrain.models.systems.mongodb.shell import QUOTED, RUNBOOK, Script, gap
+from splitbrain.models.systems.mongodb.shell import QUOTED, RUNBOOK, MongoScript, gap
 
 FILES = ("*.md", "*.mk", "*.bat", "*.cmd", "*.ps1", "*.py", "*.rb", "*.ts", "*.[mc]js", "*.tf")
 MAX_COMMANDS = 200
@@ -34,7 +34,7 @@ def is_runbook(source: Source) -> bool:
     return bool(re.search(r"(?i)\.(?:md|txt)$|^readme$", source.basename))
 
 
-def commands(source: Source) -> Iterator[Script]:
+def commands(source: Source) -> Iterator[MongoScript]:
     """Yield a fragment for each replica set that the commands in a text configure."""
     if not re.search(_CALL, source.text):
         return

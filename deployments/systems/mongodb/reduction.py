@@ -44,7 +44,7 @@ _EXTENT = {
 
 
 @frozen
-class Instance:
+class MarkedTopology:
     """marked: the members of the failing host, or those that lose data when they restart."""
 
     layout: Topology
@@ -79,7 +79,7 @@ class Instance:
                 yield _NOBODY.union(*parts)
 
 
-def signature(instance: Instance, row: str, catch_up: bool, terms: bool) -> set[str]:
+def signature(instance: MarkedTopology, row: str, catch_up: bool, terms: bool) -> set[str]:
     """Return the comparisons that come out unfavourably for some fault of a row."""
     layout = instance.layout
     everyone = layout.everyone
@@ -116,7 +116,7 @@ def signature(instance: Instance, row: str, catch_up: bool, terms: bool) -> set[
     return found
 
 
-def _faults(instance: Instance, row: str) -> Iterator[tuple[Members, Members]]:
+def _faults(instance: MarkedTopology, row: str) -> Iterator[tuple[Members, Members]]:
     """Yield for each fault of a row the unreachable members, and those that restart empty."""
     unreachable, restarts = _EXTENT[row]
     everyone = instance.layout.everyone
@@ -128,7 +128,7 @@ def _faults(instance: Instance, row: str) -> Iterator[tuple[Members, Members]]:
 
 
 def _stranded(
-    instance: Instance, present: Members, wiped: Members, catch_up: bool, terms: bool
+    instance: MarkedTopology, present: Members, wiped: Members, catch_up: bool, terms: bool
 ) -> bool:
     """Whether members that no candidate may sync from can be ahead, and so prevent a new primary."""
     layout = instance.layout
@@ -141,7 +141,9 @@ def _stranded(
     return refused or intact == ahead or (catch_up and bool(ahead & layout.unindexed))
 
 
-def _outvoted(instance: Instance, members: Members, size: int, wiped: Members = _NOBODY) -> bool:
+def _outvoted(
+    instance: MarkedTopology, members: Members, size: int, wiped: Members = _NOBODY
+) -> bool:
     """Whether a write can be acknowledged without a candidate and its voters, `size` in all."""
     layout = instance.layout
     return any(
@@ -153,7 +155,9 @@ def _outvoted(instance: Instance, members: Members, size: int, wiped: Members = 
 
 
 @lru_cache(maxsize=256)
-def reduced(real: Instance, row: str, catch_up: bool = True, terms: bool = True) -> Instance:
+def reduced(
+    real: MarkedTopology, row: str, catch_up: bool = True, terms: bool = True
+) -> MarkedTopology:
     """Return the most similar smaller instance with the same signature, or else the real one.
 
     In a smaller instance of `two-down`, one member fails.
@@ -181,12 +185,12 @@ def at_most_five(real: Topology, catch_up: bool) -> Topology | None:
         roles.remove(role)
     small = topology(len(roles), ",".join(roles), real.w, real.chaining)
     ours, theirs = (
-        signature(Instance(each), "partition", catch_up, True) for each in (small, real)
+        signature(MarkedTopology(each), "partition", catch_up, True) for each in (small, real)
     )
     return small if ours == theirs and len(small.voters) >= min(len(real.voters), 4) else None
 
 
-def _instances(size: int, real: Instance) -> Iterator[Instance]:
+def _instances(size: int, real: MarkedTopology) -> Iterator[MarkedTopology]:
     members = range(1, size + 1)
     subsets = [frozenset(c) for n in members for c in combinations(members, n)]
     marked = subsets if real.marked else [_NOBODY]
@@ -198,10 +202,10 @@ def _instances(size: int, real: Instance) -> Iterator[Instance]:
         for first in first_roles:
             for w in (MAJORITY, *map(str, range(1, size + 2))):
                 layout = topology(size, ",".join((first, *others)), w, real.layout.chaining)
-                yield from (Instance(layout, some) for some in marked)
+                yield from (MarkedTopology(layout, some) for some in marked)
 
 
-def _distance(small: Instance, real: Instance) -> tuple[int, ...]:
+def _distance(small: MarkedTopology, real: MarkedTopology) -> tuple[int, ...]:
     ours = Counter(small.layout.roles)
     theirs = Counter(real.layout.roles)
     return (

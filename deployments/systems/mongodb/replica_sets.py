@@ -37,8 +37,8 @@ from splitbrain.models.systems.mongodb.shell import (
     QUOTED,
     RUNBOOK,
     Initiation,
-    Script,
-    Session,
+    MongoScript,
+    MongoSession,
     hosts_of,
 )
 
@@ -64,7 +64,7 @@ class ReplicaSet:
 
 def membership(node: Node) -> Membership:
     """Servers join by the name of their set; fragments also by the hosts that they mention."""
-    if not isinstance(node, Script | Description):
+    if not isinstance(node, MongoScript | Description):
         # Files in numbered folders, such as mongo1/conf/mongod.conf, belong to different hosts.
         folders = PurePath(node.place.file).parts[-3:-1]
         name = "/".join(folder for folder in folders if folder[-1].isdigit())
@@ -75,7 +75,7 @@ def membership(node: Node) -> Membership:
         return Membership(
             "" if node.process else name, cluster=replica_set(node), tokens=unresolved
         )
-    target = node.target if isinstance(node, Script) else ""
+    target = node.target if isinstance(node, MongoScript) else ""
     peers = {":".join(address(host)) for host in (*node.hosts, target) if host and GAP not in host}
     tokens = {f"{node.place.file} {target}"} if target else set()
     folder = str(PurePath(node.place.file).parent)
@@ -107,9 +107,9 @@ def _sets_majority(node: Node) -> bool:
     """Whether a fragment says no more than that the default write concern is majority or unset."""
     if isinstance(node, Description) and node.fragment == DEFAULTS:
         return node.content.get("w").data in (None, "majority")
-    if isinstance(node, Script) and node.commands == {CONCERN}:
+    if isinstance(node, MongoScript) and node.commands == {CONCERN}:
         with suppress(InputError):
-            session = Session()
+            session = MongoSession()
             session.apply(node)
             return all(concern.get("w").data == "majority" for concern in session.concerns)
     return False
@@ -135,7 +135,7 @@ def replica_sets(cluster: Cluster) -> Iterator[tuple[str, ReplicaSet]]:
             if names[node] == name
             or not (
                 names[node]
-                or (isinstance(node, Script) and server_of(others, *address(node.target)))
+                or (isinstance(node, MongoScript) and server_of(others, *address(node.target)))
             )
         ]
         if is_cluster(part := evolve(cluster, nodes=tuple(nodes))):
@@ -242,7 +242,7 @@ def _meant_as_one(
     )
     if not (replicas or any(len({*hosts} & {*map(address, c.hosts)}) > 1 for c in clients)):
         return None
-    if any(isinstance(found.origin, Script) and found.origin.conditional for found in sets):
+    if any(isinstance(found.origin, MongoScript) and found.origin.conditional for found in sets):
         raise UnknownValueError(
             sets[0].config.place,
             "which server runs rs.initiate() is decided at run time",

@@ -26,7 +26,7 @@ from splitbrain.configuration.scenarios import (
 from splitbrain.configuration.system import Values
 from splitbrain.errors import UsageError
 from splitbrain.models.mongodb.topology import ARBITER, Members, Topology, topology
-from splitbrain.models.systems.mongodb.reduction import Instance, at_most_five, reduced
+from splitbrain.models.systems.mongodb.reduction import MarkedTopology, at_most_five, reduced
 
 #: ephemeral: `all`, `none`, or the members whose data a restart erases, as in 1,3.
 #: shared_hosts: the members of each host that has several, as in 1,2/3,4.
@@ -62,7 +62,7 @@ def scenarios(values: Values) -> Iterator[Search | NotSearched]:
     separate = values.get("initiated_separately")
     feasible = layout.satisfies(layout.everyone)
     for row, marked in rows:
-        real = Instance(layout, marked)
+        real = MarkedTopology(layout, marked)
         if separate and row != "startup":
             yield NotSearched(row, "the members never form one replica set")
             continue
@@ -86,7 +86,7 @@ def scenarios(values: Values) -> Iterator[Search | NotSearched]:
         yield _stable_primary(layout, values)
 
 
-def _short_rollout(whole: Search, instance: Instance, values: Values) -> Iterator[Search]:
+def _short_rollout(whole: Search, instance: MarkedTopology, values: Values) -> Iterator[Search]:
     """Yield smaller searches in place of the whole rollout, which has over 100,000 states.
 
     The turn of a secondary only matters if some member restarts without its data, or in protocol
@@ -134,7 +134,7 @@ def _partial_partition(layout: Topology, values: Values) -> Iterator[Search | No
         note = f"{row}: {'one failover' if large else 'two failovers'}; recovery may use more"
         if small != layout:
             note += f"; {_note(small, layout)}"
-        for search in searches(row, Instance(small), values, note):
+        for search in searches(row, MarkedTopology(small), values, note):
             parameters = {**search.parameters, "terms": 2 if large else 3}
             yield evolve(search, parameters=parameters, reduce=large)
         if not layout.satisfies(layout.everyone):
@@ -149,11 +149,13 @@ def _stable_primary(layout: Topology, values: Values) -> Search:
     if len(layout.roles) > 3:
         layout = topology(3, f"1,1,{ARBITER}" if decisive else "")
     faults = {"partitions": 1, "cuts": "intersecting" if decisive else "symmetric"}
-    (search,) = searches("partition", Instance(layout), values)
+    (search,) = searches("partition", MarkedTopology(layout), values)
     return stable_leader("partition", faults, search.parameters, search.model)
 
 
-def searches(row: str, instance: Instance, values: Values, note: str = "") -> Iterator[Search]:
+def searches(
+    row: str, instance: MarkedTopology, values: Values, note: str = ""
+) -> Iterator[Search]:
     """Yield the searches of one row on a real or reduced instance."""
     layout = instance.layout
     terms = values["protocol_version"] == 1
@@ -193,7 +195,7 @@ def _marked(row: str, layout: Topology, values: Values) -> Members:
     return _members(values["ephemeral"] if restarts else "none", layout)
 
 
-def _faults(row: str, instance: Instance, values: Values) -> dict[str, Any]:
+def _faults(row: str, instance: MarkedTopology, values: Values) -> dict[str, Any]:
     if row == "host-down":
         return {"crashes": one_each(instance.marked)}
     if row == PARTIAL_PARTITION:

@@ -32,7 +32,7 @@ _NUMBERS = ("NumberLong", "NumberInt", "Long", "Int32", "Double", "Number", "par
 
 
 @frozen(eq=False, kw_only=True)
-class Script(Node):
+class MongoScript(Node):
     """The part of a script that concerns one replica set."""
 
     source: Source
@@ -126,7 +126,7 @@ class Initiation:
 
 
 @define
-class Session:
+class MongoSession:
     """Applies scripts. Each distinct rs.initiate() starts a configuration of its own."""
 
     sets: list[Initiation] = field(factory=list)
@@ -140,7 +140,7 @@ class Session:
     #: The set that the current script last named.
     _name: str = ""
 
-    def apply(self, script: Script) -> None:
+    def apply(self, script: MongoScript) -> None:
         """Apply a script's commands. Raises InputError."""
         self._remember(script)
         # A script may first update an existing set, and initiate one if there is none.
@@ -155,7 +155,7 @@ class Session:
         size = len(hosts_of(found.config))
         return size >= self.running if self.running else size > 2
 
-    def _maintained(self, script: Script) -> Initiation | None:
+    def _maintained(self, script: MongoScript) -> Initiation | None:
         """Return the complete set that a script changes, if the deployment does not run it."""
         current = self._current(script)
         if not current or not self.is_complete(current):
@@ -165,14 +165,14 @@ class Session:
         optional = script.quoted or "makefile" in script.place.file.lower()
         return current if optional or not deployed else None
 
-    def _remember(self, script: Script) -> None:
+    def _remember(self, script: MongoScript) -> None:
         if current := self._maintained(script):
             self.earlier.append(evolve(current, config=Value.of(script.place, current.config)))
 
-    def _initiations(self, script: Script, call: Call) -> Value | None:
+    def _initiations(self, script: MongoScript, call: Call) -> Value | None:
         return self._call(script, call) if command(call)[0] == INITIATE else builtin(call)
 
-    def _call(self, script: Script, call: Call) -> Value | None:
+    def _call(self, script: MongoScript, call: Call) -> Value | None:
         name, argument = command(call)
         if name in (INITIATE, RECONFIG):
             self._name = set_name(argument) or self._name
@@ -186,7 +186,7 @@ class Session:
             self._run(script, call, name, argument)
         return builtin(call)
 
-    def _run(self, script: Script, call: Call, name: str, argument: Value) -> None:
+    def _run(self, script: MongoScript, call: Call, name: str, argument: Value) -> None:
         """Apply a command that concerns this replica set."""
         version = argument.get("version")
         if name == INITIATE and not version.doubt and number(argument, "version", 1) != 1:
@@ -209,21 +209,21 @@ class Session:
             message = f"the files do not show which configuration rs.{name}() changes"
             raise UnknownValueError(call.place, message, "Check the output of rs.conf() instead.")
 
-    def _is_manual_resize(self, script: Script, name: str, argument: Value) -> bool:
+    def _is_manual_resize(self, script: MongoScript, name: str, argument: Value) -> bool:
         """Whether a command adds an unknown host to a complete set, or removes one."""
         # init.js lists all servers, and add.sh has rs.add('$1').
         if name not in ("add", "addArb", "remove") or not host_of(argument).doubt:
             return False
         return self.running > 1 and self._maintained(script) is not None
 
-    def _current(self, script: Script) -> Initiation | None:
+    def _current(self, script: MongoScript) -> Initiation | None:
         same = [s for s in self.sets if s.origin.place.file == script.place.file]
         targeted = [s for s in same or self.sets if address(script.target) in hosts_of(s.config)]
         own = [s for s in same if s.origin is script][-1 if script.quoted else 0 :]
         candidates = own or targeted or same or self.sets
         return candidates[0] if len(candidates) == 1 else None
 
-    def _initiate(self, script: Script, config: Value) -> None:
+    def _initiate(self, script: MongoScript, config: Value) -> None:
         if not config.entries:
             members = [{"_id": 0, "host": script.target or GAP}]
             config = Value.of(config.place, {"_id": GAP, "members": members})

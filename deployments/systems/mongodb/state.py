@@ -25,7 +25,7 @@ from splitbrain.configuration.observations import Member as Observed
 from splitbrain.configuration.sources import Source
 from splitbrain.configuration.symptoms import STALLED, contradiction
 from splitbrain.models.mongodb.topology import MAJORITY, Topology
-from splitbrain.models.systems.mongodb.config import Member, address
+from splitbrain.models.systems.mongodb.config import SetMember, address
 from splitbrain.traces.characters import printable
 
 _ROLE = "members"
@@ -131,7 +131,7 @@ def _seconds(time: Value) -> float:
     return -1
 
 
-def health_of(facts: Sequence[Fact], members: Sequence[Member], layout: Topology) -> Health:
+def health_of(facts: Sequence[Fact], members: Sequence[SetMember], layout: Topology) -> Health:
     """Compare the working members with the majority and with the write concern `layout.w`."""
     if layout.w == MAJORITY:
         facts = [*map(_for_majority_writes, facts)]

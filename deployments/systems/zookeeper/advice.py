@@ -26,7 +26,7 @@ from splitbrain.models.systems.zookeeper.scenarios import (
     RESTARTS,
     real_layout,
 )
-from splitbrain.models.systems.zookeeper.servers import Server
+from splitbrain.models.systems.zookeeper.servers import ZooServer
 from splitbrain.models.systems.zookeeper.settings import MYID
 from splitbrain.models.systems.zookeeper.versions import UPGRADE
 
@@ -94,7 +94,7 @@ def warnings(ensemble: Ensemble) -> Iterator[Diagnostic]:
 
 
 @rule(APART)
-def _server_number_is_repeated(server: Server) -> Iterator[Diagnostic]:
+def _server_number_is_repeated(server: ZooServer) -> Iterator[Diagnostic]:
     """A server is missing from the ensemble, because a later line replaces its own."""
     if line := next(iter(overridden_servers(server.node)), None):
         message = f"{line.name} is listed again with another address, and only the last line counts"
@@ -102,7 +102,7 @@ def _server_number_is_repeated(server: Server) -> Iterator[Diagnostic]:
 
 
 @rule(APART)
-def _server_may_have_the_wrong_id(server: Server) -> Iterator[Diagnostic]:
+def _server_may_have_the_wrong_id(server: ZooServer) -> Iterator[Diagnostic]:
     """A server cannot join with the id of another, such as the image's default."""
     require_address(server.node, server.unresolved_id)
     setting = server.settings.get(MYID)
@@ -113,7 +113,7 @@ def _server_may_have_the_wrong_id(server: Server) -> Iterator[Diagnostic]:
 
 
 @rule(SEARCHED)
-def _intended_member_runs_standalone(server: Server) -> Iterator[Diagnostic]:
+def _intended_member_runs_standalone(server: ZooServer) -> Iterator[Diagnostic]:
     """A server that lists no other accepts writes on its own."""
     if server.myid and (server.id or 0) > 1 and len(server.listed.entries) < 2:
         message = (

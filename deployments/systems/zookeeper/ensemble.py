@@ -8,8 +8,8 @@ from attrs import frozen
 from splitbrain.configuration.diagnostics import ContradictionError, InputError
 from splitbrain.configuration.rules.quorum import is_local
 from splitbrain.host.ospath import Path
-from splitbrain.models.systems.zookeeper.members import Entry
-from splitbrain.models.systems.zookeeper.servers import Server
+from splitbrain.models.systems.zookeeper.members import ServerLine
+from splitbrain.models.systems.zookeeper.servers import ZooServer
 from splitbrain.models.zab.layout import Rule
 
 
@@ -17,9 +17,9 @@ from splitbrain.models.zab.layout import Rule
 class Ensemble:
     """All listed servers by id. `identified` has those whose own configuration is in the files."""
 
-    servers: Sequence[Server]
-    entries: Mapping[int, Entry]
-    identified: Mapping[int, Server]
+    servers: Sequence[ZooServer]
+    entries: Mapping[int, ServerLine]
+    identified: Mapping[int, ZooServer]
 
     @property
     def positions(self) -> dict[int, int]:
@@ -27,7 +27,7 @@ class Ensemble:
         voters = sorted(id for id, entry in self.entries.items() if entry.votes)
         return {id: position for position, id in enumerate(voters, 1)}
 
-    def candidates(self, id: int) -> list[Server]:
+    def candidates(self, id: int) -> list[ZooServer]:
         """Return the configurations that the server with this id may have."""
         if id in self.identified:
             return [self.identified[id]]
@@ -69,17 +69,17 @@ class Ensemble:
         return bool(is_pod) or (len(siblings) > 1 and "." not in host)
 
 
-def assemble(servers: Sequence[Server]) -> Ensemble:
+def assemble(servers: Sequence[ZooServer]) -> Ensemble:
     """Combine the servers' lists. Raises ConfigurationError if they cannot be matched."""
     entries = _entries(servers)
     differ = len({server.listed.quorums for server in servers}) > 1
-    identified: dict[int, Server] = {}
+    identified: dict[int, ZooServer] = {}
     for server in sorted(servers, key=lambda server: server.standalone):
         possible = list(_identities(server, entries))
         id = next((id for id in possible if id not in identified), None)
         if id is None and server.standalone:
             id = max(entries, default=0) + 1
-            entries[id] = Entry(server.node.workload.hostname, 0, True, None, server.place)
+            entries[id] = ServerLine(server.node.workload.hostname, 0, True, None, server.place)
         if (
             id is None
             and server.myid
@@ -97,8 +97,8 @@ def assemble(servers: Sequence[Server]) -> Ensemble:
     return ensemble
 
 
-def _entries(servers: Sequence[Server]) -> dict[int, Entry]:
-    entries: dict[int, Entry] = {}
+def _entries(servers: Sequence[ZooServer]) -> dict[int, ServerLine]:
+    entries: dict[int, ServerLine] = {}
     for server in servers:
         if len(server.listed.entries) <= 1:
             continue
@@ -117,14 +117,14 @@ def _entries(servers: Sequence[Server]) -> dict[int, Entry]:
     return entries
 
 
-def _same_host(first: str, second: str, servers: Sequence[Server]) -> bool:
+def _same_host(first: str, second: str, servers: Sequence[ZooServer]) -> bool:
     short, long = sorted((first, second), key=len)
     if is_local(first) or is_local(second) or f"{long}.".startswith(f"{short}."):
         return True
     return any(server.answers_to(first) and server.answers_to(second) for server in servers)
 
 
-def _identities(server: Server, entries: Mapping[int, Entry]) -> Iterator[int]:
+def _identities(server: ZooServer, entries: Mapping[int, ServerLine]) -> Iterator[int]:
     """Yield the entries that a server may be, strongest evidence first."""
     own = entries if server.standalone else server.listed.entries
     named = [id for id in own if server.answers_to(entries[id].host)]
@@ -142,7 +142,9 @@ def _identities(server: Server, entries: Mapping[int, Entry]) -> Iterator[int]:
         yield from (id for id in numbers[:1] if id in own)
 
 
-def _vacancy(server: Server, servers: Sequence[Server], identified: Mapping[int, Server]) -> int:
+def _vacancy(
+    server: ZooServer, servers: Sequence[ZooServer], identified: Mapping[int, ZooServer]
+) -> int:
     """Return an entry that is left empty because this server repeats another's myid."""
     free = {*server.listed.entries} - {*identified} - {other.id for other in servers}
     if not free:
@@ -151,7 +153,7 @@ def _vacancy(server: Server, servers: Sequence[Server], identified: Mapping[int,
     return min(free)
 
 
-def difference(first: Server, second: Server) -> str:
+def difference(first: ZooServer, second: ZooServer) -> str:
     """Describe how two servers differ in counting votes."""
     small, large = sorted((first, second), key=lambda server: len(server.listed.voters))
     if small.standalone:
@@ -163,7 +165,7 @@ def difference(first: Server, second: Server) -> str:
     return f"the lists at {first.place} and {second.place} have different groups or weights"
 
 
-def _unmatched(server: Server, servers: Sequence[Server]) -> ContradictionError:
+def _unmatched(server: ZooServer, servers: Sequence[ZooServer]) -> ContradictionError:
     other = next(other for other in servers if other.listed.quorums != server.listed.quorums)
     return ContradictionError(
         f"{difference(server, other)}, which can give two leaders; give every server the same list,"

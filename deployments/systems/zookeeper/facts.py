@@ -11,7 +11,7 @@ from splitbrain.configuration.settings import Setting
 from splitbrain.configuration.system import Values
 from splitbrain.models.systems.zookeeper.ensemble import Ensemble, assemble
 from splitbrain.models.systems.zookeeper.inputs import SERVER_LIST
-from splitbrain.models.systems.zookeeper.servers import Server, read_server
+from splitbrain.models.systems.zookeeper.servers import ZooServer, read_server
 from splitbrain.models.systems.zookeeper.validation import validate
 
 
@@ -48,7 +48,7 @@ class ZooKeeperFacts:
             if (line := server.force_sync())
         ]
 
-    def ephemeral_voters(self) -> Iterator[tuple[int, Server, Storage]]:
+    def ephemeral_voters(self) -> Iterator[tuple[int, ZooServer, Storage]]:
         """Yield the position, configuration and storage of each voter that may restart empty."""
         for id, position in self.ensemble.positions.items():
             for server in self.ensemble.candidates(id):

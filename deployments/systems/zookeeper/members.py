@@ -12,7 +12,7 @@ _ADDRESS = re.compile(r"(\[[^\]]*\]|[^:]+):([^:]+):([^:]+)(?::([^:]*))?")
 
 
 @frozen
-class Entry:
+class ServerLine:
     """A `server.N` line."""
 
     host: str
@@ -26,7 +26,7 @@ class Entry:
 class ServerList:
     """The ensemble as one server sees it, by server id. A majority has no groups."""
 
-    entries: Mapping[int, Entry]
+    entries: Mapping[int, ServerLine]
     groups: tuple[tuple[int, ...], ...]
     weights: tuple[tuple[int, int], ...]
 
@@ -106,7 +106,7 @@ def _groups(lines: Mapping[int, Setting], voters: set[int]) -> tuple[tuple[int, 
     return tuple(sorted(groups))
 
 
-def _entry(setting: Setting) -> Entry:
+def _entry(setting: Setting) -> ServerLine:
     """Parse `HOST:PORT:PORT[:ROLE][|...][;[HOST:]PORT]`. Only host names may be unresolved."""
     addresses, _, client = str(setting.value or "").strip().rstrip(";").partition(";")
     client_port = _port(setting, client.rpartition(":")[2]) if client else None
@@ -125,7 +125,7 @@ def _entry(setting: Setting) -> Entry:
                 setting.place, f"{setting.name} has the role {role!r}, not participant or observer"
             )
         host = match[1].strip("[] ").lower()
-        found.append(Entry(host, port, role == "participant", client_port, setting.place))
+        found.append(ServerLine(host, port, role == "participant", client_port, setting.place))
     if len({entry.votes for entry in found}) > 1:
         raise refused(setting.place, f"{setting.name} has addresses with different roles")
     return found[0]

@@ -22,8 +22,8 @@ from splitbrain.configuration.versions import EVER
 from splitbrain.models.systems.zookeeper import pitfalls
 from splitbrain.models.systems.zookeeper.images import OFFICIAL
 from splitbrain.models.systems.zookeeper.inputs import SERVER_LIST
-from splitbrain.models.systems.zookeeper.members import Entry
-from splitbrain.models.systems.zookeeper.servers import Server, read_server
+from splitbrain.models.systems.zookeeper.members import ServerLine
+from splitbrain.models.systems.zookeeper.servers import ZooServer, read_server
 
 _CONFLUENT_VOLUMES = ("/var/lib/zookeeper/data", "/var/lib/zookeeper/log")
 #: Where the common images and tutorials keep the data.
@@ -33,7 +33,7 @@ _USUAL = (
 )
 
 
-def _servers(cluster: Cluster) -> list[Server]:
+def _servers(cluster: Cluster) -> list[ZooServer]:
     fragments = [node for node in cluster.nodes if node.fragment == SERVER_LIST]
     return [read_server(node, fragments) for node in cluster.servers]
 
@@ -63,7 +63,7 @@ def facts(cluster: Cluster, given: Values) -> Iterator[Facts]:
 
 
 def _listeners(
-    server: Server, own: Entry, id: int | None, *, on_loopback: bool
+    server: ZooServer, own: ServerLine, id: int | None, *, on_loopback: bool
 ) -> tuple[Address, ...]:
     """Return the quorum and election addresses. Only one that is bound to loopback has a host."""
     bound = on_loopback and server.text("quorumListenOnAllIPs").lower() != "true"
@@ -72,7 +72,7 @@ def _listeners(
     return tuple(Address(host, port, own.place, f"server.{id}") for port in ports)
 
 
-def _directories(server: Server) -> Iterator[Directory]:
+def _directories(server: ZooServer) -> Iterator[Directory]:
     image = server.node.process and server.node.process.image
     is_confluent = bool(image and "cp-zookeeper" in image.text)
     for name in ("dataDir", "dataLogDir"):
@@ -81,7 +81,7 @@ def _directories(server: Server) -> Iterator[Directory]:
             yield Directory(path, server.settings.get(name), is_image_volume, usual=_USUAL)
 
 
-def _address(entry: Entry, id: int | None) -> Address:
+def _address(entry: ServerLine, id: int | None) -> Address:
     return Address(entry.host, str(entry.port), entry.place, f"server.{id}")
 
 
@@ -102,7 +102,7 @@ def findings(cluster: Cluster) -> Iterator[Diagnostic]:
 
 
 @rule(APART)
-def _servers_share_a_quorum_port(server: Server) -> Iterator[Diagnostic]:
+def _servers_share_a_quorum_port(server: ZooServer) -> Iterator[Diagnostic]:
     """Two lines of a list lead to one socket."""
     entries = server.listed.entries.values()
     addresses = [(entry.host, entry.port) for entry in entries if entry.host != "0.0.0.0"]
@@ -112,7 +112,7 @@ def _servers_share_a_quorum_port(server: Server) -> Iterator[Diagnostic]:
 
 
 @rule(APART)
-def _quorum_port_is_the_client_port(server: Server) -> Iterator[Diagnostic]:
+def _quorum_port_is_the_client_port(server: ZooServer) -> Iterator[Diagnostic]:
     """An elected leader cannot bind the port for its followers."""
     entries = server.listed.entries
     if len(entries) < 2:
@@ -124,7 +124,7 @@ def _quorum_port_is_the_client_port(server: Server) -> Iterator[Diagnostic]:
         yield finding("startup/port-conflict", server.place, message, "Use HOST:2888:3888.")
 
 
-def _shares_its_host(server: Server) -> bool:
+def _shares_its_host(server: ZooServer) -> bool:
     """Whether it is a plain file of an ensemble that runs on one machine."""
     hosts = [entry.host for entry in server.listed.entries.values()]
     return len(hosts) > 1 and not server.node.count and all(map(is_loopback, hosts))
@@ -132,7 +132,7 @@ def _shares_its_host(server: Server) -> bool:
 
 @rule(APART)
 def _servers_on_one_host_collide(
-    server: Server, name: str, servers: Sequence[Server]
+    server: ZooServer, name: str, servers: Sequence[ZooServer]
 ) -> Iterator[Diagnostic]:
     """A server does not start, because an earlier one has its directory or its client port."""
     value = server.text(name)
@@ -156,9 +156,9 @@ def _servers_on_one_host_collide(
 
 
 @rule(APART)
-def _lists_have_different_quorum_ports(servers: Sequence[Server]) -> Iterator[Diagnostic]:
+def _lists_have_different_quorum_ports(servers: Sequence[ZooServer]) -> Iterator[Diagnostic]:
     """Some servers cannot follow a leader, because they connect to the wrong port."""
-    first: dict[tuple[int, str], Entry] = {}
+    first: dict[tuple[int, str], ServerLine] = {}
     for id, entry in (item for server in servers for item in server.listed.entries.items()):
         if (
             not is_local(entry.host)
@@ -175,7 +175,7 @@ def _lists_have_different_quorum_ports(servers: Sequence[Server]) -> Iterator[Di
 
 
 @rule(APART)
-def _server_cannot_bind_its_address(server: Server) -> Iterator[Diagnostic]:
+def _server_cannot_bind_its_address(server: ZooServer) -> Iterator[Diagnostic]:
     """A server binds to the address in its own line, which a bridged container does not have."""
     own = server.listed.entries.get(server.id or -1)
     workload = server.node.workload
@@ -207,7 +207,7 @@ def _server_cannot_bind_its_address(server: Server) -> Iterator[Diagnostic]:
 
 
 @rule(APART)
-def _server_has_no_client_port(server: Server) -> Iterator[Diagnostic]:
+def _server_has_no_client_port(server: ZooServer) -> Iterator[Diagnostic]:
     """No client can connect: the official image has not written clientPort since 3.5."""
     entries = server.listed.entries.values()
     ports = [
@@ -228,7 +228,7 @@ def _server_has_no_client_port(server: Server) -> Iterator[Diagnostic]:
 
 
 @rule(APART)
-def _server_announces_a_wildcard(server: Server, apart: bool) -> Iterator[Diagnostic]:
+def _server_announces_a_wildcard(server: ZooServer, apart: bool) -> Iterator[Diagnostic]:
     """The others cannot connect: since 3.5, a server tells them the address in its own line."""
     entries = server.listed.entries.values()
     own = next((entry for entry in entries if entry.host == "0.0.0.0"), None)

@@ -28,7 +28,7 @@ from splitbrain.configuration.rules.reachability import is_loopback
 from splitbrain.configuration.rules.runner import rule
 from splitbrain.configuration.settings import Platform, Setting
 from splitbrain.configuration.versions import EVER
-from splitbrain.models.systems.zookeeper.servers import Server
+from splitbrain.models.systems.zookeeper.servers import ZooServer
 from splitbrain.models.systems.zookeeper.settings import PROPERTY
 
 _PITFALLS = (
@@ -64,7 +64,7 @@ def _find(node: Node, name: str) -> Setting | None:
     return by_name(node, name) or by_name(node, PROPERTY + name) or by_name(node, f"-D{name}")
 
 
-def findings(servers: Sequence[Server]) -> Iterator[Diagnostic]:
+def findings(servers: Sequence[ZooServer]) -> Iterator[Diagnostic]:
     """Yield the findings of an ensemble."""
     nodes = [server.node for server in servers]
     yield from harmful(nodes, _PITFALLS, _find)
@@ -83,13 +83,13 @@ def findings(servers: Sequence[Server]) -> Iterator[Diagnostic]:
         yield from _peers_are_resolved_only_once(server)
 
 
-def election_port(server: Server, id: int | None) -> str:
+def election_port(server: ZooServer, id: int | None) -> str:
     """Return the last port in a line of a server's list."""
     return "".join(re.findall(r":\s*(\d+)", re.split("[;|]", server.text(f"server.{id}"))[0])[-1:])
 
 
 @rule(APART)
-def _election_port_is_wrong(servers: Sequence[Server]) -> Iterator[Diagnostic]:
+def _election_port_is_wrong(servers: Sequence[ZooServer]) -> Iterator[Diagnostic]:
     """Votes do not arrive at a port that has another use, or that differs between the lists."""
     listed: dict[tuple[int, str], str] = {}
     for server in servers:
@@ -118,12 +118,12 @@ def _election_port_is_wrong(servers: Sequence[Server]) -> Iterator[Diagnostic]:
 
 
 @rule(APART)
-def _peer_is_listed_as_a_wildcard(servers: Sequence[Server]) -> Iterator[Diagnostic]:
+def _peer_is_listed_as_a_wildcard(servers: Sequence[ZooServer]) -> Iterator[Diagnostic]:
     """A server connects to itself in place of a peer.
 
     Only a server's own line may have 0.0.0.0. Servers with one port are on different hosts.
     """
-    owners: dict[int, Server] = {}
+    owners: dict[int, ZooServer] = {}
     for server in servers:
         entries = server.listed.entries
         if len({e.port for e in entries.values()}) != 1:
@@ -138,7 +138,7 @@ def _peer_is_listed_as_a_wildcard(servers: Sequence[Server]) -> Iterator[Diagnos
 
 
 @rule(APART)
-def _server_cannot_bind_its_service_address(server: Server) -> Iterator[Diagnostic]:
+def _server_cannot_bind_its_service_address(server: ZooServer) -> Iterator[Diagnostic]:
     """A pod does not have the cluster IP of its Service, so it opens no port for its peers."""
     own = server.listed.entries.get(server.id or -1)
     workload = server.node.workload
@@ -151,7 +151,7 @@ def _server_cannot_bind_its_service_address(server: Server) -> Iterator[Diagnost
 
 
 @rule(APART)
-def _probe_sends_a_forbidden_command(server: Server) -> Iterator[Diagnostic]:
+def _probe_sends_a_forbidden_command(server: ZooServer) -> Iterator[Diagnostic]:
     """No pod becomes ready: since 3.5.3, only srvr is answered by default."""
     gate = server.node.workload.gate
     allowed = _find(server.node, "4lw.commands.whitelist")
@@ -172,7 +172,7 @@ def _probe_sends_a_forbidden_command(server: Server) -> Iterator[Diagnostic]:
 
 
 @rule(NO_REJOIN)
-def _peers_are_resolved_only_once(server: Server) -> Iterator[Diagnostic]:
+def _peers_are_resolved_only_once(server: ZooServer) -> Iterator[Diagnostic]:
     """A pod with a new address cannot rejoin."""
     version = server.node.workload.version
     is_pod = server.node.workload.platform is Platform.KUBERNETES

@@ -85,7 +85,7 @@ def real_layout(values: Values) -> Layout:
 
 
 @frozen
-class Row:
+class EnsembleRow:
     """A scenario on an ensemble."""
 
     scenario: str
@@ -137,11 +137,11 @@ class Row:
             outcomes = layout.divisions()
         return any(not any(any(layout.leaders(side)) for side in sides) for sides in outcomes)
 
-    def reduced(self, nodes: int, **changes: Any) -> "Row":
+    def reduced(self, nodes: int, **changes: Any) -> "EnsembleRow":
         """Return this scenario on a small majority ensemble, in which one server stays down."""
         storage = {"ephemeral": "all" if self.ephemeral else ""}
         values = {**self.values, **_MAJORITY, **storage, "nodes": nodes, **changes}
-        return Row(self.scenario, values, frozenset({nodes} if self.host else ()))
+        return EnsembleRow(self.scenario, values, frozenset({nodes} if self.host else ()))
 
     def faults(self) -> dict[str, Any]:
         """Return the fault budgets, with one client write."""
@@ -191,9 +191,9 @@ class Row:
 def scenarios(values: Values, largest: int = LARGEST_SEARCHED) -> Iterator[Search | NotSearched]:
     """Yield the searches of all scenarios. Ensembles above `largest` voters are reduced."""
     for scenario in DEEP_ROWS:
-        row = Row(scenario, values if scenario in RESTARTS else {**values, **_INTACT})
+        row = EnsembleRow(scenario, values if scenario in RESTARTS else {**values, **_INTACT})
         if scenario == ROLLING_RESTART:  # The machine keeps its page cache.
-            row = Row(scenario, {**values, "force_sync": True, "synced": ""})
+            row = EnsembleRow(scenario, {**values, "force_sync": True, "synced": ""})
         if scenario != "host-down":
             yield from _cells(row, largest)
             continue
@@ -205,7 +205,7 @@ def scenarios(values: Values, largest: int = LARGEST_SEARCHED) -> Iterator[Searc
                 yield from _cells(evolve(row, host=host), largest)
 
 
-def _cells(row: Row, largest: int) -> Iterator[Search | NotSearched]:
+def _cells(row: EnsembleRow, largest: int) -> Iterator[Search | NotSearched]:
     layout = row.layout
     nodes = row.values["nodes"]
     if row.scenario == TWO_DOWN and nodes < FIVE_VOTERS:
@@ -233,12 +233,12 @@ def _cells(row: Row, largest: int) -> Iterator[Search | NotSearched]:
         yield NotSearched(row.scenario, "the ensemble never forms")
 
 
-def _stable_leader(row: Row) -> Search:
+def _stable_leader(row: EnsembleRow) -> Search:
     parameters = row.search((), "", first_leader=row.leader).parameters
     return stable_leader(row.scenario, {"partitions": 1, "cuts": "intersecting"}, parameters)
 
 
-def _star(row: Row) -> Search | NotSearched:
+def _star(row: EnsembleRow) -> Search | NotSearched:
     if not row.layout.is_plain:
         reason = (
             f"a star of more than {LARGEST_SEARCHED} voters is searched only for majority quorums"
@@ -251,7 +251,9 @@ def _star(row: Row) -> Search | NotSearched:
     return evolve(search, faults={"partitions": 1, "cuts": "star"})
 
 
-def _as_configured(row: Row, questions: tuple[Question, ...], note: str = "") -> Iterator[Search]:
+def _as_configured(
+    row: EnsembleRow, questions: tuple[Question, ...], note: str = ""
+) -> Iterator[Search]:
     layout = row.layout
     if row.scenario == "restart" and not note:
         note = "a restart is that of the machine, and loses whatever was not fsynced"
@@ -275,7 +277,7 @@ def _as_configured(row: Row, questions: tuple[Question, ...], note: str = "") ->
             yield row.search(questions, note, first_leader=leader)
 
 
-def _restart_all(row: Row, questions: tuple[Question, ...], note: str) -> Iterator[Search]:
+def _restart_all(row: EnsembleRow, questions: tuple[Question, ...], note: str) -> Iterator[Search]:
     """Only data loss needs a write in flight, which makes this search far larger."""
     others = [question for question in questions if question != "data-loss"]
     search = row.search(others, note, first_leader=row.leader, history=1)
@@ -288,15 +290,17 @@ def _restart_all(row: Row, questions: tuple[Question, ...], note: str) -> Iterat
         yield row.search(["data-loss"], note, first_leader=row.leader, **bounds)
 
 
-def _rolling_restart(row: Row, questions: tuple[Question, ...], note: str) -> Search:
+def _rolling_restart(row: EnsembleRow, questions: tuple[Question, ...], note: str) -> Search:
     """No server loses data, so the write precedes the rollout, which leaves room for more epochs."""
     epochs = 4 if row.values["gate"] == "rejoined" else 3
     search = row.search(questions, note, first_leader=row.leader, history=1, epochs=epochs)
     return evolve(search, faults=rollout(row.values))
 
 
-def _reduced(row: Row) -> Iterator[Search]:
-    def searches(small: Row, questions: tuple[Question, ...], fact: str) -> Iterator[Search]:
+def _reduced(row: EnsembleRow) -> Iterator[Search]:
+    def searches(
+        small: EnsembleRow, questions: tuple[Question, ...], fact: str
+    ) -> Iterator[Search]:
         sizes = f"{small.values['nodes']} of {row.values['nodes']}"
         return _as_configured(
             small, questions, f"searched with {sizes} voters; in the real ensemble {fact}"
@@ -321,7 +325,7 @@ def _reduced(row: Row) -> Iterator[Search]:
     yield from searches(availability, ("availability",), fact)
 
 
-def _safety_instance(row: Row) -> tuple[Row, str]:
+def _safety_instance(row: EnsembleRow) -> tuple[EnsembleRow, str]:
     if disjoint := row.layout.disjoint_quorums():
         left, right = ("+".join(f"n{server}" for server in sorted(side)) for side in disjoint)
         return row.reduced(3, server_lists="1/1:2:3/1:2:3"), f"{left} and {right} are both quorums"

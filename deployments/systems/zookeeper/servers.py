@@ -26,7 +26,7 @@ _HOST_FOLDER = re.compile(
 
 
 @frozen(eq=False)
-class Server:
+class ZooServer:
     """A node with its dynamic configuration applied."""
 
     node: Node
@@ -94,7 +94,7 @@ class Server:
         return next((found for found in self.storages() if found[1].kind == "ephemeral"), None)
 
 
-def read_server(node: Node, fragments: Sequence[Node] = ()) -> Server:
+def read_server(node: Node, fragments: Sequence[Node] = ()) -> ZooServer:
     """Resolve a node.
 
     Raises InputError.
@@ -116,8 +116,8 @@ def read_server(node: Node, fragments: Sequence[Node] = ()) -> Server:
     listed = read_list(settings)
     myid = _myid(node)
     if myid and myid.missing:
-        return Server(node, settings, listed, None, unresolved_id=myid)
-    return Server(node, settings, listed, myid)
+        return ZooServer(node, settings, listed, None, unresolved_id=myid)
+    return ZooServer(node, settings, listed, myid)
 
 
 def _dynamic(node: Node, setting: Setting, fragments: Sequence[Node]) -> Mapping[str, Setting]:
@@ -163,7 +163,7 @@ def _myid_in_copy(node: Node, data_directory: str) -> Source | None:
     return node.files.read(posixpath.relpath(f"{data_directory}/{MYID}", folder))
 
 
-def ignored_list(server: Server) -> Setting | None:
+def ignored_list(server: ZooServer) -> Setting | None:
     """Return a variable that lists other servers, although this one runs standalone."""
     process = server.node.process
     if process and server.standalone:
@@ -198,7 +198,7 @@ def membership(node: Node) -> Membership:
     return Membership(_member_name(server), peers=peers, tokens=frozenset(tokens))
 
 
-def _member_name(server: Server) -> str:
+def _member_name(server: ZooServer) -> str:
     node = server.node
     # Plain files stay unnamed, so that two with one myid are compared instead of taken for variants.
     name = server.myid.text if server.myid and node.count else ""

@@ -11,7 +11,7 @@ from splitbrain.configuration.rules.runner import rule
 from splitbrain.configuration.settings import Setting, unfilled
 from splitbrain.models.systems.zookeeper.inputs import MEMBERSHIP
 from splitbrain.models.systems.zookeeper.members import number, refused
-from splitbrain.models.systems.zookeeper.servers import Server, ignored_list
+from splitbrain.models.systems.zookeeper.servers import ZooServer, ignored_list
 
 _INTEGERS = """tickTime initLimit syncLimit clientPort secureClientPort observerMasterPort electionAlg
 maxClientCnxns minSessionTimeout maxSessionTimeout autopurge.snapRetainCount autopurge.purgeInterval
@@ -28,7 +28,7 @@ _WORDS = {
 }
 
 
-def validate(server: Server) -> list[Diagnostic]:
+def validate(server: ZooServer) -> list[Diagnostic]:
     """Raise InputError if the server does not start. Return warnings if that depends on more."""
     known = {
         name: setting
@@ -63,7 +63,7 @@ def validate(server: Server) -> list[Diagnostic]:
 
 
 @rule(UNSTABLE)
-def _quorum_timeout_is_short(server: Server, integers: dict[str, int]) -> Iterator[Diagnostic]:
+def _quorum_timeout_is_short(server: ZooServer, integers: dict[str, int]) -> Iterator[Diagnostic]:
     """A slow disk or a pause breaks the quorum.
 
     The limits are those of the official image, the shortest in common use.
@@ -79,11 +79,11 @@ def _quorum_timeout_is_short(server: Server, integers: dict[str, int]) -> Iterat
     require_known(*map(server.settings.get, ("tickTime", "initLimit", "syncLimit")))
 
 
-def _is_whole_file(server: Server) -> bool:
+def _is_whole_file(server: ZooServer) -> bool:
     return not {"dataDir", "tickTime", "clientPort"}.isdisjoint(server.settings)
 
 
-def _check_timeouts(server: Server, integers: dict[str, int]) -> None:
+def _check_timeouts(server: ZooServer, integers: dict[str, int]) -> None:
     limits = () if server.standalone else ("initLimit", "syncLimit")
     for name in ("tickTime", *limits):
         if integers.get(name, 1) <= 0:
@@ -106,7 +106,7 @@ def _check_timeouts(server: Server, integers: dict[str, int]) -> None:
         raise refused(server.settings[min(bounds)].place, problem)
 
 
-def _ignored_variable(server: Server) -> Iterator[Diagnostic]:
+def _ignored_variable(server: ZooServer) -> Iterator[Diagnostic]:
     """Raises UnknownValueError if the start script of an unknown image may apply the list."""
     process = server.node.process
     image = server.node.image
@@ -123,7 +123,7 @@ def _ignored_variable(server: Server) -> Iterator[Diagnostic]:
     yield Diagnostic("zookeeper/standalone", "warning", variable.place, message, fix)
 
 
-def _check_sasl(server: Server) -> None:
+def _check_sasl(server: ZooServer) -> None:
     for name, needed in (
         ("serverRequireSasl", "learnerRequireSasl"),
         ("learnerRequireSasl", "enableSasl"),
@@ -134,7 +134,7 @@ def _check_sasl(server: Server) -> None:
             raise refused(place, f"quorum.auth.{name} is on without quorum.auth.{needed}")
 
 
-def _check_list(server: Server) -> None:
+def _check_list(server: ZooServer) -> None:
     entries = server.listed.entries
     voters = server.listed.voters
     # Older releases ignore the setting.
@@ -159,7 +159,7 @@ def _check_list(server: Server) -> None:
         )
 
 
-def _doubts(server: Server) -> Iterator[Diagnostic]:
+def _doubts(server: ZooServer) -> Iterator[Diagnostic]:
     yield from _data_directory_is_not_set(server)
     yield from _intended_observer_votes(server)
     for name, line in server.settings.items():
@@ -173,7 +173,7 @@ def _doubts(server: Server) -> Iterator[Diagnostic]:
 
 
 @rule(APART)
-def _data_directory_is_not_set(server: Server) -> Iterator[Diagnostic]:
+def _data_directory_is_not_set(server: ZooServer) -> Iterator[Diagnostic]:
     """A server exits without dataDir."""
     if _is_whole_file(server) and "dataDir" not in server.settings:
         message = "dataDir is not set, so ZooKeeper does not start unless something adds it"
@@ -181,7 +181,7 @@ def _data_directory_is_not_set(server: Server) -> Iterator[Diagnostic]:
 
 
 @rule(SEARCHED)
-def _intended_observer_votes(server: Server) -> Iterator[Diagnostic]:
+def _intended_observer_votes(server: ZooServer) -> Iterator[Diagnostic]:
     """The quorum is larger than intended, because the list overrides peerType."""
     own = server.listed.entries.get(server.id or -1)
     if own and own.votes and server.text("peerType").lower() == "observer":
@@ -190,7 +190,7 @@ def _intended_observer_votes(server: Server) -> Iterator[Diagnostic]:
 
 
 @rule(APART)
-def _switch_is_no_boolean(server: Server, name: str) -> Iterator[Diagnostic]:
+def _switch_is_no_boolean(server: ZooServer, name: str) -> Iterator[Diagnostic]:
     """Current versions exit on a switch that is neither true nor false."""
     line = server.settings[name]
     require_known(line)
@@ -208,7 +208,7 @@ def _number_has_white_space(name: str, line: Setting) -> Iterator[Diagnostic]:
 
 
 @rule(APART)
-def _server_has_several_addresses(server: Server, name: str) -> Iterator[Diagnostic]:
+def _server_has_several_addresses(server: ZooServer, name: str) -> Iterator[Diagnostic]:
     """A server exits on a line with several addresses, unless they are enabled."""
     line = server.settings[name]
     if "|" in line.text and server.text("multiAddress.enabled").lower() != "true":

@@ -5,7 +5,7 @@ from collections.abc import Iterator, Sequence
 from splitbrain.configuration.diagnostics import Diagnostic
 from splitbrain.configuration.schema import Value, derived
 from splitbrain.configuration.versions import Release
-from splitbrain.models.systems.zookeeper.servers import Server
+from splitbrain.models.systems.zookeeper.servers import ZooServer
 
 UPGRADE = "Upgrade to the latest patch of 3.9."
 #: The catalogue has no model of these tickets.
@@ -38,7 +38,7 @@ def open_bugs(release: Release) -> list[int]:
     ]
 
 
-def parameters(servers: Sequence[Server]) -> dict[str, Value]:
+def parameters(servers: Sequence[ZooServer]) -> dict[str, Value]:
     """Return the model parameters that follow from the servers' versions."""
     for server in servers:
         if (version := server.node.workload.version) and 4643 in open_bugs(server.release):
@@ -46,7 +46,7 @@ def parameters(servers: Sequence[Server]) -> dict[str, Value]:
     return {}
 
 
-def warnings(servers: Sequence[Server]) -> Iterator[Diagnostic]:
+def warnings(servers: Sequence[ZooServer]) -> Iterator[Diagnostic]:
     """Name the bugs of each release. A later release can have a bug that an earlier one lacks."""
     by_release = {server.release: server for server in reversed(servers)}
     reported: set[int] = set()

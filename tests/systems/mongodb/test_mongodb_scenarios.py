@@ -9,7 +9,7 @@ from splitbrain.configuration.scenarios import STABLE_LEADER, NotSearched
 from splitbrain.models.mongodb.model import Mongodb
 from splitbrain.models.mongodb.topology import topology
 from splitbrain.models.mongodb_pv0.model import MongodbPv0
-from splitbrain.models.systems.mongodb.reduction import Instance, reduced
+from splitbrain.models.systems.mongodb.reduction import MarkedTopology, reduced
 from splitbrain.models.systems.mongodb.scenarios import FACTS, scenarios, searches
 from tests.support.systems import audited, judged, notable, write
 from tests.systems.mongodb.deployments import ARBITER, MAJORITY, deployed, initiate
@@ -185,7 +185,7 @@ def test_reduced_instances_give_the_real_verdicts(members, changes, w):
         "partition": (),
         "host-down": (1, 3),
     }.items():
-        real = Instance(layout, frozenset(marked))
+        real = MarkedTopology(layout, frozenset(marked))
         small = reduced(real, row, values["catch_up"], bool(values["protocol_version"]))
         assert len(small.layout.roles) <= 4
         if small != real:
