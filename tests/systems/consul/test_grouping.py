@@ -171,6 +171,14 @@ consul agent -config-file /etc/consul.d/client.hcl"""
     assert "may load only one" in str(inventory(tmp_path).found.problems)
 
 
+def test_a_client_file_without_a_role_does_not_contradict_the_server_file(tmp_path):
+    script = """#!/bin/sh
+echo 'client_addr = "0.0.0.0"' > /etc/consul.d/client.hcl
+printf 'server = true\\nbootstrap_expect = 3' > /etc/consul.d/server.hcl"""
+    resource = 'resource "aws_instance" "a" {\n  count = 3\n  user_data = file("a.sh")\n}'
+    assert only(tmp_path, {"main.tf": resource, "a.sh": script}).checks[0].values["nodes"] == 3
+
+
 def test_the_file_of_envconsul_starts_no_server(tmp_path):
     job = 'job "a" {\n  template {\n    destination = "local/envconsul.hcl"\n  }\n}\n'
     assert not inventory(write(tmp_path, {"a.nomad": job})).found.problems

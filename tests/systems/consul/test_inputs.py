@@ -63,6 +63,11 @@ SIZES = {
     "read-replica": (compose(f"{AGENT} -bootstrap", AGENT, f"{AGENT} -read-replica"), 3, "1,0,0"),
     "too-few": (compose(*[f"{AGENT} -bootstrap-expect=3"] * 2), 2, "3"),
     "one-host-of-three": (compose("agent -server -bootstrap-expect=3 -join=10.0.0.2"), 3, "3"),
+    "first-host-of-three": (
+        compose("agent -server -bootstrap-expect=3", network_mode="host"),
+        3,
+        "3",
+    ),
     "progrium": (compose("-server -bootstrap", image="progrium/consul"), 1, "1"),
     "gliderlabs": (compose("-bootstrap", image="gliderlabs/consul-server"), 1, "1"),
     "before autopilot": (three("-bootstrap-expect=3", image="consul:0.7.5"), 3, "3"),
@@ -175,6 +180,8 @@ def test_parameters(tmp_path, files, expected):
         (chart("replicas: 3\n  bootstrapExpect: 1"), 5, "chart rejects"),
         (chart("replicas: 3\n  extraVolumes: [{load: true}]"), 5, "further settings"),
         ({"peers.txt": PEERS + "e 5"}, 6, "expected node"),
+        ({"peers.txt": PEERS.splitlines()[0]}, 1, "has no voter"),
+        (server("read_replica = true"), 1, "the voters are not here"),
         ({"main.tf": '\ncommand = "consul agent -server"'}, 2, "does not read"),
     ],
 )
@@ -197,6 +204,11 @@ def test_no_verdict(tmp_path, files, line, message):
 def test_clients_and_other_programs_are_ignored(tmp_path, files):
     assert not audited(write(tmp_path, files))
     assert not problems(tmp_path)
+
+
+def test_lists_of_peers_must_agree(tmp_path):
+    write(tmp_path, {"a.txt": PEERS, "b.txt": PEERS.replace("false", "true")})
+    assert any("these voters differ" in problem.message for problem in problems(tmp_path))
 
 
 def test_datacenters_are_separate_clusters(tmp_path):

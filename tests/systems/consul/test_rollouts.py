@@ -5,6 +5,7 @@ import pytest
 from splitbrain.configuration.settings import Guess
 from splitbrain.failures.evaluation import Evaluator, Policy
 from splitbrain.failures.searcher import Searcher
+from splitbrain.models.systems.consul.scenarios import scenarios
 from tests.support.systems import audited, configured, write
 from tests.systems.consul.inputs import AGENT, SERVER, chart, compose, server, three
 
@@ -27,6 +28,17 @@ def check_of(tmp_path, files):
 def test_the_parameters_of_a_rollout(tmp_path, files, expected):
     values = next(check_of(tmp_path, files).cases())
     assert (values["gate"], values["new_address"], values["leave_on_terminate"]) == expected
+
+
+def test_a_rollout_of_four_with_an_empty_server_is_reduced_by_question(tmp_path):
+    check = check_of(tmp_path, compose(*[f"{AGENT} -bootstrap-expect=4"] * 4))
+    values = {**next(check.cases()), "ephemeral": "3"}
+    searched = {
+        (search.parameters["nodes"], *search.properties)
+        for search in scenarios(values)
+        if search.scenario == "rolling-restart" and search.parameters["nodes"] < 4
+    }
+    assert searched == {(2, "split-brain", "data-loss"), (3, "availability")}
 
 
 @pytest.mark.parametrize("flag", ["-read-replica", "-non-voting-server"])

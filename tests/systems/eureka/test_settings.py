@@ -105,6 +105,7 @@ def test_every_spelling_is_read(tmp_path, name):
         (listing(TWO) + "spring.cloud.config.uri: http://c:1\n", "configuration server"),
         (listing(TWO) + "spring.config.import: optional:configserver:http://c\n", "may override"),
         (listing(TWO) + "eureka.client.use-dns-for-fetching-service-urls: true\n", "DNS"),
+        (f"{ALONE}---\nspring.profiles: {','.join(map(str, range(101)))}\n", "than 100 profiles"),
         (
             f"{ALONE}---\nspring.config.activate.on-cloud-platform: kubernetes\n{OFF}",
             "cloud platform",
@@ -172,6 +173,20 @@ def test_the_main_class_outweighs_the_settings(tmp_path, annotation, expected):
         "src/main/java/app/Main.java": f"@SpringBootApplication\n{annotation}\nclass Main {{}}\n",
     }
     assert found(tmp_path, files, "nodes") == expected
+
+
+@pytest.mark.parametrize(
+    ("name", "text", "is_reported"),
+    [
+        ("application.yml", OFF + "a: [", True),
+        ("application.yml", registering(TWO) + "a: [", False),
+        ("src/main/resources/eureka.conf", ALONE, False),
+    ],
+)
+def test_an_unusable_file_is_reported_only_if_a_server_reads_it(tmp_path, name, text, is_reported):
+    result = inventory(write(tmp_path, {name: text})).found
+    assert not result.nodes
+    assert bool(result.problems) == is_reported
 
 
 def test_other_applications_are_skipped(tmp_path):
