@@ -13,7 +13,7 @@ from splitbrain.configuration.scenarios import PARTIAL_PARTITION, Violation
 from splitbrain.configuration.schema import Value
 from splitbrain.configuration.system import CheckSpec, Fix, Values
 from splitbrain.models.systems.eureka import pitfalls
-from splitbrain.models.systems.eureka.servers import Server, is_misspelt_zone
+from splitbrain.models.systems.eureka.servers import EurekaServer, is_misspelt_zone
 from splitbrain.models.systems.eureka.settings import (
     COMPARES,
     HOST,
@@ -22,7 +22,7 @@ from splitbrain.models.systems.eureka.settings import (
     URLS,
     ZONES,
 )
-from splitbrain.models.systems.eureka.topology import Topology
+from splitbrain.models.systems.eureka.topology import PeerTopology
 
 RULES = {
     "eureka/above-threshold": "Too few instances are unreachable to start self-preservation.",
@@ -39,7 +39,7 @@ _OWN_NAMES = f"Give each server its own {HOST}, or set {MY_URL}."
 _CONVERGENCE = ("registries_converge", "lookups_can_succeed", "quiet_registries_agree")
 
 
-def missing_peers(servers: Sequence[Server], found: Topology) -> Iterator[Diagnostic]:
+def missing_peers(servers: Sequence[EurekaServer], found: PeerTopology) -> Iterator[Diagnostic]:
     """Describe each pair of servers without replication from one to the other."""
     for index, server in enumerate(servers):
         own = found.addresses[index]
@@ -60,7 +60,9 @@ def missing_peers(servers: Sequence[Server], found: Topology) -> Iterator[Diagno
                 yield Diagnostic("eureka/missing-peer", "error", server.place, message, fix)
 
 
-def warnings(servers: Sequence[Server], parameters: Mapping[str, Value]) -> Iterator[Diagnostic]:
+def warnings(
+    servers: Sequence[EurekaServer], parameters: Mapping[str, Value]
+) -> Iterator[Diagnostic]:
     """Yield the warnings that do not depend on a search."""
     yield from _misspelt_zone_is_ignored(servers)
     yield from dict.fromkeys(pitfalls.warnings(servers))
@@ -70,7 +72,7 @@ def warnings(servers: Sequence[Server], parameters: Mapping[str, Value]) -> Iter
 
 
 @rule(SEARCHED)
-def _misspelt_zone_is_ignored(servers: Sequence[Server]) -> Iterator[Diagnostic]:
+def _misspelt_zone_is_ignored(servers: Sequence[EurekaServer]) -> Iterator[Diagnostic]:
     """A server replicates to none of the peers that it lists under default-zone."""
     settings = (s for server in servers for s in server.node.document.settings.values())
     for setting in dict.fromkeys(filter(is_misspelt_zone, settings)):
@@ -93,7 +95,7 @@ def _server_restarts_empty(parameters: Mapping[str, Value]) -> Iterator[Diagnost
 
 
 @rule(SEARCHED)
-def _intended_peer_runs_alone(server: Server) -> Iterator[Diagnostic]:
+def _intended_peer_runs_alone(server: EurekaServer) -> Iterator[Diagnostic]:
     """A server has no peers, although its settings suggest that it should."""
     used = server.lists()
     for key, setting in server.node.document.settings.items():

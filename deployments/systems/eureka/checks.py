@@ -22,9 +22,9 @@ from splitbrain.configuration.system import CheckSpec, Values
 from splitbrain.models.systems.eureka import advice, links
 from splitbrain.models.systems.eureka import settings as names
 from splitbrain.models.systems.eureka.inputs import CLIENT, OVERRIDDEN
-from splitbrain.models.systems.eureka.servers import Server
+from splitbrain.models.systems.eureka.servers import EurekaServer
 from splitbrain.models.systems.eureka.settings import SCHEMA
-from splitbrain.models.systems.eureka.topology import Topology, clusters, topology
+from splitbrain.models.systems.eureka.topology import PeerTopology, clusters, topology
 
 Parameters = Iterator[tuple[str, Value]]
 _LARGE_PARTITION = "a partition cuts off enough instances to start self-preservation"
@@ -55,13 +55,13 @@ def checks(cluster: Cluster, given: Values) -> list[CheckSpec]:
     ]
 
 
-def _groups(nodes: Sequence[Node]) -> Sequence[Sequence[Server]]:
+def _groups(nodes: Sequence[Node]) -> Sequence[Sequence[EurekaServer]]:
     """Every file of an application yields the same profiles."""
     distinct = {n if n.process else (n.workload.scope, n.workload.name): n for n in nodes}
-    return clusters([Server(node) for node in distinct.values()])
+    return clusters([EurekaServer(node) for node in distinct.values()])
 
 
-def _name(group: Sequence[Server]) -> str:
+def _name(group: Sequence[EurekaServer]) -> str:
     return ", ".join(server.node.workload.name or str(server.address) for server in group)
 
 
@@ -78,7 +78,7 @@ def facts(cluster: Cluster, given: Values) -> Iterator[Facts]:
             )
 
 
-def _address_settings(server: Server) -> Iterator[Setting]:
+def _address_settings(server: EurekaServer) -> Iterator[Setting]:
     for name in (names.PORT, names.IP if server.prefers_ip else names.HOST):
         if setting := server.find(name):
             # Spring Cloud looks up the machine's own name and address.
@@ -86,7 +86,7 @@ def _address_settings(server: Server) -> Iterator[Setting]:
             yield evolve(setting, missing=unset)
 
 
-def _validate(server: Server) -> None:
+def _validate(server: EurekaServer) -> None:
     settings = server.node.document.settings
     spellings = [names.PRESERVATION, names.COMPARES]
     if not server.lists():
@@ -102,7 +102,7 @@ def _validate(server: Server) -> None:
         require_variables(filter(None, [server.find(names.REGION)]))
 
 
-def _check(servers: Sequence[Server], given: Values) -> CheckSpec:
+def _check(servers: Sequence[EurekaServer], given: Values) -> CheckSpec:
     for server in servers:
         _validate(server)
     found = topology(servers)
@@ -153,7 +153,7 @@ def _settings(nodes: Sequence[Node], given: Values, as_listed: bool) -> Paramete
             yield "preserving", derived(_joined(on), "the servers with self-preservation")
 
 
-def _replication(servers: Sequence[Server], found: Topology) -> Parameters:
+def _replication(servers: Sequence[EurekaServer], found: PeerTopology) -> Parameters:
     place = servers[0].place
     everyone = {*range(1, len(found.addresses) + 1)}
     mesh = [everyone - {number} for number in sorted(everyone)]
@@ -186,7 +186,7 @@ def _sync_retries(node: Node) -> Value:
     return Value(5, Origin("default", "Spring Cloud's, for a server that registers with its peers"))
 
 
-def _assumptions(servers: Sequence[Server], found: Topology) -> Iterator[str]:
+def _assumptions(servers: Sequence[EurekaServer], found: PeerTopology) -> Iterator[str]:
     for address in found.guessed:
         yield f"{address} is the address of a server in the files"
     if others := found.addresses[len(servers) :]:

@@ -25,7 +25,7 @@ from splitbrain.configuration.sources import Source
 from splitbrain.configuration.workspace import Siblings
 from splitbrain.errors import ConfigurationError
 from splitbrain.host import ospath
-from splitbrain.models.systems.eureka.servers import Server
+from splitbrain.models.systems.eureka.servers import EurekaServer
 from splitbrain.models.systems.eureka.settings import HOST, PORT, SCHEMA
 from splitbrain.models.systems.eureka.topology import clusters
 
@@ -140,7 +140,7 @@ def special(source: Source, environ: Mapping[str, str], files: Files) -> list[No
     if enabled is None:
         # Test settings of clients switch off registration, as those of a lone server do.
         enabled = "src/test/" not in source.file and any(
-            Server(n).looks_like_server() for n in nodes
+            EurekaServer(n).looks_like_server() for n in nodes
         )
     return nodes if enabled else [evolve(node, fragment=CLIENT, unknown=()) for node in nodes]
 
@@ -206,7 +206,7 @@ def _profiles(
 
 def _runs(
     application: Application, active: tuple[str, ...], source: Source, files: Files
-) -> dict[tuple[str, ...], Server]:
+) -> dict[tuple[str, ...], EurekaServer]:
     """Return a server for each choice of profiles. Choices with equal settings share one."""
     parts = [part for part in application.layers[0] if part.settings]
     starts = {run: part for part in parts for run in part.activations()}
@@ -224,8 +224,8 @@ def _runs(
         )
         for part in relevant
     )
-    runs: dict[tuple[str, ...], Server] = {}
-    distinct: dict[object, Server] = {}
+    runs: dict[tuple[str, ...], EurekaServer] = {}
+    distinct: dict[object, EurekaServer] = {}
     choices = [*starts]
     if active or stands_alone or not starts:
         choices.insert(0, active)
@@ -234,7 +234,7 @@ def _runs(
         place = next(iter(start.settings.values())).place if start else source.place()
         node = node_of(application, run, Workload(place, name=",".join(run)), files)
         values = frozenset((key, s.value, s.missing) for key, s in node.document.settings.items())
-        runs[run] = distinct.setdefault((values, node.unknown), Server(node))
+        runs[run] = distinct.setdefault((values, node.unknown), EurekaServer(node))
     shared = runs.get(())
     if active or not shared or not _is_shared_part(shared, [*runs.values()]):
         return runs
@@ -249,7 +249,7 @@ def _runs(
     }
 
 
-def _is_shared_part(server: Server, servers: Sequence[Server]) -> bool:
+def _is_shared_part(server: EurekaServer, servers: Sequence[EurekaServer]) -> bool:
     """Whether it only gives its list to other profiles, which are all the servers on that list."""
     if not is_local(server.address.host or "localhost") or not server.known_peers():
         return False

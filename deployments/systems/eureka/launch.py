@@ -47,7 +47,7 @@ _DISTANCE = 3
 
 
 @frozen
-class Module:
+class SpringModule:
     """A module's folder, and the files of its resources folder."""
 
     folder: Path
@@ -66,7 +66,7 @@ class Module:
         return False
 
 
-def _modules(folder: Path, workspace: Workspace, place: Place) -> Iterator[list[Module]]:
+def _modules(folder: Path, workspace: Workspace, place: Place) -> Iterator[list[SpringModule]]:
     """Yield the modules below a folder, then those below each of its parents."""
     for up in range(_DISTANCE + 1):
         try:
@@ -76,7 +76,7 @@ def _modules(folder: Path, workspace: Workspace, place: Place) -> Iterator[list[
         patterns = ["*/" * depth + _RESOURCES for depth in range(_DISTANCE)]
         found = [path for pattern in patterns for path in sorted(top.glob(pattern))] if top else []
         yield [
-            Module(path.parents[2], Siblings(workspace, Place(str(path / "-"), 1)))
+            SpringModule(path.parents[2], Siblings(workspace, Place(str(path / "-"), 1)))
             for path in found
         ]
 
@@ -94,7 +94,7 @@ def _names(process: Process) -> list[str]:
     return [name.lower() for name in (*names, process.workload.name) if name]
 
 
-def _module(process: Process, workspace: Workspace) -> Module | None:
+def _module(process: Process, workspace: Workspace) -> SpringModule | None:
     """Return the module with the process's name, or with its start command, or the only server."""
     place = process.workload.place
     names = _names(process)
@@ -111,20 +111,20 @@ def _module(process: Process, workspace: Workspace) -> Module | None:
             if len(candidates) == 1:
                 return candidates[0]
         if any(map(SERVER_NAME.fullmatch, names)) and (
-            servers := [*filter(Module.is_server, modules)]
+            servers := [*filter(SpringModule.is_server, modules)]
         ):
             return servers[0] if len(servers) == 1 else None
     return _beside(process, workspace, names)
 
 
-def _beside(process: Process, workspace: Workspace, names: Sequence[str]) -> Module | None:
+def _beside(process: Process, workspace: Workspace, names: Sequence[str]) -> SpringModule | None:
     """Return the files beside the start command, if their application is named like its archive."""
     files = Siblings(workspace, process.workload.place)
     with suppress(ConfigurationError):
         parts = inputs.parts_of(spring.folder_sources(files, "."))
         settings = (part.settings.get(canonical(APPLICATION)) for part in parts)
         if any(setting and setting.text.lower() in names for setting in settings):
-            return Module(Path(files.place.file).parent, files)
+            return SpringModule(Path(files.place.file).parent, files)
     return None
 
 
@@ -156,7 +156,7 @@ def _overrides(process: Process) -> list[Setting]:
 
 
 def _external(
-    process: Process, module: Module | None, locations: Sequence[str]
+    process: Process, module: SpringModule | None, locations: Sequence[str]
 ) -> Iterator[Source]:
     """Yield the files of `spring.config.location` or of `additional-location`."""
     for location in locations:
@@ -173,7 +173,9 @@ def _external(
             yield source if path.endswith("/") else evolve(source, name=f"named-{source.basename}")
 
 
-def _application(process: Process, module: Module | None, overrides: list[Setting]) -> Application:
+def _application(
+    process: Process, module: SpringModule | None, overrides: list[Setting]
+) -> Application:
     options = Application([], overrides)
     place = process.workload.place
     if options.names("spring.config.name") not in ((), ("application",)):
@@ -204,7 +206,7 @@ def _placeholders(application: Application) -> set[str]:
     return {canonical(name) for text in texts for name in re.findall(r"\$\{([^:${}]+)", text)}
 
 
-def _runs_server(process: Process, module: Module | None) -> bool:
+def _runs_server(process: Process, module: SpringModule | None) -> bool:
     if module:
         return module.is_server()
     with suppress(ConfigurationError):

@@ -19,7 +19,7 @@ from splitbrain.configuration.rules.reachability import is_bridged
 from splitbrain.configuration.rules.runner import rule
 from splitbrain.configuration.settings import Setting, require_variables
 from splitbrain.models.systems.eureka import settings as names
-from splitbrain.models.systems.eureka.servers import Address, Server
+from splitbrain.models.systems.eureka.servers import EurekaServer, ServerAddress
 
 _URL = re.compile(r"(https?)://(?:[^:/]*:(.*)@)?[^/@]+(/.*)?")
 
@@ -29,7 +29,7 @@ class _Link:
     """One URL in a list of peers. `password` is None if it has no credentials."""
 
     setting: Setting
-    address: Address
+    address: ServerAddress
     scheme: str
     password: str | None
     path: str
@@ -45,7 +45,7 @@ class _Link:
         return finding(rule_id, self.setting.place, message, fix, "warning")
 
 
-def warnings(servers: Sequence[Server]) -> Iterator[Diagnostic]:
+def warnings(servers: Sequence[EurekaServer]) -> Iterator[Diagnostic]:
     """Compare each URL with the server that it leads to. No message quotes a URL's password."""
     for caller in servers:
         for link in _links(caller):
@@ -61,16 +61,18 @@ def warnings(servers: Sequence[Server]) -> Iterator[Diagnostic]:
                 )
 
 
-def _links(server: Server) -> Iterator[_Link]:
+def _links(server: EurekaServer) -> Iterator[_Link]:
     for setting in server.lists():
         for text in setting.text.split(","):
             if url := _URL.fullmatch(text.strip()):
-                yield _Link(setting, Address(*parse_address(url[0])), url[1], url[2], url[3] or "")
+                yield _Link(
+                    setting, ServerAddress(*parse_address(url[0])), url[1], url[2], url[3] or ""
+                )
 
 
 @rule(APART)
 def _peer_has_another_port(
-    link: _Link, caller: Server, servers: Sequence[Server]
+    link: _Link, caller: EurekaServer, servers: Sequence[EurekaServer]
 ) -> Iterator[Diagnostic]:
     """Nothing listens at the listed port of a peer."""
     named = [server for server in servers if link.address.host in server.hosts]
@@ -83,7 +85,7 @@ def _peer_has_another_port(
 
 
 @rule(APART)
-def _peer_has_another_path(link: _Link, peer: Server) -> Iterator[Diagnostic]:
+def _peer_has_another_path(link: _Link, peer: EurekaServer) -> Iterator[Diagnostic]:
     """A peer serves its registry under another context path."""
     roots = [root for root in map(peer.find, names.CONTEXT_PATHS) if root]
     paths = [f"{root.text.rstrip('/')}/eureka" for root in roots] or ["/eureka"]
@@ -94,7 +96,7 @@ def _peer_has_another_path(link: _Link, peer: Server) -> Iterator[Diagnostic]:
 
 
 @rule(APART)
-def _peer_rejects_credentials(link: _Link, peer: Server) -> Iterator[Diagnostic]:
+def _peer_rejects_credentials(link: _Link, peer: EurekaServer) -> Iterator[Diagnostic]:
     """A peer requires a password that the URL lacks."""
     password = next(filter(None, map(peer.find, names.PASSWORDS)), None)
     if not password or peer.text(names.BASIC) == "false":
@@ -112,7 +114,7 @@ def _peer_rejects_credentials(link: _Link, peer: Server) -> Iterator[Diagnostic]
 
 
 @rule(APART)
-def _peer_requires_tls(link: _Link, peer: Server) -> Iterator[Diagnostic]:
+def _peer_requires_tls(link: _Link, peer: EurekaServer) -> Iterator[Diagnostic]:
     """A peer with a key store does not answer plain HTTP."""
     if (
         link.scheme == "http"
@@ -126,7 +128,7 @@ def _peer_requires_tls(link: _Link, peer: Server) -> Iterator[Diagnostic]:
 
 @rule(NOT_A_QUESTION)
 def _peer_shown_as_unavailable(
-    place: Place, address: Address, caller: Server, peer: Server
+    place: Place, address: ServerAddress, caller: EurekaServer, peer: EurekaServer
 ) -> Iterator[Diagnostic]:
     """The dashboard looks for a peer's host name among the instances of its own application."""
     ours, theirs = (s.text(names.APP_NAME) or s.text(names.APPLICATION) for s in (caller, peer))

@@ -12,7 +12,7 @@ from splitbrain.configuration.rules.inputs import (
 )
 from splitbrain.configuration.rules.pitfalls import HARMFUL, amount
 from splitbrain.configuration.rules.runner import rule
-from splitbrain.models.systems.eureka.servers import Server
+from splitbrain.models.systems.eureka.servers import EurekaServer
 from splitbrain.models.systems.eureka.settings import PRESERVATION
 
 _RENEWAL = "eureka.instance.lease-renewal-interval-in-seconds"
@@ -22,7 +22,7 @@ _THRESHOLD = "eureka.server.renewal-percent-threshold"
 _NEVER = "so self-preservation stays on and failed instances are never evicted"
 
 
-def warnings(servers: Sequence[Server]) -> Iterator[Diagnostic]:
+def warnings(servers: Sequence[EurekaServer]) -> Iterator[Diagnostic]:
     """Compare each server's own lease with what the servers expect."""
     for server in servers:
         yield from _lease_expires_before_renewal(server)
@@ -31,13 +31,13 @@ def warnings(servers: Sequence[Server]) -> Iterator[Diagnostic]:
             yield from _threshold_is_never_reached(server)
 
 
-def _seconds(server: Server, name: str, default: int) -> int:
+def _seconds(server: EurekaServer, name: str, default: int) -> int:
     setting = server.find(name)
     return amount(known_text(setting)) if setting else default
 
 
 @rule(LOSES_DATA)
-def _lease_expires_before_renewal(server: Server) -> Iterator[Diagnostic]:
+def _lease_expires_before_renewal(server: EurekaServer) -> Iterator[Diagnostic]:
     """A running instance is evicted between two heartbeats."""
     renewal = _seconds(server, _RENEWAL, 30)
     expiry = _seconds(server, _EXPIRY, 90)
@@ -50,7 +50,7 @@ def _lease_expires_before_renewal(server: Server) -> Iterator[Diagnostic]:
 
 
 @rule(NOT_A_QUESTION)
-def _renewals_are_rarer_than_expected(server: Server) -> Iterator[Diagnostic]:
+def _renewals_are_rarer_than_expected(server: EurekaServer) -> Iterator[Diagnostic]:
     """The server takes the normal rate of heartbeats for a partition, and evicts nothing."""
     renewal = _seconds(server, _RENEWAL, 30)
     expected = _seconds(server, _EXPECTED, 30)
@@ -62,7 +62,7 @@ def _renewals_are_rarer_than_expected(server: Server) -> Iterator[Diagnostic]:
 
 
 @rule(NOT_A_QUESTION)
-def _threshold_is_never_reached(server: Server) -> Iterator[Diagnostic]:
+def _threshold_is_never_reached(server: EurekaServer) -> Iterator[Diagnostic]:
     """A percentage in place of a fraction keeps the server from evicting anything."""
     line = server.find(_THRESHOLD)
     if line and amount(known_text(line).partition(".")[0]):

@@ -32,7 +32,7 @@ _HOST_PORT = re.compile(r"(?:(?<=//)|(?<=@))([\w.-]+)(:\d+|:\$\{[^{}]*\}|)(?=/|,
 
 
 @frozen
-class Address:
+class ServerAddress:
     """A host and a port; "" for a part that is not known."""
 
     host: str
@@ -69,7 +69,7 @@ def _without_open_ports(urls: str) -> str:
 
 
 @frozen(eq=False)
-class Server:
+class EurekaServer:
     """A node, read as a server."""
 
     node: Node
@@ -84,9 +84,9 @@ class Server:
         return setting.text.lower() if setting and not setting.missing else ""
 
     @property
-    def address(self) -> Address:
+    def address(self) -> ServerAddress:
         """Its configured address. Some files give a whole URL as the host name."""
-        return Address(parse_address(self.text(names.HOST))[0], self.text(names.PORT))
+        return ServerAddress(parse_address(self.text(names.HOST))[0], self.text(names.PORT))
 
     @property
     def is_container(self) -> bool:
@@ -108,10 +108,10 @@ class Server:
         """Whether it uses its IP address as its host name."""
         return self.text(names.PREFER_IP) in TRUE
 
-    def skips(self, address: Address) -> bool | None:
+    def skips(self, address: ServerAddress) -> bool | None:
         """Whether it takes a URL for its own (isThisMyUrl); None if its machine's name decides."""
         if self.find(names.MY_URL):
-            return Address(*parse_address(self.text(names.MY_URL))) == address
+            return ServerAddress(*parse_address(self.text(names.MY_URL))) == address
         if own := self.text(names.IP if self.prefers_ip else names.HOST):
             return own == address.host
         is_ip = re.fullmatch(r"[\d.]+", address.host) and not is_local(address.host)
@@ -131,7 +131,7 @@ class Server:
         """Where its peers are listed."""
         return next((setting.place for setting in self.lists()), self.node.place)
 
-    def listed(self) -> list[Address]:
+    def listed(self) -> list[ServerAddress]:
         """Return the addresses that it lists, or is meant to by a misspelt zone.
 
         Raises InputError, which never quotes a URL.
@@ -154,18 +154,18 @@ class Server:
                     require_variables([setting])
                     message = f"{setting.name} has an entry that is not http://HOST:PORT/eureka/"
                     raise InputError(setting.place, message)
-                addresses.append(Address(host, port))
+                addresses.append(ServerAddress(host, port))
         # No server listens on a mistyped port, so such an entry adds no member.
         usable = [a for a in addresses if len(a.port) < 6 and int(a.port or 0) < 2**16]
         return usable if any(a.port != self.address.port for a in usable) else addresses
 
-    def known_peers(self) -> list[Address]:
+    def known_peers(self) -> list[ServerAddress]:
         """Return the listed addresses that are not evidently its own; none if they are unreadable."""
         with suppress(InputError):
             return [address for address in self.listed() if not self.is_at(address, self)]
         return []
 
-    def is_at(self, address: Address, caller: "Server") -> bool:
+    def is_at(self, address: ServerAddress, caller: "EurekaServer") -> bool:
         """Whether an address in the caller's list evidently leads to this server."""
         if is_local(address.host) and not self.address.port:
             # Without a port of its own it is taken for the first local entry of its list.

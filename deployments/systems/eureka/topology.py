@@ -8,15 +8,15 @@ from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.conclusions import Membership
 from splitbrain.configuration.diagnostics import UnknownValueError
 from splitbrain.configuration.rules.quorum import is_local
-from splitbrain.models.systems.eureka.servers import Address, Server, numbered_alike
+from splitbrain.models.systems.eureka.servers import EurekaServer, ServerAddress, numbered_alike
 from splitbrain.models.systems.eureka.settings import HOST, REGISTER
 
 #: The list of a server that sets none. It counts only if a server of the cluster is there.
-_DEFAULT_URL = Address("localhost", "8761")
+_DEFAULT_URL = ServerAddress("localhost", "8761")
 
 
 @frozen
-class Topology:
+class PeerTopology:
     """The servers in the files, then those that are only listed. They are numbered from 1.
 
     Attributes:
@@ -26,24 +26,28 @@ class Topology:
         guessed: The listed addresses that were taken for a server without a matching host name.
     """
 
-    addresses: Sequence[Address]
+    addresses: Sequence[ServerAddress]
     peers: Sequence[set[int]]
     skipped: Sequence[set[int]]
     doubtful: bool
-    guessed: Sequence[Address]
+    guessed: Sequence[ServerAddress]
 
 
-def _key(address: Address) -> Address:
-    return Address("localhost", address.port) if is_local(address.host or "localhost") else address
+def _key(address: ServerAddress) -> ServerAddress:
+    return (
+        ServerAddress("localhost", address.port)
+        if is_local(address.host or "localhost")
+        else address
+    )
 
 
-def _uses_default(server: Server) -> bool:
+def _uses_default(server: EurekaServer) -> bool:
     """Whether a server on another port registers at the default URL, because it lists none."""
     registers = server.text(REGISTER) != "false" and not (server.lists() or server.is_container)
     return registers and server.address.port not in ("", _DEFAULT_URL.port)
 
 
-def _lists(caller: Server, other: Server) -> bool:
+def _lists(caller: EurekaServer, other: EurekaServer) -> bool:
     return (_uses_default(caller) and other.address.port == _DEFAULT_URL.port) or any(
         other.is_at(address, caller)
         or (other.known_peers() and caller.address.port != address.port == other.address.port)
@@ -52,7 +56,7 @@ def _lists(caller: Server, other: Server) -> bool:
     )
 
 
-def _are_numbered(first: Server, second: Server) -> bool:
+def _are_numbered(first: EurekaServer, second: EurekaServer) -> bool:
     """Whether profiles such as peer1 and peer2 have no host names, and list other machines."""
     return numbered_alike(first.node.workload.name, second.node.workload.name) and all(
         server.known_peers() and not (server.address.host or server.node.process)
@@ -60,12 +64,12 @@ def _are_numbered(first: Server, second: Server) -> bool:
     )
 
 
-def _is_local_only(server: Server) -> bool:
+def _is_local_only(server: EurekaServer) -> bool:
     hosts = [peer.host for peer in server.known_peers()] or [server.address.host or "localhost"]
     return not server.is_container and all(map(is_local, hosts))
 
 
-def _are_variants(first: Server, second: Server) -> bool:
+def _are_variants(first: EurekaServer, second: EurekaServer) -> bool:
     """Whether two configurations are for one address, as `dev` and `prod` may be."""
     if first.node.process and first.node.workload.scope == second.node.workload.scope:
         return False
@@ -87,10 +91,10 @@ def _are_variants(first: Server, second: Server) -> bool:
     )
 
 
-def clusters(servers: Sequence[Server]) -> list[list[Server]]:
+def clusters(servers: Sequence[EurekaServer]) -> list[list[EurekaServer]]:
     """Group servers that list each other, share a peer, or are replicas of one workload."""
 
-    def linked(first: Server, second: Server) -> bool:
+    def linked(first: EurekaServer, second: EurekaServer) -> bool:
         replicas = first.is_container and first.node.place == second.node.place
         return (
             replicas
@@ -99,7 +103,7 @@ def clusters(servers: Sequence[Server]) -> list[list[Server]]:
             or _lists(second, first)
         )
 
-    groups: list[list[Server]] = []
+    groups: list[list[EurekaServer]] = []
     for server in sorted(servers, key=lambda server: not server.known_peers()):
         joined = [server]
         for group in [group for group in groups if any(linked(server, other) for other in group)]:
@@ -110,9 +114,11 @@ def clusters(servers: Sequence[Server]) -> list[list[Server]]:
     return groups
 
 
-def _guesses(servers: Sequence[Server], unclaimed: list[Address]) -> dict[Address, Server]:
+def _guesses(
+    servers: Sequence[EurekaServer], unclaimed: list[ServerAddress]
+) -> dict[ServerAddress, EurekaServer]:
     """Give each server that no list names an unclaimed address with its port."""
-    guessed: dict[Address, Server] = {}
+    guessed: dict[ServerAddress, EurekaServer] = {}
     for server in servers:
         if any(server.is_at(address, caller) for caller in servers for address in caller.listed()):
             continue
@@ -128,7 +134,9 @@ def _guesses(servers: Sequence[Server], unclaimed: list[Address]) -> dict[Addres
     return guessed
 
 
-def _owner(address: Address, caller: Server, servers: Sequence[Server]) -> Server | None:
+def _owner(
+    address: ServerAddress, caller: EurekaServer, servers: Sequence[EurekaServer]
+) -> EurekaServer | None:
     owners = [server for server in servers if server.is_at(address, caller)]
     if caller in owners and (is_local(address.host) or caller.skips(address)):
         return caller
@@ -141,7 +149,7 @@ def _owner(address: Address, caller: Server, servers: Sequence[Server]) -> Serve
     return next(iter(owners), None)
 
 
-def topology(servers: Sequence[Server]) -> Topology:
+def topology(servers: Sequence[EurekaServer]) -> PeerTopology:
     """Resolve every listed address. Raises InputError."""
     edges = [(s, address, _owner(address, s, servers)) for s in servers for address in s.listed()]
     for caller in servers:
@@ -155,7 +163,7 @@ def topology(servers: Sequence[Server]) -> Topology:
     unclaimed = list(dict.fromkeys(_key(address) for _, address, owner in edges if not owner))
     guessed = _guesses(servers, unclaimed)
     addresses = [
-        Address(s.address.host or s.node.workload.hostname, s.address.port) for s in servers
+        ServerAddress(s.address.host or s.node.workload.hostname, s.address.port) for s in servers
     ]
     addresses += [address for address in unclaimed if address not in guessed]
     targets = []
@@ -174,16 +182,16 @@ def topology(servers: Sequence[Server]) -> Topology:
         skips = servers[index].skips(address)
         (skipped if skips else peers)[index].add(number)
         doubtful |= skips is None and _key(address).host == _key(addresses[index]).host
-    return Topology(addresses, peers, skipped, doubtful, list(guessed))
+    return PeerTopology(addresses, peers, skipped, doubtful, list(guessed))
 
 
 def membership(node: Node) -> Membership:
     """Describe a server for grouping. `clusters` divides the result again."""
-    server = Server(node)
+    server = EurekaServer(node)
     peers = {str(_key(address)) for address in server.known_peers()}
     if _uses_default(server):
         peers |= {str(_DEFAULT_URL)}
-    own = {str(Address(host, server.address.port)) for host in server.hosts}
+    own = {str(ServerAddress(host, server.address.port)) for host in server.hosts}
     tokens = set() if node.process else {node.workload.scope}
     if not server.is_container:
         ports = {address.port for address in server.known_peers()} - {server.address.port}
