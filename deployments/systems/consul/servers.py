@@ -74,6 +74,21 @@ def servers_of(cluster: Cluster) -> list[Node]:
 
 
 def _validate(node: Node) -> None:
+    _validate_bootstrap(node)
+    _refuse_removed_features(node)
+    factor = node.document.settings.get("performance.raft_multiplier")
+    if factor and not factor.missing and not 1 <= integer(factor) <= 10:
+        raise InputError(factor.place, f"Consul refuses to start: {factor.name} must be 1 to 10")
+    zones = SCHEMA.find(node, ZONES)
+    if zones and zones.text and (zones.missing or _has_metadata(node, zones.text)):
+        raise UnknownValueError(
+            zones.place,
+            "redundancy zones choose the voters at run time, and are not modelled",
+            "Check the output of consul operator raft list-peers instead.",
+        )
+
+
+def _validate_bootstrap(node: Node) -> None:
     expect = SCHEMA.value(node, EXPECT)
     bootstrap = SCHEMA.value(node, "bootstrap")
     # A plain file may get -server from a command that is not in the files.
@@ -90,6 +105,9 @@ def _validate(node: Node) -> None:
         if applies:
             place = expect.place or bootstrap.place or node.place
             raise InputError(place, f"Consul refuses to start: {message}")
+
+
+def _refuse_removed_features(node: Node) -> None:
     path = node.document.settings.get(OTHER_EXTENSION)
     if path and not (node.workload.version and node.workload.release < (1,)):
         raise InputError(path.place, f"{path.text} must end in .hcl or .json since Consul 1.0")
@@ -99,16 +117,6 @@ def _validate(node: Node) -> None:
         for name, setting in node.document.settings.items():
             if old := re.match(AUTO_JOIN, name):
                 raise InputError(setting.place, f"Consul refuses to start: 1.0 removed {old[0]}")
-    factor = node.document.settings.get("performance.raft_multiplier")
-    if factor and not factor.missing and not 1 <= integer(factor) <= 10:
-        raise InputError(factor.place, f"Consul refuses to start: {factor.name} must be 1 to 10")
-    zones = SCHEMA.find(node, ZONES)
-    if zones and zones.text and (zones.missing or _has_metadata(node, zones.text)):
-        raise UnknownValueError(
-            zones.place,
-            "redundancy zones choose the voters at run time, and are not modelled",
-            "Check the output of consul operator raft list-peers instead.",
-        )
 
 
 def _has_metadata(node: Node, key: str) -> bool:
@@ -120,6 +128,11 @@ def expectation(node: Node) -> Value:
     """Return a server's `bootstrap_expect`, which is 1 in bootstrap or development mode."""
     modes = (SCHEMA.value(node, name) for name in ("bootstrap", "-dev"))
     return next((evolve(mode, value=1) for mode in modes if mode.value), SCHEMA.value(node, EXPECT))
+
+
+def is_in_bootstrap_mode(node: Node) -> bool:
+    """Whether a server elects itself without waiting for others."""
+    return bool(expectation(node).value == 1)
 
 
 def storage(node: Node) -> Storage:

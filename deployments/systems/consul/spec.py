@@ -18,7 +18,7 @@ from splitbrain.models.systems.consul import (
     puppet,
     run_consul,
 )
-from splitbrain.models.systems.consul.checks import checks, evident_size
+from splitbrain.models.systems.consul.checks import checks
 from splitbrain.models.systems.consul.denials import DENIALS
 from splitbrain.models.systems.consul.grouping import grouping
 from splitbrain.models.systems.consul.launch import (
@@ -31,6 +31,7 @@ from splitbrain.models.systems.consul.launch import (
 from splitbrain.models.systems.consul.scenarios import FACTS, scenarios
 from splitbrain.models.systems.consul.servers import membership
 from splitbrain.models.systems.consul.settings import SCHEMA
+from splitbrain.models.systems.consul.sizing import evident_size
 
 SYSTEM = SystemSpec(
     title="Consul",
