@@ -139,14 +139,7 @@ def plain_nodes(source: Source, files: Files) -> list[Node]:
     source, notes = with_role_values(source, files)
     own = merged(source.file, read(source))
     if not isinstance(files, Siblings) and os.path.dirname(source.name).endswith(".d"):
-        loaded = directory(files, os.path.dirname(source.name)).values()  # on a provisioned host
-        own = merged(source.file, (setting for file in loaded for setting in read(file)))
-        for file in loaded:
-            if "client" not in file.basename or not is_server(own):
-                continue
-            if (one := merged(file.file, read(file))).settings.get("server") and not is_server(one):
-                message = "this host has a client's and a server's file, and may load only one"
-                raise UnknownValueError(file.place(), message, "Install only the file of its role.")
+        own = _provisioned_directory(source, files)
     documents = {source.basename: own}
     on_disk = source.basename.endswith(EXTENSIONS) and not (source.name or source.places)
     if on_disk and (is_server(own) or _is_drop_in(source)):
@@ -163,6 +156,21 @@ def plain_nodes(source: Source, files: Files) -> list[Node]:
                 for name in {*names} - {source.basename}:
                     files.read(name)  # Marks it as used, so that it is not checked on its own.
     return nodes
+
+
+def _provisioned_directory(source: Source, files: Files) -> Document:
+    """Merge a file's directory on a provisioned host, such as /etc/consul.d."""
+    loaded = directory(files, os.path.dirname(source.name)).values()
+    whole = merged(source.file, (setting for file in loaded for setting in read(file)))
+    for file in loaded:
+        if "client" not in file.basename or not is_server(whole):
+            continue
+        # A script writes client.hcl with `server = false`, and server.hcl beside it.
+        alone = merged(file.file, read(file))
+        if alone.settings.get("server") and not is_server(alone):
+            message = "this host has a client's and a server's file, and may load only one"
+            raise UnknownValueError(file.place(), message, "Install only the file of its role.")
+    return whole
 
 
 def join_targets(document: Document) -> frozenset[str]:

@@ -279,7 +279,8 @@ def _by_size(group: list[Node]) -> list[list[Node]]:
 
 def _only_names_settings(node: Node) -> bool:
     """Whether a unit or script runs an agent whose role is in files that are checked on their own."""
-    absent = set() < {p.cause for p in node.unknown} <= {Cause.ABSENT_SETTINGS, Cause.NO_ROLE}
+    causes = {problem.cause for problem in node.unknown}
+    absent = bool(causes) and causes <= {Cause.ABSENT_SETTINGS, Cause.NO_ROLE}
     return absent and not (node.count or is_server(node.document))
 
 

@@ -93,22 +93,10 @@ def launch(process: Process, workspace: Workspace) -> list[Node]:
     if process.program == run_consul.PROGRAM:
         return run_consul.nodes(process)
     process = hashi_up.as_agent(process) if process.program == "hashi-up" else process
-    image = split_reference(process.image.text)[0] if process.image else ""
     problems = process.unknown_environment
-    guesses: list[Guess] = []
+    process, image, guesses = _identify_image(process)
     empty: list[Guess] = []
-    if process.image and _is_mirror(process, process.image.text):
-        guesses.append(Guess(f"{image} is a copy of the official image", "image/mirror"))
-        version = evolve(process.image, value=tag_version(split_reference(process.image.text)[1]))
-        process = evolve(process, workload=evolve(process.workload, version=version))
-        image = "consul"
-    elif is_rebuild(process):
-        guesses.append(
-            Guess(f"{image} has the entry point of the official image", "image/official-entrypoint")
-        )
-        image = "consul"
-    scripts = (re.fullmatch(bitnami.IMAGE.scripts, word.text) for word in process.argv)
-    if bitnami.IMAGE.matches(image) and all(scripts):
+    if _runs_bitnami_scripts(process, image):
         process = emptied(process, [bitnami.DIRECTORY], workspace)
         settings = bitnami.of_container(process)
     else:
@@ -135,6 +123,29 @@ def launch(process: Process, workspace: Workspace) -> list[Node]:
     if is_server(document) or problems or process.unknown:
         return [node.assuming(*guesses, *empty)]
     return _client(process, document, [*guesses, *guessed_empty(node)])
+
+
+def _identify_image(process: Process) -> tuple[Process, str, list[Guess]]:
+    """Return the process with a mirror's version, the image that it behaves like, and the guesses."""
+    if not process.image:
+        return process, "", []
+    name, tag = split_reference(process.image.text)
+    # a.example/x/consul:1.15.4
+    if _is_mirror(process, process.image.text):
+        guess = Guess(f"{name} is a copy of the official image", "image/mirror")
+        version = evolve(process.image, value=tag_version(tag))
+        workload = evolve(process.workload, version=version)
+        return evolve(process, workload=workload), "consul", [guess]
+    # me/consul-arm, with `agent -server -bootstrap-expect=3 -data-dir=/d`
+    if is_rebuild(process):
+        text = f"{name} has the entry point of the official image"
+        return process, "consul", [Guess(text, "image/official-entrypoint")]
+    return process, name, []
+
+
+def _runs_bitnami_scripts(process: Process, image: str) -> bool:
+    scripts = (re.fullmatch(bitnami.IMAGE.scripts, word.text) for word in process.argv)
+    return bitnami.IMAGE.matches(image) and all(scripts)
 
 
 def _leaving(process: Process) -> Iterator[Setting]:
@@ -203,26 +214,34 @@ def _command(process: Process, image: str) -> tuple[list[Setting], dict[str, dic
             f"the start script of {image or process.workload.name} may set any Consul option",
             "Check the server's configuration directory instead.",
         )
-    start = words.index("agent") + 1 if "agent" in words else 0
-    if not start and words and words[0].startswith("-"):
-        raise InputError(process.argv[0].place, "the command should start with agent")
-    flags = (
-        list(parse_flags(process.argv[start:]))
-        if start
-        else [Setting("-dev", "true", place, form="image")]
-    )
+    flags = _agent_flags(process)
     if not (official and scripted):
         return flags, {"/consul/config": {}} if official else {}
     folder = _variable(process, "CONSUL_CONFIG_DIR", "config_dir", "/consul/config")
     if not direct:
         flags[:0] = folder, _variable(process, "CONSUL_DATA_DIR", "data_dir", "/consul/data")
     files = local_config(process.environment.get("CONSUL_LOCAL_CONFIG"))
-    # An init container of the chart writes the region, which has no part in elections.
-    chart = {"/consul/extra-config": {"locality.json": Source(place.file, "{}")}}
-    named = any(flag.text == _LOCALITY for flag in flags)
+    return flags, _chart_files(process, flags) | {normpath(folder.text): files}
+
+
+def _agent_flags(process: Process) -> list[Setting]:
+    """Return the flags after `agent`. Without that word, the image runs a development agent."""
+    words = [basename(word.text) for word in process.argv]
+    if "agent" in words:
+        return list(parse_flags(process.argv[words.index("agent") + 1 :]))
+    if words and words[0].startswith("-"):
+        raise InputError(process.argv[0].place, "the command should start with agent")
+    return [Setting("-dev", "true", process.workload.place, form="image")]
+
+
+def _chart_files(process: Process, flags: Sequence[Setting]) -> dict[str, dict[str, Source]]:
+    """An init container of the chart writes the region, which has no part in elections."""
+    if not any(flag.text == _LOCALITY for flag in flags):
+        return {}
     with suppress(InputError):
-        named = named and not process.files.read(_LOCALITY)
-    return flags, (chart if named else {}) | {normpath(folder.text): files}
+        if process.files.read(_LOCALITY):
+            return {}
+    return {"/consul/extra-config": {"locality.json": Source(process.workload.place.file, "{}")}}
 
 
 def _variable(process: Process, variable: str, name: str, default: str) -> Setting:

@@ -41,28 +41,24 @@ def facts(cluster: Cluster, given: Values) -> Iterator[Facts]:
     remote = any(is_remote_ip(host) for node in servers for host in joins(node))
     remote = remote or not _may_share_host(servers)
     joined = given.get("joined") or any(node.fragment for node in cluster.nodes)
-    # A join's own port is not known here, so only a port that all servers share is compared.
-    gossip, *others = {pitfalls.ports(node)[1] for node in servers} or {""}
-    gossip = "" if others else gossip
+    gossip = _shared_gossip_port(servers)
     used = [*ADDRESSES, "ports.server", "ports.serf_lan"]
     if not joined:
         used += JOINS
     for node in servers:
         settings = node.document.settings
         ports = pitfalls.ports(node)
-        join = next(filter(None, map(settings.get, JOINS)), None)
-        place, name = (join.place, join.name) if join else (node.place, JOINS[0])
-        name = f"the image's default {name}" if join and join.form == "image" else name
         own = _address(node, "advertise_addr", ports[1]) or _address(node, "bind_addr", ports[1])
         bind = _address(node, "bind_addr", "") or (Address("", "", node.place, "bind_addr"),)
         directory = settings.get("data_dir")
         path = directory.text.rstrip("/") if directory and not enabled(node, "-dev") else ""
+        seeds = _seeds(node, gossip)
         yield Facts(
             node,
             tuple(evolve(bind[0], port=port) for port in ports),
             _address(node, "client_addr", ""),
             own,
-            tuple(Address(host, gossip, place, name) for host in sorted(joins(node)) if not joined),
+            () if joined else seeds,
             seeds=True,
             remote=remote,
             directories=(Directory(path, directory, path == "/consul/data"),) if path else (),
@@ -70,6 +66,20 @@ def facts(cluster: Cluster, given: Values) -> Iterator[Facts]:
             refusals=(*_address_is_invalid(node), *_gossip_key_is_invalid(node)),
             address_settings=tuple(map(settings.get, used)),
         )
+
+
+def _shared_gossip_port(servers: Sequence[Node]) -> str:
+    """A join's own port is not known here, so only a port that all servers share is compared."""
+    ports = {pitfalls.ports(node)[1] for node in servers}
+    return ports.pop() if len(ports) == 1 else ""
+
+
+def _seeds(node: Node, port: str) -> tuple[Address, ...]:
+    join = next(filter(None, map(node.document.settings.get, JOINS)), None)
+    place, name = (join.place, join.name) if join else (node.place, JOINS[0])
+    if join and join.form == "image":
+        name = f"the image's default {name}"
+    return tuple(Address(host, port, place, name) for host in sorted(joins(node)))
 
 
 def _address(node: Node, name: str, port: str) -> tuple[Address, ...]:
@@ -186,16 +196,13 @@ def _gossip_keys_differ(servers: Sequence[Node]) -> Iterator[Diagnostic]:
     """The servers cannot decrypt each other's gossip, and do not join."""
     keys = [node.document.settings.get("encrypt") for node in servers]
     known = [key for key in keys if key and _GOSSIP_KEY.fullmatch(key.text)]
-    # A plain file may get its key from a flag, and a cluster may be enabling encryption.
-    keyless = (node for node, key in zip(servers, keys, strict=True) if not key)
-    lacking = any(node.process and not guessed_empty(node) for node in keyless)
-    migrating = any("encrypt_verify_incoming" in node.document.settings for node in servers)
+    lacks_key = _some_server_lacks_key(servers)
     generated = [key for key in keys if key and key.form == "image" and not key.text]
-    if generated and servers[1:]:
+    if generated and len(servers) > 1:
         message = "the image generates a gossip key for each server, so they cannot join each other"
         fix = "Set CONSUL_GOSSIP_ENCRYPTION_KEY."
         yield finding("security/key-mismatch", generated[0].place, message, fix)
-    elif len({key.text for key in known}) + (lacking and not migrating) > 1:
+    elif len({key.text for key in known}) > 1 or (known and lacks_key):
         message = "the servers do not all have the same gossip key, so they cannot join each other"
         yield finding(
             "security/key-mismatch",
@@ -203,7 +210,15 @@ def _gossip_keys_differ(servers: Sequence[Node]) -> Iterator[Diagnostic]:
             message,
             "Set encrypt to the same value on each.",
         )
-    elif lacking and not migrating:
+    elif lacks_key:
         require_known(*keys)
     else:
         require_comparable([key for key in keys if key])
+
+
+def _some_server_lacks_key(servers: Sequence[Node]) -> bool:
+    """A plain file may get its key from a flag, and a cluster may be enabling encryption."""
+    keyless = (node for node in servers if not node.document.settings.get("encrypt"))
+    lacking = any(node.process and not guessed_empty(node) for node in keyless)
+    migrating = any("encrypt_verify_incoming" in node.document.settings for node in servers)
+    return lacking and not migrating

@@ -94,6 +94,11 @@ def read_output(paste: Paste) -> list[Node] | None:
         return [reply(source.place(), [Unread(source.place(), message, fix)])]
     if not start or (start["json"] and not _OWN_FIELDS.search(source.text)):
         return None
+    return _nodes(source)
+
+
+def _nodes(source: Source) -> list[Node]:
+    """Return a fragment for the voters, and one for the state and autopilot's settings."""
     replies = list(_replies(source))
     entries = list(chain.from_iterable(replies))
     servers = [entry for entry in entries if isinstance(entry, _Server)]

@@ -157,45 +157,65 @@ def _rows(values: Values, reduce: bool) -> Iterator[Search | NotSearched]:
         elif not joined:
             yield NotSearched(row, "only the bootstrap server is a member", verdict="undetermined")
         else:
-            yield from _row(row, values, expects, reduce)
+            yield from _row(row, values, expects, reduce=reduce)
 
 
-def _row(row: str, values: Values, expects: Expects, reduce: bool) -> Iterator[Search]:
-    size = len(expects)
-    faults = dict(FAULTS[row])
+def _row(row: str, values: Values, expects: Expects, *, reduce: bool) -> Iterator[Search]:
+    faults = _faults(row, values, len(expects), reduce=reduce)
     wiped = ephemeral(values) if "restarts" in faults or row == ROLLING_RESTART else set()
     # Only a server that loses its data bootstraps again; None marks one that keeps it.
     servers = [k if number in wiped else None for number, k in enumerate(expects, 1)]
+    if reduce:
+        yield from _reduced_row(row, values, faults, servers, loses_data=bool(wiped))
+    elif row == ROLLING_RESTART:
+        yield from _rollouts(values, servers)
+    else:
+        yield from _searches(row, values, faults, servers)
+
+
+def _faults(row: str, values: Values, size: int, *, reduce: bool) -> dict[str, Any]:
+    """Return a row's faults, with the crashes that have its effect at the searched size."""
+    faults = dict(FAULTS[row])
     if row == "host-down" and size > 3 and not reduce:
         faults["crashes"] = values["voters_per_host"]
     elif row == "host-down" and 2 * values["voters_per_host"] >= size > 2:
         faults["crashes"] = 2
     elif row == TWO_DOWN and reduce:
         faults["crashes"] = 1
-    if reduce:
-        servers.sort(key=lambda k: (k is None, k != 1))
-        if size % 2 == 0 and (row == "partition" or (wiped and row in ("restart", "power-loss"))):
-            yield from _searches(row, values, faults, [k and min(k, 2) for k in servers[:2]])
-            servers = [None] * 3
-        servers = [k and min(k, 3) for k in servers[:3]]
-    if row == ROLLING_RESTART:
-        searches = _rollouts(values, servers)
-        if reduce and size % 2 == 0 and wiped and values["gate"] == "rejoined":
-            # Two quorums share two servers, of which only one is empty at a time.
-            pair = _rollouts(values, [k and min(k, 2) for k in servers[:2]])
-            yield from (evolve(search, properties=SAFETY) for search in pair)
-            searches = (
-                evolve(search, properties={"availability": search.properties["availability"]})
-                for search in searches
-            )
-        yield from searches
-        return
-    yield from _searches(row, values, faults, servers)
-    if row == PARTIAL_PARTITION and reduce:
+    return faults
+
+
+def _reduced_row(
+    row: str, values: Values, faults: dict[str, Any], servers: list[int | None], *, loses_data: bool
+) -> Iterator[Search]:
+    """Search three servers, and also two where an even size changes the result."""
+    is_even = len(servers) % 2 == 0
+    two = _weakest(servers, 2)
+    three = _weakest(servers, 3)
+    if row == ROLLING_RESTART and is_even and loses_data and values["gate"] == "rejoined":
+        # Two quorums share two servers, of which only one is empty at a time.
+        for search in _rollouts(values, two):
+            yield evolve(search, properties=SAFETY)
+        for search in _rollouts(values, three):
+            yield evolve(search, properties={"availability": search.properties["availability"]})
+    elif row == ROLLING_RESTART:
+        yield from _rollouts(values, three)
+    elif is_even and (row == "partition" or (loses_data and row in ("restart", "power-loss"))):
+        yield from _searches(row, values, faults, two)
+        yield from _searches(row, values, faults, [None] * 3)
+    else:
+        yield from _searches(row, values, faults, three)
+    if row == PARTIAL_PARTITION:
         # Without pre-vote the same elections are lost, and only the terms differ.
         start = _parameters(values, (0,) * 4, 1) | {"terms": 3, "pre_vote": True}
         asked: Properties = {"availability": ("writes_can_resume",)}
         yield Search(row, asked, faults | {"cuts": "star"}, start, _note(values, start))
+
+
+def _weakest(servers: list[int | None], size: int) -> list[int | None]:
+    """Shrink a cluster. Prefer servers that lose their data, above all those in bootstrap mode."""
+    ordered = sorted(servers, key=lambda k: (k is None, k != 1))
+    return [None if k is None else min(k, size) for k in ordered[:size]]
 
 
 def _rollouts(values: Values, servers: list[int | None]) -> Iterator[Search]:
