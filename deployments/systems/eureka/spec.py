@@ -7,8 +7,9 @@ from splitbrain.configuration.rules.causes import PROBES, STORAGE
 from splitbrain.configuration.system import ModelSpec, SystemSpec
 from splitbrain.configuration.vocabulary import Vocabulary
 from splitbrain.models.systems.eureka import advice, inputs, launch
-from splitbrain.models.systems.eureka.checks import checks, facts
+from splitbrain.models.systems.eureka.checks import checks
 from splitbrain.models.systems.eureka.denials import DENIALS
+from splitbrain.models.systems.eureka.facts import server_facts
 from splitbrain.models.systems.eureka.scenarios import FACTS, scenarios
 from splitbrain.models.systems.eureka.settings import SCHEMA
 from splitbrain.models.systems.eureka.topology import membership
@@ -20,7 +21,7 @@ SYSTEM = SystemSpec(
     schema=SCHEMA,
     models=(ModelSpec("eureka", scenarios, {"nodes": 3}, advice.explain, advice.fixes, FACTS),),
     checks=checks,
-    facts=facts,
+    facts=server_facts,
     exempt={
         "network/idle-connections": "servers replicate every heartbeat",
         **dict.fromkeys(PROBES, "a server is ready without its peers"),
