@@ -43,6 +43,8 @@ _PROFILE_FOLDER = re.compile(
 _MAX_CLASSES = 50
 _MAX_FOLDERS = 200
 _MAX_PROFILES = 100
+#: The server that runs with each choice of profiles.
+_Runs = dict[tuple[str, ...], EurekaServer]
 
 
 def recognise(source: Source) -> bool:
@@ -125,6 +127,7 @@ def special(source: Source, environ: Mapping[str, str], files: Files) -> list[No
     if "src/main/resources/" in source.file and not source.basename.endswith(("ml", ".properties")):
         return []  # Spring does not read it.
     in_folder = bool(name) and not (source.places or source.line)
+    # src/main/resources/node1/application-node1.properties belongs to the folder above.
     if in_folder and isinstance(files, Siblings) and _PROFILE_FOLDER.search(source.file):
         files = evolve(files, place=Place(os.path.dirname(source.file), 1))
     enabled = enables_server(files) if in_folder else None
@@ -135,6 +138,14 @@ def special(source: Source, environ: Mapping[str, str], files: Files) -> list[No
         if enabled or (enabled is None and recognise(source)):
             raise
         return None
+    return _with_role(nodes, source, enabled=enabled)
+
+
+def _with_role(nodes: list[Node], source: Source, *, enabled: bool | None) -> list[Node] | None:
+    """Return the nodes as servers or as clients; None for an application without Eureka.
+
+    enabled: The result of `enables_server`, which outweighs the settings.
+    """
     if not enabled and not any(_mentions_eureka(node) for node in nodes):
         return None
     if enabled is None:
@@ -204,9 +215,7 @@ def _profiles(
     return nodes
 
 
-def _runs(
-    application: Application, active: tuple[str, ...], source: Source, files: Files
-) -> dict[tuple[str, ...], EurekaServer]:
+def _runs(application: Application, active: tuple[str, ...], source: Source, files: Files) -> _Runs:
     """Return a server for each choice of profiles. Choices with equal settings share one."""
     parts = [part for part in application.layers[0] if part.settings]
     starts = {run: part for part in parts for run in part.activations()}
@@ -214,17 +223,8 @@ def _runs(
         raise InputError(source.place(), f"more than {_MAX_PROFILES} profiles are not supported")
     common = [part for part in parts if part.applies(application.profiles(active))]
     relevant = [part for part in common if any(key.startswith("eureka") for key in part.settings)]
-    # Settings for all profiles may be incomplete without one.
-    stands_alone = any(
-        part.condition
-        or any(key.startswith("eurekaclientserviceurl") for key in part.settings)
-        or (
-            {"serverport", "eurekaclientregisterwitheureka"} <= {*part.settings}
-            and part.settings["eurekaclientregisterwitheureka"].text == "false"
-        )
-        for part in relevant
-    )
-    runs: dict[tuple[str, ...], EurekaServer] = {}
+    stands_alone = any(map(_stands_alone, relevant))
+    runs: _Runs = {}
     distinct: dict[object, EurekaServer] = {}
     choices = [*starts]
     if active or stands_alone or not starts:
@@ -235,8 +235,24 @@ def _runs(
         node = node_of(application, run, Workload(place, name=",".join(run)), files)
         values = frozenset((key, s.value, s.missing) for key, s in node.document.settings.items())
         runs[run] = distinct.setdefault((values, node.unknown), EurekaServer(node))
+    return runs if active else _without_shared_part(runs)
+
+
+def _stands_alone(part: Part) -> bool:
+    """Whether a document describes a server. Settings for all profiles may be incomplete."""
+    if part.condition or any(key.startswith("eurekaclientserviceurl") for key in part.settings):
+        return True
+    register = part.settings.get("eurekaclientregisterwitheureka")
+    return "serverport" in part.settings and register is not None and register.text == "false"
+
+
+def _without_shared_part(runs: _Runs) -> _Runs:
+    """Drop the run without a profile if it is no server.
+
+    For example, the first document lists p1, p2 and p3, and a profile sets each of these host names.
+    """
     shared = runs.get(())
-    if active or not shared or not _is_shared_part(shared, [*runs.values()]):
+    if not shared or not _is_shared_part(shared, [*runs.values()]):
         return runs
     # A profile that changes neither address nor peers, such as one for logging, is no server either.
     listed = {address.host for address in shared.listed()}

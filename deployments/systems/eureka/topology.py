@@ -1,6 +1,6 @@
 """Which Eureka servers form a cluster, and which of them replicates to which."""
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 
 from attrs import frozen
 
@@ -31,6 +31,25 @@ class PeerTopology:
     skipped: Sequence[set[int]]
     doubtful: bool
     guessed: Sequence[ServerAddress]
+
+
+@frozen
+class _ListEntry:
+    """An address in the caller's list, and the server in the files that evidently has it."""
+
+    caller: EurekaServer
+    address: ServerAddress
+    owner: EurekaServer | None
+
+    @property
+    def leads_nowhere(self) -> bool:
+        """Whether it is another port of localhost in a container."""
+        return not self.owner and self.caller.is_container and is_local(self.address.host)
+
+    @property
+    def is_used(self) -> bool:
+        """A misspelt zone, such as default-zone, shows the members, but replicates to none."""
+        return bool(self.caller.lists()) or self.address is _DEFAULT_URL
 
 
 def _key(address: ServerAddress) -> ServerAddress:
@@ -149,39 +168,67 @@ def _owner(
     return next(iter(owners), None)
 
 
-def topology(servers: Sequence[EurekaServer]) -> PeerTopology:
-    """Resolve every listed address. Raises InputError."""
-    edges = [(s, address, _owner(address, s, servers)) for s in servers for address in s.listed()]
-    for caller in servers:
-        if not caller.lists():
-            default = [s for s in servers if s.address.port and s.is_at(_DEFAULT_URL, caller)]
-            edges += [(caller, _DEFAULT_URL, owner) for owner in default if owner is not caller]
-    # In a container, another port of localhost leads nowhere.
-    edges = [
-        (s, a, owner) for s, a, owner in edges if owner or not (s.is_container and is_local(a.host))
+def _entries(servers: Sequence[EurekaServer]) -> list[_ListEntry]:
+    """Return the entries of all lists, then the default URL of each server without a list."""
+    entries = [
+        _ListEntry(caller, address, _owner(address, caller, servers))
+        for caller in servers
+        for address in caller.listed()
     ]
-    unclaimed = list(dict.fromkeys(_key(address) for _, address, owner in edges if not owner))
-    guessed = _guesses(servers, unclaimed)
+    for caller in servers:
+        # Profile a has port 8761 and lists b, which lists nothing.
+        if not caller.lists():
+            owners = [s for s in servers if s.address.port and s.is_at(_DEFAULT_URL, caller)]
+            entries += [_ListEntry(caller, _DEFAULT_URL, s) for s in owners if s is not caller]
+    return [entry for entry in entries if not entry.leads_nowhere]
+
+
+def _number_servers(
+    servers: Sequence[EurekaServer],
+    entries: Sequence[_ListEntry],
+    guessed: Mapping[ServerAddress, EurekaServer],
+) -> tuple[list[ServerAddress], list[int]]:
+    """Return each server's address, preferably as listed, and the number that each entry leads to."""
     addresses = [
         ServerAddress(s.address.host or s.node.workload.hostname, s.address.port) for s in servers
     ]
-    addresses += [address for address in unclaimed if address not in guessed]
-    targets = []
-    for caller, address, owner in edges:
-        server = owner or guessed.get(_key(address))
-        index = servers.index(server) if server else addresses.index(_key(address), len(servers))
-        if server is not caller or not addresses[index].host or _key(address) in guessed:
-            addresses[index] = address
-        # A misspelt zone shows the members, but replicates to none.
-        if server is not caller and (caller.lists() or address is _DEFAULT_URL):
-            targets.append((servers.index(caller), address, index + 1))
+    addresses += [address for address in _unclaimed(entries) if address not in guessed]
+    numbers = []
+    for entry in entries:
+        key = _key(entry.address)
+        server = entry.owner or guessed.get(key)
+        index = servers.index(server) if server else addresses.index(key, len(servers))
+        if server is not entry.caller or not addresses[index].host or key in guessed:
+            addresses[index] = entry.address
+        numbers.append(index + 1)
+    return addresses, numbers
+
+
+def _unclaimed(entries: Sequence[_ListEntry]) -> list[ServerAddress]:
+    return list(dict.fromkeys(_key(entry.address) for entry in entries if not entry.owner))
+
+
+def topology(servers: Sequence[EurekaServer]) -> PeerTopology:
+    """Resolve every listed address. Raises InputError."""
+    entries = _entries(servers)
+    guessed = _guesses(servers, _unclaimed(entries))
+    addresses, numbers = _number_servers(servers, entries, guessed)
     peers: list[set[int]] = [set() for _ in servers]
     skipped: list[set[int]] = [set() for _ in servers]
     doubtful = False
-    for index, address, number in targets:
-        skips = servers[index].skips(address)
-        (skipped if skips else peers)[index].add(number)
-        doubtful |= skips is None and _key(address).host == _key(addresses[index]).host
+    for entry, number in zip(entries, numbers, strict=True):
+        index = servers.index(entry.caller)
+        is_own = number == index + 1
+        if is_own or not entry.is_used:
+            continue
+        skips = entry.caller.skips(entry.address)
+        if skips:
+            skipped[index].add(number)
+        else:
+            peers[index].add(number)
+        # A server without a host name lists localhost:8761 and localhost:8762.
+        if skips is None and _key(entry.address).host == _key(addresses[index]).host:
+            doubtful = True
     return PeerTopology(addresses, peers, skipped, doubtful, list(guessed))
 
 
