@@ -5,6 +5,8 @@ from pathlib import Path
 
 import pytest
 
+from splitbrain.configuration.health import facts_of
+from splitbrain.configuration.observations import INSPECT, Down
 from splitbrain.errors import ConfigurationError
 from tests.support.places import SHARED
 from tests.support.systems import (
@@ -237,6 +239,15 @@ REJECTED = {
     "DAEMON_ARGS": {"etcd.conf": ENVIRONMENT + 'DAEMON_ARGS="--force-new-cluster"\n'},
     "no other member": {"a.yaml": static_pod(1, "1", "existing")},
     "not applied": {"values.yaml": "etcd:\n  replicaCount: 3\n  args: [x]\n"},
+    "no ID or address": {"m.txt": '{"header": {}, "members": [{"ID": 1, "peerURLs": []}]}'},
+    "number of replicas is unknown": {
+        "a.yaml": STATEFUL_SET.replace("replicas: 3", "replicas: ${N}").replace(
+            "- --initial-cluster", "# "
+        )
+    },
+    "no member that joined lists all": compose(
+        command=f"{command(2, '12')} --initial-cluster-state=existing"
+    ),
     "not a row": {"m.txt": MEMBERS[:-40]},
     "does not list the cluster's members": {"s.txt": STATUS.splitlines()[0]},
 }
@@ -269,6 +280,42 @@ def test_errors_have_a_location(tmp_path, message):
 def test_clients_and_proxies_are_not_members(tmp_path, words):
     files = {"compose.yaml": f"services:\n  a:\n    image: {IMAGE}\n    command: {words}\n"}
     assert not any(found.checks or found.problems for found in audited(write(tmp_path, files)))
+
+
+def test_the_file_of_a_proxy_has_no_check(tmp_path):
+    rows = audited(write(tmp_path, {"etcd.conf": ENVIRONMENT + "ETCD_PROXY=on\n"}))
+    assert not any(row.checks or row.problems for row in rows)
+
+
+@pytest.mark.parametrize("option", [{"ephemeral": "4"}, {"shared_hosts": "1,2/3,4"}])
+def test_an_option_cannot_select_a_member_that_does_not_exist(tmp_path, option):
+    with pytest.raises(ConfigurationError, match=r"a\.yml:\d+.*--set: "):
+        configured("etcd", write(tmp_path, {"a.yml": YAML}) / "a.yml", **option)
+
+
+@pytest.mark.parametrize(("keys", "guessed"), [({}, True), ({"network_mode": "host"}, False)])
+def test_absent_members_are_a_guess_only_on_a_private_network(tmp_path, keys, guessed):
+    services = {"e1": {"image": IMAGE, "command": command(1), **keys}}
+    files = {"compose.yaml": f"services: {json.dumps(services)}"}
+    (check,) = audited(write(tmp_path, files))[0].checks
+    assert ("other files run e2, e3 on the same network" in check.spec.assumptions) == guessed
+
+
+def test_an_unhealthy_endpoint_that_reports_its_status_cannot_commit(tmp_path):
+    health = "e3:2379 is unhealthy: failed to commit proposal: context deadline exceeded\n"
+    files = {"s.txt": STATUS.replace("false", "true", 1) + health}
+    (prepared,) = audited(write(tmp_path, files))
+    (down,) = (fact for fact in facts_of(prepared.target.cluster) if isinstance(fact, Down))
+    assert down == Down(down.place, "e3:2379", "cannot commit", fix=INSPECT)
+
+
+def test_several_members_with_discovery_are_the_whole_cluster(tmp_path):
+    text = compose()["compose.yaml"].replace(
+        f"-initial-cluster={listing()}", "--discovery-srv=example.com"
+    )
+    (check,) = audited(write(tmp_path, {"compose.yaml": text}))[0].checks
+    assert check.values["nodes"] == 3
+    assert "the discovery service lists exactly these members" in check.spec.assumptions
 
 
 def test_the_size_of_a_kubeadm_cluster(tmp_path):

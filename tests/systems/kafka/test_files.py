@@ -7,7 +7,7 @@ import pytest
 from splitbrain.errors import ConfigurationError
 from tests.support.places import SHARED
 from tests.support.systems import audited, configured, judged, needs_corpus, write
-from tests.systems.kafka.deployments import PROPERTIES, replication, rules, values
+from tests.systems.kafka.deployments import PROPERTIES, compose, kraft, replication, rules, values
 
 BROKERS, CONTROLLERS = (Path(__file__).parent / name for name in ("brokers", "controllers"))
 
@@ -192,6 +192,48 @@ def test_dynamic_settings_override_the_file(tmp_path):
 def test_option_replaces_an_unresolved_value():
     prepared = configured("kafka", BROKERS / "jinja.properties", min_insync_replicas=2)
     assert replication(prepared) == [(3, 2)]
+
+
+@pytest.mark.parametrize(
+    ("model", "path"),
+    [("kafka", BROKERS / "kraft.properties"), ("kraft", CONTROLLERS / "three.properties")],
+)
+def test_option_replaces_the_storage(model, path):
+    (check,) = configured(model, path, ephemeral="true").checks
+    assert check.values["ephemeral"] is True
+
+
+def test_a_minimum_above_the_factor_leaves_the_release_open(tmp_path):
+    write(tmp_path, {"server.properties": PROPERTIES.replace("replicas=2", "replicas=4")})
+    (check,) = audited(tmp_path)[0].checks
+    assert [case["version"] for case in check.cases()] == ["3.7", "2.1"]
+
+
+def test_a_change_applies_only_to_its_topic(tmp_path):
+    output = "Dynamic configs for topic {} are:\n  min.insync.replicas={} sensitive=false\n"
+    changes = "".join(map(output.format, "ab", (1, 3)))
+    write(tmp_path, {"server.properties": PROPERTIES, "output.txt": changes})
+    assert replication(*audited(tmp_path)) == [(3, 1), (3, 3)]
+
+
+def test_a_variable_in_a_properties_file_is_rejected(tmp_path):
+    write(tmp_path, {"server.properties": "broker.id=1\nKAFKA_MIN_INSYNC_REPLICAS=2\n"})
+    with pytest.raises(ConfigurationError, match="Kafka ignores KAFKA_MIN_INSYNC_REPLICAS in a"):
+        configured("kafka", tmp_path / "server.properties")
+
+
+def test_controllers_that_are_pinned_to_one_host_fail_together(tmp_path):
+    services = kraft(*["controller"] * 3)
+    for service, host in zip(services.values(), "aab", strict=True):
+        service["deploy"] = {"placement": {"constraints": [f"node.hostname == {host}"]}}
+    assert values(compose(tmp_path, services), "per_host", model="kraft") == [(2,)]
+
+
+@pytest.mark.parametrize(("folders", "sizes"), [("a", [2]), ("ab", [1, 1])])
+def test_a_client_joins_a_cluster_only_if_one_is_nearest(tmp_path, folders, sizes):
+    files = {f"{name}/server.properties": PROPERTIES for name in folders}
+    files["application.properties"] = "spring.kafka.producer.acks=1\n"
+    assert [len(row.target.cluster.nodes) for row in audited(write(tmp_path, files))] == sizes
 
 
 def test_clients_and_other_programs_are_no_clusters(tmp_path):

@@ -2,6 +2,7 @@
 
 import pytest
 
+from splitbrain.errors import ConfigurationError
 from tests.support.places import SHARED
 from tests.support.systems import (
     audited,
@@ -86,6 +87,32 @@ def test_the_file_chooses_the_model_and_leaves_the_rest_open(
 ):
     (check,) = configured("rocketmq", write(tmp_path, {"broker.conf": conf(settings)})).checks
     assert (check.spec.model, choices(check)) == (model, unspecified)
+
+
+def test_a_single_broker_in_controller_mode(tmp_path):
+    (check,) = checks(tmp_path, compose(CONTROLLED))
+    assert check.spec.model == "rocketmq-controller"
+    assert check.spec.single.startswith("a single broker")
+
+
+def test_peer_lists_that_differ(tmp_path):
+    (check,) = checks(tmp_path, compose(member(0), member(1, (0, 1)), member(2)))
+    assert check.values["peer_lists"] == "1,2,3/1,2/1,2,3"
+
+
+@pytest.mark.parametrize(
+    ("options", "subjects"), [({}, ["group a", "controller quorum"]), ({"nodes": 3}, [""])]
+)
+def test_the_option_nodes_leaves_out_the_controllers(tmp_path, options, subjects):
+    write(tmp_path, compose(CONTROLLED, CONTROLLED, controller=CONTROLLER))
+    prepared = configured("rocketmq", tmp_path, **options)
+    assert [check.spec.subject for check in prepared.checks] == subjects
+
+
+def test_check_refuses_master_slave_groups_beside_other_modes(tmp_path):
+    write(tmp_path, compose(SYNC, SLAVE, controller=CONTROLLER))
+    with pytest.raises(ConfigurationError, match="mix master-slave groups with other modes"):
+        configured("rocketmq", tmp_path / "compose.yaml")
 
 
 def test_name_servers_dashboards_and_clients_are_no_cluster(tmp_path):
