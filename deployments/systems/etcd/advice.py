@@ -15,11 +15,11 @@ from splitbrain.configuration.rules.quorum import Member, voter_warnings
 from splitbrain.configuration.rules.runner import rule
 from splitbrain.configuration.scenarios import PARTIAL_PARTITION, STABLE_LEADER, Violation
 from splitbrain.configuration.system import CheckSpec, Fix, Values
-from splitbrain.models.systems.etcd.members import Server
+from splitbrain.models.systems.etcd.members import EtcdServer
 from splitbrain.models.systems.etcd.operators import REPLACED
 from splitbrain.models.systems.etcd.rollouts import stop_hook_removes_member
 from splitbrain.models.systems.etcd.roster import Seat
-from splitbrain.models.systems.etcd.scenarios import Row
+from splitbrain.models.systems.etcd.scenarios import EtcdRow
 from splitbrain.models.systems.etcd.settings import SCHEMA
 
 RULES = {
@@ -76,7 +76,7 @@ def _finding(rule: str, place: Place, fix: str = "") -> Diagnostic:
 
 def _cause(violation: Violation) -> tuple[str, str] | None:
     """Return the rule and the parameter behind a violation."""
-    row = Row(violation.scenario, violation.values)
+    row = EtcdRow(violation.scenario, violation.values)
     actions = violation.actions
     layout = row.layout
     viable = row.layout.viable()
@@ -128,7 +128,7 @@ def explain(spec: CheckSpec, violation: Violation) -> Diagnostic | None:
 
 def fixes(spec: CheckSpec, values: Values) -> Iterator[Fix]:
     """Yield an edit for each setting that differs from the recommended deployment."""
-    row = Row("startup", values)
+    row = EtcdRow("startup", values)
     for name, (safe, text) in _EDITS.items():
         if name == "ephemeral" and not row.forms and not row.layout.founded:
             # A new volume is empty too, so the members must bootstrap.
@@ -158,7 +158,7 @@ def warnings(seats: Sequence[Seat], size: int, given: Values) -> Iterator[Diagno
     yield from found.values()
 
 
-def _of_member(server: Server, size: int, given: Values) -> Iterator[Diagnostic]:
+def _of_member(server: EtcdServer, size: int, given: Values) -> Iterator[Diagnostic]:
     if "unsafe_no_fsync" not in given:
         yield from _member_does_not_fsync(server)
     if size > 1 and "strict_reconfig_check" not in given:
@@ -175,7 +175,7 @@ def _warning(rule_id: str, place: Place, fix: str) -> Diagnostic:
 
 
 @rule(NO_KNOWN_EFFECT)
-def _member_does_not_fsync(server: Server) -> Iterator[Diagnostic]:
+def _member_does_not_fsync(server: EtcdServer) -> Iterator[Diagnostic]:
     """A power loss takes acknowledged writes."""
     name = "unsafe-no-fsync"
     if SCHEMA.value(server.node, name, server.release).value:
@@ -183,7 +183,7 @@ def _member_does_not_fsync(server: Server) -> Iterator[Diagnostic]:
 
 
 @rule(NOT_A_SCENARIO)
-def _reconfiguration_can_lose_quorum(server: Server) -> Iterator[Diagnostic]:
+def _reconfiguration_can_lose_quorum(server: EtcdServer) -> Iterator[Diagnostic]:
     """The cluster accepts a change of its members that leaves it without a quorum."""
     name = "strict-reconfig-check"
     if not SCHEMA.value(server.node, name, server.release).value:
@@ -191,7 +191,7 @@ def _reconfiguration_can_lose_quorum(server: Server) -> Iterator[Diagnostic]:
 
 
 @rule(APART)
-def _flag_shadows_variable(server: Server) -> Iterator[Diagnostic]:
+def _flag_shadows_variable(server: EtcdServer) -> Iterator[Diagnostic]:
     """Since 3.4, a member exits if a setting is both a flag and a variable."""
     if (variable := server.shadowed()) and server.release >= (3, 4):
         require_address(server.node, variable)
@@ -199,7 +199,7 @@ def _flag_shadows_variable(server: Server) -> Iterator[Diagnostic]:
 
 
 @rule(NOT_A_SCENARIO)
-def _member_lists_only_itself(server: Server, size: int) -> Iterator[Diagnostic]:
+def _member_lists_only_itself(server: EtcdServer, size: int) -> Iterator[Diagnostic]:
     """A member that has lost its data founds a second cluster."""
     # kubeadm leaves the first static pod like this, however many members join.
     grows = size > 1 or server.node.workload.kind == "Pod"
@@ -209,7 +209,7 @@ def _member_lists_only_itself(server: Server, size: int) -> Iterator[Diagnostic]
 
 
 @rule(NO_RECOVERY)
-def _member_is_never_restarted(server: Server) -> Iterator[Diagnostic]:
+def _member_is_never_restarted(server: EtcdServer) -> Iterator[Diagnostic]:
     """An operator that only replaces pods cannot recover a lost quorum."""
     if server.node.document.format == REPLACED:
         yield _warning("etcd/never-restarted", server.node.place, "Use a StatefulSet with volumes.")
@@ -238,7 +238,7 @@ def _founder_gets_another_cluster_id(seats: Sequence[Seat]) -> Iterator[Diagnost
 
 
 @rule(NO_KNOWN_EFFECT)
-def _only_member_restarts_empty(server: Server) -> Iterator[Diagnostic]:
+def _only_member_restarts_empty(server: EtcdServer) -> Iterator[Diagnostic]:
     """A restart loses all keys. A single member is not searched, so its verdict stands."""
     if storage := server.ephemeral():
         message = f"the only member has its data on {storage.description}, and restarts empty"
@@ -247,7 +247,7 @@ def _only_member_restarts_empty(server: Server) -> Iterator[Diagnostic]:
 
 
 @rule(SEARCHED)
-def _restart_removes_added_members(server: Server) -> Iterator[Diagnostic]:
+def _restart_removes_added_members(server: EtcdServer) -> Iterator[Diagnostic]:
     """With force-new-cluster, a member forgets all that have joined it."""
     forced = SCHEMA.value(server.node, "force-new-cluster")
     if forced.value and forced.place:

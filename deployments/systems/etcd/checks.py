@@ -18,7 +18,7 @@ from splitbrain.models.etcd.layout import selected, selection
 from splitbrain.models.systems.etcd import advice, releases, rollouts, wording
 from splitbrain.models.systems.etcd.facts import STATE, TOKEN, EtcdFacts, read_facts
 from splitbrain.models.systems.etcd.grouping import lacks_environment_file
-from splitbrain.models.systems.etcd.members import Server
+from splitbrain.models.systems.etcd.members import EtcdServer
 from splitbrain.models.systems.etcd.operators import REPLACED
 from splitbrain.models.systems.etcd.roster import Seat
 from splitbrain.models.systems.etcd.settings import SCHEMA, joins
@@ -75,7 +75,7 @@ def _open_values(facts: EtcdFacts) -> Iterator[Choice]:
         yield wording.ANY_STATE
 
 
-def _require_alone(server: Server) -> None:
+def _require_alone(server: EtcdServer) -> None:
     """Raise if the only member in the files may have peers elsewhere."""
     if server.resolved(STATE) and joins(server.find(STATE)):
         raise wording.joins_unlisted_cluster(server)
@@ -104,7 +104,7 @@ def _pre_vote(seats: Sequence[Seat], versions: releases.Versions) -> Value:
     return min(values, key=lambda value: bool(value.value))
 
 
-def _switch(server: Server, parameter: str) -> Value:
+def _switch(server: EtcdServer, parameter: str) -> Value:
     if parameter == "existing":
         return evolve(SCHEMA.value(server.node, STATE), value=joins(server.find(STATE)))
     if parameter != "ephemeral":

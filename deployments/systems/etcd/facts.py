@@ -10,7 +10,7 @@ from splitbrain.configuration.settings import Platform, Workload
 from splitbrain.configuration.system import Values
 from splitbrain.models.systems.etcd import releases, roster
 from splitbrain.models.systems.etcd.kubeadm import STACKED
-from splitbrain.models.systems.etcd.members import Server, read_server, validate
+from splitbrain.models.systems.etcd.members import EtcdServer, read_server, validate
 from splitbrain.models.systems.etcd.roster import Seat
 from splitbrain.models.systems.etcd.settings import SCHEMA
 
@@ -110,7 +110,7 @@ def _is_proxy(node: Node) -> bool:
     return SCHEMA.value(node, "proxy").value in ("on", "readonly")
 
 
-def _finds_own_pods(server: Server) -> bool:
+def _finds_own_pods(server: EtcdServer) -> bool:
     """Whether its DNS domain is the Service of its own StatefulSet, whose size is known."""
     workload = server.node.workload
     domain = server.text("discovery-srv")

@@ -46,7 +46,7 @@ _URL = re.compile(rf"(?:https?|unixs?|{PLACEHOLDER})://[^/]+:(?:\d+|{PLACEHOLDER
 
 
 @frozen(eq=False)
-class Server:
+class EtcdServer:
     """A node, and the peer URLs of its `initial-cluster` by member name."""
 
     node: Node
@@ -161,12 +161,12 @@ def _is_inline(setting: Setting) -> bool:
     return all(name in placeholders for name in setting.missing)
 
 
-def read_server(node: Node) -> Server:
+def read_server(node: Node) -> EtcdServer:
     """Parse `initial-cluster`. Names, hosts and ports may be unresolved if the entries are explicit."""
     setting = SCHEMA.find(node, "initial-cluster")
     peers: dict[str, frozenset[str]] = {}
     if setting is None:
-        return Server(node, peers)
+        return EtcdServer(node, peers)
     if not _is_inline(setting):
         require_variables([setting])
     for entry in filter(None, str(setting.value).strip().split(",")):
@@ -186,7 +186,7 @@ def read_server(node: Node) -> Server:
         peers[name] = peers.get(name, frozenset()) | {url}
     if len(peers) > MAX_MEMBERS:
         raise InputError(setting.place, f"initial-cluster has more than {MAX_MEMBERS} members")
-    return Server(node, peers)
+    return EtcdServer(node, peers)
 
 
 def host_of(urls: frozenset[str]) -> str:
@@ -219,7 +219,7 @@ def membership(node: Node) -> Membership:
     return _with_token(member, server) if _has_only_token(server) else member
 
 
-def _has_only_token(server: Server) -> bool:
+def _has_only_token(server: EtcdServer) -> bool:
     """Whether its token is the only sign of the cluster for which a member is meant."""
     token = server.find(_TOKEN)
     if not (token and token.text and server.name and server.resolved(_TOKEN)):
@@ -230,7 +230,7 @@ def _has_only_token(server: Server) -> bool:
     return not (server.peers and token.text == _DEFAULT_TOKEN)
 
 
-def _with_token(member: Membership, server: Server) -> Membership:
+def _with_token(member: Membership, server: EtcdServer) -> Membership:
     """Let a token count between the files of several hosts."""
     given = (plain(by_name(server.node, name)) for name in _OWN_URLS)
     urls = [url for text in given for url in text.split(",") if url]
@@ -247,7 +247,7 @@ def _with_token(member: Membership, server: Server) -> Membership:
     return evolve(member, cluster_ids=frozenset({server.text(_TOKEN)}), machine=machine)
 
 
-def validate(server: Server) -> None:
+def validate(server: EtcdServer) -> None:
     """Raise InputError if etcd refuses to start with these settings."""
     _validate_timeouts(server)
     if server.discovery and server.peers:
@@ -277,7 +277,7 @@ def validate(server: Server) -> None:
         raise InputError(server.place("name"), f"{message}: this member cannot bootstrap")
 
 
-def _validate_timeouts(server: Server) -> None:
+def _validate_timeouts(server: EtcdServer) -> None:
     names = ("heartbeat-interval", "election-timeout")
     if server.resolved(*names):
         heartbeat, election = (SCHEMA.value(server.node, name) for name in names)
@@ -289,7 +289,7 @@ def _validate_timeouts(server: Server) -> None:
             )
 
 
-def _validate_urls(server: Server) -> None:
+def _validate_urls(server: EtcdServer) -> None:
     own = server.peers[server.name]
     bound = {parse_address(url)[0] for url in server.text(_LISTEN).split(",")}
     if not server.resolved("initial-cluster"):

@@ -12,7 +12,7 @@ from splitbrain.configuration.rules.quorum import is_local, parse_address
 from splitbrain.configuration.rules.runner import rule
 from splitbrain.configuration.system import Values
 from splitbrain.models.systems.etcd import pitfalls, refusals
-from splitbrain.models.systems.etcd.members import Server, host_of, read_server
+from splitbrain.models.systems.etcd.members import EtcdServer, host_of, read_server
 from splitbrain.models.systems.etcd.rollouts import REJOIN_PROBES
 
 _LISTEN = "listen-peer-urls"
@@ -44,7 +44,7 @@ def facts(cluster: Cluster, given: Values) -> Iterator[Facts]:
         )
 
 
-def _addresses(server: Server, name: str, urls: Iterable[str]) -> tuple[Address, ...]:
+def _addresses(server: EtcdServer, name: str, urls: Iterable[str]) -> tuple[Address, ...]:
     """In a list of members, a wildcard leads to loopback."""
     found = (parse_address(url) for url in sorted(urls))
     place = (server.node.document.settings.get(name) or server.node).place
@@ -59,7 +59,7 @@ def _addresses(server: Server, name: str, urls: Iterable[str]) -> tuple[Address,
     )
 
 
-def _directories(server: Server) -> Iterator[Directory]:
+def _directories(server: EtcdServer) -> Iterator[Directory]:
     """The default directory is named after the member."""
     path = server.text("data-dir") or f"{server.name}.etcd"
     with suppress(InputError):  # The rules about storage meet the same error, and report it.
@@ -78,7 +78,7 @@ def findings(cluster: Cluster) -> Iterator[Diagnostic]:
 
 
 @rule(APART)
-def _listener_differs_from_peer_url(server: Server) -> Iterator[Diagnostic]:
+def _listener_differs_from_peer_url(server: EtcdServer) -> Iterator[Diagnostic]:
     """The others connect with a scheme or a port that the member does not accept."""
     own = server.peers[server.name]
     bound = server.text(_LISTEN).split(",")

@@ -65,7 +65,7 @@ _MAX_LAG = 5_000
 
 
 @frozen
-class _Row:
+class _MemberRow:
     """A member in the reply to a command. `url` is a peer URL only in `member list`."""
 
     place: Place
@@ -128,7 +128,7 @@ def read_output(paste: Paste) -> list[Node] | None:
     return [*found, reply(source.place(), facts)] if facts or not found else found
 
 
-def _voters(source: Source, rows: Sequence[_Row], versions: Sequence[str]) -> Node:
+def _voters(source: Source, rows: Sequence[_MemberRow], versions: Sequence[str]) -> Node:
     if not (voters := [row for row in rows if not row.learner]):
         raise InputError(source.place(), "this etcdctl output lists no voting member")
     names = [row.name for row in voters]
@@ -158,7 +158,7 @@ def _alarms(source: Source) -> Iterator[Outage]:
         yield Outage(place, Cause.BLOCKED, problem, f"{fix} run `etcdctl alarm disarm`.")
 
 
-def _views(rows: Sequence[_Row]) -> Iterator[Observation]:
+def _views(rows: Sequence[_MemberRow]) -> Iterator[Observation]:
     """Yield the cluster ids, the leaders, each member list, and the members that are in none."""
     for row in rows:
         if row.cluster:
@@ -172,7 +172,7 @@ def _views(rows: Sequence[_Row]) -> Iterator[Observation]:
     yield from (View(row.place, members=known | {row.id}) for row in strangers)
 
 
-def _unstarted(listed: Sequence[_Row], endpoints: Sequence[_Row]) -> Iterator[Down]:
+def _unstarted(listed: Sequence[_MemberRow], endpoints: Sequence[_MemberRow]) -> Iterator[Down]:
     """Yield the voters that were added to a running cluster, and have not joined it."""
     hosts = [parse_address(row.url)[0] for row in listed]
     failed = {parse_address(e.url)[0]: e.url for e in endpoints if e.error and not e.version}
@@ -187,7 +187,7 @@ def _unstarted(listed: Sequence[_Row], endpoints: Sequence[_Row]) -> Iterator[Do
             yield Down(row.place, printable(name), "was added, but has not started", fix=fix)
 
 
-def _twins(answered: Sequence[_Row]) -> Iterator[Member]:
+def _twins(answered: Sequence[_MemberRow]) -> Iterator[Member]:
     """Servers with the default settings have the same id, and each is a cluster of its own."""
     hosts = {parse_address(row.url.rpartition("/")[2])[0]: row for row in answered if row.leads}
     if len({row.id for row in answered}) == 1 < len(hosts) and not any(map(is_local, hosts)):
@@ -195,9 +195,9 @@ def _twins(answered: Sequence[_Row]) -> Iterator[Member]:
             yield Member(row.place, url, url, Role.LEADER, subject=row.id, history=frozenset())
 
 
-def _lists(rows: Sequence[_Row]) -> list[list[_Row]]:
+def _lists(rows: Sequence[_MemberRow]) -> list[list[_MemberRow]]:
     """Divide the rows of several member lists."""
-    lists: list[list[_Row]] = []
+    lists: list[list[_MemberRow]] = []
     for row in rows:
         if row.command != MEMBER_LIST:
             continue
@@ -209,7 +209,9 @@ def _lists(rows: Sequence[_Row]) -> list[list[_Row]]:
     return lists
 
 
-def _state(status: Sequence[_Row], health: Sequence[_Row], members: int) -> Iterator[Observation]:
+def _state(
+    status: Sequence[_MemberRow], health: Sequence[_MemberRow], members: int
+) -> Iterator[Observation]:
     """Yield the state of the endpoints. `members` is the length of the member list, if it is given."""
     learners = {row.url for row in status if row.learner}
     answered = [row for row in status if row.version and not row.learner]
@@ -242,7 +244,7 @@ def _state(status: Sequence[_Row], health: Sequence[_Row], members: int) -> Iter
         yield Count(status[0].place, sum(row.url not in down for row in answered))
 
 
-def _rows(source: Source, unread: list[Unread]) -> Iterator[_Row]:
+def _rows(source: Source, unread: list[Unread]) -> Iterator[_MemberRow]:
     start = 0
     for is_field, parts in groupby(split_replies(source), lambda part: part.text.startswith('"')):
         if is_field:
@@ -250,7 +252,7 @@ def _rows(source: Source, unread: list[Unread]) -> Iterator[_Row]:
             start = lines[0].place.line if lines[0].text.startswith('"ClusterID"') else start
             yield from (evolve(row, reply=start) for row in _fields(lines))
             continue
-        rows: list[_Row] = []
+        rows: list[_MemberRow] = []
         for part in parts:
             if not isinstance(part.data, str):
                 rows += (evolve(row, reply=part.place.line) for row in _json(part))
@@ -270,35 +272,41 @@ def _rows(source: Source, unread: list[Unread]) -> Iterator[_Row]:
         yield from rows
 
 
-def _line(place: Place, line: str) -> _Row | None:
+def _line(place: Place, line: str) -> _MemberRow | None:
     if match := _FAILED.fullmatch(line):
-        return _Row(place, ENDPOINT_STATUS, match[1], match[1], error=match[2] or "no reply")
+        return _MemberRow(place, ENDPOINT_STATUS, match[1], match[1], error=match[2] or "no reply")
     if match := _CHECKED.fullmatch(line):
-        return _Row(place, _HEALTH, match[1], match[1], error=match[3] if match[2] else "")
+        return _MemberRow(place, _HEALTH, match[1], match[1], error=match[3] if match[2] else "")
     cells = [cell.strip() for cell in re.split(r"\||,(?: |$)", line.strip("|"))]
     marks = [cell == "true" for cell in cells if cell in ("true", "false")]
     if len(cells) >= 5 and cells[1] in ("started", "unstarted"):
         if cells[5:] in ([], ["true"], ["false"]):
-            return _Row(place, MEMBER_LIST, cells[0], cells[3], cells[5:] == ["true"], cells[2])
+            return _MemberRow(
+                place, MEMBER_LIST, cells[0], cells[3], cells[5:] == ["true"], cells[2]
+            )
     elif len(cells) >= 4 and cells[1] in ("true", "false"):
-        return _Row(place, _HEALTH, cells[0], cells[0], error="" if marks[0] else cells[3] or "?")
+        return _MemberRow(
+            place, _HEALTH, cells[0], cells[0], error="" if marks[0] else cells[3] or "?"
+        )
     elif len(cells) >= 7 and marks:
-        row = _Row(place, ENDPOINT_STATUS, cells[1], cells[0], any(marks[1:2]), version=cells[2])
+        row = _MemberRow(
+            place, ENDPOINT_STATUS, cells[1], cells[0], any(marks[1:2]), version=cells[2]
+        )
         term, index, applied, *_ = [*map(_number, filter(str.isdecimal, cells[4:])), 0, 0, 0]
         row = evolve(row, term=term, index=index, applied=applied)
         return evolve(row, leads=marks[0], error=" ".join(cells[7:]))
     return None
 
 
-def _fields(lines: Sequence[Tree]) -> Iterator[_Row]:
+def _fields(lines: Sequence[Tree]) -> Iterator[_MemberRow]:
     fields = dict(re.findall(r'"(\w+)" : "?([^"\n]*)', "\n".join(line.text for line in lines)))
     place = lines[0].place
     url = fields.get("PeerURL") or fields.get("Endpoint", "")
     if "Health" in fields:
         error = "" if fields["Health"] == "true" else fields.get("Error") or "?"
-        yield _Row(place, _HEALTH, url, url, error=error)
+        yield _MemberRow(place, _HEALTH, url, url, error=error)
     elif "Version" in fields or "ID" in fields:
-        yield _Row(
+        yield _MemberRow(
             place,
             ENDPOINT_STATUS if "Version" in fields else MEMBER_LIST,
             _hexadecimal(fields.get("ID") or fields.get("MemberID", "")),
@@ -316,24 +324,24 @@ def _fields(lines: Sequence[Tree]) -> Iterator[_Row]:
         )
 
 
-def _json(root: Tree) -> Iterator[_Row]:
+def _json(root: Tree) -> Iterator[_MemberRow]:
     for member in root.get("members").elements:
         urls = ",".join(url.text for url in member.get("peerURLs").elements)
         learner = member.get("isLearner").text == "true"
         name = member.get("name").text
         id = _id(member.get("ID"))
         cluster = _id(root.get("header", "cluster_id"))
-        yield _Row(member.place, MEMBER_LIST, id, urls, learner, name, cluster=cluster)
+        yield _MemberRow(member.place, MEMBER_LIST, id, urls, learner, name, cluster=cluster)
     for endpoint in root.elements:
         if url := endpoint.get("endpoint").text:
             healthy = endpoint.get("health").text == "true"
             error = "" if healthy else endpoint.get("error").text or "?"
-            yield _Row(endpoint.place, _HEALTH, url, url, error=error)
+            yield _MemberRow(endpoint.place, _HEALTH, url, url, error=error)
             continue
         status = endpoint.get("Status")
         id = _id(status.get("header", "member_id"))
         leader = _id(status.get("leader"))
-        yield _Row(
+        yield _MemberRow(
             endpoint.place,
             ENDPOINT_STATUS,
             id,

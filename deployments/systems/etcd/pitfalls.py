@@ -16,7 +16,7 @@ from splitbrain.configuration.rules.pitfalls import (
 from splitbrain.configuration.rules.quorum import parse_address
 from splitbrain.configuration.rules.reachability import is_loopback, is_remote_ip
 from splitbrain.configuration.rules.runner import rule
-from splitbrain.models.systems.etcd.members import Server, host_of
+from splitbrain.models.systems.etcd.members import EtcdServer, host_of
 from splitbrain.models.systems.etcd.refusals import urls
 
 _PITFALLS = (
@@ -35,7 +35,7 @@ _AGREEMENTS = (
 )
 
 
-def findings(servers: Sequence[Server]) -> Iterator[Diagnostic]:
+def findings(servers: Sequence[EtcdServer]) -> Iterator[Diagnostic]:
     """Yield the findings of a cluster."""
     nodes = [server.node for server in servers if not server.node.fragment]
     yield from harmful(nodes, _PITFALLS)
@@ -44,9 +44,9 @@ def findings(servers: Sequence[Server]) -> Iterator[Diagnostic]:
 
 
 @rule(APART)
-def _members_share_a_client_port(servers: Sequence[Server]) -> Iterator[Diagnostic]:
+def _members_share_a_client_port(servers: Sequence[EtcdServer]) -> Iterator[Diagnostic]:
     """Only one of the members on a machine starts."""
-    first: dict[object, Server] = {}
+    first: dict[object, EtcdServer] = {}
     for server in filter(machine, servers):
         for setting, url in urls(server, "listen-client-urls"):
             if (
@@ -59,7 +59,7 @@ def _members_share_a_client_port(servers: Sequence[Server]) -> Iterator[Diagnost
                 yield finding("startup/port-conflict", setting.place, message, "Give each its own.")
 
 
-def machine(server: Server) -> str:
+def machine(server: EtcdServer) -> str:
     """Return the address of a member that runs directly on its machine, if the files show it."""
     own = server.peers.get(server.name)
     if not own or server.node.contained or not server.resolved("initial-cluster"):

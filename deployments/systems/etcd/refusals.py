@@ -13,7 +13,7 @@ from splitbrain.configuration.rules.runner import rule
 from splitbrain.configuration.settings import Setting
 from splitbrain.models.systems.etcd.grouping import lacks_environment_file
 from splitbrain.models.systems.etcd.launch import BITNAMI
-from splitbrain.models.systems.etcd.members import PLACEHOLDER, Server, host_of
+from splitbrain.models.systems.etcd.members import PLACEHOLDER, EtcdServer, host_of
 from splitbrain.models.systems.etcd.settings import FLAG, VARIABLE
 
 _PEERS = "listen-peer-urls"
@@ -22,7 +22,7 @@ _ADVERTISED = "advertise-client-urls"
 _LITERAL = re.compile(r"[a-z\d.:/_-]+")
 
 
-def findings(server: Server) -> Iterator[Diagnostic]:
+def findings(server: EtcdServer) -> Iterator[Diagnostic]:
     """Yield the reasons why a member does not start."""
     yield from _variable_is_not_expanded(server)
     for name in (_PEERS, _CLIENTS, _ADVERTISED, "initial-advertise-peer-urls"):
@@ -38,7 +38,7 @@ def findings(server: Server) -> Iterator[Diagnostic]:
         yield from _client_urls_are_not_advertised(server)
 
 
-def urls(server: Server, name: str) -> Iterator[tuple[Setting, str]]:
+def urls(server: EtcdServer, name: str) -> Iterator[tuple[Setting, str]]:
     """Yield the URLs of a setting that have no placeholder."""
     setting = server.node.document.settings.get(name)
     if setting and not setting.missing:
@@ -47,7 +47,7 @@ def urls(server: Server, name: str) -> Iterator[tuple[Setting, str]]:
 
 
 @rule(APART)
-def _variable_is_not_expanded(server: Server) -> Iterator[Diagnostic]:
+def _variable_is_not_expanded(server: EtcdServer) -> Iterator[Diagnostic]:
     """A member exits on a URL that still has a variable.
 
     A reference that is not marked as unresolved reaches a container's etcd as text.
@@ -64,7 +64,7 @@ def _variable_is_not_expanded(server: Server) -> Iterator[Diagnostic]:
 
 
 @rule(APART)
-def _url_is_malformed(server: Server, name: str) -> Iterator[Diagnostic]:
+def _url_is_malformed(server: EtcdServer, name: str) -> Iterator[Diagnostic]:
     """A member exits on a URL that lacks its scheme or its port."""
     for setting, url in urls(server, name):
         # A single word may be a template's placeholder.
@@ -76,7 +76,7 @@ def _url_is_malformed(server: Server, name: str) -> Iterator[Diagnostic]:
 
 
 @rule(APART)
-def _listener_has_a_host_name(server: Server) -> Iterator[Diagnostic]:
+def _listener_has_a_host_name(server: EtcdServer) -> Iterator[Diagnostic]:
     """Since 3.2, a member exits unless it listens on IP addresses."""
     if server.release < (3, 2):
         return
@@ -90,7 +90,7 @@ def _listener_has_a_host_name(server: Server) -> Iterator[Diagnostic]:
 
 
 @rule(APART)
-def _clients_and_peers_share_a_port(server: Server) -> Iterator[Diagnostic]:
+def _clients_and_peers_share_a_port(server: EtcdServer) -> Iterator[Diagnostic]:
     """A member exits because it cannot bind its second listener."""
     peers = {parse_address(url) for _, url in urls(server, _PEERS)}
     for setting, url in urls(server, _CLIENTS):
@@ -102,7 +102,7 @@ def _clients_and_peers_share_a_port(server: Server) -> Iterator[Diagnostic]:
             yield finding("startup/port-conflict", setting.place, message, fix)
 
 
-def _has_stock_start(server: Server) -> bool:
+def _has_stock_start(server: EtcdServer) -> bool:
     """Whether the files show all of a member's flags and variables."""
     node = server.node
     process = server.node.process
@@ -112,7 +112,7 @@ def _has_stock_start(server: Server) -> bool:
 
 
 @rule(APART)
-def _root_password_is_missing(server: Server) -> Iterator[Diagnostic]:
+def _root_password_is_missing(server: EtcdServer) -> Iterator[Diagnostic]:
     """Bitnami's image exits without a password.
 
     Bitnami's setup script runs unless the command names another program.
@@ -132,7 +132,7 @@ def _root_password_is_missing(server: Server) -> Iterator[Diagnostic]:
 
 
 @rule(APART)
-def _client_urls_are_not_advertised(server: Server) -> Iterator[Diagnostic]:
+def _client_urls_are_not_advertised(server: EtcdServer) -> Iterator[Diagnostic]:
     """A member exits if it has client listeners and advertises none."""
     settings = server.node.document.settings
     listener = settings.get(_CLIENTS)
@@ -142,7 +142,7 @@ def _client_urls_are_not_advertised(server: Server) -> Iterator[Diagnostic]:
 
 
 @rule(APART)
-def _peers_have_no_usable_certificate(server: Server) -> Iterator[Diagnostic]:
+def _peers_have_no_usable_certificate(server: EtcdServer) -> Iterator[Diagnostic]:
     """A member with https exits, or its peers reject it.
 
     A settings file nests these options, and a chart or an operator may add them.

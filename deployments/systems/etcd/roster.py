@@ -7,7 +7,7 @@ from attrs import evolve, frozen
 
 from splitbrain.configuration.diagnostics import InputError, UnknownValueError
 from splitbrain.configuration.settings import items
-from splitbrain.models.systems.etcd.members import Server, host_of
+from splitbrain.models.systems.etcd.members import EtcdServer, host_of
 from splitbrain.models.systems.etcd.output import MEMBER_LIST
 
 
@@ -18,7 +18,7 @@ class Seat:
     name: str
     host: str
     #: The source of its settings.
-    server: Server
+    server: EtcdServer
     #: The names in its list; empty if it never starts.
     listed: frozenset[str]
     #: The token and URLs from which it derives the cluster ID.
@@ -27,7 +27,7 @@ class Seat:
     present: bool = True
 
 
-def from_lists(servers: Sequence[Server]) -> list[Seat]:
+def from_lists(servers: Sequence[EtcdServer]) -> list[Seat]:
     """Return a seat for every server, and for every listed member that is not in the files."""
     urls = {name: url for s in servers if len(s.peers) > 1 for name, url in s.peers.items()}
     names = {url: name for name, url in urls.items()}
@@ -69,7 +69,7 @@ def _copy(name: str, host: str, taken: dict[str, Seat]) -> Seat:
     return evolve(model, name=name, host=host, listed=listed, present=False)
 
 
-def from_output(output: Server, servers: Sequence[Server]) -> list[Seat]:
+def from_output(output: EtcdServer, servers: Sequence[EtcdServer]) -> list[Seat]:
     """Return the voters that etcdctl reports. A bootstrap list matters only without storage."""
     settings = output.node.document.settings
     voters = [
@@ -93,7 +93,7 @@ def from_output(output: Server, servers: Sequence[Server]) -> list[Seat]:
     return seats
 
 
-def from_discovery(servers: Sequence[Server]) -> list[Seat]:
+def from_discovery(servers: Sequence[EtcdServer]) -> list[Seat]:
     """Return a seat for each server; the discovery service gives all of them the same list."""
     names = [f"n{number}" for number in range(1, len(servers) + 1)]
     seats = []
@@ -106,7 +106,7 @@ def from_discovery(servers: Sequence[Server]) -> list[Seat]:
     return seats
 
 
-def authority(outputs: Sequence[Server], servers: Sequence[Server]) -> Server | None:
+def authority(outputs: Sequence[EtcdServer], servers: Sequence[EtcdServer]) -> EtcdServer | None:
     """Return the command output that decides the membership, if there is one."""
     lists = [output for output in outputs if output.node.fragment == MEMBER_LIST]
     chosen = lists or ([] if servers else outputs)

@@ -81,7 +81,7 @@ _TOO_LARGE = ("two-failovers", ROLLING_RESTART, PARTIAL_PARTITION)
 
 
 @frozen
-class Row:
+class EtcdRow:
     """A scenario on a cluster."""
 
     scenario: str
@@ -116,7 +116,7 @@ class Row:
         """Whether every member restarts in this scenario."""
         return self.scenario in ("restart-all", ROLLING_RESTART)
 
-    def canonical(self) -> "Row":
+    def canonical(self) -> "EtcdRow":
         """Reset the settings that have no effect in this scenario, so that searches are shared."""
         values = dict(self.values)
         restarts = "restarts" in _FAULTS[self.scenario]
@@ -130,12 +130,12 @@ class Row:
                 values["force_new_cluster"] = "false"
         return evolve(self, values=values)
 
-    def reduced(self, nodes: int, **changes: Any) -> "Row":
+    def reduced(self, nodes: int, **changes: Any) -> "EtcdRow":
         """Return this scenario on a small, regular cluster in which one member stays down."""
         regular = {"initial_cluster": "", "tokens": "", **dict.fromkeys(SWITCHES, "false")}
         regular["existing"] = "true" if self.layout.grown else "false"
         values = {**self.values, **regular, "nodes": nodes, **changes}
-        return Row(self.scenario, values, frozenset({nodes} if self.host else ()))
+        return EtcdRow(self.scenario, values, frozenset({nodes} if self.host else ()))
 
     def faults(self) -> dict[str, Any]:
         """Return the fault budgets, with one client write."""
@@ -185,7 +185,7 @@ class Row:
 def scenarios(values: Values, largest: int = LARGEST_SEARCHED) -> Iterator[Search | NotSearched]:
     """Yield the searches of all scenarios. Clusters above `largest` members are reduced."""
     yield from _rows(values, largest)
-    if Row("partition", values).forms:
+    if EtcdRow("partition", values).forms:
         yield _stable_leader(values)
     if largest < (voters := values["nodes"]):
         for search in at_real_size(_rows(values, voters), _TOO_LARGE, voters):
@@ -196,7 +196,7 @@ def scenarios(values: Values, largest: int = LARGEST_SEARCHED) -> Iterator[Searc
 
 def _rows(values: Values, largest: int) -> Iterator[Search | NotSearched]:
     for scenario in DEEP_ROWS:
-        row = Row(scenario, values)
+        row = EtcdRow(scenario, values)
         if not row.forms:
             yield from _never_forms(row, largest)
         elif scenario == TWO_DOWN and values["nodes"] < FIVE_VOTERS:
@@ -224,19 +224,21 @@ def _rows(values: Values, largest: int) -> Iterator[Search | NotSearched]:
 
 def _lasting_pause(values: Values, largest: int) -> Iterator[Search]:
     """Recoverability is checked after a pause ends. Until then the member is as good as down."""
-    for search in _cells(Row("node-down", values).canonical(), largest):
+    for search in _cells(EtcdRow("node-down", values).canonical(), largest):
         if isinstance(search, Search) and search.properties == AVAILABILITY:
             yield evolve(search, scenario="pause")
 
 
 def _stable_leader(values: Values) -> Search:
     """A follower loses its link to the leader, and regains it."""
-    small = Row("partition", values).canonical().reduced(min(values["nodes"], 3), existing="false")
+    small = (
+        EtcdRow("partition", values).canonical().reduced(min(values["nodes"], 3), existing="false")
+    )
     faults = {"partitions": 1, "cuts": "intersecting"}
     return stable_leader("partition", faults, small.search(AVAILABILITY).parameters)
 
 
-def _stop_hook(row: Row) -> Search:
+def _stop_hook(row: EtcdRow) -> Search:
     """One hook is enough to lose a member. The other search covers hooks that change nothing."""
     nodes = min(row.values["nodes"], 3)
     faults = {**rollout(row.values), "rollouts": one_each([nodes]), "requests": 1}
@@ -251,12 +253,12 @@ def _stop_hook(row: Row) -> Search:
     )
 
 
-def _note(row: Row, small: Row, fact: str) -> str:
+def _note(row: EtcdRow, small: EtcdRow, fact: str) -> str:
     sizes = f"{small.values['nodes']} of {row.values['nodes']}"
     return f"searched with {sizes} voters; in the real cluster {fact}"
 
 
-def _never_forms(row: Row, largest: int) -> Iterator[Search | NotSearched]:
+def _never_forms(row: EtcdRow, largest: int) -> Iterator[Search | NotSearched]:
     if row.scenario != "startup":
         yield NotSearched(row.scenario, "the cluster never forms")
         return
@@ -271,7 +273,7 @@ def _never_forms(row: Row, largest: int) -> Iterator[Search | NotSearched]:
     yield NotSearched(row.scenario, "the cluster never forms", tuple(SAFETY))
 
 
-def _cells(row: Row, largest: int) -> Iterator[Search | NotSearched]:
+def _cells(row: EtcdRow, largest: int) -> Iterator[Search | NotSearched]:
     if len(row.layout.viable()) > 1 and row.scenario != "startup":
         yield NotSearched(row.scenario, "the members form separate clusters at startup")
     elif row.scenario == ROLLING_RESTART:
@@ -290,7 +292,7 @@ def _cells(row: Row, largest: int) -> Iterator[Search | NotSearched]:
         yield _availability(row, small, _note(row, small, fact))
 
 
-def _rollout(row: Row, largest: int) -> Iterator[Search]:
+def _rollout(row: EtcdRow, largest: int) -> Iterator[Search]:
     """Yield one search for all columns, or two if they need different instances."""
     safe = live = row
     notes = [_TIMELY] * 2
@@ -311,7 +313,7 @@ def _rollout(row: Row, largest: int) -> Iterator[Search]:
         yield from (safe.search(SAFETY, notes[0]), evolve(search, properties=asked))
 
 
-def _star(row: Row) -> Search:
+def _star(row: EtcdRow) -> Search:
     """If only the hub of a star reaches a majority, its log may be too old to win an election."""
     small = row.reduced(4)
     note = _note(row, small, "the hub of a star and one other member are no majority")
@@ -319,7 +321,7 @@ def _star(row: Row) -> Search:
     return evolve(search, faults={**search.faults, "cuts": "star"})
 
 
-def _availability(row: Row, searched: Row, note: str) -> Search:
+def _availability(row: EtcdRow, searched: EtcdRow, note: str) -> Search:
     """Without PreVote, members that lack a quorum raise their terms beyond any bound.
 
     PreVote removes only those lost elections, so a search with it shows the violation.
@@ -332,7 +334,7 @@ def _availability(row: Row, searched: Row, note: str) -> Search:
     return searched.search(AVAILABILITY, note, pre_vote=True)
 
 
-def _split_instance(row: Row) -> tuple[Row, str] | None:
+def _split_instance(row: EtcdRow) -> tuple[EtcdRow, str] | None:
     (members, voters), *others = row.layout.viable()
     if others:
         return row.reduced(3, initial_cluster="1/2,3/2,3"), "several clusters form"
@@ -348,14 +350,14 @@ def _split_instance(row: Row) -> tuple[Row, str] | None:
     return row.reduced(nodes, initial_cluster=lists, existing=existing, ephemeral="1"), fact
 
 
-def _forgetful(row: Row, members: Numbers) -> int:
+def _forgetful(row: EtcdRow, members: Numbers) -> int:
     """Return how many of the members can lose data in the scenario."""
     count = len(members & (row.having("ephemeral") | row.having("unsafe_no_fsync")))
     gated = row.scenario == ROLLING_RESTART and row.values["gate"] == "rejoined"
     return count if row.restarts_all and not gated else min(count, 1)
 
 
-def _overlap_instance(row: Row) -> tuple[Row, str]:
+def _overlap_instance(row: EtcdRow) -> tuple[EtcdRow, str]:
     members, voters = row.layout.viable()[0]
     lost = _forgetful(row, members)
     causes = [switch for switch in ("ephemeral", "unsafe_no_fsync") if row.having(switch)]
@@ -372,7 +374,7 @@ def _overlap_instance(row: Row) -> tuple[Row, str]:
     return small, "any two quorums share a member that keeps its data"
 
 
-def _keeps_quorum(row: Row) -> bool:
+def _keeps_quorum(row: EtcdRow) -> bool:
     members, voters = row.layout.viable()[0]
     one_down = row.scenario in ("node-down", ROLLING_RESTART, DISK_STALL, PARTIAL_PARTITION)
     down = 2 if row.scenario == TWO_DOWN else int(one_down)
@@ -382,7 +384,7 @@ def _keeps_quorum(row: Row) -> bool:
     return 2 * left > len(voters)
 
 
-def _quorum_instance(row: Row) -> tuple[Row, str]:
+def _quorum_instance(row: EtcdRow) -> tuple[EtcdRow, str]:
     if _keeps_quorum(row):
         return row.reduced(3), "a quorum remains"
     lost = _forgetful(row, row.layout.viable()[0][0])

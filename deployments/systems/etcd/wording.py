@@ -10,7 +10,7 @@ from splitbrain.configuration.settings import Guess
 from splitbrain.models.systems.etcd import releases
 from splitbrain.models.systems.etcd.facts import STATE, TOKEN, EtcdFacts
 from splitbrain.models.systems.etcd.grouping import lacks_environment_file
-from splitbrain.models.systems.etcd.members import Server
+from splitbrain.models.systems.etcd.members import EtcdServer
 from splitbrain.models.systems.etcd.output import ENDPOINT_STATUS
 from splitbrain.models.systems.etcd.settings import ENVIRONMENT_FILE
 
@@ -55,7 +55,7 @@ def _about_members(facts: EtcdFacts) -> Iterator[str]:
         yield Guess(f"{variable} has another value for each member", "members/own-value")
 
 
-def _about_server(facts: EtcdFacts, server: Server) -> Iterator[str]:
+def _about_server(facts: EtcdFacts, server: EtcdServer) -> Iterator[str]:
     kind = server.node.document.format
     if server.node.fragment:
         yield f"default flags and persistent storage; `etcdctl {kind}` does not show them"
@@ -86,12 +86,12 @@ def _about_server(facts: EtcdFacts, server: Server) -> Iterator[str]:
         yield f"members with {STATE}=existing have already joined the cluster"
 
 
-def joins_unlisted_cluster(server: Server) -> UnknownValueError:
+def joins_unlisted_cluster(server: EtcdServer) -> UnknownValueError:
     message = "this member joins an existing cluster, but lists no other member"
     return UnknownValueError(server.place(STATE), message, "Check `etcdctl member list`.")
 
 
-def absent_environment_file(server: Server) -> UnknownValueError:
+def absent_environment_file(server: EtcdServer) -> UnknownValueError:
     message = "the unit's EnvironmentFile is not among the files, and may list other members"
     return UnknownValueError(server.node.place, message, "Put it beside the unit.")
 
@@ -101,7 +101,7 @@ def unknown_replicas(place: Place) -> UnknownValueError:
     return UnknownValueError(place, message)
 
 
-def disaster_recovery(server: Server) -> UnknownValueError:
+def disaster_recovery(server: EtcdServer) -> UnknownValueError:
     return UnknownValueError(
         server.place("disaster-recovery"),
         "with disaster recovery, a member that restarts without a healthy quorum replaces"
@@ -109,6 +109,6 @@ def disaster_recovery(server: Server) -> UnknownValueError:
     )
 
 
-def no_complete_list(joiner: Server) -> UnknownValueError:
+def no_complete_list(joiner: EtcdServer) -> UnknownValueError:
     message = "no member that joined lists all the others, so the membership is unknown"
     return UnknownValueError(joiner.place(), message, "Add the output of `etcdctl member list`.")

@@ -15,6 +15,7 @@ from splitbrain.configuration.rules.quorum import Member, is_local, parse_addres
 from splitbrain.configuration.schema import derived
 from splitbrain.configuration.settings import require_variables
 from splitbrain.configuration.system import CheckSpec, Values
+from splitbrain.models.systems.kafka.facts import KafkaFacts, ephemeral
 from splitbrain.models.systems.kafka.fragments import KRAFT_VERSION, QUORUM
 from splitbrain.models.systems.kafka.scenarios import SEARCHED
 from splitbrain.models.systems.kafka.settings import (
@@ -29,18 +30,17 @@ from splitbrain.models.systems.kafka.settings import (
     parse_voters,
 )
 from splitbrain.models.systems.kafka.state import quorum_health
-from splitbrain.models.systems.kafka.topology import Topology, ephemeral
 
 _Lists = Mapping[Node, Mapping[int, Member]]
 
 
-def has_quorum(cluster: Topology) -> bool:
+def has_quorum(cluster: KafkaFacts) -> bool:
     """Whether the cluster uses KRaft controllers, or is migrating to them."""
     migrating = any(literal(node, MIGRATION).lower() == "true" for node in cluster.servers)
     return cluster.kraft or migrating or bool(cluster.fragments(QUORUM))
 
 
-def quorum_check(cluster: Topology, given: Values) -> CheckSpec:
+def quorum_check(cluster: KafkaFacts, given: Values) -> CheckSpec:
     """Return the check of the model `kraft`."""
     status = cluster.fragments(QUORUM)[-1:]
     lists = {} if "nodes" in given else _voter_lists(cluster, status or cluster.servers)
@@ -84,7 +84,7 @@ def quorum_check(cluster: Topology, given: Values) -> CheckSpec:
     )
 
 
-def _voter_lists(cluster: Topology, nodes: Sequence[Node]) -> _Lists:
+def _voter_lists(cluster: KafkaFacts, nodes: Sequence[Node]) -> _Lists:
     """Return each node's static voters. Raises InputError if they contradict its role."""
     lists = {}
     for node in nodes:
@@ -106,7 +106,7 @@ def _voter_lists(cluster: Topology, nodes: Sequence[Node]) -> _Lists:
     return {node: own for node, own in lists.items() if node in cluster.controllers} or lists
 
 
-def _dynamic_voters(cluster: Topology) -> list[Member]:
+def _dynamic_voters(cluster: KafkaFacts) -> list[Member]:
     """Return the voters of a quorum that an operator or the metadata log defines."""
     node = (cluster.controllers or cluster.cluster.nodes)[0]
     if cluster.controllers and (cluster.complete or cluster.is_local):
@@ -128,7 +128,7 @@ def _encode(lists: _Lists, ids: Sequence[int]) -> str:
     return "/".join("+".join(str(ids.index(voter) + 1) for voter in by_id[id]) for id in ids)
 
 
-def _per_host(cluster: Topology, members: Sequence[Member]) -> int:
+def _per_host(cluster: KafkaFacts, members: Sequence[Member]) -> int:
     """Return the most voters on one host, or 0 unless the files place them on several."""
     pinned = Counter(node.workload.host for node in cluster.controllers)
     listed = Counter(member.host for member in members if not is_local(member.host))

@@ -8,9 +8,9 @@ from splitbrain.configuration.diagnostics import Diagnostic, Place
 from splitbrain.configuration.rules.assumptions import NOT_A_QUESTION, UNAVAILABLE
 from splitbrain.configuration.rules.inputs import require_known
 from splitbrain.configuration.rules.runner import run
+from splitbrain.models.systems.kafka.facts import KafkaFacts
 from splitbrain.models.systems.kafka.fragments import CONNECT
 from splitbrain.models.systems.kafka.settings import INTERNAL_FACTORS, MIN_ISR, find, number
-from splitbrain.models.systems.kafka.topology import Topology
 
 #: The feature that needs each topic, its first release, and its minimum ISR with the default.
 _TOPICS = (
@@ -19,7 +19,7 @@ _TOPICS = (
 )
 
 
-def internal_topics(cluster: Topology, single: bool = False) -> Iterator[Diagnostic]:
+def internal_topics(cluster: KafkaFacts, single: bool = False) -> Iterator[Diagnostic]:
     """Yield at most one finding for each topic.
 
     Args:
@@ -39,7 +39,7 @@ def internal_topics(cluster: Topology, single: bool = False) -> Iterator[Diagnos
 
 
 def _internal_topic_lacks_replicas(
-    cluster: Topology, name: str, brokers: int, *, single: bool
+    cluster: KafkaFacts, name: str, brokers: int, *, single: bool
 ) -> Iterator[Diagnostic]:
     """Consumer groups or transactions cannot start, or stop when one broker fails."""
     users, since, isr_name, isr_default = _TOPICS[INTERNAL_FACTORS.index(name)]
@@ -69,7 +69,7 @@ def _internal_topic_lacks_replicas(
         require_known(find(node, isr_name))
 
 
-def _connect_topic_lacks_replicas(cluster: Topology, brokers: int) -> Iterator[Diagnostic]:
+def _connect_topic_lacks_replicas(cluster: KafkaFacts, brokers: int) -> Iterator[Diagnostic]:
     """Kafka Connect cannot start, or stops when one broker fails."""
     minimum, _, _ = _number(cluster.brokers[0], MIN_ISR, 1)
     settings = [s for node in cluster.fragments(CONNECT) for s in node.document.settings.values()]

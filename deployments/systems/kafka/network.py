@@ -18,6 +18,7 @@ from splitbrain.configuration.system import Values
 from splitbrain.configuration.versions import EVER
 from splitbrain.models.systems.kafka import listeners, pitfalls
 from splitbrain.models.systems.kafka.charts import CHART
+from splitbrain.models.systems.kafka.facts import KafkaFacts, is_adrift, read_facts
 from splitbrain.models.systems.kafka.fragments import STANDALONE
 from splitbrain.models.systems.kafka.settings import (
     ID,
@@ -30,7 +31,6 @@ from splitbrain.models.systems.kafka.settings import (
     literal,
     node_id,
 )
-from splitbrain.models.systems.kafka.topology import Topology, is_adrift, topology
 from splitbrain.models.systems.kafka.volumes import claim_roots, data_directories
 
 #: The variables with which the Apache, Confluent and Bitnami images format the storage.
@@ -39,7 +39,7 @@ _CLUSTER_IDS = ("CLUSTER_ID", "KAFKA_KRAFT_CLUSTER_ID", "KAFKA_CLUSTER_ID")
 
 def facts(nodes: Cluster, given: Values) -> Iterator[Facts]:
     """Yield the facts about each broker and controller."""
-    cluster = topology(nodes)
+    cluster = read_facts(nodes)
     for node in cluster.servers:
         broker = node in cluster.brokers
         identity = node_id(node)
@@ -98,7 +98,7 @@ def _broker_has_no_coordinator(node: Node) -> Iterator[Diagnostic]:
 
 def findings(nodes: Cluster) -> Iterator[Diagnostic]:
     """Yield further contradictions of the models' assumptions."""
-    cluster = topology(nodes)
+    cluster = read_facts(nodes)
     yield from _pods_advertise_one_address(cluster.brokers)
     if cluster.kraft and len(cluster.servers) > 1:
         for name in _CLUSTER_IDS:
@@ -186,7 +186,7 @@ def _node_generates_its_cluster_id(node: Node) -> Iterator[Diagnostic]:
 
 
 @rule(APART)
-def _controllers_are_formatted_standalone(cluster: Topology) -> Iterator[Diagnostic]:
+def _controllers_are_formatted_standalone(cluster: KafkaFacts) -> Iterator[Diagnostic]:
     """Each controller leads a quorum of its own."""
     commands = cluster.fragments(STANDALONE)
     if len(cluster.controllers) > 1 and len(commands) > 1:
@@ -198,7 +198,7 @@ def _controllers_are_formatted_standalone(cluster: Topology) -> Iterator[Diagnos
 
 
 @rule(APART)
-def _brokers_on_one_host_collide(cluster: Topology) -> Iterator[Diagnostic]:
+def _brokers_on_one_host_collide(cluster: KafkaFacts) -> Iterator[Diagnostic]:
     """Only the first broker with a port or a directory starts.
 
     Compare the files of brokers that lie in one folder and use a ZooKeeper on localhost.

@@ -38,6 +38,7 @@ from splitbrain.configuration.rules.reachability import (
 )
 from splitbrain.configuration.rules.runner import rule, run
 from splitbrain.configuration.versions import release_of
+from splitbrain.models.systems.kafka.facts import KafkaFacts
 from splitbrain.models.systems.kafka.listeners import ADVERTISED, LISTENERS, inter_broker, listeners
 from splitbrain.models.systems.kafka.settings import (
     INTERNAL_FACTORS,
@@ -48,7 +49,6 @@ from splitbrain.models.systems.kafka.settings import (
     find,
     node_id,
 )
-from splitbrain.models.systems.kafka.topology import Topology
 
 _ADVERTISE = f"Set {ADVERTISED} to an address that the other brokers reach."
 _PITFALLS = (
@@ -127,7 +127,7 @@ _ORDERS = (
 )
 
 
-def findings(cluster: Topology) -> Iterator[Diagnostic]:
+def findings(cluster: KafkaFacts) -> Iterator[Diagnostic]:
     """Yield the findings of a cluster."""
     brokers = cluster.brokers
     yield from harmful(cluster.servers, _PITFALLS, find)
@@ -151,7 +151,7 @@ def findings(cluster: Topology) -> Iterator[Diagnostic]:
 
 
 @rule(LOSES_DATA)
-def _logs_have_no_leader_epochs(cluster: Topology) -> Iterator[Diagnostic]:
+def _logs_have_no_leader_epochs(cluster: KafkaFacts) -> Iterator[Diagnostic]:
     """With an old message format, a follower can truncate acknowledged records.
 
     The format is ignored from inter.broker.protocol.version 3.0 on, and so with KRaft.
@@ -304,7 +304,7 @@ def _quorum_hosts(node: Node) -> set[str]:
 
 
 @rule(APART)
-def _broker_advertises_loopback(node: Node, cluster: Topology) -> Iterator[Diagnostic]:
+def _broker_advertises_loopback(node: Node, cluster: KafkaFacts) -> Iterator[Diagnostic]:
     """Brokers on several hosts that share this file each fetch from themselves."""
     setting = find(node, ADVERTISED) or find(node, LISTENERS)
     if not setting or node.process or len(cluster.brokers) != 1:
@@ -317,7 +317,7 @@ def _broker_advertises_loopback(node: Node, cluster: Topology) -> Iterator[Diagn
 
 
 @rule(APART)
-def _broker_advertises_a_generated_name(node: Node, cluster: Topology) -> Iterator[Diagnostic]:
+def _broker_advertises_a_generated_name(node: Node, cluster: KafkaFacts) -> Iterator[Diagnostic]:
     """The other brokers cannot resolve the host name that a container gets by default."""
     if find(node, ADVERTISED) or find(node, "advertised.host.name"):
         return

@@ -51,7 +51,7 @@ _BUGS = (
 
 
 @frozen
-class Releases:
+class ReleaseRange:
     """The releases that the files allow. `source` is the setting that names one, if any."""
 
     oldest: Release
@@ -71,21 +71,21 @@ class Releases:
         return assumed(version, "the newest Kafka release that the files allow")
 
 
-def releases(nodes: Sequence[Node]) -> Releases:
+def releases(nodes: Sequence[Node]) -> ReleaseRange:
     """Return the oldest release that a node names, or else the range that its settings allow."""
     named = list(filter(None, map(_named_release, nodes)))
     if named := named or [n.document.settings[DOWNLOAD] for n in nodes if n.fragment == DOWNLOAD]:
         source = min(named, key=lambda setting: release_of(setting.text))
-        return Releases(release_of(source.text), release_of(source.text), source)
+        return ReleaseRange(release_of(source.text), release_of(source.text), source)
     zookeeper = any(SCHEMA.find(node, ZOOKEEPER) and not literal(node, ROLES) for node in nodes)
     newest = (3, 9) if zookeeper else EVER
     if any(node.volume or _is_latest(node) for node in nodes):
-        return Releases(newest, newest)
+        return ReleaseRange(newest, newest)
     names = {property_name(name) for node in nodes for name in node.document.settings}
     since = (r for prefixes, r in _INTRODUCED.items() if any(n.startswith(prefixes) for n in names))
     oldest = max(since, default=(0,))
     until = (r for removed, r in _REMOVED.items() if r >= oldest and names.intersection(removed))
-    return Releases(oldest, min(until, default=max(oldest, newest)))
+    return ReleaseRange(oldest, min(until, default=max(oldest, newest)))
 
 
 def _is_latest(node: Node) -> bool:
@@ -107,7 +107,7 @@ def _named_release(node: Node) -> Setting | None:
     return None
 
 
-def known_bugs(found: Releases, kraft: bool, fallback: Place) -> Iterator[Diagnostic]:
+def known_bugs(found: ReleaseRange, kraft: bool, fallback: Place) -> Iterator[Diagnostic]:
     """Name the catalogued bugs that even the newest possible release has."""
     bugs = [
         f"{name} ({ticket}, until {'.'.join(map(str, fixed))})"

@@ -10,9 +10,9 @@ from splitbrain.configuration.rules.assumptions import NOT_A_QUESTION
 from splitbrain.configuration.rules.inputs import require_known
 from splitbrain.configuration.rules.runner import rule
 from splitbrain.configuration.settings import Setting
+from splitbrain.models.systems.kafka.facts import KafkaFacts
 from splitbrain.models.systems.kafka.fragments import TOPIC, TOPIC_CONFIG
 from splitbrain.models.systems.kafka.settings import find, number
-from splitbrain.models.systems.kafka.topology import Topology
 
 _MINUTE = 60_000
 _HOUR = 3_600_000
@@ -30,7 +30,7 @@ _SEGMENT_BYTES = 1 << 30
 _STATE = re.compile(r"_schemas|.*connect.*[-_.](?:config|offset|status)(?:s|es)?")
 
 
-def retention(cluster: Topology) -> Iterator[Diagnostic]:
+def retention(cluster: KafkaFacts) -> Iterator[Diagnostic]:
     """Yield the findings for the brokers' defaults and for each topic."""
     topics = cluster.fragments(TOPIC, TOPIC_CONFIG)
     for node in (*cluster.brokers[:1], *topics):
@@ -56,7 +56,7 @@ def _topics_are_compacted_by_default(node: Node) -> Iterator[Diagnostic]:
 
 
 @rule(NOT_A_QUESTION)
-def _retention_deletes_service_state(cluster: Topology) -> Iterator[Diagnostic]:
+def _retention_deletes_service_state(cluster: KafkaFacts) -> Iterator[Diagnostic]:
     """Schema Registry or Connect loses its state, because its topic is not only compacted."""
     topics = cluster.fragments(TOPIC, TOPIC_CONFIG)
     policies = {t.workload.name: policy for t in topics if (policy := find(t, "cleanup.policy"))}

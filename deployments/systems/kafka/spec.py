@@ -25,6 +25,7 @@ from splitbrain.models.systems.kafka import (
 from splitbrain.models.systems.kafka.controllers import has_quorum, quorum_check
 from splitbrain.models.systems.kafka.denials import DENIALS
 from splitbrain.models.systems.kafka.distribution import DISTRIBUTION
+from splitbrain.models.systems.kafka.facts import KafkaFacts, membership, read_facts
 from splitbrain.models.systems.kafka.network import facts, findings
 from splitbrain.models.systems.kafka.settings import (
     FACTOR,
@@ -37,7 +38,6 @@ from splitbrain.models.systems.kafka.settings import (
     is_server_file,
 )
 from splitbrain.models.systems.kafka.topics import TOPIC_REPLICAS, topic_checks
-from splitbrain.models.systems.kafka.topology import Topology, membership, topology
 
 #: A server's file has at least two of these, or one if it has the usual name.
 _MARKS = ("broker.id", ROLES, VOTERS, ZOOKEEPER, LOG_DIRS, FACTOR, MIN_ISR)
@@ -69,7 +69,7 @@ def recognise(source: Source) -> bool:
 
 def checks(nodes: Cluster, given: Values) -> list[CheckSpec]:
     """Return the checks of the model that the user named, or of both."""
-    cluster = topology(nodes)
+    cluster = read_facts(nodes)
     topics = cluster.fragments(fragments.TOPIC, fragments.TOPIC_CONFIG)
     described = any(nodes.model or topic.document.format == fragments.OUTPUT for topic in topics)
     specs = []
@@ -87,7 +87,7 @@ def checks(nodes: Cluster, given: Values) -> list[CheckSpec]:
     return specs
 
 
-def _nothing_to_check(cluster: Topology) -> tuple[str, str]:
+def _nothing_to_check(cluster: KafkaFacts) -> tuple[str, str]:
     """Return the problem and the fix if the files do not concern the model that the user named."""
     if cluster.brokers:
         problem = f"{ROLES} is not set, so this cluster uses ZooKeeper and has no controller quorum"

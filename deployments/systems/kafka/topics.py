@@ -18,6 +18,7 @@ from splitbrain.configuration.system import CheckSpec, Values
 from splitbrain.configuration.versions import release_of
 from splitbrain.models.systems.kafka import warnings
 from splitbrain.models.systems.kafka.denials import DENIALS
+from splitbrain.models.systems.kafka.facts import KafkaFacts, ephemeral, replicas_per_host
 from splitbrain.models.systems.kafka.fragments import (
     BROKER_CONFIG,
     OUTPUT,
@@ -25,7 +26,7 @@ from splitbrain.models.systems.kafka.fragments import (
     TOPIC_CONFIG,
     image_topics,
 )
-from splitbrain.models.systems.kafka.releases import Releases
+from splitbrain.models.systems.kafka.releases import ReleaseRange
 from splitbrain.models.systems.kafka.scenarios import ELR, UNFENCED, VERSIONS
 from splitbrain.models.systems.kafka.settings import (
     ACKS,
@@ -39,7 +40,6 @@ from splitbrain.models.systems.kafka.settings import (
     node_id,
 )
 from splitbrain.models.systems.kafka.state import topic_health
-from splitbrain.models.systems.kafka.topology import Topology, ephemeral, replicas_per_host
 
 #: The fact that gives the replication factor of the topics that the files do not show.
 TOPIC_REPLICAS = "topic_replicas"
@@ -50,7 +50,7 @@ _SCOPE = (
 )
 
 
-def topic_checks(cluster: Topology, given: Values) -> list[CheckSpec]:
+def topic_checks(cluster: KafkaFacts, given: Values) -> list[CheckSpec]:
     """Return the checks of the model `kafka`."""
     if not {"nodes", "brokers"} & {*given} and (single := _single(cluster)):
         return [single]
@@ -86,7 +86,7 @@ def topic_checks(cluster: Topology, given: Values) -> list[CheckSpec]:
     return [evolve(first, diagnostics=(*first.diagnostics, *shared)), *others]
 
 
-def _single(cluster: Topology) -> CheckSpec | None:
+def _single(cluster: KafkaFacts) -> CheckSpec | None:
     if len(cluster.brokers) != 1:
         return None
     (broker,) = cluster.brokers
@@ -104,14 +104,14 @@ def _single(cluster: Topology) -> CheckSpec | None:
     )
 
 
-def _with_version(found: Releases, version: str | None) -> Releases:
+def _with_version(found: ReleaseRange, version: str | None) -> ReleaseRange:
     """Apply `--set version`, if it names other rules than those of the newest possible release."""
     if version not in VERSIONS or version == found.rules(VERSIONS)[0]:
         return found
-    return Releases(release_of(version), release_of(version))
+    return ReleaseRange(release_of(version), release_of(version))
 
 
-def _topics(cluster: Topology) -> Iterator[Node]:
+def _topics(cluster: KafkaFacts) -> Iterator[Node]:
     """Yield the topics that the files show, with later changes applied."""
     topics = cluster.fragments(TOPIC) + [t for node in cluster.brokers for t in image_topics(node)]
     changes = cluster.fragments(TOPIC_CONFIG)
@@ -125,7 +125,7 @@ def _topics(cluster: Topology) -> Iterator[Node]:
 
 
 def _combinations(
-    cluster: Topology, topic: Node | None, given: Values
+    cluster: KafkaFacts, topic: Node | None, given: Values
 ) -> Iterator[dict[str, Value]]:
     """Yield a topic's parameters. If brokers differ, some partition has each of their values."""
     names = {**TOPIC_SETTINGS, ACKS: ACKS}
@@ -139,7 +139,7 @@ def _combinations(
 
 
 def _of_applications(
-    cluster: Topology, defaults: dict[str, Value], given: Values
+    cluster: KafkaFacts, defaults: dict[str, Value], given: Values
 ) -> dict[str, Value]:
     """Return the parameters that applications choose for the topics that they create."""
     if given.get(TOPIC_REPLICAS) and "nodes" not in given:
@@ -167,7 +167,7 @@ def _distinct(values: Iterable[Value]) -> list[Value]:
     return list(first.values())
 
 
-def _acks(cluster: Topology) -> list[Value]:
+def _acks(cluster: KafkaFacts) -> list[Value]:
     nodes = cluster.cluster.nodes
     values = [SCHEMA.value(node, ACKS, cluster.releases.newest) for node in nodes]
     default = values[0].value
@@ -176,7 +176,7 @@ def _acks(cluster: Topology) -> list[Value]:
     return [value for value in values if value.place] or [assumed(default, text)]
 
 
-def _values(cluster: Topology, topic: Node | None, name: str) -> list[Value]:
+def _values(cluster: KafkaFacts, topic: Node | None, name: str) -> list[Value]:
     """Return a setting's value on each node that may apply it to the topic."""
     release = cluster.releases.newest
     if topic and (SCHEMA.find(topic, name) or not cluster.brokers):
@@ -200,12 +200,12 @@ def _values(cluster: Topology, topic: Node | None, name: str) -> list[Value]:
     return [SCHEMA.value(node, name, release) for node in sources]
 
 
-def _has_elr(cluster: Topology) -> bool:
+def _has_elr(cluster: KafkaFacts) -> bool:
     return cluster.kraft and cluster.releases.oldest >= (4, 1)
 
 
 def _check(
-    cluster: Topology,
+    cluster: KafkaFacts,
     parameters: dict[str, Value],
     topics: Sequence[str],
     facts: Sequence[Fact],

@@ -9,6 +9,7 @@ from splitbrain.configuration.diagnostics import Diagnostic, InputError
 from splitbrain.configuration.facts import Directory
 from splitbrain.configuration.rules.assumptions import APART, FORGETS, NO_REJOIN
 from splitbrain.configuration.rules.runner import rule
+from splitbrain.models.systems.kafka.facts import KafkaFacts, directories
 from splitbrain.models.systems.kafka.settings import (
     ID,
     LOG_DIR,
@@ -17,7 +18,6 @@ from splitbrain.models.systems.kafka.settings import (
     SCHEMA,
     literal,
 )
-from splitbrain.models.systems.kafka.topology import Topology, directories
 
 _CONFLUENT_DATA = "/var/lib/kafka/data"
 #: Where the common images and tutorials keep the logs.
@@ -46,7 +46,7 @@ def data_directories(node: Node) -> Iterator[Directory]:
         yield Directory(metadata_path, metadata)
 
 
-def claim_roots(cluster: Topology) -> Iterator[Diagnostic]:
+def claim_roots(cluster: KafkaFacts) -> Iterator[Diagnostic]:
     """A start command may remove lost+found, so only the image's own is reported."""
     for node in cluster.servers:
         if node.process and not node.process.argv and node.workload.kind:
@@ -74,7 +74,7 @@ def _is_generated(node: Node) -> bool:
     return bool(image and "wurstmeister" in image.text and directory and directory.form == "image")
 
 
-def generated_names(cluster: Topology) -> Iterator[Diagnostic]:
+def generated_names(cluster: KafkaFacts) -> Iterator[Diagnostic]:
     """Warn if a new container gets another log directory or another id."""
     if cluster.brokers:
         yield from _new_container_gets_another_directory(cluster.brokers[0])

@@ -16,6 +16,7 @@ from splitbrain.configuration.rules.causes import finding
 from splitbrain.configuration.rules.inputs import require_comparable, require_known
 from splitbrain.configuration.rules.runner import rule
 from splitbrain.configuration.schema import Value
+from splitbrain.models.systems.kafka.facts import KafkaFacts, ephemeral
 from splitbrain.models.systems.kafka.fragments import APPLICATION, TOPIC, image_topics
 from splitbrain.models.systems.kafka.internal_topics import internal_topics
 from splitbrain.models.systems.kafka.releases import known_bugs
@@ -32,7 +33,6 @@ from splitbrain.models.systems.kafka.settings import (
     number,
     property_name,
 )
-from splitbrain.models.systems.kafka.topology import Topology, ephemeral
 from splitbrain.models.systems.kafka.volumes import claim_roots, generated_names
 
 #: The shortest default that any release has had for these timeouts, in milliseconds.
@@ -43,7 +43,9 @@ _SHORTEST = {
 }
 
 
-def of_brokers(cluster: Topology, defaults_checked: bool, acks_given: bool) -> Iterator[Diagnostic]:
+def of_brokers(
+    cluster: KafkaFacts, defaults_checked: bool, acks_given: bool
+) -> Iterator[Diagnostic]:
     """Yield the findings that all topics of a cluster share."""
     yield from _of_any_size(cluster)
     yield from internal_topics(cluster)
@@ -79,7 +81,7 @@ def _new_topics_have_one_replica(node: Node) -> Iterator[Diagnostic]:
         yield Diagnostic("kafka/one-replica", "warning", node.place, message, "Set it to 3.")
 
 
-def of_single_broker(cluster: Topology) -> Iterator[Diagnostic]:
+def of_single_broker(cluster: KafkaFacts) -> Iterator[Diagnostic]:
     """Report the settings that one broker cannot meet."""
     yield from _of_any_size(cluster)
     yield from internal_topics(cluster, single=True)
@@ -93,14 +95,14 @@ def of_single_broker(cluster: Topology) -> Iterator[Diagnostic]:
 
 
 @rule(NO_KNOWN_EFFECT)
-def _only_broker_restarts_empty(cluster: Topology) -> Iterator[Diagnostic]:
+def _only_broker_restarts_empty(cluster: KafkaFacts) -> Iterator[Diagnostic]:
     """A restart loses all records."""
     return of_storage(ephemeral(cluster.brokers))
 
 
 @rule(UNAVAILABLE)
 def _topics_need_more_than_one_broker(
-    cluster: Topology, name: str, effect: str
+    cluster: KafkaFacts, name: str, effect: str
 ) -> Iterator[Diagnostic]:
     """A single broker cannot create a topic, or rejects its writes."""
     (broker,) = cluster.brokers
@@ -127,7 +129,7 @@ def of_storage(ephemeral: Value | None) -> Iterator[Diagnostic]:
         yield Diagnostic("kafka/ephemeral-storage", "warning", ephemeral.place, message, fix)
 
 
-def _of_any_size(cluster: Topology) -> Iterator[Diagnostic]:
+def _of_any_size(cluster: KafkaFacts) -> Iterator[Diagnostic]:
     yield from _image_ignores_a_variable(cluster)
     yield from generated_names(cluster)
     yield from retention(cluster)
@@ -145,7 +147,7 @@ def _broker_timeout_is_short(node: Node, name: str) -> Iterator[Diagnostic]:
 
 
 @rule(UNSTABLE)
-def _large_record_stops_replication(node: Node, cluster: Topology) -> Iterator[Diagnostic]:
+def _large_record_stops_replication(node: Node, cluster: KafkaFacts) -> Iterator[Diagnostic]:
     """In old releases, a follower cannot fetch a record that exceeds its fetch size."""
     largest = find(node, "message.max.bytes")
     fetch = find(node, "replica.fetch.max.bytes")
@@ -163,7 +165,7 @@ def _large_record_stops_replication(node: Node, cluster: Topology) -> Iterator[D
 
 
 @rule(SEARCHED)
-def _image_ignores_a_variable(cluster: Topology) -> Iterator[Diagnostic]:
+def _image_ignores_a_variable(cluster: KafkaFacts) -> Iterator[Diagnostic]:
     """Topics do not get the replicas or the guarantees that the variable asks for."""
     ignored = {
         name: variable.place
@@ -183,7 +185,7 @@ def _image_ignores_a_variable(cluster: Topology) -> Iterator[Diagnostic]:
 
 
 @rule(SEARCHED)
-def _topic_defaults_differ(cluster: Topology) -> Iterator[Diagnostic]:
+def _topic_defaults_differ(cluster: KafkaFacts) -> Iterator[Diagnostic]:
     """The guarantees of a topic depend on which node creates or leads it."""
     for name, default in ((FACTOR, "1"), (MIN_ISR, "1"), (UNCLEAN, "false")):
         controllers_decide = name == MIN_ISR and cluster.releases.newest >= (4, 1)

@@ -11,8 +11,8 @@ from splitbrain.configuration.rules.runner import rule
 from splitbrain.configuration.schema import derived
 from splitbrain.configuration.system import CheckSpec
 from splitbrain.models.rocketmq.releases import CURRENT, QUORUM_ACK
-from splitbrain.models.systems.rocketmq.groups import Group, per_host
-from splitbrain.models.systems.rocketmq.settings import ID, NAME, ROLE, UNCLEAN, Server
+from splitbrain.models.systems.rocketmq.facts import ServerGroup, per_host
+from splitbrain.models.systems.rocketmq.settings import ID, NAME, ROLE, UNCLEAN, RocketmqServer
 
 PRODUCER = "producers send synchronously and treat only SEND_OK as success"
 _STORE = ("storePathCommitLog", "storePathRootDir")
@@ -27,7 +27,7 @@ _MASTER = (
 )
 
 
-def master_slave(group: Group) -> CheckSpec:
+def master_slave(group: ServerGroup) -> CheckSpec:
     """Return the check of a group with fixed roles. Only the master's settings decide."""
     masters, slaves = _roles(group)
     master = evolve(group, servers=masters[:1])
@@ -58,7 +58,7 @@ def master_slave(group: Group) -> CheckSpec:
     return _sized(spec, group, size)
 
 
-def _roles(group: Group) -> tuple[list[Server], list[Server]]:
+def _roles(group: ServerGroup) -> tuple[list[RocketmqServer], list[RocketmqServer]]:
     """Return the masters and the slaves. A master's brokerId is always reset to 0."""
     masters = [server for server in group.servers if server[ROLE] != "SLAVE"]
     slaves = [server for server in group.servers if server[ROLE] == "SLAVE"]
@@ -73,7 +73,7 @@ def _roles(group: Group) -> tuple[list[Server], list[Server]]:
 
 
 @rule(NO_KNOWN_EFFECT)
-def _only_broker_restarts_empty(group: Group) -> Iterator[Diagnostic]:
+def _only_broker_restarts_empty(group: ServerGroup) -> Iterator[Diagnostic]:
     """A restart loses all messages."""
     for storage in group.ephemeral(*_STORE).values():
         message = "the only copy of the commit log is ephemeral, so a restart loses all messages"
@@ -82,13 +82,13 @@ def _only_broker_restarts_empty(group: Group) -> Iterator[Diagnostic]:
         yield Diagnostic("rocketmq/ephemeral-store", "warning", place, message, fix)
 
 
-def _single(group: Group) -> CheckSpec:
+def _single(group: ServerGroup) -> CheckSpec:
     warnings = _only_broker_restarts_empty(group)
     sentence = "a single broker: the files give it no slave, so its messages have one copy"
     return CheckSpec("rocketmq", group.place, size=1, single=sentence, diagnostics=(*warnings,))
 
 
-def _sized(spec: CheckSpec, group: Group, size: int) -> CheckSpec:
+def _sized(spec: CheckSpec, group: ServerGroup, size: int) -> CheckSpec:
     """Add the number of brokers. One settings file alone does not give it."""
     spec = evolve(spec, assumptions=(PRODUCER, *spec.assumptions))
     if size > 1 or group.deployed:
@@ -99,7 +99,7 @@ def _sized(spec: CheckSpec, group: Group, size: int) -> CheckSpec:
     return evolve(spec, unspecified=(*spec.unspecified, choice))
 
 
-def controlled(group: Group, controllers: Sequence[Server]) -> CheckSpec:
+def controlled(group: ServerGroup, controllers: Sequence[RocketmqServer]) -> CheckSpec:
     """Return the check of a group in controller mode, in which any broker may become the master."""
     for server in group.servers:
         _require_modelled(server)
@@ -132,7 +132,7 @@ def controlled(group: Group, controllers: Sequence[Server]) -> CheckSpec:
     return _sized(evolve(spec, assumptions=(assumption,)), group, len(group.servers))
 
 
-def _require_modelled(server: Server) -> None:
+def _require_modelled(server: RocketmqServer) -> None:
     if not server.written("controllerAddr"):
         message = "controllerAddr is not set, so the broker never gets a role"
         raise InputError(server.node.place, message)

@@ -10,13 +10,13 @@ from splitbrain.configuration.grouping.proximity import folder, nearest
 from splitbrain.configuration.rules.quorum import parse_address
 from splitbrain.configuration.sources import variant_of
 from splitbrain.configuration.system import Grouping
-from splitbrain.models.systems.rocketmq.groups import group_key, kind, layout_of, ledger_of
+from splitbrain.models.systems.rocketmq.facts import group_key, kind, layout_of, ledger_of
 from splitbrain.models.systems.rocketmq.settings import (
     CONTROLLER_MODE,
     CONTROLLER_PEERS,
     ID,
     PEERS,
-    Server,
+    RocketmqServer,
 )
 
 _CONTROLLERS = ("controllerAddr", CONTROLLER_PEERS, "jRaftControllerRPCAddr")
@@ -25,7 +25,7 @@ _SELF_IDS = ("dLegerSelfId", "controllerDLegerSelfId", "jRaftServerId")
 
 def membership(node: Node) -> Membership:
     """Servers join by the machines of their quorum, or else by their group's name and ports."""
-    server = Server(node)
+    server = RocketmqServer(node)
     cluster, name = group_key(server)
     group = f"{cluster} {name}"
     by_name = {f"{group} {layout_of(server)}"} if name else set()
@@ -50,7 +50,7 @@ def membership(node: Node) -> Membership:
     )
 
 
-def _identity(server: Server) -> str:
+def _identity(server: RocketmqServer) -> str:
     """Return what tells a server from the others of its group."""
     written = "".join(map(server.written, _SELF_IDS)) or server.written(ID) or "0"
     if server.written(CONTROLLER_MODE).lower() != "true":
@@ -61,7 +61,7 @@ def _identity(server: Server) -> str:
     return f"{written} {server.written('brokerIP1') or elsewhere} {server.written('listenPort')}"
 
 
-def _machines(server: Server, *names: str) -> set[str]:
+def _machines(server: RocketmqServer, *names: str) -> set[str]:
     """Return the addresses in these lists that mean the same in the files of every host."""
     found = set()
     for name in names:
@@ -73,7 +73,7 @@ def _machines(server: Server, *names: str) -> set[str]:
     return found
 
 
-def _ports(server: Server) -> set[str]:
+def _ports(server: RocketmqServer) -> set[str]:
     return {*re.findall(r":([0-9]+)", " ".join(map(server.written, _CONTROLLERS)))}
 
 
@@ -91,14 +91,14 @@ def grouping(nodes: Sequence[Node], shared: Grouping) -> list[list[Node]]:
 
 
 def _kinds(group: Sequence[Node]) -> set[str]:
-    return {kind(Server(node)) for node in group if not node.fragment} - {""}
+    return {kind(RocketmqServer(node)) for node in group if not node.fragment} - {""}
 
 
 def _may_control(quorum: Sequence[Node], brokers: Sequence[Node]) -> bool:
     if variant_of(quorum[0].place.file) != variant_of(brokers[0].place.file):
         return False
-    controller = Server(quorum[0])
-    broker = Server(brokers[0])
+    controller = RocketmqServer(quorum[0])
+    broker = RocketmqServer(brokers[0])
     listed = _machines(controller, *_CONTROLLERS)
     wanted = _machines(broker, *_CONTROLLERS)
     if listed & wanted:

@@ -28,7 +28,7 @@ from splitbrain.models.systems.rocketmq.settings import (
     NAME,
     PARAMETERS,
     ROLE,
-    Server,
+    RocketmqServer,
 )
 
 #: Each program by its start script and its main class.
@@ -85,7 +85,7 @@ def launch(system: SystemSpec, process: Process) -> Iterator[Node]:
         # If its file is unknown, so is its controller, and brokers are checked with any controller.
         try:
             node = _node(system, process, _option(arguments, "-c", "--configFile"))
-            has_controller = Server(node)[EMBEDDED]
+            has_controller = RocketmqServer(node)[EMBEDDED]
         except UnknownValueError:
             return
         if has_controller:

@@ -9,14 +9,14 @@ from splitbrain.configuration.facts import Address, Directory, Facts
 from splitbrain.configuration.rules.pitfalls import amount, by_name, plain
 from splitbrain.configuration.rules.quorum import parse_address
 from splitbrain.configuration.system import Values
-from splitbrain.models.systems.rocketmq.groups import groups, kind, log_directories, modes
+from splitbrain.models.systems.rocketmq.facts import groups, kind, log_directories, modes
 from splitbrain.models.systems.rocketmq.settings import (
     CONTROLLER_PEERS,
     DLEDGER_MODE,
     JRAFT_PEERS,
     PEERS,
     ROLE,
-    Server,
+    RocketmqServer,
 )
 from splitbrain.traces.characters import printable
 
@@ -51,7 +51,7 @@ def facts(cluster: Cluster, given: Values) -> Iterator[Facts]:
 _Addresses = tuple[tuple[Address, ...], tuple[Address, ...], tuple[Address, ...]]
 
 
-def _replication(server: Server) -> _Addresses:
+def _replication(server: RocketmqServer) -> _Addresses:
     """Slaves replicate from the master's brokerIP2, at its listenPort + 1."""
     slave = server.written(ROLE) == "SLAVE"
     line = by_name(server.node, "listenPort")
@@ -66,7 +66,7 @@ def _replication(server: Server) -> _Addresses:
     return (Address("", port, setting.place, ""),), (own,), ()
 
 
-def _quorum(server: Server) -> _Addresses:
+def _quorum(server: RocketmqServer) -> _Addresses:
     """Entries are ID-HOST:PORT, or HOST:PORT with jRaft."""
     names = (PEERS,) if kind(server) == "broker" else (CONTROLLER_PEERS, JRAFT_PEERS)
     own = {*map(server.written, ("dLegerSelfId", "controllerDLegerSelfId"))} - {""}
@@ -84,7 +84,7 @@ def _quorum(server: Server) -> _Addresses:
     return tuple(listeners), (), tuple(peers)
 
 
-def _directories(server: Server) -> Iterator[Directory]:
+def _directories(server: RocketmqServer) -> Iterator[Directory]:
     if kind(server) != "broker":
         return
     try:

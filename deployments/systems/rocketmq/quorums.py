@@ -8,8 +8,13 @@ from splitbrain.configuration.schema import derived
 from splitbrain.configuration.system import CheckSpec
 from splitbrain.models.rocketmq.releases import CURRENT
 from splitbrain.models.systems.rocketmq.brokers import PRODUCER
-from splitbrain.models.systems.rocketmq.groups import Group, per_host
-from splitbrain.models.systems.rocketmq.settings import CONTROLLER_PEERS, JRAFT_PEERS, PEERS, Server
+from splitbrain.models.systems.rocketmq.facts import ServerGroup, per_host
+from splitbrain.models.systems.rocketmq.settings import (
+    CONTROLLER_PEERS,
+    JRAFT_PEERS,
+    PEERS,
+    RocketmqServer,
+)
 
 _OWN_ID = {
     PEERS: "dLegerSelfId",
@@ -19,7 +24,7 @@ _OWN_ID = {
 Peers = dict[str, Member]
 
 
-def dledger(group: Group) -> CheckSpec:
+def dledger(group: ServerGroup) -> CheckSpec:
     """Return the check of a broker group in DLedger mode."""
     group.common("dLegerGroup")
     spec = _quorum(group, PEERS, "broker")
@@ -31,7 +36,7 @@ def dledger(group: Group) -> CheckSpec:
     return evolve(spec, parameters=parameters, unspecified=choices, assumptions=assumptions)
 
 
-def controllers(group: Group) -> CheckSpec:
+def controllers(group: ServerGroup) -> CheckSpec:
     """Return the check of a controller quorum."""
     jraft = group.common("controllerType").value == "jRaft"
     spec = _quorum(group, JRAFT_PEERS if jraft else CONTROLLER_PEERS, "controller")
@@ -45,7 +50,7 @@ def controllers(group: Group) -> CheckSpec:
     )
 
 
-def _peers(server: Server, name: str) -> Peers:
+def _peers(server: RocketmqServer, name: str) -> Peers:
     """Parse `id-host:port;...`, or jRaft's `host:port,...`."""
     place = server.value(name).place or server.node.place
     peers = {}
@@ -60,7 +65,7 @@ def _peers(server: Server, name: str) -> Peers:
     return peers
 
 
-def _lists(group: Group, name: str) -> dict[str, Peers]:
+def _lists(group: ServerGroup, name: str) -> dict[str, Peers]:
     """Return each server's peers by its own id."""
     lists: dict[str, Peers] = {}
     for server in group.servers:
@@ -74,7 +79,7 @@ def _lists(group: Group, name: str) -> dict[str, Peers]:
     return lists
 
 
-def _quorum(group: Group, name: str, noun: str) -> CheckSpec:
+def _quorum(group: ServerGroup, name: str, noun: str) -> CheckSpec:
     lists = _lists(group, name)
     members = {id: member for peers in lists.values() for id, member in peers.items()}
     place = next(iter(min(lists.values(), key=len).values())).location
@@ -101,7 +106,7 @@ def _quorum(group: Group, name: str, noun: str) -> CheckSpec:
     return evolve(spec, parameters=parameters, diagnostics=(*voter_warnings(voters, f"{noun}s"),))
 
 
-def _is_internal(group: Group, members: Peers) -> bool:
+def _is_internal(group: ServerGroup, members: Peers) -> bool:
     """Whether the peers are addressed by names that only this deployment resolves."""
     workload = group.servers[0].node.workload
     return any(member.host in (workload.name, *workload.aliases) for member in members.values())

@@ -134,7 +134,7 @@ def _pattern(spec: SettingSpec) -> str:
 
 
 @frozen
-class Server:
+class RocketmqServer:
     """A broker or controller. `version` is empty if neither its image nor an option gives it."""
 
     node: Node

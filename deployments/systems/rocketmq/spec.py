@@ -26,14 +26,14 @@ from splitbrain.models.systems.rocketmq import (
     scenarios,
 )
 from splitbrain.models.systems.rocketmq.denials import DENIALS
-from splitbrain.models.systems.rocketmq.grouping import grouping, membership
-from splitbrain.models.systems.rocketmq.groups import (
+from splitbrain.models.systems.rocketmq.facts import (
     BROKER_MARKS,
     CONTROLLER_MARKS,
-    Group,
+    ServerGroup,
     groups,
     modes,
 )
+from splitbrain.models.systems.rocketmq.grouping import grouping, membership
 from splitbrain.models.systems.rocketmq.pitfalls import findings
 from splitbrain.models.systems.rocketmq.settings import (
     CONTROLLER_MODE,
@@ -41,7 +41,7 @@ from splitbrain.models.systems.rocketmq.settings import (
     ID,
     NAME,
     SCHEMA,
-    Server,
+    RocketmqServer,
     parse,
 )
 from splitbrain.traces.characters import printable
@@ -74,12 +74,12 @@ def checks(cluster: Cluster, given: Values) -> list[CheckSpec]:
     return specs
 
 
-def _named(spec: CheckSpec, group: Group) -> CheckSpec:
+def _named(spec: CheckSpec, group: ServerGroup) -> CheckSpec:
     warnings = dict.fromkeys(warning for server in group.servers for warning in server.discarded())
     return evolve(spec, name=printable(group.name), diagnostics=(*spec.diagnostics, *warnings))
 
 
-def _check(group: Group, controllers: Sequence[Server]) -> CheckSpec:
+def _check(group: ServerGroup, controllers: Sequence[RocketmqServer]) -> CheckSpec:
     if group.name:
         require_variables(filter(None, (server.node.workload.replicas for server in group.servers)))
     mode = modes(group.servers[0])
@@ -96,7 +96,7 @@ def _check(group: Group, controllers: Sequence[Server]) -> CheckSpec:
     return brokers.controlled(group, controllers) if mode else brokers.master_slave(group)
 
 
-def _require_one_name(group: Group) -> None:
+def _require_one_name(group: ServerGroup) -> None:
     names = {s.value: s for server in group.servers if (s := SCHEMA.find(server.node, NAME))}
     if len(names) > 1 and any(not s.version or s.predates(TRIMMED) for s in group.servers):
         place = next(setting.place for name, setting in names.items() if name != group.name)

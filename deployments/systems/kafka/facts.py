@@ -17,7 +17,7 @@ from splitbrain.configuration.schema import Value, derived
 from splitbrain.models.systems.kafka.charts import CHART
 from splitbrain.models.systems.kafka.confluent import CONFLUENT
 from splitbrain.models.systems.kafka.fragments import OUTPUT, SERVERS
-from splitbrain.models.systems.kafka.releases import Releases, releases
+from splitbrain.models.systems.kafka.releases import ReleaseRange, releases
 from splitbrain.models.systems.kafka.settings import (
     BOOTSTRAP,
     FACTOR,
@@ -40,14 +40,14 @@ from splitbrain.models.systems.kafka.strimzi import STRIMZI
 
 
 @frozen
-class Topology:
+class KafkaFacts:
     """A cluster's servers by role. A combined node is both a broker and a controller."""
 
     cluster: Cluster
     servers: tuple[Node, ...]
     brokers: tuple[Node, ...]
     controllers: tuple[Node, ...]
-    releases: Releases
+    releases: ReleaseRange
 
     @property
     def kraft(self) -> bool:
@@ -89,7 +89,7 @@ class Topology:
         return [node for node in self.cluster.nodes if node.fragment in kinds]
 
 
-def topology(cluster: Cluster) -> Topology:
+def read_facts(cluster: Cluster) -> KafkaFacts:
     """Sort the servers by role. Raises InputError if one would not start."""
     servers = tuple(
         node
@@ -112,7 +112,7 @@ def topology(cluster: Cluster) -> Topology:
         place = next(filter(is_adrift, servers)).place
         raise InputError(place, message, "Give all the same ZooKeeper servers or controllers.")
     roles = {node: SCHEMA.value(node, ROLES).value or ("broker",) for node in servers}
-    return Topology(
+    return KafkaFacts(
         cluster,
         servers,
         tuple(node for node in servers if "broker" in roles[node]),

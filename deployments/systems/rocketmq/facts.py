@@ -28,7 +28,7 @@ from splitbrain.models.systems.rocketmq.settings import (
     PEERS,
     ROLE,
     UNCLEAN,
-    Server,
+    RocketmqServer,
 )
 
 #: A file without a process is a broker's or a controller's if it has one of these.
@@ -37,7 +37,7 @@ CONTROLLER_MARKS = (CONTROLLER_PEERS, JRAFT_PEERS, UNCLEAN)
 _HOMES = ("/home/rocketmq", "/root")
 
 
-def kind(server: Server) -> str:
+def kind(server: RocketmqServer) -> str:
     """Return "broker", "controller", or "" for a name server or a client."""
     if process := server.node.process:
         return "controller" if program(process)[0] in ("controller", "nameserver") else "broker"
@@ -46,13 +46,13 @@ def kind(server: Server) -> str:
     return "controller" if any(map(server.written, CONTROLLER_MARKS)) else ""
 
 
-def modes(server: Server) -> list[str]:
+def modes(server: RocketmqServer) -> list[str]:
     """Return the modes that a broker enables. Releases that predate a mode ignore its setting."""
     since = {DLEDGER_MODE: DLEDGER, CONTROLLER_MODE: QUORUM_ACK}
     return [mode for mode in since if server[mode] and not server.predates(since[mode])]
 
 
-def group_key(server: Server) -> tuple[str, str]:
+def group_key(server: RocketmqServer) -> tuple[str, str]:
     """Return the cluster name and the group name. The latter defaults to the host name."""
     if kind(server) == "controller":
         return "", server.written("controllerDLegerGroup") or server.written("jRaftGroupId")
@@ -60,22 +60,22 @@ def group_key(server: Server) -> tuple[str, str]:
     return server.written(CLUSTER) or "DefaultCluster", name
 
 
-def ledger_of(server: Server) -> str:
+def ledger_of(server: RocketmqServer) -> str:
     """Identify a DLedger group. Its members replicate even if their brokerName differs."""
     return server.written(PEERS) and f"{server.written('dLegerGroup')} {server.written(PEERS)}"
 
 
-def layout_of(server: Server) -> str:
+def layout_of(server: RocketmqServer) -> str:
     """Return the intended mode. In different deployments, other modes are alternatives."""
     return next(filter(server.written, (PEERS, "controllerAddr")), "")
 
 
 @frozen
-class Group:
+class ServerGroup:
     """The brokers with one brokerName, or the controllers of one quorum."""
 
     name: str
-    servers: Sequence[Server]
+    servers: Sequence[RocketmqServer]
     given: Values
 
     @property
@@ -151,7 +151,7 @@ def per_host(hosts: Sequence[str], place: Place, first: bool = False) -> dict[st
     return {"per_host": derived(counts[host], f"servers on {host}", place)}
 
 
-def _storages(server: Server, names: Sequence[str]) -> list[Storage]:
+def _storages(server: RocketmqServer, names: Sequence[str]) -> list[Storage]:
     node = server.node
     if node.process is None or node.process.image is None:
         return [node.storage("")] if node.volume else []
@@ -161,12 +161,12 @@ def _storages(server: Server, names: Sequence[str]) -> list[Storage]:
     return [storage for storage in storages if storage.kind != "ephemeral"] or storages
 
 
-def _honoured(server: Server, names: Sequence[str]) -> Sequence[str]:
+def _honoured(server: RocketmqServer, names: Sequence[str]) -> Sequence[str]:
     apart = server.predates(COMMIT_LOG_BELOW_ROOT) and names[0] == "storePathCommitLog"
     return names[:1] if apart else names
 
 
-def _paths(server: Server, process: Process, names: Sequence[str]) -> list[str]:
+def _paths(server: RocketmqServer, process: Process, names: Sequence[str]) -> list[str]:
     """Return the paths that the first of these settings gives, or else each possible default."""
     if paths := next(filter(None, (server[name] for name in _honoured(server, names))), ""):
         return [*paths.split(",")]
@@ -180,7 +180,7 @@ def _paths(server: Server, process: Process, names: Sequence[str]) -> list[str]:
     return [f"{home}/{folder}" for home in homes or usual]
 
 
-def log_directories(server: Server) -> list[str]:
+def log_directories(server: RocketmqServer) -> list[str]:
     """Return the most durable directory that may hold the commit log of a broker in a container."""
     node = server.node
     if not (node.process and node.contained):
@@ -190,16 +190,16 @@ def log_directories(server: Server) -> list[str]:
     return sorted(paths, key=lambda path: node.storage(path).kind != "persistent")[:1]
 
 
-def groups(cluster: Cluster, given: Values, wanted: str) -> list[Group]:
+def groups(cluster: Cluster, given: Values, wanted: str) -> list[ServerGroup]:
     """Return the groups of the servers of one kind."""
-    found: dict[tuple[object, str], list[Server]] = defaultdict(list)
+    found: dict[tuple[object, str], list[RocketmqServer]] = defaultdict(list)
     ledgers: dict[object, tuple[str, str]] = {}
     layouts: dict[object, str] = {}
     for node in cluster.servers:
         tag = node.workload.version
-        server = Server(node, given.get("version") or (tag.text if tag else ""))
+        server = RocketmqServer(node, given.get("version") or (tag.text if tag else ""))
         if kind(server) == wanted:
             scope, name = ledgers.setdefault(ledger_of(server) or node, group_key(server))
             layout = layouts.setdefault((scope, name, node.workload.scope), layout_of(server))
             found[(scope, layout) if name or wanted == "controller" else node, name].append(server)
-    return [Group(name, servers, given) for (_, name), servers in found.items()]
+    return [ServerGroup(name, servers, given) for (_, name), servers in found.items()]
