@@ -1,22 +1,31 @@
-"""The brokers and controllers of a cluster: their number, storage and placement."""
+"""What the files say about a Kafka cluster: its servers, topics, voters, storage and placement."""
 
 import re
 from collections import Counter, defaultdict
-from collections.abc import Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from math import ceil
 
-from attrs import frozen
+from attrs import evolve, frozen
 
 from splitbrain.configuration.cluster import Cluster, Node
 from splitbrain.configuration.conclusions import Membership
-from splitbrain.configuration.diagnostics import InputError
+from splitbrain.configuration.diagnostics import InputError, Place, UnknownValueError
 from splitbrain.configuration.grouping.machines import machine_among
 from splitbrain.configuration.rules.pitfalls import by_name, plain
-from splitbrain.configuration.rules.quorum import is_local, parse_address
+from splitbrain.configuration.rules.quorum import Member, is_local, parse_address
 from splitbrain.configuration.schema import Value, derived
+from splitbrain.configuration.settings import require_variables
+from splitbrain.configuration.system import Values
 from splitbrain.models.systems.kafka.charts import CHART
 from splitbrain.models.systems.kafka.confluent import CONFLUENT
-from splitbrain.models.systems.kafka.fragments import OUTPUT, SERVERS
+from splitbrain.models.systems.kafka.fragments import (
+    OUTPUT,
+    QUORUM,
+    SERVERS,
+    TOPIC,
+    TOPIC_CONFIG,
+    image_topics,
+)
 from splitbrain.models.systems.kafka.releases import ReleaseRange, releases
 from splitbrain.models.systems.kafka.settings import (
     BOOTSTRAP,
@@ -26,6 +35,7 @@ from splitbrain.models.systems.kafka.settings import (
     LOG_DIR,
     LOG_DIRS,
     METADATA_DIR,
+    MIGRATION,
     RACK,
     ROLES,
     SCHEMA,
@@ -34,15 +44,20 @@ from splitbrain.models.systems.kafka.settings import (
     is_server_file,
     literal,
     node_id,
+    parse_voters,
     validate,
 )
 from splitbrain.models.systems.kafka.strimzi import STRIMZI
+
+#: The static voters that each node lists, by their ids.
+VoterLists = Mapping[Node, Mapping[int, Member]]
 
 
 @frozen
 class KafkaFacts:
     """A cluster's servers by role. A combined node is both a broker and a controller."""
 
+    #: All nodes, including topics, clients and pasted output.
     cluster: Cluster
     servers: tuple[Node, ...]
     brokers: tuple[Node, ...]
@@ -84,9 +99,50 @@ class KafkaFacts:
         combined = self.controllers if set(self.controllers) <= set(self.brokers) else ()
         return max((len(self.brokers), *(len(_addresses(node, VOTERS)) for node in combined)))
 
+    @property
+    def is_single(self) -> bool:
+        """Whether there is one broker, and no sign of others outside the files."""
+        if len(self.brokers) != 1:
+            return False
+        factors = filter(None, (SCHEMA.find(node, FACTOR) for node in self.cluster.nodes))
+        return self.complete or (self.is_local and all(factor.text == "1" for factor in factors))
+
+    @property
+    def sets_default_factor(self) -> bool:
+        """Whether some broker sets the replication factor of new topics."""
+        return any(SCHEMA.find(node, FACTOR) for node in self.brokers)
+
+    @property
+    def has_elr(self) -> bool:
+        """Whether eligible leader replicas are on by default."""
+        return self.kraft and self.releases.oldest >= (4, 1)
+
+    @property
+    def has_quorum(self) -> bool:
+        """Whether the cluster uses KRaft controllers, or is migrating to them."""
+        migrating = any(literal(node, MIGRATION).lower() == "true" for node in self.servers)
+        return self.kraft or migrating or bool(self.fragments(QUORUM))
+
     def fragments(self, *kinds: str) -> list[Node]:
         """Return the fragments of these kinds."""
         return [node for node in self.cluster.nodes if node.fragment in kinds]
+
+
+@frozen(kw_only=True)
+class KraftFacts:
+    """A controller quorum. With `--nodes`, its voters are not read and the collections are empty."""
+
+    #: The last pasted output of kafka-metadata-quorum, whose voters replace those in the files.
+    status: Node | None
+    lists: VoterLists
+    #: The ids in any of those lists, in ascending order.
+    ids: Sequence[int]
+    members: Sequence[Member]
+    size: int
+    #: The files give bootstrap servers instead of a list of voters.
+    is_dynamic: bool
+    #: Where the voters are listed.
+    place: Place
 
 
 def read_facts(cluster: Cluster) -> KafkaFacts:
@@ -132,6 +188,71 @@ def _both_run(node: Node, other: Node, servers: Sequence[Node]) -> bool:
     alike = (each for each in servers if literal(each, ROLES) == literal(node, ROLES))
     # Files that are numbered 1, 2 and 2 are not copies of one template.
     return len(machines) > 1 or len({*map(node_id, alike)} - {None}) > 1
+
+
+def read_topics(cluster: KafkaFacts) -> Iterator[Node]:
+    """Yield the topics that the files show, with later changes applied."""
+    topics = cluster.fragments(TOPIC) + [t for node in cluster.brokers for t in image_topics(node)]
+    changes = cluster.fragments(TOPIC_CONFIG)
+    names = {topic.workload.name for topic in topics}
+    for topic in topics + [change for change in changes if change.workload.name not in names]:
+        settings = dict(topic.document.settings)
+        for change in changes:
+            if change.workload.name == topic.workload.name:
+                settings |= change.document.settings
+        yield evolve(topic, document=evolve(topic.document, settings=settings))
+
+
+def read_quorum(cluster: KafkaFacts, given: Values) -> KraftFacts:
+    """Raises InputError if the voters are unknown or invalid, so `read_facts` leaves them out."""
+    status = cluster.fragments(QUORUM)[-1:]
+    lists = {} if "nodes" in given else _voter_lists(cluster, status or cluster.servers)
+    voters = dict(sorted({i: m for own in lists.values() for i, m in own.items()}.items()))
+    members = [] if "nodes" in given else list(voters.values()) or _dynamic_voters(cluster)
+    return KraftFacts(
+        status=status[0] if status else None,
+        lists=lists,
+        ids=list(voters),
+        members=members,
+        size=given.get("nodes", len(members)),
+        is_dynamic=bool(members and not voters and SCHEMA.find(cluster.servers[0], BOOTSTRAP)),
+        place=members[0].location if members else cluster.cluster.place,
+    )
+
+
+def _voter_lists(cluster: KafkaFacts, nodes: Sequence[Node]) -> VoterLists:
+    """Return each node's static voters. Raises InputError if they contradict its role."""
+    lists = {}
+    for node in nodes:
+        if not ((setting := SCHEMA.find(node, VOTERS)) and setting.text.strip()):
+            continue
+        if not all(
+            entry.partition("@")[0].strip().isdecimal() for entry in setting.text.split(",")
+        ):
+            require_variables([setting])
+        lists[node] = parse_voters(setting)
+        id = node_id(node)
+        roles = literal(node, ROLES)
+        if roles and id is not None and (id in lists[node]) != (node in cluster.controllers):
+            verb = "names" if id in lists[node] else "does not name"
+            message = f"{ID} is {id} and {ROLES} is {roles}, but {VOTERS} {verb} it"
+            fix = "List all controllers and no other node."
+            raise InputError(setting.place, f"{message}: Kafka does not start", fix)
+    # A broker does not vote, so its list counts only if no controller's is given.
+    return {node: own for node, own in lists.items() if node in cluster.controllers} or lists
+
+
+def _dynamic_voters(cluster: KafkaFacts) -> list[Member]:
+    """Return the voters of a quorum that an operator or the metadata log defines."""
+    node = (cluster.controllers or cluster.cluster.nodes)[0]
+    if cluster.controllers and (cluster.complete or cluster.is_local):
+        return [Member("", "", (n.workload.replicas or n).place) for n in cluster.controllers]
+    servers = SCHEMA.value(node, BOOTSTRAP)
+    place = servers.place or node.place
+    if servers.value:
+        return [Member(*parse_address(address), place) for address in servers.value]
+    fix = "Give the output of kafka-metadata-quorum.sh describe --status, or use --set nodes=N."
+    raise UnknownValueError(place, f"{VOTERS} is not set, so the voters are unknown", fix)
 
 
 def membership(node: Node) -> Membership:

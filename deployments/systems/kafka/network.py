@@ -149,7 +149,7 @@ def _pods_advertise_one_address(brokers: Sequence[Node]) -> Iterator[Diagnostic]
     A chart gives every pod the same text, and ZooKeeper registers each address only once.
     """
     pods = [node for node in brokers if node.document.format == CHART and find(node, ZOOKEEPER)]
-    setting = find(pods[0], listeners.ADVERTISED) if pods[1:] else None
+    setting = find(pods[0], listeners.ADVERTISED) if len(pods) > 1 else None
     if not setting or setting.missing or "$" in setting.text or unfilled(setting.text):
         return
     if any(parse_address(entry)[0] for entry in setting.text.split(",")):

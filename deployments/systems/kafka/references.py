@@ -52,16 +52,26 @@ def grouping(nodes: Sequence[Node], shared: Grouping) -> list[list[Node]]:
     groups = join_hosts(groups, membership)
     clusters = [group for group in groups if not all(node.fragment for node in group)]
     for node in nodes:
-        if node.fragment not in _OF_CLIENTS:
-            continue
-        beside = [g for g in clusters if any(n.place.file == node.place.file for n in g)]
-        if len(targets := beside or nearest([node], clusters)) == 1:
-            targets[0].append(node)
-    downloads = [[node] for node in nodes if node.fragment == DOWNLOAD]
-    if downloads:
-        for group in clusters:
-            if not any(n.workload.version or n.volume or n.contained for n in group):
-                found = [node for (node,) in nearest(group, downloads)]
-                if len({node.document.settings[DOWNLOAD].text for node in found}) == 1:
-                    group.append(found[0])
+        if node.fragment in _OF_CLIENTS:
+            _add_client(node, clusters)
+    if downloads := [node for node in nodes if node.fragment == DOWNLOAD]:
+        for cluster in clusters:
+            _add_download(cluster, downloads)
     return groups
+
+
+def _add_client(client: Node, clusters: Sequence[list[Node]]) -> None:
+    """Add a client to the cluster in its own file, or else to the nearest, unless there are several."""
+    beside = [g for g in clusters if any(n.place.file == client.place.file for n in g)]
+    targets = beside or nearest([client], clusters)
+    if len(targets) == 1:
+        targets[0].append(client)
+
+
+def _add_download(cluster: list[Node], downloads: Sequence[Node]) -> None:
+    """Give servers on hosts the release of the nearest downloads, if these agree."""
+    if any(node.workload.version or node.volume or node.contained for node in cluster):
+        return
+    found = [node for (node,) in nearest(cluster, ([node] for node in downloads))]
+    if len({node.document.settings[DOWNLOAD].text for node in found}) == 1:
+        cluster.append(found[0])

@@ -34,6 +34,8 @@ LOG_DIRS = "log.dirs"
 LOG_DIR = "log.dir"
 METADATA_DIR = "metadata.log.dir"
 INTERNAL_FACTORS = ("offsets.topic.replication.factor", "transaction.state.log.replication.factor")
+#: The fact that gives the replication factor of the topics that the files do not show.
+TOPIC_REPLICAS = "topic_replicas"
 #: The settings that a topic can override, by model parameter.
 TOPIC_SETTINGS = {
     "nodes": FACTOR,
@@ -209,6 +211,12 @@ def is_server_file(names: Iterable[str]) -> bool:
 
 def validate(node: Node) -> None:
     """Raise InputError if a server would not start, or if its variables are ambiguous."""
+    _require_readable_settings(node)
+    _require_integer_id(node)
+    _require_lag_to_cover_wait(node)
+
+
+def _require_readable_settings(node: Node) -> None:
     first: dict[str, Setting] = {}
     is_properties = any("." in name for name in node.document.settings)
     for setting in node.document.settings.values():
@@ -227,10 +235,17 @@ def validate(node: Node) -> None:
             message = f"{setting.name} contradicts {other.name}"
             fix = "Keep the variable that the image reads."
             raise InputError(setting.place, message, fix, (other.place,))
+
+
+def _require_integer_id(node: Node) -> None:
+    """A pod's name, such as kafka-0, is no id."""
     id = SCHEMA.find(node, ID)
     if id and node.image and node.image.complete and re.fullmatch(r"[a-z][\w-]*-\d+", id.text):
         message = f"{id.name} is {id.text!r}, which is no integer: Kafka does not start"
         raise InputError(id.place, message, "Use the label apps.kubernetes.io/pod-index.")
+
+
+def _require_lag_to_cover_wait(node: Node) -> None:
     lag = SCHEMA.find(node, LAG)
     wait = SCHEMA.find(node, WAIT)
     if lag and lag.text.isdecimal() and (wait is None or wait.text.isdecimal()):

@@ -3,13 +3,9 @@
 import re
 from functools import partial
 
-from attrs import evolve
-
-from splitbrain.configuration.cluster import Cluster
-from splitbrain.configuration.diagnostics import InputError
 from splitbrain.configuration.procedures import read_runbook
 from splitbrain.configuration.sources import Source
-from splitbrain.configuration.system import CheckSpec, ModelSpec, SystemSpec, Values
+from splitbrain.configuration.system import ModelSpec, SystemSpec
 from splitbrain.configuration.vocabulary import Part, Vocabulary
 from splitbrain.models.systems import confluent_platform
 from splitbrain.models.systems.kafka import (
@@ -22,10 +18,10 @@ from splitbrain.models.systems.kafka import (
     scenarios,
     strimzi,
 )
-from splitbrain.models.systems.kafka.controllers import has_quorum, quorum_check
+from splitbrain.models.systems.kafka.checks import checks
 from splitbrain.models.systems.kafka.denials import DENIALS
 from splitbrain.models.systems.kafka.distribution import DISTRIBUTION
-from splitbrain.models.systems.kafka.facts import KafkaFacts, membership, read_facts
+from splitbrain.models.systems.kafka.facts import membership
 from splitbrain.models.systems.kafka.network import facts, findings
 from splitbrain.models.systems.kafka.settings import (
     FACTOR,
@@ -33,11 +29,11 @@ from splitbrain.models.systems.kafka.settings import (
     MIN_ISR,
     ROLES,
     SCHEMA,
+    TOPIC_REPLICAS,
     VOTERS,
     ZOOKEEPER,
     is_server_file,
 )
-from splitbrain.models.systems.kafka.topics import TOPIC_REPLICAS, topic_checks
 
 #: A server's file has at least two of these, or one if it has the usual name.
 _MARKS = ("broker.id", ROLES, VOTERS, ZOOKEEPER, LOG_DIRS, FACTOR, MIN_ISR)
@@ -65,39 +61,6 @@ def recognise(source: Source) -> bool:
     usual = source.basename.startswith("server.properties") or ROLES in names
     identified = usual or not names.isdisjoint(("broker.id", ZOOKEEPER, VOTERS))
     return identified and len(names.intersection(_MARKS)) + usual > 1 and is_server_file(names)
-
-
-def checks(nodes: Cluster, given: Values) -> list[CheckSpec]:
-    """Return the checks of the model that the user named, or of both."""
-    cluster = read_facts(nodes)
-    topics = cluster.fragments(fragments.TOPIC, fragments.TOPIC_CONFIG)
-    described = any(nodes.model or topic.document.format == fragments.OUTPUT for topic in topics)
-    specs = []
-    if nodes.model != "kraft" and (cluster.brokers or described):
-        specs += topic_checks(cluster, given)
-    if nodes.model != "kafka" and has_quorum(cluster):
-        quorum = quorum_check(cluster, given)
-        if quorum.single and any(node in cluster.brokers for node in cluster.controllers):
-            # The topics' searches assume a controller that outlives every broker.
-            specs = [evolve(s, diagnostics=(*s.diagnostics, *quorum.diagnostics)) for s in specs]
-        if not (quorum.single and specs and specs[0].single):
-            specs.append(quorum)
-    if nodes.model and not specs:
-        raise InputError(nodes.place, *_nothing_to_check(cluster))
-    return specs
-
-
-def _nothing_to_check(cluster: KafkaFacts) -> tuple[str, str]:
-    """Return the problem and the fix if the files do not concern the model that the user named."""
-    if cluster.brokers:
-        problem = f"{ROLES} is not set, so this cluster uses ZooKeeper and has no controller quorum"
-        return problem, "Use splitbrain check kafka, and splitbrain check zab for ZooKeeper."
-    if has_quorum(cluster):
-        return "controllers keep no records", "Give a broker's file, or use splitbrain check kraft."
-    if cluster.fragments(fragments.BROKER_CONFIG):
-        fix = "Give server.properties too, or the output of kafka-configs.sh --describe --all."
-        return "these are only the settings that were changed at run time", fix
-    return "this is a client's file, or has no broker settings", "Give server.properties too."
 
 
 #: Where the resources of Strimzi and Confluent name their Kafka.
