@@ -5,16 +5,16 @@ from collections.abc import Iterator, Sequence
 from attrs import evolve
 
 from splitbrain.configuration.conclusions import Choice
-from splitbrain.configuration.diagnostics import Diagnostic, InputError, UnknownValueError
+from splitbrain.configuration.diagnostics import Diagnostic
 from splitbrain.configuration.rules.assumptions import NO_KNOWN_EFFECT
 from splitbrain.configuration.rules.runner import rule
 from splitbrain.configuration.schema import derived
 from splitbrain.configuration.system import CheckSpec
 from splitbrain.models.rocketmq.releases import CURRENT, QUORUM_ACK
+from splitbrain.models.systems.rocketmq import wording
 from splitbrain.models.systems.rocketmq.facts import ServerGroup, per_host
-from splitbrain.models.systems.rocketmq.settings import ID, NAME, ROLE, UNCLEAN, RocketmqServer
+from splitbrain.models.systems.rocketmq.settings import ID, NAME, ROLE, RocketmqServer
 
-PRODUCER = "producers send synchronously and treat only SEND_OK as success"
 _STORE = ("storePathCommitLog", "storePathRootDir")
 _COPIES = ("in_sync_replicas", "min_in_sync_replicas")
 _MASTER = (
@@ -42,8 +42,8 @@ def master_slave(group: ServerGroup) -> CheckSpec:
     if group.given.get("nodes", size) == 1 and not needs_slave:
         return _single(group)
     is_recent = any(map(masters[0].written, ("inSyncReplicas", "totalReplicas")))
-    releases = {CURRENT: "5.x", "4.9.8": "4.x"} if waits and not is_recent else {}
-    version, choices = master.version(releases)
+    version = master.version()
+    choices = (wording.ANY_MASTER_RELEASE,) if waits and not (is_recent or version) else ()
     if is_recent and not version:
         version = {"version": derived(CURRENT, "the file has settings of 5.x", master.place)}
     role = masters[-1].value(ROLE).place or masters[-1].node.place
@@ -64,11 +64,9 @@ def _roles(group: ServerGroup) -> tuple[list[RocketmqServer], list[RocketmqServe
     slaves = [server for server in group.servers if server[ROLE] == "SLAVE"]
     for slave in slaves:
         if slave[ID] <= 0:
-            place = slave.value(ID).place or slave.node.place
-            raise InputError(place, "the broker exits with: Slave's brokerId must be > 0")
+            raise wording.slave_without_id(slave)
     if not masters:
-        message = f"no master with this slave's {NAME} is in the files"
-        raise UnknownValueError(group.place, message, "Check the master's file together with it.")
+        raise wording.no_master(group)
     return masters, slaves
 
 
@@ -84,19 +82,18 @@ def _only_broker_restarts_empty(group: ServerGroup) -> Iterator[Diagnostic]:
 
 def _single(group: ServerGroup) -> CheckSpec:
     warnings = _only_broker_restarts_empty(group)
-    sentence = "a single broker: the files give it no slave, so its messages have one copy"
-    return CheckSpec("rocketmq", group.place, size=1, single=sentence, diagnostics=(*warnings,))
+    return CheckSpec(
+        "rocketmq", group.place, size=1, single=wording.SINGLE_BROKER, diagnostics=(*warnings,)
+    )
 
 
 def _sized(spec: CheckSpec, group: ServerGroup, size: int) -> CheckSpec:
     """Add the number of brokers. One settings file alone does not give it."""
-    spec = evolve(spec, assumptions=(PRODUCER, *spec.assumptions))
+    spec = evolve(spec, assumptions=(wording.PRODUCER, *spec.assumptions))
     if size > 1 or group.deployed:
         nodes = derived(size, f"brokers with this {NAME}", group.place)
         return evolve(spec, parameters={"nodes": nodes, **spec.parameters})
-    sizes = {count: str(count) for count in (1, 2, 3)}
-    choice = Choice("nodes", sizes, "the files describe only one broker", "--nodes", "broker")
-    return evolve(spec, unspecified=(*spec.unspecified, choice))
+    return evolve(spec, unspecified=(*spec.unspecified, wording.ANY_SIZE))
 
 
 def controlled(group: ServerGroup, controllers: Sequence[RocketmqServer]) -> CheckSpec:
@@ -110,7 +107,8 @@ def controlled(group: ServerGroup, controllers: Sequence[RocketmqServer]) -> Che
     counts = {**{name: value.value for name, value in copies.items()}, **group.given}
     if alone and all(counts[name] <= 1 for name in _COPIES):
         return evolve(_single(group), model="rocketmq-controller")
-    version, choices = group.version({CURRENT: "5.1.1 or later", "5.1.0": "5.0.0 to 5.1.0"})
+    version = group.version()
+    choices: tuple[Choice, ...] = () if version else (wording.ANY_CONTROLLED_RELEASE,)
     parameters = {
         "learners": derived(len(learners), "brokers with asyncLearner"),
         **copies,
@@ -123,20 +121,15 @@ def controlled(group: ServerGroup, controllers: Sequence[RocketmqServer]) -> Che
     if controllers:
         parameters |= evolve(group, servers=controllers).weakest("unclean_election", True)
     else:
-        values = {False: "false", True: "true"}
-        why = f"{UNCLEAN} is a controller setting, and no controller's file was found"
-        choices += (Choice("unclean_election", values, why, "--set unclean_election"),)
-    assumption = "the controllers keep their quorum and notice when a master's process exits"
+        choices += (wording.ANY_UNCLEAN_ELECTION,)
     lanes = (*eligible.lanes, *evolve(group, servers=learners).lanes, "controller")
     spec = CheckSpec("rocketmq-controller", group.place, parameters, choices, hosts=lanes)
-    return _sized(evolve(spec, assumptions=(assumption,)), group, len(group.servers))
+    return _sized(evolve(spec, assumptions=(wording.CONTROLLERS_WORK,)), group, len(group.servers))
 
 
 def _require_modelled(server: RocketmqServer) -> None:
     if not server.written("controllerAddr"):
-        message = "controllerAddr is not set, so the broker never gets a role"
-        raise InputError(server.node.place, message)
+        raise wording.no_controller_address(server)
     for name in ("duplicationEnable", "syncFromLastFile"):
         if server[name] and not server["asyncLearner"]:
-            message = f"with {name} an electable broker can lack messages; this is not modelled"
-            raise UnknownValueError(server.value(name).place or server.node.place, message)
+            raise wording.may_lack_messages(server, name)

@@ -7,11 +7,10 @@ from os.path import basename
 from attrs import frozen
 
 from splitbrain.configuration.cluster import Cluster
-from splitbrain.configuration.conclusions import Choice
-from splitbrain.configuration.diagnostics import ContradictionError, Place
+from splitbrain.configuration.diagnostics import ContradictionError, InputError, Place
 from splitbrain.configuration.java import system_properties
 from splitbrain.configuration.process import Process, Storage
-from splitbrain.configuration.rules.quorum import is_local
+from splitbrain.configuration.rules.quorum import Member, is_local, parse_address
 from splitbrain.configuration.schema import Value, derived
 from splitbrain.configuration.system import Values
 from splitbrain.configuration.versions import release_of
@@ -35,6 +34,12 @@ from splitbrain.models.systems.rocketmq.settings import (
 BROKER_MARKS = (NAME, CLUSTER, ROLE, PEERS, CONTROLLER_MODE, "flushDiskType", "brokerIP1")
 CONTROLLER_MARKS = (CONTROLLER_PEERS, JRAFT_PEERS, UNCLEAN)
 _HOMES = ("/home/rocketmq", "/root")
+_OWN_ID = {
+    PEERS: "dLegerSelfId",
+    CONTROLLER_PEERS: "controllerDLegerSelfId",
+    JRAFT_PEERS: "jRaftServerId",
+}
+Peers = dict[str, Member]
 
 
 def kind(server: RocketmqServer) -> str:
@@ -76,6 +81,7 @@ class ServerGroup:
 
     name: str
     servers: Sequence[RocketmqServer]
+    #: The values of `--set` and `--nodes`, which replace those in the files.
     given: Values
 
     @property
@@ -118,14 +124,13 @@ class ServerGroup:
         values = [server.value(PARAMETERS[parameter]) for server in self.servers]
         return {parameter: next((value for value in values if value.value == weak), values[0])}
 
-    def version(self, releases: dict[str, str]) -> tuple[dict[str, Value], tuple[Choice, ...]]:
-        """Return the oldest version as a parameter, or else a choice among these releases."""
+    def version(self) -> dict[str, Value]:
+        """Return the oldest version as a parameter, or nothing unless every server has a tag."""
         tags = [tag for server in self.servers if (tag := server.node.workload.version)]
         if len(tags) == len(self.servers):
             oldest = min(tags, key=lambda tag: release_of(tag.text))
-            return {"version": derived(oldest.text, "the image tag", oldest.place)}, ()
-        choice = Choice("version", releases, "the files do not give the version", "--set version")
-        return {}, (choice,) if releases else ()
+            return {"version": derived(oldest.text, "the image tag", oldest.place)}
+        return {}
 
     def ephemeral(self, *names: str) -> dict[str, Value]:
         """Return whether a server loses its data, which is in the first of these paths that is set."""
@@ -140,6 +145,59 @@ class ServerGroup:
     def hosts(self) -> list[str]:
         """The machine of each server, or "" if the files do not give it."""
         return [s.node.workload.host or s.written("brokerIP1") for s in self.servers]
+
+
+@frozen(kw_only=True)
+class RocketmqFacts:
+    """The servers of one cluster, without name servers.
+
+    A group reads a setting only when asked, so an unresolved one matters only if its mode needs it.
+    """
+
+    broker_groups: Sequence[ServerGroup]
+    controller_groups: Sequence[ServerGroup]
+
+    @property
+    def controllers(self) -> list[RocketmqServer]:
+        """The controllers of all quorums."""
+        return [server for group in self.controller_groups for server in group.servers]
+
+
+def read_facts(cluster: Cluster, given: Values) -> RocketmqFacts:
+    """Sort the servers into their groups."""
+    return RocketmqFacts(
+        broker_groups=_groups(cluster, given, "broker"),
+        controller_groups=_groups(cluster, given, "controller"),
+    )
+
+
+def _peers(server: RocketmqServer, name: str) -> Peers:
+    """Parse `id-host:port;...`, or jRaft's `host:port,...`."""
+    place = server.value(name).place or server.node.place
+    peers = {}
+    separator = "," if name == JRAFT_PEERS else ";"
+    for entry in server[name].rstrip(";").split(separator):
+        id, _, address = (entry, "", entry) if name == JRAFT_PEERS else entry.partition("-")
+        host, port = parse_address(address)
+        if not (host and port.isdigit()) or id in peers:
+            message = f"{name} needs distinct entries such as n0-host:40911, but has {entry!r}"
+            raise InputError(place, message)
+        peers[id] = Member(host, port, place)
+    return peers
+
+
+def peer_lists(group: ServerGroup, name: str) -> dict[str, Peers]:
+    """Return each server's peers by its own id."""
+    lists: dict[str, Peers] = {}
+    for server in group.servers:
+        own = server.value(_OWN_ID[name])
+        peers = _peers(server, name)
+        if own.value not in peers or own.value in lists:
+            problem = "is used twice" if own.value in lists else f"is not in {name}"
+            message = f"{_OWN_ID[name]} {own.value!r} {problem}, so this server cannot join"
+            raise InputError(own.place or server.node.place, message)
+        lists[own.value] = peers
+    return lists
 
 
 def per_host(hosts: Sequence[str], place: Place, first: bool = False) -> dict[str, Value]:
@@ -190,7 +248,7 @@ def log_directories(server: RocketmqServer) -> list[str]:
     return sorted(paths, key=lambda path: node.storage(path).kind != "persistent")[:1]
 
 
-def groups(cluster: Cluster, given: Values, wanted: str) -> list[ServerGroup]:
+def _groups(cluster: Cluster, given: Values, wanted: str) -> list[ServerGroup]:
     """Return the groups of the servers of one kind."""
     found: dict[tuple[object, str], list[RocketmqServer]] = defaultdict(list)
     ledgers: dict[object, tuple[str, str]] = {}

@@ -9,7 +9,7 @@ from splitbrain.configuration.facts import Address, Directory, Facts
 from splitbrain.configuration.rules.pitfalls import amount, by_name, plain
 from splitbrain.configuration.rules.quorum import parse_address
 from splitbrain.configuration.system import Values
-from splitbrain.models.systems.rocketmq.facts import groups, kind, log_directories, modes
+from splitbrain.models.systems.rocketmq.facts import kind, log_directories, modes, read_facts
 from splitbrain.models.systems.rocketmq.settings import (
     CONTROLLER_PEERS,
     DLEDGER_MODE,
@@ -26,7 +26,8 @@ _QUORUM = (PEERS, CONTROLLER_PEERS, JRAFT_PEERS, "dLegerSelfId", "controllerDLeg
 
 def facts(cluster: Cluster, given: Values) -> Iterator[Facts]:
     """Yield the facts about each server. Brokers without a name belong to no group."""
-    for group in (*groups(cluster, given, "broker"), *groups(cluster, given, "controller")):
+    found = read_facts(cluster, given)
+    for group in (*found.broker_groups, *found.controller_groups):
         slaves = any(server.written(ROLE) == "SLAVE" for server in group.servers)
         for server in group.servers:
             listeners, advertised, peers = _replication(server) if slaves else ((), (), ())
