@@ -4,6 +4,8 @@ import re
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
+from attrs import frozen
+
 from splitbrain.configuration.conclusions import Choice, Configuration, Origin, Reader
 from splitbrain.configuration.diagnostics import ContradictionError, UnknownValueError
 from splitbrain.configuration.settings import (
@@ -60,8 +62,27 @@ _DEVICE = Choice(
 )
 
 
-def configure(documents: tuple[Document, ...], given: Mapping[str, Any]) -> Configuration:
-    """Return the model's parameters. Raises ConfigurationError."""
+@frozen(kw_only=True)
+class PatroniFacts:
+    """What the files and the pasted output say about one cluster."""
+
+    #: The nodes' own files.
+    files: Sequence[Document]
+    #: The output of `patronictl show-config` is given, and replaces `bootstrap.dcs`.
+    has_output: bool
+    #: Each copy of the settings that all nodes share.
+    dynamic: Sequence[Mapping[str, Setting]]
+    #: The setting behind each parameter that the input gives and `--set` does not.
+    settings: Mapping[str, Setting]
+
+    @property
+    def names(self) -> set[str]:
+        """The names of the nodes."""
+        return {file.settings["name"].text for file in self.files if "name" in file.settings}
+
+
+def read_facts(documents: Sequence[Document], given: Mapping[str, Any]) -> PatroniFacts:
+    """Raises ConfigurationError if a name is misspelt, or if the files disagree."""
     files = [d for d in documents if any(key.partition(".")[0] in _LOCAL for key in d.settings)]
     running = [document for document in documents if document not in files]
     # Only the node that bootstraps the cluster needs this section.
@@ -73,11 +94,16 @@ def configure(documents: tuple[Document, ...], given: Mapping[str, Any]) -> Conf
         if knob not in given:
             found[knob] = _agreed(name, [file.settings for file in files])
     settings = {knob: setting for knob, setting in found.items() if setting}
-    knobs = {knob: _value(setting) for knob, setting in settings.items()}
-    origins = {knob: Origin("read", str(s.place)) for knob, s in settings.items()}
-    names = {file.settings["name"].text for file in files if "name" in file.settings}
-    if len(names) > 1:
-        knobs["nodes"] = len(names)
+    return PatroniFacts(files=files, has_output=bool(running), dynamic=dynamic, settings=settings)
+
+
+def configure(documents: tuple[Document, ...], given: Mapping[str, Any]) -> Configuration:
+    """Return the model's parameters. Raises ConfigurationError."""
+    facts = read_facts(documents, given)
+    knobs = {knob: _value(setting) for knob, setting in facts.settings.items()}
+    origins = {knob: Origin("read", str(s.place)) for knob, s in facts.settings.items()}
+    if len(facts.names) > 1:
+        knobs["nodes"] = len(facts.names)
         origins["nodes"] = Origin("derived", "one for each name")
     is_open = "watchdog_mode" not in given and knobs.get("watchdog_mode") in (None, "automatic")
     if is_open:
@@ -87,8 +113,8 @@ def configure(documents: tuple[Document, ...], given: Mapping[str, Any]) -> Conf
         knobs,
         origins,
         open=(_DEVICE,) if is_open else (),
-        warnings=tuple(_warnings(files, bool(running))),
-        doubt="; ".join(dict.fromkeys(_doubts([*dynamic, *(file.settings for file in files)]))),
+        warnings=tuple(_warnings(facts)),
+        doubt="; ".join(dict.fromkeys(_doubts(facts))),
     )
 
 
@@ -125,7 +151,8 @@ def _value(setting: Setting) -> int | bool | str:
     return boolean(setting) if setting.name.endswith(_SWITCHES) else integer(setting)
 
 
-def _doubts(sources: Sequence[Mapping[str, Setting]]) -> Iterator[str]:
+def _doubts(facts: PatroniFacts) -> Iterator[str]:
+    sources = [*facts.dynamic, *(file.settings for file in facts.files)]
     for name, harmless in _OMITTED.items():
         occurrences = [settings[name] for settings in sources if name in settings]
         for setting in occurrences:
@@ -133,14 +160,14 @@ def _doubts(sources: Sequence[Mapping[str, Setting]]) -> Iterator[str]:
                 yield f"{name} ({setting.place}) changes the failover, and is not modelled"
 
 
-def _warnings(files: Sequence[Document], has_running: bool) -> Iterator[str]:
-    for setting in (s for file in files for s in file.settings.values()):
+def _warnings(facts: PatroniFacts) -> Iterator[str]:
+    for setting in (s for file in facts.files for s in file.settings.values()):
         if setting.name in (*_INTEGERS, *_SWITCHES):
             yield f"{setting.place}: Patroni ignores {setting.name} here. Use `patronictl edit-config`."
-    if not has_running:
+    if not facts.has_output:
         yield (
-            f"{files[0].file}: bootstrap.dcs applies only when the cluster is created. For the values"
-            " in force, add the output of `patronictl show-config` as another --config."
+            f"{facts.files[0].file}: bootstrap.dcs applies only when the cluster is created. For the"
+            " values in force, add the output of `patronictl show-config` as another --config."
         )
 
 
