@@ -36,6 +36,17 @@ def grouping(nodes: Sequence[Node], shared: Grouping) -> list[list[Node]]:
     additions = [node for node in nodes if node.fragment == growth.ADDITION]
     nodes = _without_helpers([node for node in nodes if node.fragment != growth.ADDITION])
     nodes = _without_spare_files(_without_idle_units(nodes))
+    members = _members(nodes)
+    embedded = _distributions(nodes, members)
+    groups = [part for group in shared(members) for part in _alternatives(group)]
+    groups = [part for group in groups for part in _without_strays(group)]
+    groups = growth.with_founders(_with_listed_files(_without_copies(groups)))
+    groups = growth.unless_joined(groups, [*filter(_may_join, members)], additions)
+    return [*_by_role([_unless_mixed(group, groups) for group in groups]), *embedded]
+
+
+def _members(nodes: Sequence[Node]) -> list[Node]:
+    """Return each member once. A settings file stands for the commands that only load it."""
     files = [node for node in nodes if not (node.fragment or node.process)]
     loaded = {node: _loaded(node, files) for node in nodes}
     commands = defaultdict(list)
@@ -45,15 +56,15 @@ def grouping(nodes: Sequence[Node], shared: Grouping) -> list[list[Node]]:
     rest = [n for n in nodes if n.document.format not in SIGNS and not loaded[n]]
     rest = [_started_by(n, commands[n]) for n in rest if not _is_base_image(n)]
     rest = [n for n in rest if n.document.format != VARIABLES] or rest
-    rest = list({_identity(node): node for node in rest}.values())
-    signs = [node for node in nodes if not _is_played(node, rest)]
-    signs = [n for n in signs if n.document.format != KUBEADM or not rest]
-    embedded = ([node for node in signs if node.document.format == name] for name in SIGNS)
-    groups = [part for group in shared(rest) for part in _alternatives(group)]
-    groups = [part for group in groups for part in _without_strays(group)]
-    groups = growth.with_founders(_with_listed_files(_without_copies(groups)))
-    groups = growth.unless_joined(groups, [*filter(_may_join, rest)], additions)
-    return [*_by_role([_unless_mixed(group, groups) for group in groups]), *filter(None, embedded)]
+    return list({_identity(node): node for node in rest}.values())
+
+
+def _distributions(nodes: Sequence[Node], members: Sequence[Node]) -> list[list[Node]]:
+    """Return a group for each distribution, such as k3s, that runs an etcd besides these members."""
+    signs = [node for node in nodes if not _is_played(node, members)]
+    signs = [node for node in signs if node.document.format != KUBEADM or not members]
+    groups = ([node for node in signs if node.document.format == name] for name in SIGNS)
+    return [group for group in groups if group]
 
 
 def _is_played(inventory: Node, members: Sequence[Node]) -> bool:
@@ -275,7 +286,7 @@ def _is_listed(file: Node, started: Node) -> bool:
     with suppress(ConfigurationError):
         member = membership(file)
         lister = membership(started)
-        listed = frozenset() < member.names <= lister.peers - lister.names
+        listed = bool(member.names) and member.names <= lister.peers - lister.names
         return listed and member.peers <= lister.peers and variant_of(ours) == variant_of(theirs)
     return False
 

@@ -32,29 +32,21 @@ def with_founders(groups: list[list[Node]]) -> list[list[Node]]:
     If that cluster is ambiguous, it is a guess that the member is still alone.
     """
     alone = defaultdict(list)
-    joiners = []
+    joiners = defaultdict(list)
     for group in groups:
         with suppress(ConfigurationError):
             if len(group) == 1 and not (member := membership(group[0])).peers:
                 for address in member.names:
                     alone[address].append(group)
-            present = {address for node in group for address in membership(node).names}
-            for node in group:
-                if not joins(SCHEMA.find(node, "initial-cluster-state")):
-                    continue
-                joiners += [(address, node, group) for address in membership(node).peers - present]
+            for address, node in _absent_peers_of_joiners(group):
+                joiners[address].append((node, group))
     for address, founders in alone.items():
-        grown = [(node, group) for wanted, node, group in joiners if wanted == address]
-        if not grown:
+        if not (grown := joiners[address]):
             continue
+        node, cluster = grown[0]
+        is_unique = len(founders) == 1 and all(group is cluster for _, group in grown)
         for founder in filter(None, founders):
-            node, cluster = grown[0]
-            certain = len(founders) == 1 and all(group is cluster for _, group in grown)
-            # A container's name leads to it only within its own project.
-            own = founder[0].workload
-            if own.private_network and parse_address(address)[0] in own.names:
-                certain &= own.scope == node.workload.scope
-            if certain and variant_of(node.place.file) == variant_of(founder[0].place.file):
+            if is_unique and _reaches(node, founder[0], address):
                 cluster[:0] = founder
                 founder.clear()
             else:
@@ -63,6 +55,24 @@ def with_founders(groups: list[list[Node]]) -> list[list[Node]]:
                 )
                 founder[:] = [member.assuming(guess) for member in founder]
     return [group for group in groups if group]
+
+
+def _absent_peers_of_joiners(group: Sequence[Node]) -> Iterator[tuple[str, Node]]:
+    """Yield each address outside a group that a joining member lists, with that member."""
+    present = {address for node in group for address in membership(node).names}
+    for node in group:
+        if joins(SCHEMA.find(node, "initial-cluster-state")):
+            yield from ((address, node) for address in membership(node).peers - present)
+
+
+def _reaches(joiner: Node, founder: Node, address: str) -> bool:
+    """Whether an address in a joiner's list means this founder, and not one of another deployment."""
+    own = founder.workload
+    # A container's name leads to it only within its own project.
+    is_container_name = own.private_network and parse_address(address)[0] in own.names
+    if is_container_name and own.scope != joiner.workload.scope:
+        return False
+    return variant_of(joiner.place.file) == variant_of(founder.place.file)
 
 
 def unless_joined(

@@ -1,10 +1,10 @@
 """etcd's images and command line: flags override variables, and a configuration file replaces both."""
 
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from posixpath import basename
 
-from attrs import evolve
+from attrs import evolve, frozen
 
 from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.diagnostics import (
@@ -97,40 +97,81 @@ _NO_SERVER = re.compile(
 )
 
 
+@frozen
+class _EtcdCommand:
+    """A process that may run a member."""
+
+    process: Process
+    image: ImageSpec | None
+    #: The words after the name of etcd, or else from the first flag.
+    arguments: Sequence[Setting]
+    #: The command names etcd, instead of leaving that to the image.
+    is_direct: bool
+
+    @property
+    def starts_member(self) -> bool:
+        """Whether it is neither a proxy, nor a request for help or the version, nor prose."""
+        words = self.arguments
+        if _NO_SERVER.match(" ".join(word.text for word in words)):
+            return False
+        # On a host, plain words after the name are prose, as in a template's comment.
+        is_plain = not (self.process.image or any(w.missing or "-" in w.text for w in words))
+        return not (is_plain and len(words) > 2)
+
+    def is_understood(self, variables: Mapping[str, Setting]) -> bool:
+        """Whether no unknown start script can change the settings."""
+        if self.image and self.image.complete:
+            # A private image of this name that is given no setting may hold its own.
+            is_bare = self.image is _KUBERNETES and not (self.arguments or variables)
+            return self.is_direct or not is_bare
+        # The entry point of an unknown image may take the word `etcd` as the name of a role.
+        is_configured = bool(self.arguments) or any(map(SCHEMA.spec, variables))
+        has_entry_point = self.process.image and not self.process.overrides_entrypoint
+        return self.is_direct and (is_configured or not has_entry_point)
+
+    def lists_members(self, variables: Mapping[str, Setting]) -> bool:
+        """Whether a variable or a flag gives initial-cluster."""
+        return "initial-cluster" in variables or any(_LIST.match(w.text) for w in self.arguments)
+
+
 def launch(process: Process, workspace: Workspace) -> Iterator[Node]:
     """Yield the member that a process runs, unless it is a proxy or only prints something."""
     repository = split_reference(process.image.text)[0] if process.image else ""
     image = next((image for image in IMAGES if image.matches(repository)), None)
-    words = list(process.argv)
-    direct = False
-    while words and not direct and not words[0].text.startswith("-"):
-        direct = bool(re.fullmatch(_EXECUTABLE, basename(words.pop(0).text)))
-    # On a host, plain words after the name are prose, as in a template's comment.
-    prose = not (process.image or any(word.missing or "-" in word.text for word in words))
-    if _NO_SERVER.match(" ".join(word.text for word in words)) or (prose and len(words) > 2):
+    command = _read_command(process, image)
+    if not command.starts_member:
         return
     workload = versioned(process, workspace, "etcd")
-    settings = variables = from_variables(process.environment.values())
-    # A private image of this name that is given no setting may hold its own.
-    bare = image is _KUBERNETES and not (words or variables)
-    # The entry point of an unknown image may take the word `etcd` as the name of a role.
-    configured = words or any(map(SCHEMA.spec, variables))
-    explicit = direct and (configured or process.overrides_entrypoint or not process.image)
-    if not (explicit or (image and image.complete and (direct or not bare))):
+    variables = from_variables(process.environment.values())
+    if not command.is_understood(variables):
         name = repository or workload.name
-        if not ("initial-cluster" in variables or any(_LIST.match(word.text) for word in words)):
+        if not command.lists_members(variables):
             message = f"the start script of the image {name} is not known"
             raise UnknownValueError(workload.place, message, "Give the etcd command explicitly.")
         text = f"the image {name} passes its settings to the server unchanged"
         workload = workload.assuming(Guess(text, "image/passes-settings"))
-    if image is BITNAMI and not (direct and process.overrides_entrypoint):
-        settings = _bitnami(process, variables, direct)
-    settings = settings | flags(words)
+    document = Document(workload.place.file, _settings(command, variables), FLAG, workload)
+    yield Node(workload, document, files=process.files, process=process, image=image)
+
+
+def _read_command(process: Process, image: ImageSpec | None) -> _EtcdCommand:
+    words = list(process.argv)
+    while words and not words[0].text.startswith("-"):
+        program = words.pop(0)
+        if re.fullmatch(_EXECUTABLE, basename(program.text)):
+            return _EtcdCommand(process, image, words, is_direct=True)
+    return _EtcdCommand(process, image, words, is_direct=False)
+
+
+def _settings(command: _EtcdCommand, variables: dict[str, Setting]) -> dict[str, Setting]:
+    process = command.process
+    if command.image is BITNAMI and not (command.is_direct and process.overrides_entrypoint):
+        variables = _bitnami(process, variables, direct=command.is_direct)
+    settings = variables | flags(command.arguments)
     if path := settings.get("config-file"):
         kept = {name: settings[name] for name in ("disaster-recovery",) if name in settings}
-        settings = _file(process, path) | kept
-    document = Document(workload.place.file, settings, FLAG, workload)
-    yield Node(workload, document, files=process.files, process=process, image=image)
+        return _file(process, path) | kept
+    return settings
 
 
 def flags(words: Sequence[Setting]) -> dict[str, Setting]:

@@ -85,6 +85,53 @@ class _MemberRow:
     #: Equal for the rows of one reply.
     reply: int = 0
 
+    @property
+    def has_failed(self) -> bool:
+        """Whether the endpoint gave an error instead of its status."""
+        return bool(self.error) and not self.version
+
+
+@frozen(kw_only=True)
+class _Replies:
+    """The rows of one paste. `status` and `health` have at most one for each member."""
+
+    every: Sequence[_MemberRow]
+    #: The longest member list.
+    listed: Sequence[_MemberRow]
+    status: Sequence[_MemberRow]
+    health: Sequence[_MemberRow]
+
+    @property
+    def members(self) -> Sequence[_MemberRow]:
+        """The rows that show the size of the cluster, which one endpoint does not."""
+        return self.listed or next((own for own in (self.status, self.health) if len(own) > 1), [])
+
+    @property
+    def learner_urls(self) -> set[str]:
+        return {row.url for row in self.status if row.learner}
+
+    @property
+    def answered(self) -> list[_MemberRow]:
+        """The voters that reported their status."""
+        return [row for row in self.status if row.version and not row.learner]
+
+    @property
+    def failed(self) -> list[_MemberRow]:
+        """The voters that gave an error other than an alarm."""
+        learners = self.learner_urls
+        rows = (row for row in (*self.status, *self.health) if row.has_failed)
+        return [row for row in rows if row.url not in learners and not _ALARM.search(row.error)]
+
+    @property
+    def is_leaderless(self) -> bool:
+        """Whether no voter leads, and either all members answered or every answer says so."""
+        answered = self.answered
+        if any(row.leads for row in answered):
+            return False
+        all_asked = len(self.status) >= max(2, len(self.listed))
+        all_answered = len(answered) + len(self.learner_urls) == len(self.status)
+        return (all_asked and all_answered) or all(_NO_LEADER in row.error for row in answered)
+
 
 def read_output(paste: Paste) -> list[Node] | None:
     """Return the voters as a fragment whose `initial-cluster` lists them, and their state."""
@@ -94,38 +141,54 @@ def read_output(paste: Paste) -> list[Node] | None:
         return None
     unread: list[Unread] = []
     every = [*_rows(source, unread)]
+    replies = _by_command(every)
+    facts = _observations(source, replies)
+    if start.lastgroup and not (every or facts):
+        return None
+    unread += _unexplained_failure(source, facts)
+    facts += unread
+    versions = sorted({row.version for row in replies.status} - {""}, key=release_of)
+    facts += (Version(row.place, row.version) for row in replies.status if row.version)
+    found = [_voters(source, replies.members, versions)] if replies.members else []
+    return [*found, reply(source.place(), facts)] if facts or not found else found
+
+
+def _by_command(every: Sequence[_MemberRow]) -> _Replies:
     # Of several replies about one member, one with an error counts.
-    failing = (row for row in every if (row.error and not row.version) or _NO_LEADER in row.error)
+    failing = (row for row in every if row.has_failed or _NO_LEADER in row.error)
     rows = [*{(row.command, row.id): row for row in (*every, *failing)}.values()]
     for row in rows:
         if not (row.id and row.url):
             raise InputError(
                 row.place, "this member has no ID or address: the output is incomplete"
             )
-    status, health = ([r for r in rows if r.command == c] for c in (ENDPOINT_STATUS, _HEALTH))
-    listed = max(_lists(every), key=len, default=[])
+    return _Replies(
+        every=every,
+        listed=max(_lists(every), key=len, default=[]),
+        status=[row for row in rows if row.command == ENDPOINT_STATUS],
+        health=[row for row in rows if row.command == _HEALTH],
+    )
+
+
+def _observations(source: Source, replies: _Replies) -> list[Observation]:
     facts = [
         *_alarms(source),
-        *_unstarted(listed, [*status, *health]),
-        *_state(status, health, len(listed)),
-        *_views(every),
+        *_unstarted(replies.listed, [*replies.status, *replies.health]),
+        *_roles(replies),
+        *_damage(replies),
+        *_views(replies.every),
     ]
-    if twins := [*_twins([row for row in every if row.version])]:
+    if twins := [*_twins([row for row in replies.every if row.version])]:
         # They replace the one member that their common id suggests.
-        facts = [*(fact for fact in facts if not isinstance(fact, Member)), *twins]
-    if start.lastgroup and not (rows or facts):
-        return None
+        return [*(fact for fact in facts if not isinstance(fact, Member)), *twins]
+    return facts
+
+
+def _unexplained_failure(source: Source, facts: Sequence[Observation]) -> Iterator[Unread]:
     failure = re.search(r"(?m)^Error: (?!unhealthy cluster)", source.text)
     if failure and not any(isinstance(fact, Down | Outage) for fact in with_symptoms(facts)):
         message = "a command failed, so the state of the cluster is unknown"
-        unread.append(Unread(source.place_at(failure.start()), message))
-    facts += unread
-    # One endpoint does not show the size of the cluster.
-    members = listed or next((own for own in (status, health) if own[1:]), [])
-    versions = sorted({row.version for row in status} - {""}, key=release_of)
-    facts += (Version(row.place, row.version) for row in status if row.version)
-    found = [_voters(source, members, versions)] if members else []
-    return [*found, reply(source.place(), facts)] if facts or not found else found
+        yield Unread(source.place_at(failure.start()), message)
 
 
 def _voters(source: Source, rows: Sequence[_MemberRow], versions: Sequence[str]) -> Node:
@@ -148,7 +211,8 @@ def _voters(source: Source, rows: Sequence[_MemberRow], versions: Sequence[str])
 
 
 def _alarms(source: Source) -> Iterator[Outage]:
-    for alarm, match in {m[0]: m for m in [*_ALARM.finditer(source.text)][::-1]}.items():
+    first_mentions = {match[0]: match for match in reversed([*_ALARM.finditer(source.text)])}
+    for alarm, match in first_mentions.items():
         problem = "the alarm CORRUPT is active"
         fix = "Back up and replace the corrupt member, and"
         if alarm.endswith(("NOSPACE", "1")):
@@ -175,7 +239,7 @@ def _views(rows: Sequence[_MemberRow]) -> Iterator[Observation]:
 def _unstarted(listed: Sequence[_MemberRow], endpoints: Sequence[_MemberRow]) -> Iterator[Down]:
     """Yield the voters that were added to a running cluster, and have not joined it."""
     hosts = [parse_address(row.url)[0] for row in listed]
-    failed = {parse_address(e.url)[0]: e.url for e in endpoints if e.error and not e.version}
+    failed = {parse_address(e.url)[0]: e.url for e in endpoints if e.has_failed}
     fix = (
         "Start that member empty, with initial-cluster-state=existing and all members in"
         " initial-cluster. Keep the data of the others."
@@ -209,23 +273,22 @@ def _lists(rows: Sequence[_MemberRow]) -> list[list[_MemberRow]]:
     return lists
 
 
-def _state(
-    status: Sequence[_MemberRow], health: Sequence[_MemberRow], members: int
-) -> Iterator[Observation]:
-    """Yield the state of the endpoints. `members` is the length of the member list, if it is given."""
-    learners = {row.url for row in status if row.learner}
-    answered = [row for row in status if row.version and not row.learner]
-    lost = [row for row in answered if _NO_LEADER in row.error]
-    complete = len(status) >= max(2, members) and len(answered) + len(learners) == len(status)
-    leaderless = not any(row.leads for row in answered) and (lost == answered or complete)
+def _roles(replies: _Replies) -> Iterator[Member]:
+    """Yield the role and the lag of each voter that answered."""
+    answered = replies.answered
+    other_role = Role.LEADERLESS if replies.is_leaderless else Role.FOLLOWER
     most = max((row.index for row in answered if row.leads), default=0)
     for row in answered:
-        role = Role.LEADER if row.leads else Role.LEADERLESS if leaderless else Role.FOLLOWER
+        role = Role.LEADER if row.leads else other_role
         lag = f"it lacks {most - row.index:,} entries" if 0 < row.index < most - _MAX_LAG else ""
         yield Member(row.place, row.id, printable(row.url), role, term=row.term or None, lag=lag)
-    lost = [] if leaderless else lost
-    failed = [row for row in (*status, *health) if row.error and not row.version]
-    failed = [row for row in failed if row.url not in learners and not _ALARM.search(row.error)]
+
+
+def _damage(replies: _Replies) -> Iterator[Observation]:
+    """Yield the voters that are down, cut off or blocked, and the number that are up."""
+    answered = replies.answered
+    failed = replies.failed
+    lost = [] if replies.is_leaderless else [row for row in answered if _NO_LEADER in row.error]
     for row in failed:
         if _CLIENT_ERROR.search(row.error):
             yield Unread(row.place, "etcdctl was not authenticated", "Run it with --user.")
@@ -238,10 +301,10 @@ def _state(
         if 0 < row.applied < row.index - _MAX_LAG:
             problem = f"{printable(row.url)} has not applied {row.index - row.applied:,} entries"
             yield Outage(row.place, Cause.BLOCKED, problem, "Check its disk and its load.")
-    if status[1:]:
+    if len(replies.status) > 1:
         # Endpoints that failed are reported on standard error, which a pipe does not get.
         down = {row.url for row in (*failed, *lost)}
-        yield Count(status[0].place, sum(row.url not in down for row in answered))
+        yield Count(replies.status[0].place, sum(row.url not in down for row in answered))
 
 
 def _rows(source: Source, unread: list[Unread]) -> Iterator[_MemberRow]:

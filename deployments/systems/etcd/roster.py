@@ -7,7 +7,7 @@ from attrs import evolve, frozen
 
 from splitbrain.configuration.diagnostics import InputError, UnknownValueError
 from splitbrain.configuration.settings import items
-from splitbrain.models.systems.etcd.members import EtcdServer, host_of
+from splitbrain.models.systems.etcd.members import EtcdServer, Peers, host_of
 from splitbrain.models.systems.etcd.output import MEMBER_LIST
 
 
@@ -36,13 +36,12 @@ def from_lists(servers: Sequence[EtcdServer]) -> list[Seat]:
         listed = [names.get(url, name) for name, url in server.peers.items()]
         name = names.get(server.peers.get(server.name, frozenset()), server.name)
         if len(listed) < 2:
-            aliases = server.node.workload.aliases
-            known = (n for n in urls if n == name or host_of(urls[n]) in aliases)
-            name = next(known, name or "member")
+            name = _name_of_lone_server(server, name, urls)
             if name in taken:
                 name += f"-{len(taken) + 1}"
             listed = [name]
         elif name not in listed:
+            # A template, as with ETCD_NAME={{ n }}, takes the first free seat.
             name = next((other for other in listed if other not in taken), listed[0])
         if name in taken:
             message = (
@@ -56,6 +55,16 @@ def from_lists(servers: Sequence[EtcdServer]) -> list[Seat]:
         n: taken.get(n) or _copy(n, host_of(urls[n]), taken) for n in urls if names[urls[n]] == n
     }
     return list((seats | taken).values())
+
+
+def _name_of_lone_server(server: EtcdServer, own: str, urls: Peers) -> str:
+    """Return the name under which others list a server that lists no peer, or else its own.
+
+    For example, the service e2 runs plain `etcd`, and the others list e2=http://e2:2380.
+    """
+    aliases = server.node.workload.aliases
+    known = (name for name in urls if name == own or host_of(urls[name]) in aliases)
+    return next(known, own or "member")
 
 
 def _copy(name: str, host: str, taken: dict[str, Seat]) -> Seat:
