@@ -67,6 +67,11 @@ READ = {
         3,
         "2",
     ),
+    "custom data of a profile": (
+        terraform(f"os_profile {{\n{user_data(2).replace('user_', 'custom_')}\n}}"),
+        3,
+        "2",
+    ),
     "Terraform 0.11": (terraform(user_data(2) + '\ntags {\n"a/${b}" = "c",\n}'), 3, "2"),
     "state of a group's instance": (
         terraform(
@@ -359,6 +364,9 @@ REFUSED = {
     | {"start.sh": ZEN},
     "count that the peers do not give": terraform(user_data(1), 'variable "n" {}', "var.n")
     | {"boot.tpl": ZEN},
+    "unknown metadata": terraform(
+        user_data(3) + "\nmetadata = var.m", 'variable "m" {}', kind="google_compute_instance"
+    ),
     "downloaded script": later("curl -s https://example.com/tune.sh | bash"),
     "edit of unnamed files": later("find /etc -name '*.hcl' | xargs sed -i s/2/1/"),
     "other software": later("./build.py"),
@@ -469,6 +477,7 @@ def test_an_unevaluated_construct_gives_no_verdict(tmp_path, files):
     ("files", "file", "line"),
     [
         (vagrant(SHELL + "3", "a = 1\nwhile rand(2) do end"), "Vagrantfile", 2),
+        (vagrant(SHELL + "3", "a = 1\ndef f(b = 1, c) c end"), "Vagrantfile", 2),
         (vagrant(SHELL + "3", "a = 1\nb = 2 3"), "Vagrantfile", 2),
         (terraform(user_data(3) + "\nb = 1 +* 2"), "main.tf", 4),
     ],

@@ -90,6 +90,12 @@ READ = {
         "2",
     ),
     "local folder": (machines(copied('"out/"'), SETTINGS), 3, "2"),
+    "local file outside the folder": (
+        machines(copied('"out/"'), SETTINGS)
+        + 'resource "local_file" "g" {\nfilename = "c/s.hcl"\ncontent = "bootstrap_expect = 1"\n}',
+        3,
+        "2",
+    ),
     "appended drop-in": (
         machines(
             """user_data = <<E

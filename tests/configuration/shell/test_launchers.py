@@ -253,3 +253,17 @@ def test_a_release_archive_changes_only_its_own_folder(tmp_path):
     assert process.files.read("/opt/b-1.2/a.conf") is None
     with pytest.raises(UnknownValueError):
         process.files.read("/opt/a-1.2/a.conf")
+
+
+@pytest.mark.parametrize(
+    ("name", "outcomes"), [("node1.conf", {"absent"}), ("other.conf", {"absent", "present"})]
+)
+def test_the_settings_file_of_a_node_is_absent_at_the_first_run(tmp_path, name, outcomes):
+    script = f"a=present; [ -f {name} ] || a=absent; docker run example server $a"
+    processes = started(scripts, tmp_path, {"up.sh": script})
+    assert {words(process)[1] for process in processes} == outcomes
+
+
+def test_text_that_is_piped_from_another_file_is_not_the_scripts_own(tmp_path):
+    files = {"up.sh": "cat a.yml | kubectl apply -f -", "a.yml": "quorum: 2\nname: a\n"}
+    assert not load(scripts, tmp_path, files).texts

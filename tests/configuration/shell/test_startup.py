@@ -246,3 +246,57 @@ def test_an_entry_point_that_runs_itself_as_another_user():
 def test_a_name_reference_makes_only_its_target_unknown():
     (process,) = run("export A=1 B=1; f() { local -n r=$1; B=3; r=2; }; f B; server")
     assert (process.variables, process.unknown) == ({"A": "1"}, ())
+
+
+@pytest.mark.parametrize(
+    "command",
+    [
+        "tmux new -d 'server a.conf'",
+        "start-stop-daemon --start --exec server -- a.conf",
+        "daemon -X 'server a.conf'",
+        'eval "$(docker-machine env a)"; server a.conf',
+    ],
+)
+def test_a_server_starts_behind_another_command(command):
+    (process,) = run(command)
+    assert (words(process), process.unknown) == (["server", "a.conf"], ())
+
+
+@pytest.mark.parametrize(
+    ("options", "kept", "is_unknown"),
+    [("-u A", "B", False), ("-i", "", False), ("--", "AB", False), ("-v", "AB", True)],
+)
+def test_options_of_env(options, kept, is_unknown):
+    (process,) = run(f"export A=1 B=2; env {options} server")
+    assert process.variables.keys() & {"A", "B"} == set(kept)
+    assert bool(process.unknown) == is_unknown
+
+
+def test_names_with_a_prefix_are_joined_in_quotes():
+    (process,) = run('N_B=1; N_A=2; IFS=,; server "${!N_*}"')
+    assert words(process) == ["server", "N_A,N_B"]
+
+
+def test_an_indirect_reference_to_an_array_element_is_unknown():
+    (process,) = run('a=(1 2); name="a[1]"; server "${!name}"')
+    assert process.argv[1].missing
+
+
+def test_an_entry_point_that_is_replaced_by_another_language_is_unknown():
+    mount = Mount(HERE, "/entry.sh", files={"": Source("entry.py", "#!/usr/bin/python3\n")})
+    (process,) = run("/entry.sh", mounts=(mount,))
+    assert words(process) == ["/entry.sh"]
+    assert process.unknown
+
+
+def test_an_init_container_writes_a_file_of_unknown_name():
+    init = container("echo a > /out/$IP.conf", (Mount(HERE, "/out", volume="v"),))
+    (process,) = run("server", init=(init,), mounts=(Mount(HERE, "/conf", volume="v"),))
+    assert [*process.files.strays] == ["/conf/*.conf"]
+
+
+def test_an_inner_mount_hides_the_file_of_an_init_container():
+    init = container("echo a > /out/a.conf", (Mount(HERE, "/out", volume="v"),))
+    inner = Mount(HERE, "/conf/a.conf", files={"": Source("map.yml", "b\n")})
+    (process,) = run("server", init=(init,), mounts=(Mount(HERE, "/conf", volume="v"), inner))
+    assert process.files.read("/conf/a.conf").text == "b\n"
