@@ -90,12 +90,7 @@ def _download(call: Call) -> bool:
     own = _own_file(call)
     if not (name or installer or own):
         return False
-    if call.name == "wget":
-        folder = _option(call, "-P|--directory-prefix") or "."
-        target = _option(call, r"-[a-z]*O|--output-document") or f"{folder}/{name}"
-    else:
-        remote = any(re.fullmatch(r"-\w*O\w*|--remote-name", word) for word in call.words)
-        target = name if remote else _option(call, r"-[a-zA-Z]*o|--output") or "-"
+    target = _download_target(call, name)
     content = f"{tag[1]}-{tag[2]}.tar.gz" if tag else render(name)
     script = File(split_lines(":\n", (call.place,)))
     file = own or (archive_file(content, call.place) if name else script)
@@ -104,6 +99,15 @@ def _download(call: Call) -> bool:
     elif basename(target):
         call.state.files = call.state.files.put(target, file, call.place)
     return True
+
+
+def _download_target(call: Call, name: str) -> str:
+    """Return the path to which wget or curl saves the file `name`, or "-" for standard output."""
+    if call.name == "wget":
+        folder = _option(call, "-P|--directory-prefix") or "."
+        return _option(call, r"-[a-z]*O|--output-document") or f"{folder}/{name}"
+    keeps_name = any(re.fullmatch(r"-\w*O\w*|--remote-name", word) for word in call.words)
+    return name if keeps_name else _option(call, r"-[a-zA-Z]*o|--output") or "-"
 
 
 def _own_file(call: Call) -> File | None:

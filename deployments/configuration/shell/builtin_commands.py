@@ -123,15 +123,21 @@ def _read(call: Call) -> None:
     state.stdin = lines[count:]
     state.status = int("d" in options or not text.endswith("\n"))
     text = text if "r" in options else re.sub(r"\\(.)", r"\1", text)
+    _assign_fields(text, targets, state, as_array="a" in options)
+
+
+def _assign_fields(text: str, targets: list[str], state: State, *, as_array: bool) -> None:
+    """Split a line at IFS into an array, or into variables of which the last takes the rest."""
     pattern = separator(state)
     text = text.removesuffix("\n").strip("".join(c for c in " \t\n" if re.match(pattern, c)))
     fields = re.split(pattern, text)
     fields = fields if fields[-1] else fields[:-1]
-    if "a" in options:
+    if as_array:
         state.assign(targets[0], {str(index): item for index, item in enumerate(fields)})
         return
     if len(fields) > len(targets):
-        fields = re.split(pattern, text, maxsplit=len(targets) - 1) if targets[1:] else [text]
+        splits = len(targets) - 1
+        fields = re.split(pattern, text, maxsplit=splits) if splits > 0 else [text]
     for name, value in zip(targets, fields + [""] * len(targets), strict=False):
         state.assign(name, value)
 

@@ -109,22 +109,26 @@ class _Test:
         if self.state.files.is_absent(operand):
             return None if _CREDENTIAL.search(operand) else False
         file = self.state.files.get(operand)
-        files = self.state.files
-        if file is None and files.provided.host and release_folder(f"{operand.rstrip('/')}.tgz"):
-            return False  # The first run unpacks the release.
-        if file is None and files.provided.host and files.provided.local(files.resolve(operand)):
-            # An optional script of the project, or a folder that the first run creates.
-            return (
-                False
-                if operand.endswith(".sh")
-                or (letter == "d" and re.search(r"(?<![.\d])\d+/?$", operand))
-                else None
-            )
-        if file is None or file.problem or letter in "wx":
+        if file is None:
+            return False if self._is_absent_on_host(letter, operand) else None
+        if file.problem or letter in "wx":
             return None
         if letter == "s":
             return file.directory or _nonempty(flatten(file.lines))
         return letter in "aer" or file.directory == (letter == "d")
+
+    def _is_absent_on_host(self, letter: str, path: str) -> bool:
+        """Whether a path that no file provides is taken to be absent at a host's first run."""
+        files = self.state.files
+        if not files.provided.host:
+            return False
+        if release_folder(f"{path.rstrip('/')}.tgz"):
+            return True  # The first run unpacks the release.
+        if not files.provided.local(files.resolve(path)):
+            return False
+        # An optional script of the project, or a folder that the first run creates.
+        is_numbered_folder = letter == "d" and bool(re.search(r"(?<![.\d])\d+/?$", path))
+        return path.endswith(".sh") or is_numbered_folder
 
     def _binary(self, left: str, comparison: str, right: str) -> bool | None:
         if comparison in _NUMERIC:

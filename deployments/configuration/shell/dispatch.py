@@ -75,31 +75,26 @@ class Dispatcher:
         if functions and name in state.functions:
             return self._function(call)
         if name in ("exit", "return"):
-            state.flow = name
-            if words[1:]:
-                state.status = int(words[1]) % 256 if re.fullmatch(r"-?\d{1,9}", words[1]) else None
-            state.aborted = name == "exit" and bool(state.status)
+            _leave(call)
             return [state]
         packages.record(call, self.programs)
         if packages.seeks_absent_server(call, self.programs):
             state.status = int("!" not in words)
             return [state]
         state.status = 0
-        if _DOCKER.fullmatch(render(name)) or (
-            name == "docker" and _DAEMON.match("".join(words[1:2]))
-        ):
+        if _is_docker_variant(words):
             return self._program(Call(["docker", *_without_daemon(words[1:])], state))
         if located := re.fullmatch(rf"\$\{{{PATH_OF}([\w.-]+)\}}", render(name)):
             return self.command([located[1], *words[1:]], state, functions=False)
         if call.name == "xargs" and (commands := lists.xargs(call)):
             return self._in_turn(commands, state)
         library = "library" in state.options
-        if name == "eval" or (library and name == "retry_while"):
-            code = " ".join(words[1 : None if name == "eval" else 2])
+        if (code := _evaluated_code(words, library=library)) is not None:
+            # `eval "$(docker-machine env a)"`
             if _SELECTS_DAEMON.fullmatch(render(code)):
                 return [state]
             return self.interpret(split_lines(code, (call.place,)), state)
-        if name in (".", "source") and words[1:]:
+        if name in (".", "source") and call.arguments:
             return self._source(call)
         if builtin := BUILTINS.get(name) or (library_function(name) if library else None):
             try:
@@ -189,13 +184,7 @@ class Dispatcher:
         elif call.name == "sudo":
             child.user = "" if any(o.startswith(("-u", "--user")) for o in options) else "0"
         if call.name == "env":
-            for option, value in zip(options, [*options[1:], ""], strict=False):
-                if option == "-u":
-                    child.restore({value: Variable({}, call.place)})
-                elif option in ("-i", "-"):
-                    child.variables = {}
-                elif option.startswith("-") and option != "--":
-                    child.give_up("this option of env is not supported", variables=True)
+            _apply_env_options(options, child)
         while len(words) > 1 and re.match(r"[\w.-]+=", words[0]):
             name, _, value = words.pop(0).partition("=")
             child.assign(name, value, export=True)
@@ -244,6 +233,7 @@ class Dispatcher:
         return [state.after(end) for end in self.interpret(lines, child)]
 
     def _program(self, call: Call, shell: str = "") -> list[State]:
+        """Run a program as the first kind that fits it."""
         state = call.state
         words = tuple(map(render, call.words))
         if not shell and (call.name in FILTERS or call.name in FILE_COMMANDS):
@@ -256,18 +246,12 @@ class Dispatcher:
         elif self.programs.is_tool(words):
             self._launch("tool", call)
         elif call.name in supervisor.NAMES and (started := supervisor.script(call)):
-            # The programs start together, so none prepares the files of another.
-            ends = [
-                join(self._child((line,), call.words, "bash", evolve(state, launches=())))
-                for line in started
-            ]
-            state.launches += tuple(launch for end in ends for launch in end.launches)
-            state.unknown = next(filter(None, (end.unknown for end in ends)), ())
+            self._supervise(call, started)
         elif remote := external.remote_command(call.words):
             self._remote(remote[0], Call(remote[1:], state))
         elif call.name == "ssh" and state.host:
             self._ssh(call)
-        elif call.name in ("mvnw", "gradlew") and not re.search("(?i)run", " ".join(words)):
+        elif _only_builds(call.name, words):
             state.write(call.unknown_output())
         elif state.host and _SETUP.match(" ".join((call.name, *words[1:]))):
             self._launch("setup", call)
@@ -279,20 +263,32 @@ class Dispatcher:
         elif self._hands_over(call):
             return self.command(call.arguments, state, functions=False)
         elif self.programs.is_server(words, self.image):
-            if (file := state.files.get(call.words[0])) and "/" in words[0]:
-                state.give_up(file.problem or Cause.UNREAD_CODE)
-            self._launch("server", call)
-        elif call.name == "mount" and re.search(
-            r"(?:-t|--types)[ =]?(?:tmp|ram)fs", " ".join(words)
-        ):
-            for path in call.arguments:
-                if "/" in path or not is_known(path):
-                    mount_memory(state, path, call.place)
+            self._launch_from_image(call)
+        elif _mounts_memory(call.name, words):
+            _mount_operands(call)
         elif packages.installs(words):
             packages.install(words, state, self.programs, call.place)
         elif not (external.SILENT.fullmatch(call.name) or archives.interpret(call, self.programs)):
-            self._unrecognised(call, bool(shell))
+            self._unrecognised(call, script=bool(shell))
         return [state]
+
+    def _supervise(self, call: Call, started: Text) -> None:
+        """Run the commands that a supervisor starts, which are one line each."""
+        state = call.state
+        # The programs start together, so none prepares the files of another.
+        ends = [
+            join(self._child((line,), call.words, "bash", evolve(state, launches=())))
+            for line in started
+        ]
+        state.launches += tuple(launch for end in ends for launch in end.launches)
+        state.unknown = next(filter(None, (end.unknown for end in ends)), ())
+
+    def _launch_from_image(self, call: Call) -> None:
+        """Start a server with its image's command, which is unknown if a file replaces it."""
+        program = call.words[0]
+        if (file := call.state.files.get(program)) and "/" in render(program):
+            call.state.give_up(file.problem or Cause.UNREAD_CODE)
+        self._launch("server", call)
 
     def _hands_over(self, call: Call) -> bool:
         """Whether an image's entry point that writes no settings only runs the user's script."""
@@ -354,24 +350,12 @@ class Dispatcher:
                 external.spoil_named(call)
             call.print(derived(str(error) + flatten(call.unknown_output()), "") + "\n")
 
-    def _unrecognised(self, call: Call, script: bool) -> None:
+    def _unrecognised(self, call: Call, *, script: bool) -> None:
+        """Make unknown whatever a program may change. `script`: a shell was told to run it."""
         state = call.state
         words = tuple(map(render, call.words))
-        if state.stdin and len(state.stdin) > 1:
-            self._launch("input", call)
-        elif words[1:] == ("completion", "bash") and external.QUERIES.fullmatch(call.name):
-            call.print(":\n")
-        elif call.name == "kubeadm" and "--print-join-command" in words:
-            call.print(f"kubeadm join {flatten(call.unknown_output())}")
-        else:
-            state.write(call.unknown_output())
-        managed = call.name in ("service", "systemctl") or words[0].startswith("/etc/init.d/")
-        if (
-            managed
-            and not state.host
-            and {"start", "restart"} & {*words}
-            and any(map(self.programs.is_service, words))
-        ):
+        self._record_streams(call, words)
+        if self._starts_init_script(call, words):
             state.give_up("this starts the server with the image's init script, which is not known")
         if (
             external.QUERIES.fullmatch(call.name)
@@ -379,29 +363,62 @@ class Dispatcher:
             or self.programs.is_harmless(words[0], self.image)
         ):
             return
-        function = "library" in state.options and "_" in call.name
-        parts = tuple(" ".join(words).split())
-        lists = call.name == "find" and not any(re.match("-(?:exec|ok)", word) for word in words)
-        wraps = (
-            not (lists or external.TOOLS.fullmatch(call.name) or _LIBRARY.match(" ".join(words)))
-            and (not state.host or state.files.provided.guest)
-            and any(
-                self.programs.is_server(parts[start:], "")
-                for start in range(1, min(len(parts), 20))
-            )
-        )
-        blind = (
-            call.name == "xargs"
-            and not FILE_COMMANDS.keys().isdisjoint(words)
-            and external.may_write(call)
-        )
-        own = script or _has_shebang(call) or external.is_script(call.words, self.image)
-        if wraps or blind or ((own or function) and not self._is_excused(call)):
+        if self._runs_unread_code(call, words, script=script):
             state.give_up(Cause.UNREAD_CODE)
             if not is_known(call.name):
                 state.unparsed = unknown(call.place, "this command is only known at run time")
         if external.may_write(call):
             external.spoil_named(call, flatten(state.stdin or ()))
+
+    def _record_streams(self, call: Call, words: tuple[str, ...]) -> None:
+        """Keep the text that an unrecognised program receives, and write its output."""
+        state = call.state
+        if state.stdin and len(state.stdin) > 1:
+            self._launch("input", call)
+        # `source <(kubectl completion bash)`
+        elif words[1:] == ("completion", "bash") and external.QUERIES.fullmatch(call.name):
+            call.print(":\n")
+        # `kubeadm token create --print-join-command`, whose output a later task runs.
+        elif call.name == "kubeadm" and "--print-join-command" in words:
+            call.print(f"kubeadm join {flatten(call.unknown_output())}")
+        else:
+            state.write(call.unknown_output())
+
+    def _starts_init_script(self, call: Call, words: tuple[str, ...]) -> bool:
+        """Whether a container starts its server as in `service zookeeper start`."""
+        managed = call.name in ("service", "systemctl") or words[0].startswith("/etc/init.d/")
+        starts = "start" in words or "restart" in words
+        return (
+            managed and starts and not call.state.host and any(map(self.programs.is_service, words))
+        )
+
+    def _runs_unread_code(self, call: Call, words: tuple[str, ...], *, script: bool) -> bool:
+        """Whether a program may start a server, or change files that it does not name."""
+        is_library_function = "library" in call.state.options and "_" in call.name
+        wraps_server = self._wraps_server(call, words)
+        # `ls | xargs sed -i s/2/1/`
+        edits_unnamed_files = (
+            call.name == "xargs"
+            and not FILE_COMMANDS.keys().isdisjoint(words)
+            and external.may_write(call)
+        )
+        is_script = script or _has_shebang(call) or external.is_script(call.words, self.image)
+        if wraps_server or edits_unnamed_files:
+            return True
+        return (is_script or is_library_function) and not self._is_excused(call)
+
+    def _wraps_server(self, call: Call, words: tuple[str, ...]) -> bool:
+        """Whether a program's arguments contain a server's command, which it may run."""
+        command = " ".join(words)
+        only_lists = call.name == "find" and not any(re.match("-(?:exec|ok)", x) for x in words)
+        if only_lists or external.TOOLS.fullmatch(call.name) or _LIBRARY.match(command):
+            return False
+        if call.state.host and not call.state.files.provided.guest:
+            return False
+        parts = tuple(command.split())
+        return any(
+            self.programs.is_server(parts[start:], "") for start in range(1, min(len(parts), 20))
+        )
 
     def _is_excused(self, call: Call) -> bool:
         return self.programs.excuses(render(" ".join(call.words)), call.place)
@@ -438,6 +455,58 @@ class Dispatcher:
         state.write(call.unknown_output())
         if kind in ("server", "container"):
             state.status = 0
+
+
+def _leave(call: Call) -> None:
+    """Apply `exit` or `return`."""
+    state = call.state
+    state.flow = call.words[0]
+    if call.arguments:
+        status = call.arguments[0]
+        state.status = int(status) % 256 if re.fullmatch(r"-?\d{1,9}", status) else None
+    state.aborted = state.flow == "exit" and bool(state.status)
+
+
+def _is_docker_variant(words: Sequence[str]) -> bool:
+    """Whether Docker's client has another name or daemon: `$DOCKER run`, `docker -H h1 run`."""
+    selects_daemon = words[0] == "docker" and _DAEMON.match("".join(words[1:2]))
+    return bool(selects_daemon or _DOCKER.fullmatch(render(words[0])))
+
+
+def _evaluated_code(words: Sequence[str], *, library: bool) -> str | None:
+    """Return the text that a command runs in the current shell, or None for other commands."""
+    if words[0] == "eval":
+        return " ".join(words[1:])
+    if library and words[0] == "retry_while":
+        return " ".join(words[1:2])
+    return None
+
+
+def _apply_env_options(options: Sequence[str], child: State) -> None:
+    for option, value in zip(options, [*options[1:], ""], strict=False):
+        if option == "-u":
+            child.restore({value: Variable({}, child.place)})
+        elif option in ("-i", "-"):
+            child.variables = {}
+        elif option.startswith("-") and option != "--":
+            child.give_up("this option of env is not supported", variables=True)
+
+
+def _only_builds(name: str, words: Sequence[str]) -> bool:
+    """Whether a command is the wrapper of Maven or Gradle, with no goal that runs the program."""
+    return name in ("mvnw", "gradlew") and not re.search("(?i)run", " ".join(words))
+
+
+def _mounts_memory(name: str, words: Sequence[str]) -> bool:
+    """Whether a command is like `mount -t tmpfs tmpfs /d`."""
+    return name == "mount" and bool(re.search(r"(?:-t|--types)[ =]?(?:tmp|ram)fs", " ".join(words)))
+
+
+def _mount_operands(call: Call) -> None:
+    """Mount memory on each argument that may be a path."""
+    for path in call.arguments:
+        if "/" in path or not is_known(path):
+            mount_memory(call.state, path, call.place)
 
 
 def _located(path: str, state: State) -> list[str]:

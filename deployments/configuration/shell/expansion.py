@@ -72,22 +72,24 @@ def glob(pattern: str, files: FileSystem) -> list[str]:
         if not re.search(r"(?<!\\)[*?[]", component):
             paths = [posixpath.join(path, re.sub(r"\\(.)", r"\1", component)) for path in paths]
             continue
-        matches = []
-        for path in paths:
-            entries = files.list(path or ".")
-            if not entries and not files.get(path):
-                entries = files.provided.copied(path)
-            for name in entries:
-                is_hidden = name[0] == "." and component[0] != "."
-                if not is_hidden and patterns.matches_glob(component, name):
-                    matches.append(posixpath.join(path, name))
-        paths = matches
+        paths = [match for path in paths for match in _matching_entries(component, path, files)]
         limit(len(paths), MAX_WORDS)
     if pattern.endswith("/"):
         return [
             f"{p}/" for p in paths if (file := files.get(p)) and (file.directory or file.problem)
         ]
     return [path for path in paths if files.get(path)]
+
+
+def _matching_entries(component: str, path: str, files: FileSystem) -> Iterator[str]:
+    """Yield the paths in a folder that match one component of a pattern."""
+    entries = files.list(path or ".")
+    if not entries and not files.get(path):
+        entries = files.provided.copied(path)
+    for name in entries:
+        is_hidden = name[0] == "." and component[0] != "."
+        if not is_hidden and patterns.matches_glob(component, name):
+            yield posixpath.join(path, name)
 
 
 def _with_home(word: Word, parts: Parts) -> Parts:
@@ -243,13 +245,12 @@ class Expander:
     def _parameter(self, part: Parameter, kind: str) -> list[_Piece]:
         name = part.name
         operator = part.operator
-        index = self.string(part.index) if part.index else name if name in ("@", "*") else ""
-        if part.prefix == "!" and not index and operator in ("@", "*"):
-            found = sorted(self.state.names(name))
-            if operator == "*" and part.quoted:
-                return [(self.state.value("IFS")[:1].join(found), kind)]
-            return [piece for name in found for piece in ((" ", "break"), (name, kind))][1:]
+        index = self._index(part)
         if part.prefix == "!" and not index:
+            if operator in ("@", "*"):  # `${!PREFIX*}` lists names.
+                return self._list(
+                    sorted(self.state.names(name)), operator, kind, quoted=part.quoted
+                )
             name = known(self.state.value(name))
             if not re.fullmatch(r"\w+", name):
                 raise UndecidableError
@@ -265,11 +266,22 @@ class Expander:
             known("".join(values))
             return [(str(len(values if several else values[0])), kind)]
         if several and operator == ":":
-            values = [self.state.script, *values] if name == index else values
+            if name == index:  # `${@:0}` begins with `$0`.
+                values = [self.state.script, *values]
             values = values[self._slice(part, len(values))]
         elif operator:
             values = [self._transform(part, value) for value in values]
-        if index == "*" and part.quoted:
+        return self._list(values, index, kind, quoted=part.quoted)
+
+    def _index(self, part: Parameter) -> str:
+        """Return the subscript of a parameter, or "". `$@` and `$*` are their own subscripts."""
+        if part.index:
+            return self.string(part.index)
+        return part.name if part.name in ("@", "*") else ""
+
+    def _list(self, values: list[str], index: str, kind: str, *, quoted: bool) -> list[_Piece]:
+        """Return one field for each value, or one for all as in `"$*"`."""
+        if index == "*" and quoted:
             return [(self.state.value("IFS")[:1].join(values), kind)]
         return [piece for value in values for piece in ((" ", "break"), (value, kind))][1:]
 

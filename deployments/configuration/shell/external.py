@@ -67,30 +67,39 @@ def unwrap(words: Sequence[str]) -> list[str] | None:
     rest = list(words[1:])
     if name in ("su", "runuser") and not any(map(_RUNUSER.match, rest[:3])):
         return _switched(rest)
+    if (command := _delimited_command(name, rest)) is not None:
+        return command
+    writes_files = name == "dockerize" and "-template" in rest
+    loads_variables = name == "chpst" and any(word.startswith("-e") for word in rest)
+    only_looks_up = name == "command" and rest[:1] in (["-v"], ["-V"])
+    if name not in _WRAPPERS or writes_files or loads_variables or only_looks_up:
+        return None
+    valued, operands = _WRAPPERS[name]
+    while rest and rest[0].startswith("-"):
+        del rest[: 2 if rest[0] in valued.split() else 1]
+    return rest[operands:] or ([":"] if name == "exec" else None)
+
+
+def _delimited_command(name: str, rest: list[str]) -> list[str] | None:
+    """Return a command that a wrapper takes as one argument, in an option or after `--`."""
+    # `tmux new -d 'server a.conf'`
     if (
         name == "tmux"
         and rest[:1] in (["new"], ["new-session"], ["new-window"])
         and " " in rest[-1]
     ):
         return ["sh", "-c", rest[-1]]
+    # `start-stop-daemon --start --exec server -- a.conf`
     if name == "start-stop-daemon" and {"--start", "-S"} & {*rest} and "--exec" in rest[:-1]:
         arguments = rest[rest.index("--") + 1 :] if "--" in rest else []
         return [rest[rest.index("--exec") + 1], *arguments]
+    # `daemon -X 'server a.conf'`
     if name == "daemon" and "-X" in rest[:-1]:
         return ["sh", "-c", rest[rest.index("-X") + 1]]
+    # `./wait-for-it.sh a:1 -- server`
     if name.startswith(("wait", "daemon", "runuser", "gnome-terminal")) and "--" in rest:
         return rest[rest.index("--") + 1 :]
-    if (
-        (name == "dockerize" and "-template" in rest)
-        or (name == "chpst" and any(word.startswith("-e") for word in rest))
-        or name not in _WRAPPERS
-        or (name == "command" and rest[:1] in (["-v"], ["-V"]))
-    ):
-        return None
-    valued, operands = _WRAPPERS[name]
-    while rest and rest[0].startswith("-"):
-        del rest[: 2 if rest[0] in valued.split() else 1]
-    return rest[operands:] or ([":"] if name == "exec" else None)
+    return None
 
 
 def _switched(words: list[str]) -> list[str] | None:
@@ -128,7 +137,9 @@ def remote_command(words: Sequence[str]) -> list[str]:
             if re.fullmatch("-[euwnc]|--(?:env|user|workdir|index|namespace|container)", rest[0])
             else 1
         ]
-    return [*(rest[:1] or [""]), *(command or rest[1:])] if command or rest[1:] else []
+    if not command and len(rest) < 2:
+        return []
+    return [*(rest[:1] or [""]), *(command or rest[1:])]
 
 
 def ssh_command(words: Sequence[str]) -> str:
@@ -215,23 +226,23 @@ def spoil_named(call: Call, extra: str = "") -> None:
     problem = unknown(
         call.place, "this command may change the file, and is not interpreted", PROVIDE
     )
-    if call.name in ("vi", "vim", "nano", "emacs") and len(call.arguments) == 1:
-        problem = (
-            unknown(call.place, Cause.BY_HAND, PROVIDE) if call.state.stdin is None else problem
-        )
-    code = call.name in ("sed", "awk") or _INTERPRETERS.fullmatch(call.name)
+    opens_editor = call.name in ("vi", "vim", "nano", "emacs") and len(call.arguments) == 1
+    if opens_editor and state.stdin is None:
+        problem = unknown(call.place, Cause.BY_HAND, PROVIDE)
     if call.name in ("tar", "unzip", "patch") and not {"-C", "-d"} & set(call.words):
         state.files = state.files.spoil(".", problem)
     for word in (*call.arguments, extra):
         text = re.sub(r"\w+://\S*/|\w+://\S*|^-\w(?=/)", " ", word)
         for path in dict.fromkeys(re.findall(r"[^\s'\"=,:;()<>|]{1,1000}", text)):
-            if path.startswith("-") or (path != word and not re.search(r"\w", path)):
-                continue
-            if UNKNOWN.fullmatch(path):
-                named = (code and path == word) or re.search("(?i)conf|cfg|file", render(path))
-            else:
-                named = re.search(r"/|\.[a-z]+$", path) or (
-                    path == word and bool(state.files.get(path))
-                )
-            if named:
+            if _may_be_path(path, call, is_whole_word=path == word):
                 state.files = state.files.spoil(path.replace("*", placeholder("files")), problem)
+
+
+def _may_be_path(text: str, call: Call, *, is_whole_word: bool) -> bool:
+    """Whether an argument, or a part of one, may name a file or folder."""
+    if text.startswith("-") or not (is_whole_word or re.search(r"\w", text)):
+        return False
+    if UNKNOWN.fullmatch(text):
+        runs_code = call.name in ("sed", "awk") or _INTERPRETERS.fullmatch(call.name)
+        return bool((runs_code and is_whole_word) or re.search("(?i)conf|cfg|file", render(text)))
+    return bool(re.search(r"/|\.[a-z]+$", text) or (is_whole_word and call.state.files.get(text)))

@@ -229,7 +229,6 @@ class FileSystem:
             return False
         path = self.resolve(path)
         parent = posixpath.dirname(path)
-        created = parent in self.changes and not path.startswith(("/opt/", "/usr/share/"))
         if self._deleted(path) or re.fullmatch(self.provided.image.absent, path):
             return True
         names = self.provided.workspace.vocabulary
@@ -241,28 +240,42 @@ class FileSystem:
             return True
         if expected:
             return is_known(path) and bool(self.provided.mount(path))
-        if self.provided.host and parent == "/etc/systemd/system":
-            return True
-        # An operating system's image has nothing in /opt that a build does not put there.
-        own = self.provided.image.directory == "/" and posixpath.dirname(parent) == "/opt"
-        own = own and not any(below(name, parent) is not None for name in self.changes)
-        if own or (
-            self.provided.image.directory
-            and not parent.startswith(("/etc", "/opt", "/usr", "/var"))
-        ):
-            created |= any(layer.target == parent != "/" for layer in self.provided.layers)
         if self.provided.host:
-            local = self.provided.local(path)
-            # Scripts create the settings files of nodes in their own tree.
-            pattern = rf".*(?:\d|{names.node_files}).*\.(?:conf|cfg)"
-            if local and re.fullmatch(pattern, local.name) and os.path.isdir(local.parent):
-                return True
-            return created and (path.startswith("/tmp/") or bool(local))
+            return self._is_absent_on_host(path)
+        is_in_own_folder = self._is_in_own_folder(path)
         if parent == IMAGE_DIRECTORY:
             path = path.removeprefix(parent)
         return is_known(path) and bool(
-            created or self.provided.mount(path) or _SCRATCH.fullmatch(path)
+            is_in_own_folder or self.provided.mount(path) or _SCRATCH.fullmatch(path)
         )
+
+    def _is_absent_on_host(self, path: str) -> bool:
+        """Whether a host lacks a resolved path that no file provides."""
+        if posixpath.dirname(path) == "/etc/systemd/system":
+            return True
+        local = self.provided.local(path)
+        # Scripts create the settings files of nodes in their own tree: `[ -f node1.conf ] || ...`.
+        pattern = rf".*(?:\d|{self.provided.workspace.vocabulary.node_files}).*\.(?:conf|cfg)"
+        if local and re.fullmatch(pattern, local.name) and os.path.isdir(local.parent):
+            return True
+        return self._is_in_own_folder(path) and (path.startswith("/tmp/") or bool(local))
+
+    def _is_in_own_folder(self, path: str) -> bool:
+        """Whether a script or build has made the folder of a resolved path, so its files are known."""
+        parent = posixpath.dirname(path)
+        if parent in self.changes and not path.startswith(("/opt/", "/usr/share/")):
+            return True
+        directory = self.provided.image.directory
+        # An operating system's image has nothing in /opt that a build does not put there.
+        is_new_in_opt = (
+            directory == "/"
+            and posixpath.dirname(parent) == "/opt"
+            and not any(below(name, parent) is not None for name in self.changes)
+        )
+        is_outside_system = directory and not parent.startswith(("/etc", "/opt", "/usr", "/var"))
+        if is_new_in_opt or is_outside_system:
+            return any(layer.target == parent != "/" for layer in self.provided.layers)
+        return False
 
     def put(self, path: str, file: File, place: Place) -> "FileSystem":
         """Create or replace a file."""

@@ -150,6 +150,18 @@ def _grep(call: Call) -> None:
     if "\n" in text or len(operands) > 1:
         raise UndecidableError
     lines = call.input(operands)
+    selected = _matching_lines(call, lines, text, options)
+    certain = [line for line in selected if not line.conditions]
+    call.state.status = 0 if certain else None if selected else 1
+    if "c" in options:
+        known(flatten(tuple(selected)))
+        call.print(f"{len(selected)}\n")
+    elif "q" not in options:
+        call.state.write(tuple(selected))
+
+
+def _matching_lines(call: Call, lines: Text, text: str, options: dict[str, str]) -> list[Line]:
+    """Return what grep selects with the pattern `text`. A line that may match is conditional."""
     extended = "E" in options or call.name == "egrep"
     pattern = re.escape(text) if "F" in options else patterns.from_posix(text, extended)
     for flag, template in (("w", r"(?<!\w)(?:%s)(?!\w)"), ("x", "^(?:%s)$"), ("i", "(?i)%s")):
@@ -165,13 +177,7 @@ def _grep(call: Call) -> None:
             selected += [line._replace(text=text + "\n") for text in texts]
         elif not found and not (is_known(line.text) or (anchored and _differs(pattern, line))):
             selected.append(line._replace(conditions=(f"the pattern at {call.place}",)))
-    certain = [line for line in selected if not line.conditions]
-    call.state.status = 0 if certain else None if selected else 1
-    if "c" in options:
-        known(flatten(tuple(selected)))
-        call.print(f"{len(selected)}\n")
-    elif "q" not in options:
-        call.state.write(tuple(selected))
+    return selected
 
 
 def _differs(pattern: str, line: Line) -> bool:

@@ -16,7 +16,7 @@ from splitbrain.configuration.shell.dispatch import Dispatcher
 from splitbrain.configuration.shell.expansion import Expander
 from splitbrain.configuration.shell.filesystem import PROVIDE, File
 from splitbrain.configuration.shell.merging import compact, join
-from splitbrain.configuration.shell.state import WAITING, State
+from splitbrain.configuration.shell.state import WAITING, Launch, State
 from splitbrain.configuration.shell.syntax import Block, Node, Redirect
 from splitbrain.configuration.shell.text import (
     LimitError,
@@ -60,30 +60,7 @@ class Interpreter:
                 "the script exceeds the limits on steps or size, so its effect is unknown"
             )
             return evolve(state, unparsed=state.unknown[0])
-        # A path that aborts, or starts no server where others do, describes no running cluster.
-        started = [
-            end
-            for end in ends
-            if any(launch.kind in ("server", "container") for launch in end.launches)
-        ]
-        problems = [
-            end.unknown for end in ends if end.unknown and not end.status and end not in started
-        ]
-        setups = [x for end in ends for x in end.launches if x.kind == "setup"]
-        setups = [x for index, x in enumerate(setups) if x not in setups[:index]]
-        for index, setup in enumerate(setups):
-            if not all(end.aborted or setup in end.launches for end in ends):
-                setups[index] = evolve(setup, condition=setup.condition or setup.state.place)
-        ends = started or [end for end in ends if not _does_nothing(end, state)] or ends
-        result = join([end for end in ends if not end.aborted] or ends)
-        if started and problems and not state.host:
-            result.launches = tuple(
-                evolve(launch, state=evolve(launch.state, unknown=problems[0]))
-                for launch in result.launches
-            )
-        # Another subcommand may build the image.
-        result.launches = (*(x for x in result.launches if x.kind != "setup"), *setups)
-        return state.after(result)
+        return state.after(_join_ends(ends, state))
 
     def _expander(self, state: State) -> Expander:
         return Expander(state, self._capture)
@@ -410,6 +387,49 @@ class Interpreter:
                 return ends or [evolve(head, flow=_endless(head, following), status=0)]
             head = following
         raise LimitError
+
+
+def _join_ends(ends: States, state: State) -> State:
+    """Join the paths through a script that began in `state`."""
+    # A path that aborts, or starts no server where others do, describes no running cluster.
+    started = [end for end in ends if _starts_server(end)]
+    problems = [
+        end.unknown for end in ends if end.unknown and not end.status and end not in started
+    ]
+    setups = _setups(ends)
+    result = join(_unless_aborted(started or _unless_idle(ends, state)))
+    if started and problems and not state.host:
+        result.launches = tuple(
+            evolve(launch, state=evolve(launch.state, unknown=problems[0]))
+            for launch in result.launches
+        )
+    # Another subcommand may build the image.
+    result.launches = (*(x for x in result.launches if x.kind != "setup"), *setups)
+    return result
+
+
+def _starts_server(end: State) -> bool:
+    return any(launch.kind in ("server", "container") for launch in end.launches)
+
+
+def _unless_idle(ends: States, state: State) -> States:
+    """Return the paths that have an effect, or all if none has."""
+    return [end for end in ends if not _does_nothing(end, state)] or ends
+
+
+def _unless_aborted(ends: States) -> States:
+    """Return the paths that do not abort, or all if each does."""
+    return [end for end in ends if not end.aborted] or ends
+
+
+def _setups(ends: States) -> list[Launch]:
+    """Return each build or Compose command once. It is conditional if a completed path lacks it."""
+    setups = [x for end in ends for x in end.launches if x.kind == "setup"]
+    setups = [x for index, x in enumerate(setups) if x not in setups[:index]]
+    for index, setup in enumerate(setups):
+        if not all(end.aborted or setup in end.launches for end in ends):
+            setups[index] = evolve(setup, condition=setup.condition or setup.state.place)
+    return setups
 
 
 def _endless(head: State, following: State) -> str:

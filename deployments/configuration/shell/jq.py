@@ -25,7 +25,7 @@ def jq(call: Call) -> None:
             operands.append(word)
     program, *paths = operands
     steps = _assignments(program, variables)
-    if paths[1:] or any(path.startswith("-") for path in paths):
+    if len(paths) > 1 or any(path.startswith("-") for path in paths):
         raise UndecidableError
     lines = call.input(paths)
     if any(line.conditions for line in lines):

@@ -231,6 +231,11 @@ def _edit(lines: Text, script: str, flags: str, place: Place) -> Text:
             return lines + split_lines(added, (place,), (f"the line number at {place}",))
         if any(_needs_whole_file(command, lines) for command in commands):
             raise UndecidableError
+    return _run_cycles(lines, commands, place, quiet="n" in flags)
+
+
+def _run_cycles(lines: Text, commands: list[_Command], place: Place, *, quiet: bool) -> Text:
+    """Apply the commands to each line. `quiet` is the option `-n`."""
     result: list[Line] = []
     size = 0
     for number, line in enumerate(lines, 1):
@@ -239,12 +244,13 @@ def _edit(lines: Text, script: str, flags: str, place: Place) -> Text:
         bare = line._replace(text=line.text.removesuffix("\n"))
         cycle = _Cycle(bare, number, number == len(lines), not line.conditions, place)
         cycle.run(commands)
-        if "n" not in flags and cycle.stopped in ("", "q"):
+        if not quiet and cycle.stopped in ("", "q"):
             cycle.output.append(cycle.line)
-        if not is_known(line.text) and not cycle.output and "n" in flags:
+        if not is_known(line.text) and not cycle.output and quiet:
             raise UndecidableError(line.text)
         for written in cycle.output + cycle.appended:
-            limit(size := size + len(written.text) + 1)
+            size += len(written.text) + 1
+            limit(size)
             for part in split_lines(written.text + "\n", (written.place,), written.conditions):
                 result.append(part._replace(place=line.place) if part.text == line.text else part)
         if bare == line and cycle.output[-1:] == [cycle.line] and not cycle.appended:
