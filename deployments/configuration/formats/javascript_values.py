@@ -145,7 +145,7 @@ def array_query(items: list[Value], name: str, arguments: Sequence[Value]) -> An
                 added.append(argument)
         return items + added if len(items) + len(added) <= MAX_LENGTH else None
     if name == "slice" and all(index in range(MAX_LENGTH) for index in data):
-        return items[int(data[0]) : int(data[1]) if data[1:] else None]
+        return items[int(data[0]) : int(data[1]) if len(data) > 1 else None]
     if name == "join":
         return arguments[0].text.join(item.text for item in items)[:MAX_LENGTH]
     if name == "includes" and len(data) == 1 and not any(item.doubt for item in items):

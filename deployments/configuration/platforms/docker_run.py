@@ -212,6 +212,12 @@ def _mount(
     if is_known(source) and "/" not in source and source != ".":
         yield evolve(mount, absent=f"the volume {source}" if source else "")
         return
+    yield _bind_mount(mount, source, files)
+    yield from _changed_files(mount, files.resolve(source), files)
+
+
+def _bind_mount(mount: Mount, source: str, files: FileSystem) -> Mount:
+    """Return the mount of a host's path, which is absent unless the files or the script provide it."""
     path = files.resolve(source)
     local = files.provided.local(path)
     root = files.at(path)
@@ -219,20 +225,23 @@ def _mount(
     if root and root.source and path not in files.changes and not generated:
         local = Path(root.source.file)
     if not root or root.problem:
-        yield evolve(
+        return evolve(
             mount,
             absent=render(str(local or source)),
             host_path="" if root or local else render(source),
         )
-    elif not local and not any(below(name, path) is not None for name in files.changes):
-        yield evolve(mount, absent=render(source), host_path=render(source))
-    else:
-        yield evolve(mount, path=local if local and (generated or local.exists()) else None)
+    if not local and not any(below(name, path) is not None for name in files.changes):
+        return evolve(mount, absent=render(source), host_path=render(source))
+    return evolve(mount, path=local if local and (generated or local.exists()) else None)
+
+
+def _changed_files(mount: Mount, path: str, files: FileSystem) -> Iterator[Mount]:
+    """Yield a mount for each file that the script has changed under the host's `path`."""
     for name, file in files.changes.items():
         if (relative := below(name, path)) is None or file == File(directory=True):
             continue
-        inner = evolve(mount, target=normpath(f"{target}/{relative}"))
+        inner = evolve(mount, target=normpath(f"{mount.target}/{relative}"))
         if file and not file.defect and not file.link:
-            yield evolve(inner, files={"": to_source(file.lines, name, word.place)})
+            yield evolve(inner, files={"": to_source(file.lines, name, mount.place)})
         else:
             yield evolve(inner, absent="a file that the script changes at run time")

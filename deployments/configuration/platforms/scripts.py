@@ -191,14 +191,20 @@ def _run(source: Source, state: State, programs: Programs) -> tuple[State, tuple
     uncounted = _starts(launch for launch in end.launches if launch.condition)
     if uncounted and not verbs and re.search(r'-[zn] "?\$\{?1\b|\bgetopts |\$#', source.text):
         chosen = Interpreter(programs).script(lines, evolve(state, arguments=()))
-    started = _starts(chosen.launches)
-    possible = {place for place in _starts(end.launches) if place.file == source.file}
-    varies = verbs and not _doubts(end) <= _doubts(chosen)  # Another subcommand starts them too.
-    # A script that starts nothing may write a manifest, which another subcommand removes.
-    idle = not started and (bool(_starts(end.launches)) or not _writes_manifest(chosen))
-    if chosen is end or varies or idle or not started >= possible:
+    if chosen is end or not _covers(chosen, end, source, has_subcommands=bool(verbs)):
         return end, ()
     return chosen, (f"{source.file} is run with {', then '.join(verbs) or 'no arguments'}",)
+
+
+def _covers(chosen: State, end: State, source: Source, *, has_subcommands: bool) -> bool:
+    """Whether a run with chosen arguments starts all that the run `end` of the script may start."""
+    started = _starts(chosen.launches)
+    possible = {place for place in _starts(end.launches) if place.file == source.file}
+    # Another subcommand starts them too.
+    varies = has_subcommands and not _doubts(end) <= _doubts(chosen)
+    # A script that starts nothing may write a manifest, which another subcommand removes.
+    idle = not started and (bool(_starts(end.launches)) or not _writes_manifest(chosen))
+    return started >= possible and not (varies or idle)
 
 
 def _writes_manifest(end: State) -> bool:
@@ -322,13 +328,14 @@ def _written(end: State, deployment: Deployment) -> Iterator[tuple[str, File]]:
             if files.provided.place.file in origins:
                 yield STDIN, piped
     for path, file in end.files.changes.items():
-        if (
-            not file
-            or file.source
-            or (end.files.provided.local(path) and file == end.files.unchanged(path))
-            or render(path) in given
-            or re.search(r"^/dev/|\.(?:log|out|pid)$", path)
-        ):
-            continue
-        if file.lines and not file.is_stock:
+        if file and _is_own_text(path, file, end.files) and render(path) not in given:
             yield path, file
+
+
+def _is_own_text(path: str, file: File, files: FileSystem) -> bool:
+    """Whether a script has composed the text of a file, which is no log or device."""
+    if file.source or (files.provided.local(path) and file == files.unchanged(path)):
+        return False
+    if re.search(r"^/dev/|\.(?:log|out|pid)$", path):
+        return False
+    return bool(file.lines) and not file.is_stock

@@ -17,7 +17,7 @@ from splitbrain.configuration.shell import external, processes, supervisor
 from splitbrain.configuration.shell.filesystem import IMAGE_DIRECTORY, File, FileSystem
 from splitbrain.configuration.shell.interpreter import Interpreter
 from splitbrain.configuration.shell.mounts import Provided, below
-from splitbrain.configuration.shell.state import State, exported
+from splitbrain.configuration.shell.state import Launch, State, exported
 from splitbrain.configuration.shell.text import LimitError
 from splitbrain.configuration.workspace import Workspace
 
@@ -167,6 +167,23 @@ def _prepare(
         default_storage=container.storage,
         build_problems=frozenset(files.strays.values()),
     )
+    files = _mounted(files, provided, volumes, container.working_directory or files.directory)
+    container = _with_replaced_entrypoint(container, files)
+    argv = _argv(container)
+    return container, State(
+        files,
+        argv[0].place if argv else place,
+        exported({**processes.image_environment(files), **container.environment}),
+        hostname=container.workload.hostname,
+        unknown=container.unknown,
+        unknown_environment=container.unknown_environment,
+    )
+
+
+def _mounted(
+    files: FileSystem, provided: Provided, volumes: _Volumes, directory: str
+) -> FileSystem:
+    """Return an image's files under the mounts, with what init containers left on the volumes."""
     # Docker fills an empty volume from the image; any other mount hides the image's files.
     changes = {
         path: file
@@ -174,7 +191,7 @@ def _prepare(
         if not ((mount := provided.mount(path)) and (mount.path or mount.files or mount.absent))
     }
     strays = dict(files.strays)
-    for mount in mounts:
+    for mount in provided.mounts:
         if not mount.volume:
             continue
         for path, file in volumes.items():
@@ -186,17 +203,7 @@ def _prepare(
                     changes[target] = file
             elif file and file.problem and below(_root(mount), path):
                 changes.setdefault(mount.target, file)
-    files = FileSystem(provided, container.working_directory or files.directory, changes, strays)
-    container = _with_replaced_entrypoint(container, files)
-    argv = _argv(container)
-    return container, State(
-        files,
-        argv[0].place if argv else place,
-        exported({**processes.image_environment(files), **container.environment}),
-        hostname=container.workload.hostname,
-        unknown=container.unknown,
-        unknown_environment=container.unknown_environment,
-    )
+    return FileSystem(provided, directory, changes, strays)
 
 
 def _with_replaced_entrypoint(container: Container, files: FileSystem) -> Container:
@@ -265,15 +272,7 @@ def _run(container: Container, state: State, programs: Programs) -> list[Process
     if words and _needs_interpretation(words, interpreter, state):
         state = interpreter.command(words, state)
         serves = any(launch.kind == "server" for launch in state.launches)
-        is_idle = not (state.launches or state.is_held_up)
-        if is_idle and state.aborted:
-            state.give_up(
-                "with the given variables and files, the start script exits with an error"
-            )
-        elif is_idle and words[0] == state.files.provided.image.entrypoint:
-            state.give_up(
-                "this script replaces the image's entry point, and starts no known server"
-            )
+        _report_idle_script(words[0], state)
         found = (
             [evolve(plain, files=state.files, unknown=state.unknown)]
             if state.unknown and not serves
@@ -282,6 +281,35 @@ def _run(container: Container, state: State, programs: Programs) -> list[Process
     launches = [launch for launch in state.launches if launch.kind in ("server", "tool")]
     if not launches and _INIT.search(" ".join(words)):
         found += _of_units(plain, state.files, programs)
+    tools, edited = _run_hooks(container, state, programs)
+    launches += tools
+    found += [
+        evolve(
+            processes.process(launch, container.workload),
+            image=plain.image,
+            overrides_entrypoint=plain.overrides_entrypoint,
+        )
+        for launch in launches
+    ]
+    return [_with_hook_edits(evolve(p, before_stop=container.before_stop), edited) for p in found]
+
+
+def _report_idle_script(program: str, state: State) -> None:
+    """Give up on a start script that launches nothing, if it fails or replaces the entry point."""
+    if state.launches or state.is_held_up:
+        return
+    if state.aborted:
+        state.give_up("with the given variables and files, the start script exits with an error")
+    elif program == state.files.provided.image.entrypoint:
+        state.give_up("this script replaces the image's entry point, and starts no known server")
+
+
+def _run_hooks(
+    container: Container, state: State, programs: Programs
+) -> tuple[list[Launch], dict[str, Place]]:
+    """Return the tools that a container's hooks run, and each edited path with its hook."""
+    workspace = state.files.provided.workspace
+    launches: list[Launch] = []
     edited: dict[str, Place] = {}
     for hook in filter(None, container.hooks):
         before = evolve(state, launches=(), place=hook[0].place)
@@ -294,15 +322,7 @@ def _run(container: Container, state: State, programs: Programs) -> list[Process
             edited |= {
                 p: hook[0].place for p, file in changes if file != state.files.changes.get(p)
             }
-    found += [
-        evolve(
-            processes.process(launch, container.workload),
-            image=plain.image,
-            overrides_entrypoint=plain.overrides_entrypoint,
-        )
-        for launch in launches
-    ]
-    return [_with_hook_edits(evolve(p, before_stop=container.before_stop), edited) for p in found]
+    return launches, edited
 
 
 def _of_units(init: Process, files: FileSystem, programs: Programs) -> Iterator[Process]:

@@ -151,16 +151,20 @@ def inventories(project: Project) -> list[Inventory]:
         if found := list(_readable(others, project)):
             real = default + [i for i in found if not _SAMPLE.fullmatch(i.path.name)]
             return real or [evolve(sample, is_example=True) for sample in found]
-    example_folders = () if default else project.folders()
+    return default or _examples(project)
+
+
+def _examples(project: Project) -> list[Inventory]:
+    """Return the inventories in folders such as `examples`."""
     examples = (
         file
-        for folder in example_folders
+        for folder in project.folders()
         for path in project.children(folder)
         if _EXAMPLES.fullmatch(path.name)
         for file in _files(path, project)
         if _is_candidate(file, project)
     )
-    return default or [evolve(found, is_example=True) for found in _readable(examples, project)]
+    return [evolve(found, is_example=True) for found in _readable(examples, project)]
 
 
 def elsewhere(project: Project) -> list[Inventory]:

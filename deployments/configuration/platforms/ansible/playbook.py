@@ -388,23 +388,35 @@ class Run:
             self.project.notes[
                 Guess(f"the task at {tree.place} changes no settings file", "ansible/unread-task")
             ] = None
-        probe = scope.undecided if scope.undecided and self._probes.get(scope.undecided) else None
-        trusted = self.trusted is None or probe in self.trusted
-        if probe and trusted and (files := assumptions.created(task, before, after)):
-            self.guessed.setdefault(probe, set()).update(x.place for f in files for x in f.lines)
-            guess = f"the conditional task at {tree.place} writes its file"
-            self.project.notes[Guess(guess, "ansible/conditional-file")] = None
-            scope = evolve(scope, undecided=None)
-        host.state = join([evolve(after, place=before.place), before]) if scope.undecided else after
-        if scope.undecided and assumptions.starts_unless_running(
-            tree, scope.undecided, before, after
-        ):
-            host.state.launches = after.launches
-            self.project.notes[conditional_command(tree.place)] = None
+        condition = scope.undecided
+        if condition and self._assume_written(task, condition, before, after):
+            condition = None
+        host.state = self._merge(tree, condition, before, after) if condition else after
         for name in as_list(native(tree.get("notify"))):
             if self._notified.get((host, name), True):
-                self._notified[host, name] = scope.undecided
+                self._notified[host, name] = condition
         return output
+
+    def _assume_written(self, task: Task, condition: Place, before: State, after: State) -> bool:
+        """Guess that a file's first task runs if a trusted probe guards it. Return whether it does."""
+        is_trusted = self.trusted is None or condition in self.trusted
+        if not (self._probes.get(condition) and is_trusted):
+            return False
+        files = assumptions.created(task, before, after)
+        if not files:
+            return False
+        self.guessed.setdefault(condition, set()).update(x.place for f in files for x in f.lines)
+        guess = f"the conditional task at {task.tree.place} writes its file"
+        self.project.notes[Guess(guess, "ansible/conditional-file")] = None
+        return True
+
+    def _merge(self, tree: Tree, condition: Place, before: State, after: State) -> State:
+        """Return the state of a host after a task that may or may not run."""
+        state = join([evolve(after, place=before.place), before])
+        if assumptions.starts_unless_running(tree, condition, before, after):
+            state.launches = after.launches
+            self.project.notes[conditional_command(tree.place)] = None
+        return state
 
     def _flush(self) -> None:
         for handler, scopes in list(self._handlers):

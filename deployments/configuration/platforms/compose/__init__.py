@@ -6,8 +6,8 @@ from functools import lru_cache
 
 from attrs import evolve
 
-from splitbrain.configuration.container import Command, Deployment
-from splitbrain.configuration.diagnostics import Place, unknown
+from splitbrain.configuration.container import Command, Container, Deployment
+from splitbrain.configuration.diagnostics import Diagnostic, Place, unknown
 from splitbrain.configuration.limits import reading
 from splitbrain.configuration.platforms.compose.invocation import (
     completes,
@@ -141,17 +141,7 @@ def _add(
         message = f"the project exceeds the limit of {MAX_CONTAINERS:,} containers"
         deployment.problems.append((first, unknown(first.place(), message)))
         return
-    # A service without an image cannot be attributed to a system, so its file is reported.
-    problems = project.unknown + [
-        replica.unknown[0]
-        for replicas in containers.values()
-        for replica in replicas
-        if replica.unknown and not (replica.image or replica.build)
-    ]
-    by_file = {problem.location.file: problem for problem in reversed(problems)}
-    deployment.problems += [
-        (project.files.get(file, first), problem) for file, problem in by_file.items()
-    ]
+    deployment.problems += _problems(project, containers)
     files = " + ".join(source.file for source in project.sources)
     for names, profiles in sets.items():
         scope = f"{files} (profile {profiles})" if profiles else files
@@ -170,6 +160,22 @@ def _add(
             for name in names
             for replica in containers[name]
         )
+
+
+def _problems(
+    project: Project, containers: dict[str, list[Container]]
+) -> list[tuple[Source, Diagnostic]]:
+    """Return the first problem in each file of a project."""
+    # A service without an image cannot be attributed to a system, so its file is reported.
+    problems = project.unknown + [
+        replica.unknown[0]
+        for replicas in containers.values()
+        for replica in replicas
+        if replica.unknown and not (replica.image or replica.build)
+    ]
+    by_file = {problem.location.file: problem for problem in reversed(problems)}
+    first = project.sources[0]
+    return [(project.files.get(file, first), problem) for file, problem in by_file.items()]
 
 
 def _service_sets(project: Project, only_active: bool) -> dict[tuple[str, ...], str]:

@@ -78,10 +78,7 @@ def invoked(
     folder = path_of(command.source).parent
     place = command.source.place()
     files = _option(command, "-f|--file|-c|--compose-file")
-    paths = [folder / name for name in files[:1]] or [
-        f / name for f in (folder, *folder.parents) for name in DEFAULTS
-    ]
-    first = next((Path(ospath.normpath(path)) for path in paths if os.path.exists(path)), None)
+    first = _first_file(files, folder)
     plain = next((project for project in projects if path_of(project.sources[0]) == first), None)
     if plain is None:
         return None
@@ -112,6 +109,14 @@ def invoked(
         )
         project.services[name] = evolve(service, tree=tree)
     return plain, project
+
+
+def _first_file(files: list[str], folder: Path) -> Path | None:
+    """Find the first file that a command names, or the nearest default file if it names none."""
+    paths = [folder / name for name in files[:1]] or [
+        f / name for f in (folder, *folder.parents) for name in DEFAULTS
+    ]
+    return next((Path(ospath.normpath(path)) for path in paths if os.path.exists(path)), None)
 
 
 def _option(command: Command, names: str) -> list[str]:

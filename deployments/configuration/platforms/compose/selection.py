@@ -87,6 +87,10 @@ class _Selection:
             if any(path_of(source) in given for source in project.sources)
         ]
         roots = [project for project in (*wanted, *others) if not self._is_part(project)]
+        return self._complete_all(roots)
+
+    def _complete_all(self, roots: Sequence[Project]) -> list[Project]:
+        """Return the projects, with each fragment merged into the bases that it extends."""
         completed = [self._complete(project) for project in roots]
         # A fragment may extend another, once that one has its base.
         for _ in range(MAX_BASES):

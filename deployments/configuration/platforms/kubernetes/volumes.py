@@ -63,23 +63,15 @@ def use_unmounted(pod: Pod) -> None:
 
 
 def _from_volume(mount: Mount, volume: Tree, pod: Pod) -> Mount:
-    kind, *others = [key for key, value in volume.entries.items() if value and key != "name"] or [
-        "emptyDir"
-    ]
+    kinds = [key for key, value in volume.entries.items() if value and key != "name"]
+    kind, *others = kinds or ["emptyDir"]
     if others:
         raise InputError(volume.place, "a volume must have exactly one type")
     description = printable(f"the {kind} volume {mount.volume}")
     if kind == "persistentVolumeClaim" and mount.sub_path:
         description += f" (subPath {printable(mount.sub_path)})"
     if _DISKS.fullmatch(kind):
-        storage = Storage(
-            "assumed" if kind == "hostPath" and not pod.host else "persistent",
-            description,
-            volume.place,
-            source=Volume("claim", claim)
-            if (claim := volume.get(kind, "claimName").text)
-            else Volume(),
-        )
+        storage = _disk(volume, kind, description, pod)
         return evolve(
             mount, storage=storage, absent=description if holds_settings(mount.target) else ""
         )
@@ -101,6 +93,18 @@ def _from_volume(mount: Mount, volume: Tree, pod: Pod) -> Mount:
     if mount.sub_path and not (mount.files or mount.absent):
         return evolve(mount, absent=f"{printable(mount.sub_path)} of {description}")
     return mount
+
+
+def _disk(volume: Tree, kind: str, description: str, pod: Pod) -> Storage:
+    """Return the storage of a volume that outlives its pod."""
+    may_stay_behind = kind == "hostPath" and not pod.host  # The pod may move to another host.
+    claim = volume.get(kind, "claimName").text
+    return Storage(
+        "assumed" if may_stay_behind else "persistent",
+        description,
+        volume.place,
+        source=Volume("claim", claim) if claim else Volume(),
+    )
 
 
 def _project(mount: Mount, key: str, projection: Tree, pod: Pod) -> Mount:

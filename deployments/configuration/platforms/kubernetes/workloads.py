@@ -44,17 +44,8 @@ def containers_of(
     bare = item.tree.entries.keys() <= {"apiVersion", "kind", "metadata", "status"}
     if bare and (item.kind != "StatefulSet" or item.tree.get("status")):
         return  # A test's assertion or a patch of metadata.
-    spec = item.pod.get("spec")
-    containers = spec.get("containers").elements
-    if not containers or not all(container.get("image").text for container in containers):
-        raise InputError(
-            spec.place,
-            f"the {item.kind} {workload.name} lacks containers or an image",
-            "If this is a patch, list it in a kustomization.",
-        )
-    unknown = [*inherited, *item.unknown, *keys.OBJECT.check(item.tree), *keys.POD.check(spec)]
-    if item.kind != "Pod":
-        unknown += (*keys.WORKLOAD.check(item.tree.get("spec")), *keys.TEMPLATE.check(item.pod))
+    _require_images(item, workload.name)
+    unknown = [*inherited, *item.unknown, *_unknown_keys(item)]
     counts: list[Setting | None] = [None]
     start = 0
     with collecting(unknown):
@@ -64,8 +55,7 @@ def containers_of(
         _reject_legacy_init(item)
     services = [other for other in index.attached.get(item, ()) if other.kind == "Service"]
     balanced = {s.name for s in services if s.tree.get("spec", "clusterIP").text != "None"}
-    governing = item.tree.get("spec", "serviceName")
-    absent = services and not (governing.missing or index.named("Service", governing.text))
+    absent_service = _absent_service(item, index) if services else ""
     probed = partial(with_probes, item=item, services=services, pods=len(counts))
     # A construct that was not applied may raise a count of zero.
     if not counts and not unknown:
@@ -82,12 +72,38 @@ def containers_of(
             aliases=aliases,
             host=printable(pod.host),
             private_network=pod.spec.get("hostNetwork").text in ("", "false"),
-            absent_service=governing.text if absent else "",
+            absent_service=absent_service,
             max_unavailable=max_unavailable(item.tree.get("spec")),
             unordered=unordered(item.tree.get("spec")),
             balanced=frozenset(a for a in aliases if a.partition(".")[0] in balanced),
         )
         yield from _pod_containers(pod, replica, unknown, probed)
+
+
+def _require_images(item: Object, name: str) -> None:
+    """Raise InputError unless a workload has containers, each with an image."""
+    spec = item.pod.get("spec")
+    containers = spec.get("containers").elements
+    if not containers or not all(container.get("image").text for container in containers):
+        raise InputError(
+            spec.place,
+            f"the {item.kind} {name} lacks containers or an image",
+            "If this is a patch, list it in a kustomization.",
+        )
+
+
+def _absent_service(item: Object, index: Index) -> str:
+    """Return a workload's `serviceName` if it is known and no Service has that name, or ""."""
+    governing = item.tree.get("spec", "serviceName")
+    return "" if governing.missing or index.named("Service", governing.text) else governing.text
+
+
+def _unknown_keys(item: Object) -> Iterator[Diagnostic]:
+    yield from keys.OBJECT.check(item.tree)
+    yield from keys.POD.check(item.pod.get("spec"))
+    if item.kind != "Pod":
+        yield from keys.WORKLOAD.check(item.tree.get("spec"))
+        yield from keys.TEMPLATE.check(item.pod)
 
 
 def _image_streams(item: Object, index: Index) -> Iterator[Guess]:

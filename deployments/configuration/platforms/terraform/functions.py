@@ -61,7 +61,7 @@ def _flatten(value: Any) -> list[Any]:
 
 
 def _range(*bounds: int) -> list[int]:
-    start, stop, *step = map(_integer, bounds if bounds[1:] else (0, *bounds))
+    start, stop, *step = map(_integer, bounds if len(bounds) > 1 else (0, *bounds))
     limit(len(numbers := range(start, stop, *step or [1 if start <= stop else -1])), MAX_WORDS)
     return [*numbers]
 

@@ -83,23 +83,7 @@ def machines(
     site = _Site(resources, f"{source.file} {variant}", programs)
     for instance in resources:
         _boot(instance, site)
-    suspects: dict[Place, Diagnostic] = {}
-    for instance in _ordered(resources):
-        for step in instance.block.named("provisioner"):
-            if re.search(r'(?m)^\s*when\s*=\s*"?destroy', step.text):
-                continue
-            if step.labels[1:] != ("local-exec",):
-                for machine in site.target(instance, step):
-                    _provision(machine, instance, step, site)
-            elif not is_inert(command := to_text(instance.argument("command", step)), workspace):
-                rest = _PLAYBOOK.sub("", command)
-                plain = is_inert(rest, workspace) and not _OWN_INPUT.search(command)
-                if plain or _may_reach(
-                    command, instance.module.configuration.folder, step.place, workspace
-                ):
-                    site.unapplied[step.place] = Cause.UNREAD_PLAYBOOK if plain else _COMMAND
-                else:
-                    suspects[step.place] = unknown(step.place, _COMMAND)
+    suspects = _run_provisioners(site, workspace)
     found = [machine for group in site.machines.values() for machine in group]
     found += docker_hosts(resources, site.scope, programs)
     for instance in resources:
@@ -114,6 +98,29 @@ def machines(
         for place in site.strays:
             machine.distrust(place, "it is not known to which machine this provisioner connects")
     return found
+
+
+def _run_provisioners(site: "_Site", workspace: Workspace) -> dict[Place, Diagnostic]:
+    """Apply the provisioners. Return the local commands that are guessed to change no machine."""
+    suspects: dict[Place, Diagnostic] = {}
+    for instance in _ordered(site.resources):
+        for step in instance.block.named("provisioner"):
+            if re.search(r'(?m)^\s*when\s*=\s*"?destroy', step.text):
+                continue
+            if step.labels[1:] != ("local-exec",):
+                for machine in site.target(instance, step):
+                    _provision(machine, instance, step, site)
+            elif not is_inert(command := to_text(instance.argument("command", step)), workspace):
+                rest = _PLAYBOOK.sub("", command)
+                only_playbooks = is_inert(rest, workspace) and not _OWN_INPUT.search(command)
+                folder = instance.module.configuration.folder
+                if only_playbooks:
+                    site.unapplied[step.place] = Cause.UNREAD_PLAYBOOK
+                elif _may_reach(command, folder, step.place, workspace):
+                    site.unapplied[step.place] = _COMMAND
+                else:
+                    suspects[step.place] = unknown(step.place, _COMMAND)
+    return suspects
 
 
 def _may_reach(command: str, folder: Path, place: Place, workspace: Workspace) -> bool:
@@ -174,8 +181,8 @@ def _code(block: Body, path: str = "") -> Iterator[tuple[str, Place]]:
         yield from _code(inner, f"{path}{inner.labels[0]}.")
 
 
-def _boot(instance: Instance, site: "_Site") -> None:
-    """Apply user data and start-up scripts."""
+def _boot_code(instance: Instance) -> tuple[dict[str, Any], list[tuple[str, Place]]]:
+    """Return user data and start-up scripts by name, and the other arguments that pass code."""
     block = instance.block
     metadata = instance.argument("metadata", *block.named("preserved_state")[:1])
     given = {name: instance.argument(name) for name in (*_USER_DATA, "metadata_startup_script")}
@@ -188,12 +195,18 @@ def _boot(instance: Instance, site: "_Site") -> None:
         others += ((f"metadata.{name}", block.place) for name in metadata if _CODE.fullmatch(name))
     elif metadata and instance.kind.startswith("google_"):
         others.append(("metadata", block.place))
+    return given, [(name, place) for name, place in others if name not in given]
+
+
+def _boot(instance: Instance, site: "_Site") -> None:
+    """Apply user data and start-up scripts."""
+    block = instance.block
+    given, unapplied = _boot_code(instance)
     if not (any(given.values()) or (block.named("provisioner") and _is_machine(instance))):
         return
     for machine in site.of(instance):
-        for name, place in others:
-            if name not in given:
-                machine.distrust(place, f"{name} is not applied")
+        for name, place in unapplied:
+            machine.distrust(place, f"{name} is not applied")
         # A start-up script runs after cloud-init, and needs no `#!`.
         for name, value in sorted(given.items(), key=lambda item: "startup" in item[0]):
             parts = value.items() if isinstance(value, dict) else [("", value)]
@@ -312,17 +325,8 @@ def _provision(machine: Machine, instance: Instance, step: Body, site: _Site) ->
         elif "source" in given and (content := site.local_file(given["source"])) is not None:
             machine.write(given["destination"], content, place)
         elif "source" in given:
-            path = configuration.folder / given["source"]
-            target = given["destination"]
-            whole = not given["source"].endswith("/") and os.path.isdir(path)
-            target = f"{target}/{path.name}" if whole else target
-            machine.upload(path, target, place)
-            for file in site.resources:
-                if file.kind not in LOCAL_FILES:
-                    continue
-                name = to_text(file.argument("filename"))
-                if not (rest := ospath.relpath(name or ".", given["source"])).startswith("."):
-                    machine.write(f"{target}/{rest}", site.local_file(name) or "", place)
+            source = given["source"]
+            _upload(machine, configuration.folder, source, given["destination"], site, place)
         elif "inline" in given:
             lines = (split_lines(f"{x}\n", origin(x, place)) for x in collection(given["inline"]))
             machine.run(tuple(line for text in lines for line in text))
@@ -334,6 +338,22 @@ def _provision(machine: Machine, instance: Instance, step: Body, site: _Site) ->
                     _script(machine, configuration.folder / name, configuration.workspace, place)
     except (InputError, *FAILURES):
         machine.skip(place, "this provisioner is not applied", str(given))
+
+
+def _upload(
+    machine: Machine, folder: Path, source: str, target: str, site: _Site, place: Place
+) -> None:
+    """Copy `source` from a folder to a machine, with the files that Terraform writes below it."""
+    path = folder / source
+    if not source.endswith("/") and os.path.isdir(path):
+        target = f"{target}/{path.name}"
+    machine.upload(path, target, place)
+    for file in site.resources:
+        if file.kind not in LOCAL_FILES:
+            continue
+        name = to_text(file.argument("filename"))
+        if not (rest := ospath.relpath(name or ".", source)).startswith("."):
+            machine.write(f"{target}/{rest}", site.local_file(name) or "", place)
 
 
 def _script(machine: Machine, path: Path, workspace: Workspace, place: Place) -> None:

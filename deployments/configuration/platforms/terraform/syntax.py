@@ -61,7 +61,7 @@ def _upgraded(text: str) -> str:
         for sign in re.findall(r"[][{}()]", code):
             if sign in "[{(":
                 openers.append("block" if re.fullmatch(r"[\w\s-]+\{\s*", code) else sign)
-            elif openers[1:]:
+            elif len(openers) > 1:
                 openers.pop()
         lines[number] = line.rstrip().removesuffix(",") if openers[-1] == "block" else line
         heredoc = "".join(re.findall(r"<<-?(\w+)\s*$", code))
@@ -195,7 +195,7 @@ class _Terraform(Reader):
         first = [*map(self._expression, operands[:2])]
         return (
             self._node(operands[0], "if", *first, self._conditional(operands[2:]))
-            if first[1:]
+            if len(first) > 1
             else first[0]
         )
 

@@ -246,7 +246,7 @@ class _Run:
         found = [level[key] for level in self.data if certain(key) in level]
         if merges and found:
             return _FUNCTIONS["merge"](*found[::-1])
-        if found[1:] and any("lookup_options" in level for level in self.data):
+        if len(found) > 1 and any("lookup_options" in level for level in self.data):
             return placeholder(key)
         return (*found, *default)[0]
 

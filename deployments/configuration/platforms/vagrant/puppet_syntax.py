@@ -60,7 +60,7 @@ def tokens(source: Source) -> list[Token]:
         at = match.end()
         line = line + match[0].count("\n")
         spaced = kind == "space"
-    if levels[1:]:
+    if len(levels) > 1:
         raise InputError(source.place(line), "a bracket is not closed")
     return levels[0][1]
 

@@ -110,6 +110,7 @@ class Ruby:
         def each(parts: Sequence[Any]) -> list[Any]:
             return [self.value(p, variables) if isinstance(p, Expression) else p for p in parts]
 
+        # One independent case for each kind of expression, so the list stays whole. The rest are calls.
         match node.kind, node.parts:
             case "value", parts:
                 return parts[0]
@@ -306,16 +307,12 @@ class Ruby:
             if name != "call":
                 raise UnknownValueError(place, f"{name} is not evaluated")
             return subject(*arguments)
-        if subject == placeholder("Proc") and name == "new" and block:
-            return block
         if subject == placeholder("Vagrant") and name == "configure" and block:
             if self.undecided:
                 return block(self.constants["config"])
             return self.configurations.append(block)
-        if name == "new" and not block and (new := created(subject, arguments, place)) is not None:
+        if name == "new" and (new := _instantiate(subject, arguments, block, place)) is not None:
             return new
-        if name == "new" and subject == placeholder("Array") and [*map(type, arguments)] == [int]:
-            return [block(n) if block else None for n in numbers(0, *arguments)]
         if name == "fill" and type(subject) is list and block and not arguments:
             self._require_decided(place)
             subject[:] = map(block, range(len(subject)))
@@ -326,6 +323,10 @@ class Ruby:
             return self._mutate(subject, name, arguments, place)
         if block:
             return self._iterate(subject, name, arguments, block, place)
+        return self._pure_method(subject, name, arguments, place)
+
+    def _pure_method(self, subject: Any, name: str, arguments: Sequence[Any], place: Place) -> Any:
+        """Call a method that changes nothing and has no block. If it fails, its value is unknown."""
         with suppress(*FAILURES):
             if is_unknown(subject):
                 return self._library.call(subject, name, arguments, place)
@@ -398,6 +399,17 @@ def _assigns_literal(statement: Expression) -> bool:
     return bool(
         (value.parts[0] if value.kind == "body" and len(value.parts) == 1 else value).kind == "text"
     )
+
+
+def _instantiate(subject: Any, arguments: Sequence[Any], block: Block | None, place: Place) -> Any:
+    """Return the result of `subject.new`, or None if it is not evaluated."""
+    if subject == placeholder("Proc") and block:
+        return block
+    if not block and (new := created(subject, arguments, place)) is not None:
+        return new
+    if subject == placeholder("Array") and [*map(type, arguments)] == [int]:
+        return [block(n) if block else None for n in numbers(0, *arguments)]
+    return None
 
 
 def _truth(value: Any) -> bool | None:

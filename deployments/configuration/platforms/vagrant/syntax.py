@@ -134,17 +134,8 @@ class _Ruby(Reader):
                 test, yes, no = self._fields(syntax, f"condition {body} alternative")
                 return ("if", test, no, yes) if "unless" in syntax.type else ("if", test, yes, no)
             case "case" if subject := syntax.child_by_field_name("value"):
-                name = self._node(syntax, "name", "case")
-                rest = self.expression(None)
-                for clause in reversed(_children(syntax)[1:]):
-                    if clause.type == "else":
-                        rest = self.expression(clause)
-                        continue
-                    cases = map(self.expression, clause.children_by_field_name("pattern"))
-                    fits = (self._node(clause, "list", *cases), "when", [name], None)
-                    chosen = self._node(clause, "call", *fits), *self._fields(clause, "body")
-                    rest = self._node(clause, "if", *chosen, rest)
-                return "case", self.expression(subject), rest
+                clauses = self._when_clauses(syntax)
+                return "case", self.expression(subject), clauses
             case "for":
                 (names,) = fields(syntax, "pattern")
                 items, loop = self._fields(syntax, "value body")
@@ -163,26 +154,13 @@ class _Ruby(Reader):
                     loop,
                 )
             case "method":
-                label, parameters = fields(syntax, "name parameters")
-                given = _children(parameters)
-                names = [p.children[0] if p.type in _NAMED else p for p in given]
-                defaults = [self._fields(p, "value")[0] for p in given]
-                if (kinds := [p.type for p in given]) != sorted(kinds, key=_ORDER.find):
-                    raise self.unsupported(parameters)
-                return (
-                    "def",
-                    text_of(label),
-                    self._names(names),
-                    defaults,
-                    kinds.count("keyword_parameter"),
-                    *self._fields(syntax, "body"),
-                )
+                return self._definition(syntax)
             case "next" | "return":
-                values = self._arguments([x for c in _children(syntax) for x in _children(c)])
-                several = [self._node(syntax, "list", *values)] if values[1:] else values
+                values = self._operands(syntax)
+                several = [self._node(syntax, "list", *values)] if len(values) > 1 else values
                 return "call", None, syntax.type, several, None
             case "yield":
-                values = self._arguments([x for c in _children(syntax) for x in _children(c)])
+                values = self._operands(syntax)
                 return "call", self._node(syntax, "name", "yield"), "call", values, None
             case "module" if _only_predicates(syntax):
                 return "value", None  # A call of one is unknown.
@@ -197,6 +175,40 @@ class _Ruby(Reader):
             case kind if kind in _BODIES:
                 return "body", *map(self.expression, _children(syntax))
         return ()
+
+    def _when_clauses(self, syntax: Syntax) -> Expression:
+        """Convert the clauses of `case` to nested conditions on a variable named `case`."""
+        name = self._node(syntax, "name", "case")
+        rest = self.expression(None)
+        for clause in reversed(_children(syntax)[1:]):
+            if clause.type == "else":
+                rest = self.expression(clause)
+                continue
+            cases = map(self.expression, clause.children_by_field_name("pattern"))
+            fits = (self._node(clause, "list", *cases), "when", [name], None)
+            chosen = self._node(clause, "call", *fits), *self._fields(clause, "body")
+            rest = self._node(clause, "if", *chosen, rest)
+        return rest
+
+    def _definition(self, syntax: Syntax) -> tuple[Any, ...]:
+        label, parameters = fields(syntax, "name parameters")
+        given = _children(parameters)
+        names = [p.children[0] if p.type in _NAMED else p for p in given]
+        defaults = [self._fields(p, "value")[0] for p in given]
+        if (kinds := [p.type for p in given]) != sorted(kinds, key=_ORDER.find):
+            raise self.unsupported(parameters)
+        return (
+            "def",
+            text_of(label),
+            self._names(names),
+            defaults,
+            kinds.count("keyword_parameter"),
+            *self._fields(syntax, "body"),
+        )
+
+    def _operands(self, syntax: Syntax) -> list[Expression]:
+        """Return the values after `next`, `return` or `yield`."""
+        return self._arguments([x for c in _children(syntax) for x in _children(c)])
 
     def _operation(self, syntax: Syntax) -> tuple[Any, ...]:
         sign = text_of(syntax.child_by_field_name("operator"))
