@@ -29,7 +29,7 @@ _TOKEN = re.compile(
 
 
 @frozen
-class _Token:
+class _HclToken:
     kind: str
     text: str
     line: int
@@ -48,7 +48,7 @@ def read_hcl(source: Source, strict_json: bool = False) -> list[Setting]:
     tokens = [token for token in reversed(tokens) if is_json or token.kind != "comment"]
     names = {name for missing in source.missing.values() for name in missing}
     conditional = any(f"${{{name}}}" not in source.text for name in names)
-    parser = _Parser(source, tokens, is_json, strict_json, conditional)
+    parser = _HclParser(source, tokens, is_json, strict_json, conditional)
     if is_json:
         parser.take("{")
     settings = list(parser.members((), "}" if is_json else "end of file"))
@@ -57,24 +57,24 @@ def read_hcl(source: Source, strict_json: bool = False) -> list[Setting]:
     return settings
 
 
-def _tokens(source: Source) -> Iterator[_Token]:
+def _tokens(source: Source) -> Iterator[_HclToken]:
     position = 0
     line = 1
     while match := _TOKEN.match(source.text, position):
         kind = match["mark"] or match.lastgroup or ""
         if kind != "space":
-            yield _Token(kind, match["body"] if kind == "heredoc" else match[0], line)
+            yield _HclToken(kind, match["body"] if kind == "heredoc" else match[0], line)
         position = match.end()
         line = line + match[0].count("\n")
-    yield _Token("end of file" if position == len(source.text) else "invalid", "", line)
+    yield _HclToken("end of file" if position == len(source.text) else "invalid", "", line)
 
 
 @define
-class _Parser:
+class _HclParser:
     """A recursive-descent parser. `tokens` is a stack."""
 
     source: Source
-    tokens: list[_Token]
+    tokens: list[_HclToken]
     is_json: bool
     strict: bool
     #: Whether some lines may be absent, so that the commas between them cannot be checked.
@@ -83,12 +83,12 @@ class _Parser:
     def at(self, *kinds: str) -> bool:
         return self.tokens[-1].kind in kinds
 
-    def take(self, *kinds: str, expected: str = "") -> _Token:
+    def take(self, *kinds: str, expected: str = "") -> _HclToken:
         if not self.at(*kinds):
             raise self.error(self.tokens[-1], f"expected {expected or kinds[0]}")
         return self.tokens.pop()
 
-    def error(self, token: _Token, problem: str) -> InputError:
+    def error(self, token: _HclToken, problem: str) -> InputError:
         place = self.source.place(token.line)
         if token.kind in ("placeholder", "directive"):
             return UnknownValueError(place, "unresolved placeholder; render the template first")
@@ -116,7 +116,7 @@ class _Parser:
             self.separator(closing, self.is_json)
         self.take(closing)
 
-    def value(self, path: tuple[str, ...], key: _Token) -> Iterator[Setting]:
+    def value(self, path: tuple[str, ...], key: _HclToken) -> Iterator[Setting]:
         if len(path) > MAX_DEPTH:
             raise self.error(key, f"nested more than {MAX_DEPTH} levels deep")
         if self.at("{", "["):
@@ -128,7 +128,7 @@ class _Parser:
             token = self.scalar()
             yield self.setting(path, key, self.text(token), [token])
 
-    def elements(self, path: tuple[str, ...], key: _Token) -> Iterator[Setting]:
+    def elements(self, path: tuple[str, ...], key: _HclToken) -> Iterator[Setting]:
         scalars = []
         while not self.at("]"):
             if self.at("{", "["):
@@ -140,12 +140,12 @@ class _Parser:
         if scalars:
             yield self.setting(path, key, tuple(map(self.text, scalars)), scalars)
 
-    def scalar(self) -> _Token:
+    def scalar(self) -> _HclToken:
         if self.tokens[-1].text in ("true", "false"):
             return self.tokens.pop()
         return self.take("string", "number", "heredoc", "placeholder", expected="a value")
 
-    def text(self, token: _Token) -> str:
+    def text(self, token: _HclToken) -> str:
         if token.kind == "number":
             if not self.is_json and re.fullmatch(r"0[0-7]{1,20}|0[xX]\w{1,16}", token.text):
                 return str(int(token.text, 8 if token.text.isdigit() else 16))
@@ -161,7 +161,11 @@ class _Parser:
         return token.text
 
     def setting(
-        self, path: tuple[str, ...], key: _Token, value: str | tuple[str, ...], tokens: list[_Token]
+        self,
+        path: tuple[str, ...],
+        key: _HclToken,
+        value: str | tuple[str, ...],
+        tokens: list[_HclToken],
     ) -> Setting:
         missing = []
         for token in (key, *tokens):

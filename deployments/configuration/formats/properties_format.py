@@ -28,7 +28,7 @@ _CONTROL = {"t": "\t", "n": "\n", "f": "\f", "r": "\r"}
 
 
 @frozen
-class Entry:
+class PropertyEntry:
     """A name and its text, and where the name begins."""
 
     name: str
@@ -47,14 +47,14 @@ def read_properties(file: str, text: str, environ: Mapping[str, str]) -> Documen
     return Document(file, settings, "properties")
 
 
-def entries(file: str, text: str) -> Iterator[Entry]:
+def entries(file: str, text: str) -> Iterator[PropertyEntry]:
     """Yield the entry of each line in order, including repeated names. Raises ConfigurationError."""
     for count, (place, line) in enumerate(_logical_lines(file, text)):
         if count == MOST_SETTINGS:
             raise InputError(Place(file, 1), f"more than {MOST_SETTINGS} settings")
         match = _ENTRY.fullmatch(line)
         assert match, line  # it takes any text that does not end within an escape
-        yield Entry(_unescaped(place, match[1]), _unescaped(place, match[2]), place)
+        yield PropertyEntry(_unescaped(place, match[1]), _unescaped(place, match[2]), place)
 
 
 def _logical_lines(file: str, text: str) -> Iterator[tuple[Place, str]]:

@@ -146,12 +146,12 @@ def load(
     with located_errors(source.text, locate):
         events = yaml.parse(source.text, LOADER)
         missing = {line - offset: names for line, names in source.missing.items()}
-        builder = _Builder(events, locate, tags, unique_keys, missing)
+        builder = _TreeBuilder(events, locate, tags, unique_keys, missing)
         return [builder.build(event, 0) for event in events if isinstance(event, yaml.NodeEvent)]
 
 
 @define
-class _Builder:
+class _TreeBuilder:
     """Builds trees from parser events. Unlike PyYAML's composer, it lets anchors be redefined."""
 
     events: Iterator[Any]

@@ -30,7 +30,7 @@ PLACEHOLDER = "{{ placeholder }}"
 _SLOT = re.compile(r"\{\{\s*\.Task\.Slot\s*\}\}")
 
 
-class Keys:
+class KnownKeys:
     """The keys of a mapping that a reader applies, by shape, and those that cannot affect a result.
 
     Each argument lists names separated by white space. A key may have several shapes.

@@ -108,12 +108,14 @@ def context_of(source: Source, workspace: Workspace) -> Path:
 
 
 @define
-class _Stage:
+class _BuildStage:
     image: Setting
     instructions: list[Instruction]
 
 
-def _stages(build: Build, workspace: Workspace) -> tuple[dict[str, _Stage], dict[str, Setting]]:
+def _stages(
+    build: Build, workspace: Workspace
+) -> tuple[dict[str, _BuildStage], dict[str, Setting]]:
     """Return the stages by name and number ("" is the last), and the build arguments."""
     source = build.dockerfile
     if isinstance(source, Path) and isinstance(
@@ -131,13 +133,15 @@ def _stages(build: Build, workspace: Workspace) -> tuple[dict[str, _Stage], dict
             ).error()
         source = workspace.read(path)
     state = State(FileSystem(Provided(workspace, build.place), "/"), build.place)
-    stages: dict[str, _Stage] = {}
+    stages: dict[str, _BuildStage] = {}
     count = 0
     for instruction in instructions(source):
         state.place = instruction.place
         if instruction.name == "FROM" and (words := instruction.words(state)):
-            parent = stages.get(words[0].text.lower()) or _Stage(to_setting("image", *words[0]), [])
-            stage = _Stage(parent.image, [*parent.instructions, instruction])
+            parent = stages.get(words[0].text.lower()) or _BuildStage(
+                to_setting("image", *words[0]), []
+            )
+            stage = _BuildStage(parent.image, [*parent.instructions, instruction])
             stages |= dict.fromkeys(
                 ("", str(count), *(word.text.lower() for word in words[2:])), stage
             )
@@ -230,15 +234,15 @@ class _Image:
 
 def _built(build: Build, files: FileSystem, programs: Programs) -> _Image:
     stages, arguments = _stages(build, files.provided.workspace)
-    return _Builder(build, files, programs, stages, arguments).image(build.target.lower())
+    return _ImageBuilder(build, files, programs, stages, arguments).image(build.target.lower())
 
 
 @define
-class _Builder:
+class _ImageBuilder:
     build: Build
     empty: FileSystem
     programs: Programs
-    stages: dict[str, _Stage]
+    stages: dict[str, _BuildStage]
     arguments: dict[str, Setting]
     built: dict[str, _Image] = field(factory=dict)
 
@@ -254,7 +258,7 @@ class _Builder:
                 self._apply(instruction, image, interpreter)
         return self.built[name]
 
-    def _base(self, stage: _Stage) -> _Image:
+    def _base(self, stage: _BuildStage) -> _Image:
         if self.build.parent and stage.image == self.stages[self.build.target.lower()].image:
             return evolve(_built(self.build.parent, self.empty, self.programs), arguments={})
         files = processes.image_files(self.empty, self.programs.base_image(stage.image.text))

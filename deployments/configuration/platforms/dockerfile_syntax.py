@@ -8,7 +8,7 @@ from contextlib import suppress
 from attrs import frozen
 
 from splitbrain.configuration.diagnostics import Place, UnknownValueError
-from splitbrain.configuration.shell.expansion import Expander
+from splitbrain.configuration.shell.expansion import WordExpander
 from splitbrain.configuration.shell.parser import Parser
 from splitbrain.configuration.shell.state import State
 from splitbrain.configuration.shell.text import Line, Text, placeholder
@@ -53,9 +53,9 @@ class Instruction:
         return words
 
 
-def expander(state: State) -> Expander:
+def expander(state: State) -> WordExpander:
     """Return an expander that runs no commands, as Docker runs none when it substitutes."""
-    return Expander(state, lambda body, state: (Line(placeholder("command"), state.place),))
+    return WordExpander(state, lambda body, state: (Line(placeholder("command"), state.place),))
 
 
 def instructions(source: Source) -> Iterator[Instruction]:

@@ -42,7 +42,7 @@ class Expression(NamedTuple):
     parts: Sequence[Any]
 
 
-class Reader:
+class SyntaxReader:
     """A text, parsed by a grammar of tree-sitter. Raises InputError.
 
     prefix, suffix: code that is put around the text.

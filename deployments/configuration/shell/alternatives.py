@@ -3,11 +3,11 @@
 from attrs import evolve
 
 from splitbrain.configuration.shell.state import State
-from splitbrain.configuration.shell.syntax import Command, Parameter, Part
+from splitbrain.configuration.shell.syntax import Parameter, Part, SimpleCommand
 from splitbrain.configuration.shell.text import UNKNOWN, UNSET
 
 
-def alternatives(command: Command, state: State) -> list[Command]:
+def alternatives(command: SimpleCommand, state: State) -> list[SimpleCommand]:
     """Return the command with and without the optional words of one variable, if it has any."""
     names = (_undecided(part, state) for word in command.words for part in word.parts)
     if not (name := next(filter(None, names), "")):

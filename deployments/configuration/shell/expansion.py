@@ -12,13 +12,13 @@ from splitbrain.configuration.shell.arithmetic import calculate
 from splitbrain.configuration.shell.filesystem import File, FileSystem
 from splitbrain.configuration.shell.state import State
 from splitbrain.configuration.shell.syntax import (
-    Arithmetic,
+    ArithmeticExpansion,
     Assignment,
     Block,
+    CommandSubstitution,
     Literal,
     Parameter,
     Parts,
-    Substitution,
     Word,
 )
 from splitbrain.configuration.shell.text import (
@@ -100,7 +100,7 @@ def _with_home(word: Word, parts: Parts) -> Parts:
 
 
 @frozen
-class Expander:
+class WordExpander:
     """Expands words in a state. `capture` runs a command substitution and returns its output."""
 
     state: State
@@ -201,9 +201,9 @@ class Expander:
             match part:
                 case Literal():
                     pieces.append((part.text, "quoted" if part.quoted else "literal"))
-                case Arithmetic():
+                case ArithmeticExpansion():
                     pieces.append((calculate(self.string(part.expression), self.state), kind))
-                case Substitution():
+                case CommandSubstitution():
                     pieces.append((self._substitute(part), kind))
                 case Parameter():
                     try:
@@ -227,7 +227,7 @@ class Expander:
             return placeholder(f"{part.name}_{index}")
         return derived(self.state.value(part.name), part.name)
 
-    def _substitute(self, part: Substitution) -> str:
+    def _substitute(self, part: CommandSubstitution) -> str:
         state = self.state
         output = self.capture(part.body, state)
         if not part.as_file:

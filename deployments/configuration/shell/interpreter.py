@@ -13,11 +13,11 @@ from splitbrain.configuration.shell.alternatives import alternatives
 from splitbrain.configuration.shell.builtin_commands import let
 from splitbrain.configuration.shell.call import Call, content
 from splitbrain.configuration.shell.dispatch import Dispatcher
-from splitbrain.configuration.shell.expansion import Expander
+from splitbrain.configuration.shell.expansion import WordExpander
 from splitbrain.configuration.shell.filesystem import PROVIDE, File
 from splitbrain.configuration.shell.merging import compact, join
 from splitbrain.configuration.shell.state import WAITING, Launch, State
-from splitbrain.configuration.shell.syntax import Block, Node, Redirect
+from splitbrain.configuration.shell.syntax import Block, CommandNode, Redirect
 from splitbrain.configuration.shell.text import (
     LimitError,
     Text,
@@ -62,12 +62,12 @@ class Interpreter:
             return evolve(state, unparsed=state.unknown[0])
         return state.after(_join_ends(ends, state))
 
-    def _expander(self, state: State) -> Expander:
-        return Expander(state, self._capture)
+    def _expander(self, state: State) -> WordExpander:
+        return WordExpander(state, self._capture)
 
     def _capture(self, body: Block, state: State) -> Text:
         match body:
-            case [syntax.Command(words=[], redirects=[Redirect(operator="<") as redirect])]:
+            case [syntax.SimpleCommand(words=[], redirects=[Redirect(operator="<") as redirect])]:
                 return Call(["cat"], state).input(
                     [self._expander(state).string(redirect.target.parts)]
                 )
@@ -105,7 +105,7 @@ class Interpreter:
         finally:
             self._is_testing = outer
 
-    def _statement(self, node: Node, state: State) -> States:
+    def _statement(self, node: CommandNode, state: State) -> States:
         """Run a node, and apply `set -e` after an unanswered request.
 
         Other failures may come from files that the deployment does not show, so they end no script.
@@ -117,23 +117,23 @@ class Interpreter:
                     end.abort()
         return ends
 
-    def _node(self, node: Node, state: State) -> States:
+    def _node(self, node: CommandNode, state: State) -> States:
         self._steps += 1
         limit(self._steps, MAX_STEPS)
         state.place = node.place
         state.aborted = False
         match node:
-            case syntax.Command():
+            case syntax.SimpleCommand():
                 return self._simple(node, state)
-            case syntax.Group(subshell=True):
+            case syntax.CommandGroup(subshell=True):
                 return self._subshell(node, state)
-            case syntax.Group():
+            case syntax.CommandGroup():
                 return self._redirected(
                     node.redirects, lambda inner: self._block(node.body, inner), state
                 )
             case syntax.Pipeline():
                 return self._pipeline(node, state)
-            case syntax.Chain():
+            case syntax.AndOrList():
                 return self._chain(node, state)
             case syntax.If():
                 then, otherwise = _partition(self._test(node.condition, state), node, True)
@@ -145,9 +145,9 @@ class Interpreter:
                 return self._loop(node, lambda head: self._test(node.condition, head), state)
             case syntax.For():
                 return self._for(node, state)
-            case syntax.Case():
+            case syntax.CaseCommand():
                 return self._case(node, state)
-            case syntax.Function():
+            case syntax.FunctionDefinition():
                 state.functions = {**state.functions, node.name: node.body}
                 state.status = 0
             case syntax.Calculation():
@@ -159,13 +159,13 @@ class Interpreter:
     def _test(self, condition: Block, state: State) -> States:
         """Run a condition. In `if $flag`, a variable that the script has set is `true` or `false`."""
         match condition:
-            case [syntax.Command(words=[syntax.Word(parts=[syntax.Parameter(name=name)])])]:
+            case [syntax.SimpleCommand(words=[syntax.Word(parts=[syntax.Parameter(name=name)])])]:
                 if name in state.variables and state.value(name) == placeholder(name):
                     return [evolve(state, status=None)]
         with self._testing():
             return self._block(condition, state)
 
-    def _subshell(self, node: syntax.Group, state: State) -> States:
+    def _subshell(self, node: syntax.CommandGroup, state: State) -> States:
         ends = [state.after(end) for end in self._block(node.body, evolve(state))]
         race = unknown(node.place, "a background job changes the file at an unknown time", PROVIDE)
         if node.background:
@@ -188,7 +188,7 @@ class Interpreter:
             previous = word.raw
         state.status = conditions.status(conditions.evaluate(words, state, extended=True))
 
-    def _simple(self, node: syntax.Command, state: State) -> States:
+    def _simple(self, node: syntax.SimpleCommand, state: State) -> States:
         if variants := alternatives(node, state):
             branches = zip(variants, evolve(state, status=None).outcomes(node.place), strict=True)
             return [end for variant, (_, start) in branches for end in self._node(variant, start)]
@@ -218,7 +218,7 @@ class Interpreter:
             end.restore(saved)
         return ends
 
-    def _declaration(self, node: syntax.Command, words: list[str], state: State) -> States:
+    def _declaration(self, node: syntax.SimpleCommand, words: list[str], state: State) -> States:
         """Expand the values in the outer scope, and assign them in the declared one."""
         values = {}
         attributes = "".join(word for word in words if word.startswith("-"))
@@ -312,7 +312,7 @@ class Interpreter:
                 end.status = int(not end.status)
         return ends
 
-    def _chain(self, node: syntax.Chain, state: State) -> States:
+    def _chain(self, node: syntax.AndOrList, state: State) -> States:
         with self._testing():
             states = self._node(node.first, state)
         previous = node.first
@@ -327,7 +327,7 @@ class Interpreter:
             previous = command
         return states
 
-    def _case(self, node: syntax.Case, state: State) -> States:
+    def _case(self, node: syntax.CaseCommand, state: State) -> States:
         subject = self._expander(state).string(node.subject.parts)
         ends = []
         for words, body in node.branches:
@@ -440,13 +440,13 @@ def _endless(head: State, following: State) -> str:
     return WAITING if following.unanswered > head.unanswered else ""
 
 
-def _obeys_errexit(node: Node) -> bool:
+def _obeys_errexit(node: CommandNode) -> bool:
     if isinstance(node, syntax.Pipeline):
         return not node.negated
-    return isinstance(node, syntax.Command | syntax.Conditional)
+    return isinstance(node, syntax.SimpleCommand | syntax.Conditional)
 
 
-def _partition(states: Iterable[State], node: Node, expected: bool) -> tuple[States, States]:
+def _partition(states: Iterable[State], node: CommandNode, expected: bool) -> tuple[States, States]:
     """Split states into those whose last command had the expected outcome, and the others."""
     taken: States = []
     skipped: States = []
@@ -457,11 +457,11 @@ def _partition(states: Iterable[State], node: Node, expected: bool) -> tuple[Sta
     return taken, skipped
 
 
-def _is_test(node: Node) -> bool:
+def _is_test(node: CommandNode) -> bool:
     """Whether a command asks a question, so that its failure is no error."""
     if isinstance(node, syntax.Pipeline):
         return node.negated or _is_test(node.stages[-1])
-    if isinstance(node, syntax.Command):
+    if isinstance(node, syntax.SimpleCommand):
         return any(word.raw in ("[", "test", "grep") for word in node.words[:1])
     return isinstance(node, syntax.Conditional | syntax.Calculation)
 

@@ -11,7 +11,14 @@ from functools import lru_cache
 from splitbrain.configuration.diagnostics import Place
 from splitbrain.configuration.shell import syntax
 from splitbrain.configuration.shell.scanner import Scanner
-from splitbrain.configuration.shell.syntax import Assignment, Block, Literal, Node, Redirect, Word
+from splitbrain.configuration.shell.syntax import (
+    Assignment,
+    Block,
+    CommandNode,
+    Literal,
+    Redirect,
+    Word,
+)
 from splitbrain.configuration.shell.text import Text, flatten
 
 #: Two subshells, as in `((a && b) &)`. Arithmetic closes both parentheses at once.
@@ -40,12 +47,14 @@ class Parser(Scanner):
         while not self.peek(_CLOSING):
             node = self._chain()
             if self.take("&"):
-                node = syntax.Group(node.place, [node], subshell=True, background=True)
+                node = syntax.CommandGroup(node.place, [node], subshell=True, background=True)
             nodes.append(node)
             self.take(";(?!;)")
             self._lines()
             match node:
-                case syntax.Command(words=[first, program, *_]) if top and first.raw == "exec":
+                case syntax.SimpleCommand(words=[first, program, *_]) if (
+                    top and first.raw == "exec"
+                ):
                     self.take(".*" if re.match(r"[\w./]", program.raw) else "")
         return nodes
 
@@ -85,15 +94,15 @@ class Parser(Scanner):
         self.expect(closing)
         return body
 
-    def _chain(self) -> Node:
+    def _chain(self) -> CommandNode:
         first = self._pipeline()
         rest = []
         while operator := self._token(r"&&|\|\|"):
             self._lines()
             rest.append((operator[0] == "&&", self._pipeline()))
-        return syntax.Chain(first.place, first, rest) if rest else first
+        return syntax.AndOrList(first.place, first, rest) if rest else first
 
-    def _pipeline(self) -> Node:
+    def _pipeline(self) -> CommandNode:
         negated = bool(self._token("!" + _END))
         stages = [self._command()]
         while self._token(r"\|(?!\|)&?"):
@@ -102,27 +111,27 @@ class Parser(Scanner):
         plain = len(stages) == 1 and not negated
         return stages[0] if plain else syntax.Pipeline(stages[0].place, stages, negated)
 
-    def _command(self) -> Node:
+    def _command(self) -> CommandNode:
         name = self._token(r"function[ \t]+([\w:.-]+)(?:[ \t]*\( *\))?|([\w:.-]+)[ \t]*\( *\)")
         place = self.place
         if name:
             self._lines()
-            return syntax.Function(place, name[1] or name[2], self._command())
+            return syntax.FunctionDefinition(place, name[1] or name[2], self._command())
         keyword = self.take(rf"(?!{_NESTED})\(\(|\(|(?:if|while|until|for|case|\{{|\[\[){_END}")
         if not keyword:
             return self._simple(place)
         node = self._compound(keyword[0], place)
         redirects = list(iter(self._redirect, None))
-        return syntax.Group(place, [node], redirects=redirects) if redirects else node
+        return syntax.CommandGroup(place, [node], redirects=redirects) if redirects else node
 
-    def _compound(self, keyword: str, place: Place) -> Node:
+    def _compound(self, keyword: str, place: Place) -> CommandNode:
         match keyword:
             case "((":
                 return syntax.Calculation(place, self.expression("))"))
             case "(":
-                return syntax.Group(place, self._until(r"\)"), subshell=True)
+                return syntax.CommandGroup(place, self._until(r"\)"), subshell=True)
             case "{":
-                return syntax.Group(place, self._until(r"\}"))
+                return syntax.CommandGroup(place, self._until(r"\}"))
             case "while" | "until":
                 return syntax.While(
                     place, self._until("do"), self._until("done"), keyword == "while"
@@ -130,7 +139,7 @@ class Parser(Scanner):
         parsers = {"if": self._if, "for": self._for, "case": self._case, "[[": self._conditional}
         return parsers[keyword](place)
 
-    def _if(self, place: Place) -> Node:
+    def _if(self, place: Place) -> CommandNode:
         condition = self._until("then")
         then = self.block()
         if self.take("elif"):
@@ -138,13 +147,13 @@ class Parser(Scanner):
         self.take("else")
         return syntax.If(place, condition, then, self._until("fi"))
 
-    def _for(self, place: Place) -> Node:
+    def _for(self, place: Place) -> CommandNode:
         if self._token(r"\(\("):
             start, test, step = (
                 syntax.Calculation(place, self.expression(end) or (Literal("1", False),))
                 for end in (";", ";", "))")
             )
-            return syntax.Group(
+            return syntax.CommandGroup(
                 place, [start, syntax.While(place, [test], self._do(), step=[step])]
             )
         name = self.expect(r"\w+")[0]
@@ -166,7 +175,7 @@ class Parser(Scanner):
         self._lines()
         return bool(self.take(closing))
 
-    def _case(self, place: Place) -> Node:
+    def _case(self, place: Place) -> CommandNode:
         self._token()
         subject = self.word()
         branches = []
@@ -179,9 +188,9 @@ class Parser(Scanner):
                 self._token()
                 patterns.append(self.word())
             branches.append((patterns, self._until(";;|(?=esac)")))
-        return syntax.Case(place, subject, branches)
+        return syntax.CaseCommand(place, subject, branches)
 
-    def _conditional(self, place: Place) -> Node:
+    def _conditional(self, place: Place) -> CommandNode:
         words: list[Word] = []
         while not self._closes(r"\]\]" + _END):
             if words and words[-1].raw in ("=~", "=", "==", "!="):
@@ -202,7 +211,7 @@ class Parser(Scanner):
             self._pending.append(redirect)
         return redirect
 
-    def _simple(self, place: Place) -> Node:
+    def _simple(self, place: Place) -> CommandNode:
         assignments = []
         redirects = []
         words: list[Word] = []
@@ -216,7 +225,7 @@ class Parser(Scanner):
                 words.append(self.word())
         if not (assignments or words or redirects):
             self.fail()
-        return syntax.Command(place, assignments, words, redirects)
+        return syntax.SimpleCommand(place, assignments, words, redirects)
 
     def _assignment(self) -> Assignment:
         name = self.expect(r"\w+")[0]

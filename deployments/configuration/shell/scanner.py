@@ -8,13 +8,13 @@ from typing import NoReturn
 
 from splitbrain.configuration.diagnostics import Place, UnknownValueError
 from splitbrain.configuration.shell.syntax import (
-    Arithmetic,
+    ArithmeticExpansion,
     Block,
+    CommandSubstitution,
     Literal,
     Parameter,
     Part,
     Parts,
-    Substitution,
     Word,
 )
 from splitbrain.configuration.shell.text import unescape
@@ -77,7 +77,7 @@ class Scanner(ABC):
         start = self.position
         parts: Parts
         if self.take(r"[<>]\("):
-            parts = (Substitution(self.block(), True, as_file=True),)
+            parts = (CommandSubstitution(self.block(), True, as_file=True),)
             self.expect(r"\)")
         else:
             parts = self.parts(stop, nested="(" not in stop)
@@ -121,18 +121,18 @@ class Scanner(ABC):
         if char == "`":
             start = self.position
             text = re.sub(r"\\([$`\\])", r"\1", self.expect(r"((?:\\.|[^`\\])*)`")[1])
-            return (Substitution(type(self)(text, self.span(start)).script(), quoted),)
+            return (CommandSubstitution(type(self)(text, self.span(start)).script(), quoted),)
         return (self._dollar(quoted) if char == "$" else Literal(char, quoted),)
 
     def _dollar(self, quoted: bool) -> Part:
         if self.take(r"\(\("):
-            return Arithmetic(self.expression("))"), quoted)
+            return ArithmeticExpansion(self.expression("))"), quoted)
         if self.take(r"\["):
-            return Arithmetic(self.expression("]"), quoted)
+            return ArithmeticExpansion(self.expression("]"), quoted)
         if self.take(r"\("):
             body = self.block()
             self.expect(r"\)")
-            return Substitution(body, quoted)
+            return CommandSubstitution(body, quoted)
         if self.take(r"\{"):
             return self._parameter(quoted)
         if name := self.take(r"[A-Za-z_][A-Za-z_0-9]*|[0-9@*#?$!-]"):

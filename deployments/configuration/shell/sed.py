@@ -44,7 +44,7 @@ class _Command:
 
 
 @define
-class _Script:
+class _SedParser:
     rest: str
     extended: bool
     previous: str = ""
@@ -222,7 +222,7 @@ def _inserts_by_number(command: _Command) -> bool:
 
 
 def _edit(lines: Text, script: str, flags: str, place: Place) -> Text:
-    commands = list(_Script(script, "E" in flags or "r" in flags).commands())
+    commands = list(_SedParser(script, "E" in flags or "r" in flags).commands())
     limit(len(lines) * len(commands))
     if flatten(lines[:1]) == ABRIDGED:
         if "n" not in flags and all(map(_inserts_by_number, commands)):

@@ -9,7 +9,7 @@ from attrs import define, evolve, field, frozen
 from splitbrain.configuration.diagnostics import Diagnostic, Place, unknown
 from splitbrain.configuration.settings import Setting
 from splitbrain.configuration.shell.filesystem import FileSystem
-from splitbrain.configuration.shell.syntax import Node
+from splitbrain.configuration.shell.syntax import CommandNode
 from splitbrain.configuration.shell.text import (
     Text,
     UndecidableError,
@@ -88,7 +88,7 @@ class State:
     files: FileSystem
     place: Place = field(eq=False)
     variables: Mapping[str, Variable] = field(factory=dict)
-    functions: Mapping[str, Node | None] = field(factory=dict)
+    functions: Mapping[str, CommandNode | None] = field(factory=dict)
     shadowed: Mapping[str, Variable | None] = field(factory=dict)
     script: str = "sh"
     arguments: tuple[str, ...] | None = ()

@@ -31,7 +31,7 @@ class Parameter:
 
 
 @frozen(eq=False)
-class Substitution:
+class CommandSubstitution:
     """`$(body)`, or `<(body)` if `as_file`."""
 
     body: Block
@@ -40,14 +40,14 @@ class Substitution:
 
 
 @frozen(eq=False)
-class Arithmetic:
+class ArithmeticExpansion:
     """`$((expression))`."""
 
     expression: Parts
     quoted: bool
 
 
-Part = Literal | Parameter | Substitution | Arithmetic
+Part = Literal | Parameter | CommandSubstitution | ArithmeticExpansion
 Parts = tuple[Part, ...]
 
 
@@ -81,17 +81,17 @@ class Redirect:
 
 
 @frozen(eq=False)
-class Node:
+class CommandNode:
     """A command of any kind."""
 
     place: Place
 
 
-Block = Sequence[Node]
+Block = Sequence[CommandNode]
 
 
 @frozen(eq=False)
-class Command(Node):
+class SimpleCommand(CommandNode):
     """A simple command. Its assignments include the operands of `export` and the like."""
 
     assignments: Sequence[Assignment]
@@ -100,7 +100,7 @@ class Command(Node):
 
 
 @frozen(eq=False)
-class Group(Node):
+class CommandGroup(CommandNode):
     """Commands in braces or parentheses, or a compound command with redirections."""
 
     body: Block
@@ -110,7 +110,7 @@ class Group(Node):
 
 
 @frozen(eq=False)
-class Pipeline(Node):
+class Pipeline(CommandNode):
     """`a | b`, or `! a`."""
 
     stages: Block
@@ -118,15 +118,15 @@ class Pipeline(Node):
 
 
 @frozen(eq=False)
-class Chain(Node):
+class AndOrList(CommandNode):
     """`a && b || c`. Each later command has the outcome after which it runs."""
 
-    first: Node
-    rest: Sequence[tuple[bool, Node]]
+    first: CommandNode
+    rest: Sequence[tuple[bool, CommandNode]]
 
 
 @frozen(eq=False)
-class If(Node):
+class If(CommandNode):
     """`if`; an `elif` is nested in `otherwise`."""
 
     condition: Block
@@ -135,7 +135,7 @@ class If(Node):
 
 
 @frozen(eq=False)
-class While(Node):
+class While(CommandNode):
     """`while`, `until` (`expected` is false) or an arithmetic `for` (with a `step`)."""
 
     condition: Block
@@ -145,7 +145,7 @@ class While(Node):
 
 
 @frozen(eq=False)
-class For(Node):
+class For(CommandNode):
     """`for name in words`. Without `words` it iterates over the arguments."""
 
     name: str
@@ -154,7 +154,7 @@ class For(Node):
 
 
 @frozen(eq=False)
-class Case(Node):
+class CaseCommand(CommandNode):
     """`case`, with the patterns and the body of each branch."""
 
     subject: Word
@@ -162,22 +162,22 @@ class Case(Node):
 
 
 @frozen(eq=False)
-class Function(Node):
+class FunctionDefinition(CommandNode):
     """A function definition."""
 
     name: str
-    body: Node
+    body: CommandNode
 
 
 @frozen(eq=False)
-class Conditional(Node):
+class Conditional(CommandNode):
     """`[[ words ]]`."""
 
     words: Sequence[Word]
 
 
 @frozen(eq=False)
-class Calculation(Node):
+class Calculation(CommandNode):
     """`(( expression ))`."""
 
     expression: Parts

@@ -8,8 +8,8 @@ from attrs import evolve
 
 from splitbrain.configuration.diagnostics import Diagnostic, Place
 from splitbrain.configuration.formats.tree import Tree
-from splitbrain.configuration.platforms.ansible.scope import Scope
-from splitbrain.configuration.platforms.ansible.task import FREE, Task
+from splitbrain.configuration.platforms.ansible.scope import HostScope
+from splitbrain.configuration.platforms.ansible.task import FREE, AnsibleTask
 from splitbrain.configuration.shell.filesystem import File
 from splitbrain.configuration.shell.state import State
 from splitbrain.configuration.shell.text import flatten
@@ -51,7 +51,7 @@ def names_no_system(
 
 
 def is_unrelated(
-    arguments: dict[str, Any], scope: Scope, is_relevant: Callable[[str], bool]
+    arguments: dict[str, Any], scope: HostScope, is_relevant: Callable[[str], bool]
 ) -> bool:
     """Whether neither a call, nor its role, nor a path that the role wrote names a system."""
     role = scope.magic.get("role_name")
@@ -63,7 +63,7 @@ def is_unrelated(
     return bool(role) and not is_relevant(f"{role} {arguments} {written}")
 
 
-def created(task: Task, before: State, after: State) -> list[File]:
+def created(task: AnsibleTask, before: State, after: State) -> list[File]:
     """Return a task's files, if it is the first to write them and none is a drop-in."""
     changes = {p: f for p, f in after.files.changes.items() if f != before.files.changes.get(p)}
     files = ((path, before.files.get(path)) for path in changes)

@@ -4,8 +4,8 @@ from collections.abc import Iterator
 from contextlib import suppress
 
 from splitbrain.configuration.diagnostics import InputError
-from splitbrain.configuration.platforms.ansible.scope import Scope
-from splitbrain.configuration.platforms.ansible.task import FREE, Task, parse
+from splitbrain.configuration.platforms.ansible.scope import HostScope
+from splitbrain.configuration.platforms.ansible.task import FREE, AnsibleTask, parse
 from splitbrain.configuration.platforms.ansible.values import FAILURES, to_text
 from splitbrain.configuration.shell.text import known
 from splitbrain.configuration.sources import Source
@@ -18,7 +18,9 @@ _FOLDERS = {
 }
 
 
-def files_of(task: Task, scope: Scope, seen: frozenset[Path] = frozenset()) -> Iterator[Source]:
+def files_of(
+    task: AnsibleTask, scope: HostScope, seen: frozenset[Path] = frozenset()
+) -> Iterator[Source]:
     """Yield the templates and task files of a task, as far as their names are known."""
     for tree in task.tree.get("block").elements:
         yield from files_of(parse(tree), scope, seen)

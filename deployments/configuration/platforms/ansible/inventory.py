@@ -48,7 +48,7 @@ _SECTION = re.compile(r"\[([\w.=-]+)(?::(vars|children))?\]\s*(?:#.*)?")
 
 
 @define
-class Group:
+class HostGroup:
     """The direct members and variables of a group."""
 
     hosts: list[str] = field(factory=list)
@@ -62,7 +62,7 @@ class Inventory:
 
     path: Path
     hosts: dict[str, dict[str, Any]] = field(factory=dict)
-    groups: dict[str, Group] = field(factory=lambda: {"all": Group()})
+    groups: dict[str, HostGroup] = field(factory=lambda: {"all": HostGroup()})
     #: The hosts that were written as `<text>`.
     placeholders: list[str] = field(factory=list)
     #: It is used only because the playbook has no other.
@@ -85,15 +85,15 @@ class Inventory:
             if _UNFILLED.fullmatch(str(variables.get(key, ""))):
                 variables = {**variables, key: f"address-of-{host[1]}"}
         self.hosts.setdefault(host[1], {}).update(variables)
-        self.groups.setdefault(group, Group()).hosts.append(host[1])
+        self.groups.setdefault(group, HostGroup()).hosts.append(host[1])
         limit(len(self.hosts), MAX_REPLICAS)
 
     def members(self, name: str) -> list[str]:
         """Return the hosts of a group and of its descendants."""
         names = [name, *(g for g in self.groups if name == "all" and self._depth(g) == 1)]
         for parent in names:
-            names += [c for c in self.groups.get(parent, Group()).children if c not in names]
-        return list(dict.fromkeys(h for n in names for h in self.groups.get(n, Group()).hosts))
+            names += [c for c in self.groups.get(parent, HostGroup()).children if c not in names]
+        return list(dict.fromkeys(h for n in names for h in self.groups.get(n, HostGroup()).hosts))
 
     def select(self, pattern: str) -> list[str]:
         """Return the hosts of a play."""
@@ -251,7 +251,7 @@ def extend(inventory: Inventory, source: Source, parsed: Callable[[], Tree]) -> 
 
 
 def _yaml_group(inventory: Inventory, name: str, tree: Tree) -> None:
-    group = inventory.groups.setdefault(name, Group())
+    group = inventory.groups.setdefault(name, HostGroup())
     group.variables |= mapping(tree.get("vars"))
     for host, variables in tree.get("hosts").entries.items():
         # A name that is a template stands for one host, whatever it evaluates to.
@@ -271,7 +271,7 @@ def _ini(inventory: Inventory, source: Source) -> None:
         try:
             if section := _SECTION.fullmatch(line):
                 name, kind = section.groups()
-                inventory.groups.setdefault(name, Group())
+                inventory.groups.setdefault(name, HostGroup())
             elif kind == "vars":
                 inventory.groups[name].variables.update([_assignment(line)])
             elif kind == "children":

@@ -13,7 +13,7 @@ from splitbrain.configuration.container import Programs, Resource
 from splitbrain.configuration.diagnostics import InputError, Place, UnknownValueError, unknown
 from splitbrain.configuration.platforms.ansible import filters
 from splitbrain.configuration.platforms.ansible.jinja import Template
-from splitbrain.configuration.platforms.ansible.scope import Scope
+from splitbrain.configuration.platforms.ansible.scope import HostScope
 from splitbrain.configuration.platforms.ansible.task import FREE
 from splitbrain.configuration.platforms.ansible.values import FAILURES, as_list, is_opaque, to_text
 from splitbrain.configuration.platforms.expressions import to_tree
@@ -56,13 +56,13 @@ _DOCKER_OPTIONS = {
 
 
 @frozen
-class Call:
+class ModuleCall:
     """One invocation of a module. It changes `state`, or returns a new one."""
 
     module: str
     arguments: dict[str, Any]
     place: Place
-    scope: Scope
+    scope: HostScope
     state: State
     programs: Programs
 
@@ -88,7 +88,7 @@ class Call:
         self.state.files = self.state.files.put(path, file, self.place)
 
 
-def apply(call: Call) -> State:
+def apply(call: ModuleCall) -> State:
     """Return the host's state after a call. A file that it may change in unknown ways is unknown."""
     try:
         _record_releases(call)
@@ -100,7 +100,7 @@ def apply(call: Call) -> State:
         return call.state
 
 
-def _record_releases(call: Call) -> None:
+def _record_releases(call: ModuleCall) -> None:
     """A task may pin a release in the name of an archive or a package, without a variable."""
     removes = call.arguments.get("state") in ("absent", "removed")
     if removes:
@@ -118,12 +118,12 @@ def _record_releases(call: Call) -> None:
                     call.scope.project.notes[Guess(guess, "ansible/first-release")] = None
 
 
-def _spoil(call: Call) -> None:
+def _spoil(call: ModuleCall) -> None:
     problem = unknown(call.place, "this task may change the file, and is not applied", PROVIDE)
     call.state.files = call.state.files.spoil(call.path, problem)
 
 
-def _other(call: Call) -> None:
+def _other(call: ModuleCall) -> None:
     if packages.MANAGERS.fullmatch(call.module):
         wanted = re.findall(r"[\w.=-]+", call.text("name", "pkg"))
         packages.install(wanted, call.state, call.programs, call.place)
@@ -135,12 +135,12 @@ def _other(call: Call) -> None:
         call.scope.host.calls.append(Resource(call.module, Workload(call.place, notes=notes), tree))
 
 
-def _source(call: Call, name: str) -> Path:
+def _source(call: ModuleCall, name: str) -> Path:
     kind = "templates" if call.module == "template" else "files"
     return call.scope.search(known(name), kind, call.place)[0]
 
 
-def _content(call: Call, path: Path) -> File:
+def _content(call: ModuleCall, path: Path) -> File:
     lines: Text = ()
     try:
         source = call.scope.project.read(path)
@@ -157,7 +157,7 @@ def _content(call: Call, path: Path) -> File:
     return File(lines)
 
 
-def _copy(call: Call) -> State | None:
+def _copy(call: ModuleCall) -> State | None:
     name = call.text("src")
     target = call.path
     content = call.arguments.get("content")
@@ -188,7 +188,7 @@ def _copy(call: Call) -> State | None:
     return None
 
 
-def _file(call: Call) -> None:
+def _file(call: ModuleCall) -> None:
     state = known(call.text("state"))
     files = call.state.files
     if state == "absent":
@@ -204,7 +204,7 @@ def _file(call: Call) -> None:
         call.put(call.path, File(directory=True))
 
 
-def _download(call: Call) -> None:
+def _download(call: ModuleCall) -> None:
     """A download outside the configuration folders is taken to be a release archive."""
     if re.search(r"^/etc/|/conf", call.path):
         _spoil(call)
@@ -218,7 +218,7 @@ def _download(call: Call) -> None:
                 scope.lookup(name)
 
 
-def _edit(call: Call) -> None:
+def _edit(call: ModuleCall) -> None:
     files = call.state.files
     created = call.switch("create") and not files.get(call.path)
     if created:
@@ -238,7 +238,7 @@ def _matching(pattern: str, lines: list[Line]) -> list[int]:
     return found
 
 
-def _insert(call: Call, lines: list[Line], new: Text) -> None:
+def _insert(call: ModuleCall, lines: list[Line], new: Text) -> None:
     before = call.text("insertbefore")
     after = call.text("insertafter")
     found = _matching(before or after.removesuffix("EOF"), lines)
@@ -247,7 +247,7 @@ def _insert(call: Call, lines: list[Line], new: Text) -> None:
     lines[at:at] = new
 
 
-def _line_in_file(call: Call, lines: list[Line]) -> None:
+def _line_in_file(call: ModuleCall, lines: list[Line]) -> None:
     text = call.text("line", "value")
     pattern = call.text("regexp", "regex") or re.escape(call.text("search_string"))
     found = _matching(pattern, lines)
@@ -262,7 +262,7 @@ def _line_in_file(call: Call, lines: list[Line]) -> None:
         _insert(call, lines, call.lines(text, "\n"))
 
 
-def _block_in_file(call: Call, lines: list[Line]) -> None:
+def _block_in_file(call: ModuleCall, lines: list[Line]) -> None:
     marker = call.text("marker") or "# {mark} ANSIBLE MANAGED BLOCK"
     marks = call.text("marker_begin") or "BEGIN", call.text("marker_end") or "END"
     first, last = (Line(marker.replace("{mark}", mark) + "\n", call.place) for mark in marks)
@@ -275,7 +275,7 @@ def _block_in_file(call: Call, lines: list[Line]) -> None:
         _insert(call, lines, new)
 
 
-def _replace(call: Call, lines: list[Line]) -> None:
+def _replace(call: ModuleCall, lines: list[Line]) -> None:
     if call.text("before", "after"):
         raise UndecidableError
     pattern = "(?m)" + call.text("regexp")
@@ -290,7 +290,7 @@ def _replace(call: Call, lines: list[Line]) -> None:
     lines[:] = [Line(line.text, places.get(line.text, call.place)) for line in call.lines(text)]
 
 
-def _command(call: Call) -> State:
+def _command(call: ModuleCall) -> State:
     state = evolve(call.state)
     text = call.text("cmd", FREE)
     if call.text("creates") and state.files.get(call.text("creates")):
@@ -318,7 +318,7 @@ def _words(value: Any) -> list[str]:
     )
 
 
-def _docker_options(call: Call) -> Iterator[str]:
+def _docker_options(call: ModuleCall) -> Iterator[str]:
     for name, option in _DOCKER_OPTIONS.items():
         yield from (f"--{option}={to_text(value)}" for value in as_list(call.arguments.get(name)))
     for name, value in (call.arguments.get("env") or {}).items():
@@ -327,7 +327,7 @@ def _docker_options(call: Call) -> Iterator[str]:
         yield "--mount=" + ",".join(f"{key}={to_text(value)}" for key, value in mount.items())
 
 
-def _container(call: Call) -> State | None:
+def _container(call: ModuleCall) -> State | None:
     if call.text("state") in ("absent", "stopped") or not call.text("image"):
         return None
     entry, command = (_words(call.arguments.get(name)) for name in ("entrypoint", "command"))
@@ -336,20 +336,20 @@ def _container(call: Call) -> State | None:
     return Interpreter(call.programs).command(words, call.state)
 
 
-def _compose(call: Call) -> None:
+def _compose(call: ModuleCall) -> None:
     """An inline definition is a Compose file. Other projects are among the host's files."""
     if (definition := call.arguments.get("definition")) and call.text("state") != "absent":
         text = filters.FILTERS["to_nice_json"](definition)
         call.put(f"/tmp/{call.text('project_name')}/compose.yaml", File(call.lines(text)))
 
 
-def _mount(call: Call) -> None:
+def _mount(call: ModuleCall) -> None:
     if call.text("fstype") in ("tmpfs", "ramfs"):
         mount_memory(call.state, call.path, call.place)
 
 
 _EDITS = {"lineinfile": _line_in_file, "blockinfile": _block_in_file, "replace": _replace}
-_MODULES: dict[str, Callable[[Call], State | None]] = {
+_MODULES: dict[str, Callable[[ModuleCall], State | None]] = {
     **dict.fromkeys(("copy", "template"), _copy),
     **dict.fromkeys(_EDITS, _edit),
     **dict.fromkeys(("shell", "command", "raw", "script"), _command),

@@ -23,11 +23,11 @@ from splitbrain.configuration.platforms.ansible.filters import to_bool
 from splitbrain.configuration.platforms.ansible.inventory import Inventory
 from splitbrain.configuration.platforms.ansible.platforms import Facts
 from splitbrain.configuration.platforms.ansible.project import Project, mapping
-from splitbrain.configuration.platforms.ansible.scope import HOSTS, OMIT, Host, Scope
+from splitbrain.configuration.platforms.ansible.scope import HOSTS, OMIT, Host, HostScope
 from splitbrain.configuration.platforms.ansible.task import (
     FREE,
     KEYWORD,
-    Task,
+    AnsibleTask,
     admitted,
     entered,
     parse,
@@ -38,7 +38,7 @@ from splitbrain.configuration.platforms.ansible.task import (
 from splitbrain.configuration.platforms.ansible.values import (
     FAILURES,
     Lookup,
-    Result,
+    RegisteredResult,
     as_list,
     native,
     to_text,
@@ -61,7 +61,7 @@ _LOCAL = ("localhost", "127.0.0.1")
 _PLAY_HOSTS = ("play_hosts", "ansible_play_hosts", "ansible_play_hosts_all", "ansible_play_batch")
 _INVENTORY = ("groups", "group_names", "hostvars", "ansible_hostname", "ansible_fqdn")
 _BY_HOST = re.compile(r"group|host")
-Scopes = Sequence[Scope]
+Scopes = Sequence[HostScope]
 
 
 @define
@@ -128,7 +128,7 @@ class Run:
             problem = error.diagnostic if isinstance(error, InputError) else problem
             self.problems[problem] = None if general else subject
 
-    def _scope(self, name: str) -> Scope:
+    def _scope(self, name: str) -> HostScope:
         if name not in self.hosts:
             place = Place(str(self.inventory.path), 1)
             workspace = Workspace(None, vocabulary=self.project.workspace.vocabulary)
@@ -145,7 +145,7 @@ class Run:
             "ansible_facts": Lookup(lambda fact: self._scope(name).lookup(f"ansible_{fact}")),
             **{f"ansible_{fact}": value for fact, value in self.platform.items()},
         }
-        return Scope(self.project, self.hosts[name], magic)
+        return HostScope(self.project, self.hosts[name], magic)
 
     def _host_variables(self, name: str) -> Lookup:
         if name not in (*self.inventory.hosts, *_LOCAL):
@@ -182,7 +182,7 @@ class Run:
             self._tasks(play.get(section), scopes)
             self._flush()
 
-    def _play_scope(self, scope: Scope, trees: Sequence[Tree]) -> Scope:
+    def _play_scope(self, scope: HostScope, trees: Sequence[Tree]) -> HostScope:
         play = trees[0]
         files = trees[0].get("vars_files")
         for tree in trees:
@@ -238,7 +238,7 @@ class Run:
         for tree in tasks.elements:
             self._task(parse(tree), scopes)
 
-    def _task(self, task: Task, scopes: Scopes) -> None:
+    def _task(self, task: AnsibleTask, scopes: Scopes) -> None:
         tree = task.tree
         self.project.budget.spend(10 * len(scopes))
         fields: dict[Host, dict[str, Any]] = {}
@@ -263,9 +263,9 @@ class Run:
         if not (name := tree.get("register").text):
             return
         for host in (s.host for s in scopes):
-            host.facts[name] = Result(f"{name}_of_{host.name}", fields.get(host, {}))
+            host.facts[name] = RegisteredResult(f"{name}_of_{host.name}", fields.get(host, {}))
 
-    def _iterate(self, task: Task, scope: Scope, receivers: Scopes) -> dict[str, Any]:
+    def _iterate(self, task: AnsibleTask, scope: HostScope, receivers: Scopes) -> dict[str, Any]:
         """Run a task on one host, and return what is known of its result."""
         results = []
         for each in (self._admit(task, s) for s in task.iterations(scope)):
@@ -274,10 +274,12 @@ class Run:
         if not task.loop:
             return results[0]
         name = f"result_of_{scope.host.name}"
-        known_results = [Result(f"{name}_{n}", fields) for n, fields in enumerate(results)]
+        known_results = [
+            RegisteredResult(f"{name}_{n}", fields) for n, fields in enumerate(results)
+        ]
         return {"results": known_results} if all(results) else {}
 
-    def _admit(self, task: Task, scope: Scope) -> Scope | None:
+    def _admit(self, task: AnsibleTask, scope: HostScope) -> HostScope | None:
         """Evaluate a task's conditions. A group that is empty here may have hosts elsewhere."""
         inner = admitted(scope, task.tree, self._probes)
         if not (inner or _BY_HOST.search(str(scope.conditions))):
@@ -292,7 +294,7 @@ class Run:
     def _follows_search(self, code: object) -> bool:
         return bool(self._sought) and not self._sought.isdisjoint(re.findall(r"\w+", str(code)))
 
-    def _include(self, task: Task, scopes: Scopes) -> None:
+    def _include(self, task: AnsibleTask, scopes: Scopes) -> None:
         tree = task.tree
         batches = defaultdict(list)
         given = mapping(tree.get("vars")) | (task.arguments if task.module == "include" else {})
@@ -322,7 +324,7 @@ class Run:
                     [evolve(s, undecided=s.undecided or doubt) for s in batch],
                 )
 
-    def _invoke(self, task: Task, scope: Scope, receivers: Scopes) -> dict[str, Any]:
+    def _invoke(self, task: AnsibleTask, scope: HostScope, receivers: Scopes) -> dict[str, Any]:
         """Run one iteration, and return the known fields of its result. `receivers` get its facts."""
         arguments = {k: v for k, v in scope.expand(task.arguments).items() if v != OMIT}
         if task.module in ("set_fact", "include_vars"):
@@ -347,7 +349,9 @@ class Run:
             self._ended[scope.host] = scope.undecided
         return {}
 
-    def _misses_server(self, task: Task, arguments: dict[str, Any], scope: Scope) -> bool:
+    def _misses_server(
+        self, task: AnsibleTask, arguments: dict[str, Any], scope: HostScope
+    ) -> bool:
         """Whether a command looks for a server that no earlier task on its host has named."""
         name = assumptions.sought_program(arguments)
         earlier = self._arguments[scope.host]
@@ -358,7 +362,7 @@ class Run:
             self.project.notes[f"the task at {task.tree.place} finds no {name} yet"] = None
         return absent
 
-    def _apply(self, task: Task, arguments: dict[str, Any], scope: Scope) -> Text:
+    def _apply(self, task: AnsibleTask, arguments: dict[str, Any], scope: HostScope) -> Text:
         """Change a host, and return the output of the task's command."""
         tree = task.tree
         host = scope.host
@@ -371,7 +375,7 @@ class Run:
             before, place=tree.place, unknown=(), stdout=() if prints(arguments) else None
         )
         after = modules.apply(
-            modules.Call(task.module, arguments, tree.place, scope, state, self.programs)
+            modules.ModuleCall(task.module, arguments, tree.place, scope, state, self.programs)
         )
         output = after.stdout or ()
         after.stdout = None
@@ -397,7 +401,9 @@ class Run:
                 self._notified[host, name] = condition
         return output
 
-    def _assume_written(self, task: Task, condition: Place, before: State, after: State) -> bool:
+    def _assume_written(
+        self, task: AnsibleTask, condition: Place, before: State, after: State
+    ) -> bool:
         """Guess that a file's first task runs if a trusted probe guards it. Return whether it does."""
         is_trusted = self.trusted is None or condition in self.trusted
         if not (self._probes.get(condition) and is_trusted):
@@ -428,7 +434,7 @@ class Run:
         self._notified.clear()
 
 
-def _variables(task: Task, arguments: dict[str, Any], scope: Scope) -> dict[str, Any]:
+def _variables(task: AnsibleTask, arguments: dict[str, Any], scope: HostScope) -> dict[str, Any]:
     variables = arguments
     if task.module == "include_vars":
         name = arguments.get(FREE) or arguments.get("file") or arguments["dir"]

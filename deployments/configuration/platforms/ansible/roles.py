@@ -4,12 +4,12 @@ import re
 
 from splitbrain.configuration.formats.tree import Tree
 from splitbrain.configuration.platforms.ansible.project import Project
-from splitbrain.configuration.platforms.ansible.scope import Scope
+from splitbrain.configuration.platforms.ansible.scope import HostScope
 from splitbrain.configuration.settings import Guess
 from splitbrain.host.ospath import Path
 
 
-def find(name: str, scope: Scope) -> list[Path]:
+def find(name: str, scope: HostScope) -> list[Path]:
     project = scope.project
     playbook = scope.folders[-1]
     folders = [playbook / "roles", *project.option("roles_path"), playbook]
@@ -18,7 +18,7 @@ def find(name: str, scope: Scope) -> list[Path]:
     return found or _enclosing(name, scope)
 
 
-def _enclosing(name: str, scope: Scope) -> list[Path]:
+def _enclosing(name: str, scope: HostScope) -> list[Path]:
     """A role's examples call it by the name under which it is installed, not by its folder's."""
     project = scope.project
     short = re.split(r"[-./_]", name)[-1].lower()
@@ -40,7 +40,7 @@ def dependencies(role: Path, project: Project) -> list[Tree]:
     return [entry for meta in metas for entry in meta.get("dependencies").elements]
 
 
-def with_variables(scope: Scope, role: Path) -> Scope:
+def with_variables(scope: HostScope, role: Path) -> HostScope:
     for entry in dependencies(role, scope.project):
         for other in find(name_of(entry), scope):
             scope = with_variables(scope, other)

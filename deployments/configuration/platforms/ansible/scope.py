@@ -67,7 +67,7 @@ class Host:
 
 
 @frozen
-class Scope:
+class HostScope:
     """A host at one point of a play."""
 
     project: Project
@@ -84,7 +84,7 @@ class Scope:
     #: The location of a run-time condition under which the task runs.
     undecided: Place | None = None
 
-    def having(self, **layers: Variables) -> "Scope":
+    def having(self, **layers: Variables) -> "HostScope":
         """Return a scope with further variables in these layers."""
         merged: dict[str, Any] = {n: {**getattr(self, n), **more} for n, more in layers.items()}
         for name in layers.keys() & {"defaults", "variables", "parameters"}:

@@ -10,10 +10,10 @@ from splitbrain.configuration.diagnostics import Place
 from splitbrain.configuration.formats.tree import Tree
 from splitbrain.configuration.platforms.ansible import filters
 from splitbrain.configuration.platforms.ansible.project import mapping
-from splitbrain.configuration.platforms.ansible.scope import Scope
+from splitbrain.configuration.platforms.ansible.scope import HostScope
 from splitbrain.configuration.platforms.ansible.values import (
     FAILURES,
-    Result,
+    RegisteredResult,
     as_list,
     certain,
     elements,
@@ -48,7 +48,7 @@ _COMMAND_OPTIONS = "chdir|creates|removes|executable|warn"
 
 
 @frozen
-class Task:
+class AnsibleTask:
     """A module, named without its collection, and its unevaluated arguments."""
 
     tree: Tree
@@ -60,7 +60,7 @@ class Task:
         """The keyword of its loop, or ""."""
         return next((k for k in self.tree.entries if k == "loop" or k.startswith("with_")), "")
 
-    def iterations(self, scope: Scope) -> Iterator[Scope]:
+    def iterations(self, scope: HostScope) -> Iterator[HostScope]:
         """Yield a scope for each item of its loop. One stands for all if the list is unknown."""
         if not (key := self.loop):
             yield scope
@@ -74,7 +74,7 @@ class Task:
         for index, item in items:
             yield scope.having(magic={control["loop_var"]: item, control["index_var"]: index})
 
-    def _items(self, key: str, scope: Scope) -> list[Any]:
+    def _items(self, key: str, scope: HostScope) -> list[Any]:
         value = scope.expand(native(self.tree.get(key)))
         if key == "with_fileglob":
             names = (name.replace("*", placeholder("name")) for name in as_list(certain(value)))
@@ -107,7 +107,7 @@ def _sequence(terms: str) -> list[str]:
     return [*map(str, filters.numbers(start, stop))]
 
 
-def parse(tree: Tree) -> Task:
+def parse(tree: Tree) -> AnsibleTask:
     """Read a task, whose arguments are a mapping or NAME=value words."""
     key = next((key for key in tree.entries if not KEYWORD.fullmatch(key)), "")
     given = tree.get(key)
@@ -125,10 +125,10 @@ def parse(tree: Tree) -> Task:
             arguments[name] = Argument(text.replace("\\n", "\n"), places)
         free = _FOLDED.sub(lambda match: match[1] or "", pair.sub("", given.text))
         arguments[FREE] = Argument(free.strip(), places)
-    return Task(tree, module, arguments)
+    return AnsibleTask(tree, module, arguments)
 
 
-def entered(scope: Scope, tree: Tree) -> Scope:
+def entered(scope: HostScope, tree: Tree) -> HostScope:
     """Add the variables, environment and conditions of a play, role, block or task."""
     scope = scope.having(variables=mapping(tree.get("vars")))
     environment = scope.expand(native(tree.get("environment")))
@@ -144,7 +144,7 @@ def prints(arguments: dict[str, Any]) -> bool:
     return isinstance(command, str) and bool(_PRINTS.fullmatch(command))
 
 
-def runs_own_tool(module: str, arguments: dict[str, Any], scope: Scope) -> bool:
+def runs_own_tool(module: str, arguments: dict[str, Any], scope: HostScope) -> bool:
     """Whether a task runs an installed program, named like its role, on no file that was written."""
     command = arguments.get("cmd") or arguments.get(FREE)
     role = scope.magic.get("role_name")
@@ -162,7 +162,7 @@ def printed(output: Text) -> dict[str, Any]:
     return {"stdout": text, "stdout_lines": text.splitlines()}
 
 
-def admitted(scope: Scope, tree: Tree, probes: dict[Place, bool]) -> Scope | None:
+def admitted(scope: HostScope, tree: Tree, probes: dict[Place, bool]) -> HostScope | None:
     """Evaluate the pending conditions; None if the task is skipped.
 
     probes: records whether the conditions of a line only test registered results. Others come first.
@@ -173,7 +173,9 @@ def admitted(scope: Scope, tree: Tree, probes: dict[Place, bool]) -> Scope | Non
             if not scope.undecided or probes.get(scope.undecided):
                 scope = evolve(scope, undecided=place)
             names = {*_VARIABLE.findall(re.sub(_QUOTED, "", str(condition)))} - _OPERATORS
-            registered = all(isinstance(scope.host.facts.get(name), Result) for name in names)
+            registered = all(
+                isinstance(scope.host.facts.get(name), RegisteredResult) for name in names
+            )
             probes[place] = probes.get(place, True) and registered
         elif not holds:
             return None

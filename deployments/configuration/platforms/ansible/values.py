@@ -47,7 +47,7 @@ class Lookup:
         return self.function(str(key))
 
 
-class Result(str):
+class RegisteredResult(str):
     """The registered result of a task: an unknown value, of which these fields are known."""
 
     fields: dict[str, Any]
@@ -156,7 +156,7 @@ def _quoted(value: Any) -> str:
 
 def member(value: Any, key: Any) -> Any:
     """Return `value[key]` or `value.key`. Attributes of Python objects are never looked up."""
-    if isinstance(value, Result):
+    if isinstance(value, RegisteredResult):
         return value.fields.get(key, str(value))
     if is_opaque(value):
         return value

@@ -16,7 +16,7 @@ from splitbrain.configuration.platforms.compose.invocation import (
     quoted_counts,
     with_later_counts,
 )
-from splitbrain.configuration.platforms.compose.project import Project
+from splitbrain.configuration.platforms.compose.project import ComposeProject
 from splitbrain.configuration.platforms.compose.selection import select
 from splitbrain.configuration.platforms.compose.services import containers_of
 from splitbrain.configuration.platforms.declarations import MAX_CONTAINERS
@@ -119,7 +119,7 @@ def load(
 
 def _add(
     deployment: Deployment,
-    project: Project,
+    project: ComposeProject,
     workspace: Workspace,
     start: tuple[str, ...] = ("",),
     quote: Place | None = None,
@@ -163,7 +163,7 @@ def _add(
 
 
 def _problems(
-    project: Project, containers: dict[str, list[Container]]
+    project: ComposeProject, containers: dict[str, list[Container]]
 ) -> list[tuple[Source, Diagnostic]]:
     """Return the first problem in each file of a project."""
     # A service without an image cannot be attributed to a system, so its file is reported.
@@ -178,7 +178,7 @@ def _problems(
     return [(project.files.get(file, first), problem) for file, problem in by_file.items()]
 
 
-def _service_sets(project: Project, only_active: bool) -> dict[tuple[str, ...], str]:
+def _service_sets(project: ComposeProject, only_active: bool) -> dict[tuple[str, ...], str]:
     """Return the distinct sets of services, for COMPOSE_PROFILES and for each other profile."""
     profiles = {
         name: {item.text for item in service.tree.get("profiles").elements}

@@ -9,7 +9,12 @@ from attrs import evolve
 from splitbrain.configuration.container import Command
 from splitbrain.configuration.diagnostics import Diagnostic
 from splitbrain.configuration.formats.tree import Tree
-from splitbrain.configuration.platforms.compose.project import Context, Loader, Project, context_of
+from splitbrain.configuration.platforms.compose.project import (
+    ComposeProject,
+    Loader,
+    ProjectContext,
+    context_of,
+)
 from splitbrain.configuration.platforms.compose.selection import DEFAULTS
 from splitbrain.configuration.platforms.declarations import collecting, path_of, read_reference
 from splitbrain.configuration.platforms.dotenv import read_dotenv
@@ -59,7 +64,7 @@ def quoted_counts(readme: Source) -> list[Command]:
     return [Command(evolve(readme, text=text, places=(place,)), {})]
 
 
-def mark_stacks(projects: Iterable[Project], texts: Iterable[Source]) -> None:
+def mark_stacks(projects: Iterable[ComposeProject], texts: Iterable[Source]) -> None:
     """Mark the projects that these commands and READMEs deploy to a Swarm."""
     deployed = {
         Path(ospath.normpath(path_of(text).parent / name))
@@ -72,8 +77,8 @@ def mark_stacks(projects: Iterable[Project], texts: Iterable[Source]) -> None:
 
 
 def invoked(
-    command: Command, projects: list[Project], workspace: Workspace
-) -> tuple[Project, Project] | None:
+    command: Command, projects: list[ComposeProject], workspace: Workspace
+) -> tuple[ComposeProject, ComposeProject] | None:
     """Return a project as it is written and as a command starts it, if the two differ."""
     folder = path_of(command.source).parent
     place = command.source.place()
@@ -125,7 +130,7 @@ def _option(command: Command, names: str) -> list[str]:
 
 def _context(
     command: Command, variables: dict[str, Tree], folder: Path, workspace: Workspace
-) -> Context:
+) -> ProjectContext:
     place = command.source.place()
     inherited = {name: Tree(place, text) for name, text in workspace.environ.items()}
     outer = inherited | variables | {"PWD": Tree(place, ".")}
@@ -137,13 +142,13 @@ def _context(
         for name in files:
             source = read_reference(Tree(place, name), path_of(command.source).parent, workspace)
             values = read_dotenv(source, outer.get, values)
-    return Context(folder, (values | outer).get, tuple(problems))
+    return ProjectContext(folder, (values | outer).get, tuple(problems))
 
 
-def completes(started: Project, plain: Project) -> bool:
+def completes(started: ComposeProject, plain: ComposeProject) -> bool:
     """Whether a command gives variables or counts that the project lacks on its own."""
 
-    def gaps(project: Project) -> int:
+    def gaps(project: ComposeProject) -> int:
         trees = [service.tree for service in project.services.values()]
         uncounted = sum(not (tree.get("scale") or tree.get("deploy", "replicas")) for tree in trees)
         return uncounted + sum(len(value.missing) for tree in trees for value in tree.scalars())

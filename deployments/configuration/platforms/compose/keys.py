@@ -1,10 +1,10 @@
 """The Compose keys that are applied or irrelevant. Any other key makes a service unknown."""
 
-from splitbrain.configuration.platforms.declarations import Keys
+from splitbrain.configuration.platforms.declarations import KnownKeys
 
-FILE = Keys("name", "include", "services volumes configs secrets", "version networks models")
-INCLUDE = Keys("path env_file project_directory", "path env_file")
-SERVICE = Keys(
+FILE = KnownKeys("name", "include", "services volumes configs secrets", "version networks models")
+INCLUDE = KnownKeys("path env_file project_directory", "path env_file")
+SERVICE = KnownKeys(
     scalars="""build command container_name dockerfile domainname entrypoint env_file extends
         dns dns_search hostname image net network_mode ports scale tmpfs working_dir""",
     lists="""command configs depends_on entrypoint env_file environment external_links extra_hosts
@@ -20,21 +20,21 @@ SERVICE = Keys(
         stop_grace_period stop_signal storage_opt sysctls tty ulimits use_api_socket user
         userns_mode uts volume_driver""",
 )
-EXTENDS = Keys("file service")
-DEPLOY = Keys(
+EXTENDS = KnownKeys("file service")
+DEPLOY = KnownKeys(
     scalars="endpoint_mode mode replicas",
     mappings="placement",
     irrelevant="labels resources restart_policy rollback_config update_config",
 )
-BUILD = Keys(
+BUILD = KnownKeys(
     scalars="context dockerfile dockerfile_inline target",
     mappings="args",
     irrelevant="""cache_from cache_to entitlements extra_hosts isolation labels network no_cache
         no_cache_filter platforms privileged provenance pull sbom secrets shm_size ssh tags ulimits""",
 )
-ENV_FILE = Keys("path required format")
-MOUNT = Keys("type source target read_only", "", "volume", "bind consistency image tmpfs")
-VOLUME = Keys("external driver", "", "external driver_opts", "labels name")
+ENV_FILE = KnownKeys("path required format")
+MOUNT = KnownKeys("type source target read_only", "", "volume", "bind consistency image tmpfs")
+VOLUME = KnownKeys("external driver", "", "external driver_opts", "labels name")
 #: An entry of a service's `configs` or `secrets`, and its top-level definition.
-GRANT = Keys("source target", irrelevant="gid mode uid")
-CONTENT = Keys("content environment external file", "", "external", "labels name")
+GRANT = KnownKeys("source target", irrelevant="gid mode uid")
+CONTENT = KnownKeys("content environment external file", "", "external", "labels name")

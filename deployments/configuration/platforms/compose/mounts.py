@@ -9,7 +9,7 @@ from splitbrain.configuration.container import Mount
 from splitbrain.configuration.diagnostics import InputError, UnknownValueError
 from splitbrain.configuration.formats.tree import Tree
 from splitbrain.configuration.platforms.compose import keys
-from splitbrain.configuration.platforms.compose.project import Project, Service
+from splitbrain.configuration.platforms.compose.project import ComposeProject, ComposeService
 from splitbrain.configuration.platforms.compose.syntax import anchor
 from splitbrain.configuration.platforms.declarations import holds_settings, resolved
 from splitbrain.configuration.process import Storage, Volume
@@ -19,7 +19,7 @@ from splitbrain.traces.characters import printable
 _CERTIFICATE = re.compile(r"(?i)\.(?:crt|key|pem|p12|jks)$|^\$\{\w*cert\w*\}$")
 
 
-def mounts_of(service: Service, project: Project) -> Iterator[Mount]:
+def mounts_of(service: ComposeService, project: ComposeProject) -> Iterator[Mount]:
     """Yield the mounts of a service. Raises InputError."""
     for target, entry in _volumes(service, project).items():
         keys.MOUNT.require(entry)
@@ -49,7 +49,7 @@ def in_container(path: str) -> str:
     return re.sub(r"^\.(?=/|$)", "/project", path)
 
 
-def _volumes(service: Service, project: Project) -> dict[str, Tree]:
+def _volumes(service: ComposeService, project: ComposeProject) -> dict[str, Tree]:
     volumes: dict[str, Tree] = {}
     for entry in service.tree.get("volumes_from").elements:
         other = project.services.get(entry.text.partition(":")[0])
@@ -72,7 +72,7 @@ def _bind(mount: Mount, source: Tree) -> Mount:
     return evolve(mount, path=Path(source.text.replace("\\", "/")))
 
 
-def _volume(mount: Mount, entry: Tree, service: Service, project: Project) -> Mount:
+def _volume(mount: Mount, entry: Tree, service: ComposeService, project: ComposeProject) -> Mount:
     kind = entry.get("type").text
     name = entry.get("source").text
     definition = project.definitions.get("volumes", name)
@@ -109,7 +109,9 @@ def _volume(mount: Mount, entry: Tree, service: Service, project: Project) -> Mo
     )
 
 
-def _other_writers(mounted: Tree, service: Service, project: Project) -> list[Service]:
+def _other_writers(
+    mounted: Tree, service: ComposeService, project: ComposeProject
+) -> list[ComposeService]:
     """Return the services that may write to a volume, or to a path in or above a folder."""
     ours = Path(mounted.get("source").text).absolute().parts
 
@@ -127,7 +129,9 @@ def _other_writers(mounted: Tree, service: Service, project: Project) -> list[Se
     ]
 
 
-def _only_peers(others: list[Service], service: Service, project: Project) -> bool:
+def _only_peers(
+    others: list[ComposeService], service: ComposeService, project: ComposeProject
+) -> bool:
     """Whether services run this one's image and program, with nothing that could write settings."""
 
     def program(tree: Tree) -> list[str]:
@@ -145,7 +149,7 @@ def _only_peers(others: list[Service], service: Service, project: Project) -> bo
     )
 
 
-def _content(mount: Mount, definition: Tree, service: Service) -> Mount | None:
+def _content(mount: Mount, definition: Tree, service: ComposeService) -> Mount | None:
     if keys.CONTENT.check(definition) or definition.get("external").data not in (None, "false"):
         return None
     if file := definition.get("file"):

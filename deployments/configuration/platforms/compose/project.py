@@ -29,48 +29,48 @@ MAX_INCLUDES = 200
 
 
 @frozen
-class Context:
+class ProjectContext:
     """The folder against which paths resolve, and the variables for interpolation."""
 
     folder: Path
     lookup: Lookup
     unknown: tuple[Diagnostic, ...] = ()
 
-    def moved(self, folder: Path) -> "Context":
+    def moved(self, folder: Path) -> "ProjectContext":
         """Return the context of a file in another folder, in which PWD names the same place."""
         pwd = self.lookup("PWD")
         if pwd:
             pwd = evolve(pwd, data=join(".", relpath(self.folder / pwd.text, folder)))
-        return Context(folder, lambda name: pwd if name == "PWD" else self.lookup(name))
+        return ProjectContext(folder, lambda name: pwd if name == "PWD" else self.lookup(name))
 
 
 @frozen
-class Service:
+class ComposeService:
     """A service in the long syntax."""
 
     tree: Tree
-    context: Context
+    context: ProjectContext
     unknown: tuple[Diagnostic, ...] = ()
 
 
 @define
-class Project:
+class ComposeProject:
     """Merged Compose files."""
 
     sources: Sequence[Source]
-    context: Context
+    context: ProjectContext
     #: The top-level volumes, configs, secrets and networks.
     definitions: Tree
     #: Every Compose file that was read, by name.
     files: dict[str, Source]
-    services: dict[str, Service] = field(factory=dict)
+    services: dict[str, ComposeService] = field(factory=dict)
     #: Constructs that may affect every service.
     unknown: list[Diagnostic] = field(factory=list)
     #: A command or its name shows that `docker stack deploy` starts it.
     is_stack: bool = False
 
 
-def context_of(folder: Path, workspace: Workspace, outer: Lookup | None = None) -> Context:
+def context_of(folder: Path, workspace: Workspace, outer: Lookup | None = None) -> ProjectContext:
     """Read a folder's `.env`. If it is unreadable, the project is unknown: it may set COMPOSE_FILE."""
     place = Place(printable(str(folder / ".env")), 1)
 
@@ -86,8 +86,8 @@ def context_of(folder: Path, workspace: Workspace, outer: Lookup | None = None) 
         )
         variables = read_dotenv(source, inherited, {}) if isinstance(source, Source) else {}
     except InputError as error:
-        return Context(folder, inherited, (error.diagnostic,))
-    return Context(folder, lambda name: inherited(name) or variables.get(name))
+        return ProjectContext(folder, inherited, (error.diagnostic,))
+    return ProjectContext(folder, lambda name: inherited(name) or variables.get(name))
 
 
 @define
@@ -102,10 +102,10 @@ class Loader:
     _size: int = 0
 
     def load(
-        self, sources: Sequence[Source], context: Context, chain: tuple[Path, ...] = ()
-    ) -> Project:
+        self, sources: Sequence[Source], context: ProjectContext, chain: tuple[Path, ...] = ()
+    ) -> ComposeProject:
         """Merge files in order. Errors are recorded in the project or its services."""
-        project = Project(
+        project = ComposeProject(
             sources, context, Tree(sources[0].place()), self._files, unknown=[*context.unknown]
         )
         project.context = self._with_project_name(project)
@@ -118,7 +118,7 @@ class Loader:
                     self._apply(project, document, path_of(source))
         return project
 
-    def _with_project_name(self, project: Project) -> Context:
+    def _with_project_name(self, project: ComposeProject) -> ProjectContext:
         context = project.context
         default = re.sub(r"[^a-z0-9_-]", "", basename(abspath(context.folder)).lower()).lstrip("_-")
         name = Tree(project.definitions.place, default)
@@ -136,7 +136,7 @@ class Loader:
             self._documents[source.file] = [_upgrade(document) for document in documents]
         return self._documents[source.file]
 
-    def _apply(self, project: Project, document: Tree, file: Path) -> None:
+    def _apply(self, project: ComposeProject, document: Tree, file: Path) -> None:
         project.unknown += keys.FILE.check(document)
         services = document.get("services")
         context = project.context
@@ -168,8 +168,8 @@ class Loader:
             project.definitions = syntax.merge(project.definitions, top)
 
     def _service(
-        self, document: Tree, context: Context, chain: tuple[tuple[Path, str], ...]
-    ) -> Service:
+        self, document: Tree, context: ProjectContext, chain: tuple[tuple[Path, str], ...]
+    ) -> ComposeService:
         """Resolve the last service of a chain of `extends`."""
         written = document.get("services", chain[-1][1])
         unknown = keys.SERVICE.check(written)
@@ -181,11 +181,15 @@ class Loader:
                 base = self._base(extends, document, context, chain)
                 unknown += base.unknown
                 tree = _with_tags(syntax.merge(_overlay(None, base).tree, tree), tree)
-        return Service(tree, context, tuple(unknown))
+        return ComposeService(tree, context, tuple(unknown))
 
     def _base(
-        self, extends: Tree, document: Tree, context: Context, chain: tuple[tuple[Path, str], ...]
-    ) -> Service:
+        self,
+        extends: Tree,
+        document: Tree,
+        context: ProjectContext,
+        chain: tuple[tuple[Path, str], ...],
+    ) -> ComposeService:
         keys.EXTENDS.require(extends)
         file = chain[-1][0]
         name = resolved(extends.get("service"))
@@ -207,7 +211,7 @@ class Loader:
             self.extended.add((file, name))
         return self._service(defining[0], context, (*chain, (file, name)))
 
-    def _include(self, project: Project, entry: Tree, chain: tuple[Path, ...]) -> None:
+    def _include(self, project: ComposeProject, entry: Tree, chain: tuple[Path, ...]) -> None:
         outer = project.context
         entry = syntax.interpolate_all(entry, outer.lookup)
         if not entry.text:
@@ -228,7 +232,9 @@ class Loader:
         project.definitions = syntax.merge(project.definitions, inner.definitions)
         project.unknown += inner.unknown
 
-    def _included_context(self, entry: Tree, source: Source, outer: Context) -> Context:
+    def _included_context(
+        self, entry: Tree, source: Source, outer: ProjectContext
+    ) -> ProjectContext:
         directory = entry.get("project_directory")
         folder = outer.folder / resolved(directory) if directory else path_of(source).parent
         inherited = outer.moved(folder).lookup
@@ -238,7 +244,7 @@ class Loader:
         for path in syntax.listed(entry.get("env_file")):
             file = read_reference(path, outer.folder, self.workspace)
             variables = read_dotenv(file, inherited, variables)
-        return Context(folder, lambda name: inherited(name) or variables.get(name))
+        return ProjectContext(folder, lambda name: inherited(name) or variables.get(name))
 
 
 def _upgrade(document: Tree) -> Tree:
@@ -253,9 +259,11 @@ def _upgrade(document: Tree) -> Tree:
     )
 
 
-def _overlay(base: Service | None, top: Service) -> Service:
-    base = base or Service(Tree(top.tree.place), top.context)
-    return Service(syntax.merge(base.tree, top.tree), base.context, base.unknown + top.unknown)
+def _overlay(base: ComposeService | None, top: ComposeService) -> ComposeService:
+    base = base or ComposeService(Tree(top.tree.place), top.context)
+    return ComposeService(
+        syntax.merge(base.tree, top.tree), base.context, base.unknown + top.unknown
+    )
 
 
 def _with_tags(merged: Tree, written: Tree) -> Tree:

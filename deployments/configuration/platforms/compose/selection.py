@@ -9,7 +9,12 @@ from attrs import define, evolve, field
 
 from splitbrain.configuration.diagnostics import Cause, Diagnostic, Place, unknown
 from splitbrain.configuration.limits import reading
-from splitbrain.configuration.platforms.compose.project import Context, Loader, Project, context_of
+from splitbrain.configuration.platforms.compose.project import (
+    ComposeProject,
+    Loader,
+    ProjectContext,
+    context_of,
+)
 from splitbrain.configuration.platforms.declarations import collecting, path_of, read_reference
 from splitbrain.configuration.sources import Source
 from splitbrain.configuration.workspace import Workspace
@@ -31,7 +36,7 @@ _SETTINGS = {"build", "command", "configs", "entrypoint", "env_file", "environme
 _LIBRARY = re.compile(r"(?<![a-z])(base|common|shared|templates?)(?![a-z])")
 
 
-def select(sources: Sequence[Source], workspace: Workspace, merge: bool) -> list[Project]:
+def select(sources: Sequence[Source], workspace: Workspace, merge: bool) -> list[ComposeProject]:
     """Return the projects that these files form."""
     selection = _Selection(workspace)
     projects = [selection.load(sources)] if merge and sources else selection.discover(sources)
@@ -51,19 +56,21 @@ def select(sources: Sequence[Source], workspace: Workspace, merge: bool) -> list
 @define
 class _Selection:
     workspace: Workspace
-    contexts: dict[Path, Context] = field(factory=dict)
+    contexts: dict[Path, ProjectContext] = field(factory=dict)
     #: The files that include each file, directly or not.
     includers: dict[Path, set[Path]] = field(factory=lambda: defaultdict(set))
     extended: dict[Path, set[str]] = field(factory=lambda: defaultdict(set))
     #: Self-contained projects by folder and service name.
-    bases: dict[tuple[Path, str], list[Project]] = field(factory=lambda: defaultdict(list))
+    bases: dict[tuple[Path, str], list[ComposeProject]] = field(factory=lambda: defaultdict(list))
 
-    def context(self, folder: Path) -> Context:
+    def context(self, folder: Path) -> ProjectContext:
         if folder not in self.contexts:
             self.contexts[folder] = context_of(folder, self.workspace)
         return self.contexts[folder]
 
-    def load(self, sources: Sequence[Source], context: Context | None = None) -> Project:
+    def load(
+        self, sources: Sequence[Source], context: ProjectContext | None = None
+    ) -> ComposeProject:
         loader = Loader(self.workspace)
         file = path_of(sources[0])
         with reading(sources[0].place()):
@@ -74,7 +81,7 @@ class _Selection:
             self.extended[path].add(name)
         return project
 
-    def discover(self, sources: Sequence[Source]) -> list[Project]:
+    def discover(self, sources: Sequence[Source]) -> list[ComposeProject]:
         given = {path_of(source): source for source in sources}
         folders = dict.fromkeys(path.parent for path in given) if self.workspace.root else {}
         defaults = [project for folder in folders if (project := self._default(folder, given))]
@@ -89,7 +96,7 @@ class _Selection:
         roots = [project for project in (*wanted, *others) if not self._is_part(project)]
         return self._complete_all(roots)
 
-    def _complete_all(self, roots: Sequence[Project]) -> list[Project]:
+    def _complete_all(self, roots: Sequence[ComposeProject]) -> list[ComposeProject]:
         """Return the projects, with each fragment merged into the bases that it extends."""
         completed = [self._complete(project) for project in roots]
         # A fragment may extend another, once that one has its base.
@@ -101,7 +108,7 @@ class _Selection:
                 completed[number] = self._complete(roots[number])
         return [project for own in completed for project in own]
 
-    def _add_bases(self, projects: Sequence[Project]) -> bool:
+    def _add_bases(self, projects: Sequence[ComposeProject]) -> bool:
         """Record the self-contained projects, and return whether any is new."""
         before = sum(map(len, self.bases.values()))
         for project in projects:
@@ -113,7 +120,7 @@ class _Selection:
                     known.append(project)
         return sum(map(len, self.bases.values())) > before
 
-    def _default(self, folder: Path, given: dict[Path, Source]) -> Project | None:
+    def _default(self, folder: Path, given: dict[Path, Source]) -> ComposeProject | None:
         """Load the project that `docker compose up` starts in a folder."""
         context = self.context(folder)
         sources: list[Source] = []
@@ -133,7 +140,7 @@ class _Selection:
             return None
         return self.load(
             sources,
-            Context(path_of(sources[0]).parent, context.lookup, (*context.unknown, *errors)),
+            ProjectContext(path_of(sources[0]).parent, context.lookup, (*context.unknown, *errors)),
         )
 
     def _first(self, folder: Path, names: Sequence[str], given: dict[Path, Source]) -> list[Source]:
@@ -144,7 +151,7 @@ class _Selection:
                 return [self.workspace.read(path)]
         return []
 
-    def _is_part(self, project: Project) -> bool:
+    def _is_part(self, project: ComposeProject) -> bool:
         """Whether a file is only a building block of other projects."""
         file = path_of(project.sources[0])
         if len(project.sources) > 1:
@@ -158,7 +165,7 @@ class _Selection:
         broken = any(service.unknown for service in project.services.values())
         return not broken and self.extended[file] >= project.services.keys()
 
-    def _bare(self, project: Project) -> set[str]:
+    def _bare(self, project: ComposeProject) -> set[str]:
         """Return the services for which NAME.prod.yaml repeats the image, but no settings."""
         file = path_of(project.sources[0])
         return {
@@ -170,7 +177,7 @@ class _Selection:
             and base.services[name].tree.entries.keys() & _SETTINGS
         }
 
-    def _complete(self, project: Project) -> list[Project]:
+    def _complete(self, project: ComposeProject) -> list[ComposeProject]:
         """Lay a fragment over the nearest files that define the services that it lacks."""
         needed = _without_image(project) or _undefined_dependencies(project) or self._bare(project)
         file = path_of(project.sources[0])
@@ -191,7 +198,7 @@ class _Selection:
         return [project]
 
 
-def _explicit(base: Project, needed: set[str], workspace: Workspace) -> Sequence[Source]:
+def _explicit(base: ComposeProject, needed: set[str], workspace: Workspace) -> Sequence[Source]:
     """Return the files of a base. `-f` leaves out the override file, unless the fragment needs it."""
     first, *rest = base.sources
     if len(rest) == 1 and rest[0].basename in OVERRIDES:
@@ -201,14 +208,14 @@ def _explicit(base: Project, needed: set[str], workspace: Workspace) -> Sequence
     return base.sources
 
 
-def _affinity(base: Project, fragment: Path) -> tuple[int, bool]:
+def _affinity(base: ComposeProject, fragment: Path) -> tuple[int, bool]:
     files = [*map(path_of, base.sources)]
     prefixes = [file.stem for file in files if fragment.name.startswith(file.stem)]
     shared = max(map(len, prefixes), default=0)
     return shared, files[0].name in DEFAULTS
 
 
-def _without_image(project: Project) -> set[str]:
+def _without_image(project: ComposeProject) -> set[str]:
     return {
         name
         for name, service in project.services.items()
@@ -216,7 +223,7 @@ def _without_image(project: Project) -> set[str]:
     }
 
 
-def _undefined_dependencies(project: Project) -> set[str]:
+def _undefined_dependencies(project: ComposeProject) -> set[str]:
     names = {
         name
         for service in project.services.values()

@@ -11,7 +11,7 @@ from splitbrain.configuration.diagnostics import Diagnostic, InputError, Unknown
 from splitbrain.configuration.formats.tree import Tree
 from splitbrain.configuration.platforms.compose import keys
 from splitbrain.configuration.platforms.compose.mounts import in_container, mounts_of
-from splitbrain.configuration.platforms.compose.project import Project, Service
+from splitbrain.configuration.platforms.compose.project import ComposeProject, ComposeService
 from splitbrain.configuration.platforms.compose.syntax import environment_of
 from splitbrain.configuration.platforms.declarations import (
     PLACEHOLDER,
@@ -41,7 +41,7 @@ _SWARM_ONLY = {"placement", "update_config", "rollback_config", "endpoint_mode"}
 _PINNED = re.compile(r"node\.(?:hostname|id|labels\.(?:\S*zone|az))\s*==\s*(\S+)")
 
 
-def containers_of(project: Project, workspace: Workspace) -> dict[str, list[Container]]:
+def containers_of(project: ComposeProject, workspace: Workspace) -> dict[str, list[Container]]:
     """Return the replicas of each service, without a scope."""
     aliases = _aliases(project)
     services = frozenset(alias.lower() for names in aliases.values() for alias in names)
@@ -91,7 +91,7 @@ def _with_preparers(container: Container, earlier: list[Container]) -> Container
 
 
 def _fill(
-    container: Container, service: Service, project: Project, workspace: Workspace
+    container: Container, service: ComposeService, project: ComposeProject, workspace: Workspace
 ) -> Container:
     tree = service.tree
     unknown = [*project.unknown, *service.unknown, *keys.DEPLOY.check(tree.get("deploy"))]
@@ -127,7 +127,7 @@ def _fill(
     )
 
 
-def _replicas(container: Container, service: Service) -> Iterator[Container]:
+def _replicas(container: Container, service: ComposeService) -> Iterator[Container]:
     tree = service.tree
     workload = container.workload
     unknown = list(container.unknown)
@@ -167,7 +167,7 @@ def _has_private_network(service: Tree) -> bool:
     return _network_mode(service) in ("", "bridge", "default")
 
 
-def _is_on_default_bridge(service: Tree, project: Project) -> bool:
+def _is_on_default_bridge(service: Tree, project: ComposeProject) -> bool:
     """Whether it is on Docker's default network, and nothing in the project makes names resolve."""
     resolvers = ("links", "external_links", "extra_hosts", "dns", "dns_search")
     return (
@@ -177,7 +177,7 @@ def _is_on_default_bridge(service: Tree, project: Project) -> bool:
     )
 
 
-def _networks(owner: str, service: Tree, project: Project) -> frozenset[str]:
+def _networks(owner: str, service: Tree, project: ComposeProject) -> frozenset[str]:
     """Return the names that Docker has for a service's networks; none if one is unknown."""
     if _network_mode(service) == "none":
         return frozenset({f"none of {owner}"})
@@ -193,7 +193,7 @@ def _networks(owner: str, service: Tree, project: Project) -> frozenset[str]:
     return frozenset(names)
 
 
-def _container_name(service: Tree, project: Project) -> Setting | None:
+def _container_name(service: Tree, project: ComposeProject) -> Setting | None:
     name = service.get("container_name")
     ignored = _is_swarm_task(service, project) or name.missing or "{{" in name.text
     return name.setting("container_name") if name.text and not ignored else None
@@ -203,7 +203,7 @@ def _is_anonymous(mount: Mount) -> bool:
     return mount.storage is not None and mount.storage.source.kind == "anonymous"
 
 
-def _is_swarm_task(service: Tree, project: Project) -> bool:
+def _is_swarm_task(service: Tree, project: ComposeProject) -> bool:
     """Whether a service is in a stack, or has settings that only Swarm applies."""
     deploy = service.get("deploy").entries.keys()
     return bool(
@@ -211,12 +211,12 @@ def _is_swarm_task(service: Tree, project: Project) -> bool:
     )
 
 
-def _has_overlay(service: Tree, project: Project) -> bool:
+def _has_overlay(service: Tree, project: ComposeProject) -> bool:
     networks = service.get("networks").entries or ("default",)
     return any(project.definitions.get("networks", n, "driver").text == "overlay" for n in networks)
 
 
-def _has_virtual_ip(service: Tree, project: Project) -> bool:
+def _has_virtual_ip(service: Tree, project: ComposeProject) -> bool:
     swarm = _has_overlay(service, project) or service.get("deploy", "placement")
     return bool(swarm) and service.get("deploy", "endpoint_mode").text != "dnsrr"
 
@@ -233,7 +233,7 @@ def _host(tree: Tree) -> str:
     return next((printable(match[1]) for match in matches if match), "")
 
 
-def _aliases(project: Project) -> dict[str, set[str]]:
+def _aliases(project: ComposeProject) -> dict[str, set[str]]:
     aliases: dict[str, set[str]] = defaultdict(set)
     by_address: dict[str, set[str]] = defaultdict(set)
     for name, service in project.services.items():
@@ -263,7 +263,7 @@ def _extra_hosts(service: Tree) -> frozenset[str]:
 
 
 def _environment(
-    service: Service, project: Project, workspace: Workspace
+    service: ComposeService, project: ComposeProject, workspace: Workspace
 ) -> tuple[dict[str, Setting], list[Diagnostic]]:
     explicit = environment_of(service.tree)
     variables: dict[str, Tree] = {}
@@ -292,7 +292,7 @@ def _environment(
     }, unread
 
 
-def _build(service: Service) -> Build | None:
+def _build(service: ComposeService) -> Build | None:
     tree = service.tree.get("build")
     if not tree:
         return None

@@ -20,7 +20,7 @@ _KINDS = {"configMap": "ConfigMap", "secret": "Secret"}
 
 
 @define
-class Environment:
+class ContainerEnvironment:
     """The variables of a container, and the sources of variables that could not be read."""
 
     pod: Pod

@@ -1,10 +1,10 @@
 """The Kubernetes keys that are applied or irrelevant. Any other key makes a workload unknown."""
 
-from splitbrain.configuration.platforms.declarations import Keys
+from splitbrain.configuration.platforms.declarations import KnownKeys
 
-OBJECT = Keys("apiVersion kind", "", "metadata spec", "status")
-DATA = Keys("apiVersion kind", "", "binaryData data metadata stringData", "immutable type")
-WORKLOAD = Keys(
+OBJECT = KnownKeys("apiVersion kind", "", "metadata spec", "status")
+DATA = KnownKeys("apiVersion kind", "", "binaryData data metadata stringData", "immutable type")
+WORKLOAD = KnownKeys(
     scalars="parallelism replicas serviceName",
     lists="volumeClaimTemplates",
     mappings="jobTemplate ordinals template",
@@ -15,8 +15,8 @@ WORKLOAD = Keys(
         startingDeadlineSeconds strategy successPolicy successfulJobsHistoryLimit suspend
         templateGeneration test timeZone triggers ttlSecondsAfterFinished updateStrategy""",
 )
-TEMPLATE = Keys(mappings="metadata spec")
-POD = Keys(
+TEMPLATE = KnownKeys(mappings="metadata spec")
+POD = KnownKeys(
     scalars="hostNetwork hostname nodeName restartPolicy setHostnameAsFQDN subdomain",
     lists="containers initContainers volumes",
     mappings="affinity nodeSelector",
@@ -27,29 +27,29 @@ POD = Keys(
         serviceAccountName shareProcessNamespace terminationGracePeriodSeconds tolerations
         topologySpreadConstraints""",
 )
-CONTAINER = Keys(
+CONTAINER = KnownKeys(
     scalars="image name restartPolicy workingDir",
     lists="args command env envFrom volumeMounts",
     mappings="lifecycle livenessProbe readinessProbe startupProbe",
     irrelevant="""imagePullPolicy ports resizePolicy resources restartPolicyRules securityContext
         stdin stdinOnce terminationMessagePath terminationMessagePolicy tty volumeDevices""",
 )
-VARIABLE = Keys("name value", "", "valueFrom")
-ENV_FROM = Keys("prefix", "", "configMapRef secretRef")
-MOUNT = Keys(
+VARIABLE = KnownKeys("name value", "", "valueFrom")
+ENV_FROM = KnownKeys("prefix", "", "configMapRef secretRef")
+MOUNT = KnownKeys(
     "mountPath name subPath subPathExpr", irrelevant="mountPropagation readOnly recursiveReadOnly"
 )
-PROJECTION = Keys("name optional secretName", "items", irrelevant="defaultMode")
-KUSTOMIZATION = Keys(
+PROJECTION = KnownKeys("name optional secretName", "items", irrelevant="defaultMode")
+KUSTOMIZATION = KnownKeys(
     scalars="namePrefix nameSuffix namespace",
     lists="""bases components configMapGenerator images labels patches patchesJson6902
         patchesStrategicMerge replicas resources secretGenerator""",
     mappings="commonAnnotations commonLabels generatorOptions",
     irrelevant="apiVersion buildMetadata kind metadata sortOptions",
 )
-GENERATOR = Keys("behavior env name namespace", "envs files literals", "options", "type")
-IMAGE = Keys("digest name newName newTag")
-LABELS = Keys("includeSelectors includeTemplates", "", "pairs")
-PATCH = Keys("patch path", "", "target")
-REPLICAS = Keys("count name")
-TARGET = Keys("annotationSelector group kind labelSelector name namespace version")
+GENERATOR = KnownKeys("behavior env name namespace", "envs files literals", "options", "type")
+IMAGE = KnownKeys("digest name newName newTag")
+LABELS = KnownKeys("includeSelectors includeTemplates", "", "pairs")
+PATCH = KnownKeys("patch path", "", "target")
+REPLICAS = KnownKeys("count name")
+TARGET = KnownKeys("annotationSelector group kind labelSelector name namespace version")

@@ -12,7 +12,7 @@ from splitbrain.configuration.formats.tree import Tree
 from splitbrain.configuration.platforms.declarations import holds_settings
 from splitbrain.configuration.platforms.interpolation import unresolved
 from splitbrain.configuration.platforms.kubernetes import keys
-from splitbrain.configuration.platforms.kubernetes.environment import Environment
+from splitbrain.configuration.platforms.kubernetes.environment import ContainerEnvironment
 from splitbrain.configuration.platforms.kubernetes.pod import Pod
 from splitbrain.configuration.process import Storage, Volume
 from splitbrain.traces.characters import printable
@@ -26,7 +26,7 @@ _DISKS = re.compile(
 _PROJECTED = ("configMap", "downwardAPI", "projected", "secret")
 
 
-def mount_of(entry: Tree, environment: Environment) -> Mount:
+def mount_of(entry: Tree, environment: ContainerEnvironment) -> Mount:
     """Resolve an entry of `volumeMounts`. Raises InputError."""
     keys.MOUNT.require(entry)
     pod = environment.pod

@@ -16,7 +16,7 @@ from splitbrain.configuration.platforms.declarations import (
     mark_placeholders,
 )
 from splitbrain.configuration.platforms.kubernetes import keys
-from splitbrain.configuration.platforms.kubernetes.environment import Environment
+from splitbrain.configuration.platforms.kubernetes.environment import ContainerEnvironment
 from splitbrain.configuration.platforms.kubernetes.index import Index
 from splitbrain.configuration.platforms.kubernetes.objects import AUTOSCALERS, Object
 from splitbrain.configuration.platforms.kubernetes.pod import Pod
@@ -189,7 +189,7 @@ def _pod_containers(
 
 def _container(tree: Tree, pod: Pod, workload: Workload, unknown: list[Diagnostic]) -> Container:
     unknown += keys.CONTAINER.check(tree)
-    environment = Environment(pod)
+    environment = ContainerEnvironment(pod)
     entrypoint = command = None
     mounts = []
     hooks = []

@@ -9,7 +9,7 @@ from attrs import define, evolve, field
 
 from splitbrain.configuration.diagnostics import InputError, Place
 from splitbrain.configuration.formats.javascript_syntax import Syntax, children, text_of
-from splitbrain.configuration.platforms.expressions import Expression, Reader
+from splitbrain.configuration.platforms.expressions import Expression, SyntaxReader
 from splitbrain.configuration.sources import Source
 
 _WRAPPERS = ("literal_value", "collection_value", "template_expr", "for_expr", "for_cond")
@@ -85,7 +85,7 @@ def _of(syntax: Syntax, kind: str) -> list[Syntax]:
     return [child for child in syntax.children if child.type == kind]
 
 
-class _Terraform(Reader):
+class _Terraform(SyntaxReader):
     def __init__(self, source: Source, prefix: str, suffix: str) -> None:
         import tree_sitter_hcl
 

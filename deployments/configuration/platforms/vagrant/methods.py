@@ -29,7 +29,7 @@ PURE = re.compile(
 )
 
 
-class Symbol(str):
+class RubySymbol(str):
     """Vagrant takes a symbol for its text, but to Ruby the two differ."""
 
     __slots__ = ()
@@ -49,20 +49,20 @@ def identity(value: Any) -> Any:
     if isinstance(value, dict):
         return {identity(key): identity(item) for key, item in value.items()}
     content = [*map(identity, value)] if isinstance(value, list) else certain(value)
-    return type(value) if isinstance(value, Symbol | Range | bool) else None, content
+    return type(value) if isinstance(value, RubySymbol | Range | bool) else None, content
 
 
 def printed(value: Any) -> str:
     """Apply `to_s`."""
     if isinstance(value, str):
-        return str.__str__(value) if isinstance(value, Symbol) else value
+        return str.__str__(value) if isinstance(value, RubySymbol) else value
     return "" if value is None else _inspected(value)
 
 
 def _inspected(value: Any) -> str:
     if type(value) is list:
         return f"[{', '.join(map(_inspected, value))}]"
-    if isinstance(value, Symbol):
+    if isinstance(value, RubySymbol):
         return f":{value}" if value.isidentifier() else placeholder("value")
     if isinstance(value, int | float | str) and not re.search(r"#[{$@]|[\0-\b\v-\x1f]", str(value)):
         return json.dumps(value, ensure_ascii=False)
@@ -95,7 +95,8 @@ def _named_format(template: str, values: dict[Any, Any], place: Place) -> str:
     if any("%" in text for text in parts[::2]):
         raise ValueError(template)
     parts[1::2] = (
-        name if name == "%" else printed(_fetch(values, Symbol(name[1:-1]))) for name in parts[1::2]
+        name if name == "%" else printed(_fetch(values, RubySymbol(name[1:-1])))
+        for name in parts[1::2]
     )
     return Argument(spliced(parts, place), origin(template, place))
 
@@ -206,7 +207,7 @@ METHODS: dict[str, Callable[..., Any]] = {
     "to_a": lambda value: value if type(value) is list else items(value, "each", ()),
     "to_h": lambda pairs: dict(map(list.copy, items(pairs, "each", ()))),
     "to_s": printed,
-    "to_sym": Symbol,
+    "to_sym": RubySymbol,
     "inspect": _inspected,
     "to_json": lambda value: json.dumps(value, ensure_ascii=False, separators=(",", ":")),
     "eql?": lambda a, b: identity(a) == identity(b),
@@ -227,8 +228,8 @@ METHODS: dict[str, Callable[..., Any]] = {
     "split": _split,
     "sub": _sub,
     "strip": str.strip,
-    "downcase": lambda text: (Symbol if isinstance(text, Symbol) else str)(text.lower()),
-    "upcase": lambda text: (Symbol if isinstance(text, Symbol) else str)(text.upper()),
+    "downcase": lambda text: (RubySymbol if isinstance(text, RubySymbol) else str)(text.lower()),
+    "upcase": lambda text: (RubySymbol if isinstance(text, RubySymbol) else str)(text.upper()),
     "match?": lambda a, b: bool(a.search(certain(b)) if isinstance(a, re.Pattern) else b.search(a)),
     "end_with?": lambda text, end: text.endswith(certain(end)),
     "start_with?": lambda text, start: text.startswith(certain(start)),

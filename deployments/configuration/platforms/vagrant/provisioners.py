@@ -15,7 +15,7 @@ from splitbrain.configuration.diagnostics import (
     UnknownValueError,
     unknown,
 )
-from splitbrain.configuration.platforms.ansible.inventory import Group, Inventory, read
+from splitbrain.configuration.platforms.ansible.inventory import HostGroup, Inventory, read
 from splitbrain.configuration.platforms.ansible.playbook import Run
 from splitbrain.configuration.platforms.ansible.project import Project
 from splitbrain.configuration.platforms.ansible.scope import Host
@@ -262,7 +262,7 @@ def _groups(groups: dict[str, Any], step: Provisioner, inventory: Inventory) -> 
     """Fill the groups of an inventory, and yield the hosts that they name."""
     for key, members in groups.items():
         name, _, part = key.partition(":")
-        group = inventory.groups.setdefault(name, Group())
+        group = inventory.groups.setdefault(name, HostGroup())
         if part == "vars":
             group.variables |= members
         elif part == "children":

@@ -75,7 +75,7 @@ def classes(
     path /= options.get("manifest_file", "default.pp" if base == folder else "")
     names = {"hostname": hostname.partition(".")[0]} if hostname else {}
     names |= dict.fromkeys(("fqdn", "clientcert", "certname") if "." in hostname else (), hostname)
-    run = _Run(workspace, place, ChainMap(names | dict(options.get("facter", {}))))
+    run = _PuppetRun(workspace, place, ChainMap(names | dict(options.get("facter", {}))))
     if config := options.get("hiera_config_path") or (base != folder and base / "hiera.yaml"):
         with suppress(*(() if "hiera_config_path" in options else (KeyError,))):
             run.data += hiera.levels(folder / config, folder, run.top, workspace, place)
@@ -87,7 +87,7 @@ def classes(
 
 
 @define
-class _Run:
+class _PuppetRun:
     """One evaluation of a machine's manifests."""
 
     workspace: Workspace

@@ -20,7 +20,7 @@ from splitbrain.configuration.platforms.vagrant.library import Library, created
 from splitbrain.configuration.platforms.vagrant.methods import (
     METHODS,
     PURE,
-    Symbol,
+    RubySymbol,
     combined,
     hashed,
     items,
@@ -229,7 +229,7 @@ class Ruby:
         """Apply `<<` to a variable. Its result would be a second reference to a string."""
         old = ChainMap(variables, self.constants).get(target.parts[0])
         if id(old) in self._private and all(
-            isinstance(x, str) and not isinstance(x, Symbol) for x in parts
+            isinstance(x, str) and not isinstance(x, RubySymbol) for x in parts
         ):
             new = spliced((old, *parts), target.place)
             self._assign(target, new, variables)

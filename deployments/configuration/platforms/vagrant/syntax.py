@@ -6,8 +6,8 @@ from contextlib import suppress
 from typing import Any
 
 from splitbrain.configuration.formats.javascript_syntax import Syntax, fields, text_of
-from splitbrain.configuration.platforms.expressions import Expression, Reader
-from splitbrain.configuration.platforms.vagrant.methods import Symbol
+from splitbrain.configuration.platforms.expressions import Expression, SyntaxReader
+from splitbrain.configuration.platforms.vagrant.methods import RubySymbol
 from splitbrain.configuration.shell.text import placeholder, unescape
 from splitbrain.configuration.sources import Source
 
@@ -71,7 +71,7 @@ def _escaped(match: re.Match[str]) -> str:
     return {"s": " ", "\n": ""}.get(match[2], other)
 
 
-class _Ruby(Reader):
+class _Ruby(SyntaxReader):
     def __init__(self, source: Source, grammar: object) -> None:
         super().__init__(source, grammar)
         found = (_find(self.root, f"heredoc_{part}") for part in ("beginning", "body"))
@@ -100,7 +100,7 @@ class _Ruby(Reader):
             case "float":
                 return "value", float(text)
             case "simple_symbol" | "hash_key_symbol":
-                return "value", Symbol(text.removeprefix(":"))
+                return "value", RubySymbol(text.removeprefix(":"))
             case "regex" if not any(child.type == "interpolation" for child in children):
                 return "value", pattern(text)
             case "regex":
