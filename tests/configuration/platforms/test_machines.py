@@ -505,3 +505,9 @@ def test_fetching_credentials_is_no_guess(tmp_path):
     step = '\nprovisioner "local-exec" {\ncommand = "aws eks --region a update-kubeconfig"\n}'
     (cluster,) = audited(write(tmp_path, terraform(user_data(3) + step)))
     assert not (cluster.problems or cluster.target.cluster.doubt)
+
+
+def test_a_provisioner_for_destruction_is_not_applied(tmp_path):
+    step = '\nprovisioner "remote-exec" {\nwhen = destroy\ninline = ["./tune.sh"]\n}'
+    (cluster,) = audited(write(tmp_path, terraform(user_data(3) + step)))
+    assert not cluster.problems and not cluster.target.cluster.guesses

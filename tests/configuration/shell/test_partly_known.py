@@ -12,6 +12,7 @@ from tests.configuration.shell.harness import run, words
         ('echo "a=b=$IP" | cut -d= -f2-', "b=${IP}"),
         ('echo "a=b$IP" | cut -d= -f2', None),
         ('echo "a=$IP" | cut -d= -f3-', None),
+        ('echo "a=$IP" | sed -n s/^a/b/', None),
         ('echo "a=$IP" | grep -Eq "^#?b=" && echo yes || echo no', "no"),
         ('echo "a=$IP" | grep -q "^a=1" && echo yes || echo no', None),
         ('echo "a=$IP" | grep -q "^.*b" && echo yes || echo no', None),
