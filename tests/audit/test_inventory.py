@@ -196,3 +196,12 @@ def test_an_invalid_compose_file_that_builds_a_server_is_reported(tmp_path):
 def test_a_template_that_runs_only_an_exporter_is_unrelated(tmp_path, image, count):
     text = f"services:\n  a:\n    image: {{{{ {image} }}}}:1\n"
     assert len(inventory(write(tmp_path, {"compose.yaml.j2": text})).found.problems) == count
+
+
+@pytest.mark.parametrize(("limit", "seen"), [(1, 2), (3, 3)])
+def test_a_walk_reports_that_it_stops_at_the_file_limit(tmp_path, monkeypatch, limit, seen):
+    monkeypatch.setattr("splitbrain.configuration.discovery.walking.MAX_FILES", limit)
+    walk = Walk(())
+    files = list(walk.files(write(tmp_path, dict.fromkeys(["a.yml", "b.yml", "c/d.yml"], ""))))
+    assert (len(files), len(walk.seen)) == (limit, seen)
+    assert ("more than 1 files" in str(walk.unvisited)) == (limit == 1)

@@ -246,3 +246,59 @@ def test_the_dockerfile_beside_a_project_is_preferred(tmp_path):
     files = {f"{folder}/{name}": image[name] for folder in ("a/node", "b/node") for name in image}
     rows, _ = report(tmp_path, files | {"a/compose.yaml": project("example/zookeeper")})
     assert "a/node/Dockerfile" in rows[0].target.cluster.doubt
+
+
+PRIVATE = {"compose.yaml": project("example/zookeeper")}
+SENTINEL = "sentinel monitor main master 6379 2\n"
+PRIVATE_SENTINEL = "services:\n  s: {image: example/redis, command: redis-sentinel /etc/s.conf}\n"
+SENTINEL_IMAGE = "FROM redis:7\nCOPY sentinel.conf /\nCMD redis-sentinel /sentinel.conf\n"
+CHART = {
+    "chart/Chart.yaml": "apiVersion: v2\nname: zookeeper\nversion: 1.0.0\n",
+    "chart/values.yaml": "image: {repository: example/zookeeper}\n",
+}
+MAY_BE_USED = "possibly the settings of"
+UNREAD_PART = "an unread file in the project of"
+#: The examples in `grouping/relations.py`, each with the relation of its last file.
+LAYOUTS = {
+    "single node": (PRIVATE | {"node/zoo.cfg": ALONE}, MAY_BE_USED),
+    "template of a single node": ({"a/job.nomad": JOB, "b/templates/zoo.cfg": ALONE}, MAY_BE_USED),
+    "template of another environment": (
+        {"dev/job.nomad": JOB, "prod/templates/zoo.cfg": ALONE},
+        "",
+    ),
+    "template beside a chart": (CHART | {"b/templates/zoo.cfg": ALONE}, ""),
+    "image beside a chart": (CHART | {"b/zoo.cfg": ALONE, "b/Dockerfile": DOCKERFILE}, MAY_BE_USED),
+    "absent settings": (
+        {"compose.yaml": PRIVATE_SENTINEL, "a/sentinel.conf": SENTINEL},
+        MAY_BE_USED,
+    ),
+    "image of a malformed project": (
+        {
+            "compose.yaml": PRIVATE_SENTINEL + " - [",
+            "a/sentinel.conf": SENTINEL,
+            "a/Dockerfile": SENTINEL_IMAGE,
+        },
+        MAY_BE_USED,
+    ),
+    "unit": ({"files/zoo.cfg": ENSEMBLE, "templates/zk.service.j2": UNIT}, "an unread launcher of"),
+    "editing script": (DEPLOYED | {"scripts/patch.sh": EDIT}, "an unread script that may edit"),
+    "restart script": (
+        DEPLOYED | {"restart.sh": "zkServer.sh start /etc/other.cfg\n"},
+        "an unread launcher beside",
+    ),
+    "unit of a checked project": (DEPLOYED | {"zk/zk.service.j2": UNIT}, UNREAD_PART),
+    "two templates": ({"zoo.cfg.j2": TEMPLATE, "old/zoo.cfg.j2": TEMPLATE}, UNREAD_PART),
+    "template of a private image": (PRIVATE | {"conf/zoo.cfg.j2": TEMPLATE}, UNREAD_PART),
+    "two roles": (
+        {"roles/a/templates/zk.service.j2": UNIT, "roles/b/templates/zoo.cfg.j2": TEMPLATE},
+        UNREAD_PART,
+    ),
+}
+
+
+@pytest.mark.parametrize(("files", "relation"), LAYOUTS.values(), ids=LAYOUTS)
+def test_the_relation_that_takes_a_files_row(tmp_path, files, relation):
+    found = inventory(write(tmp_path, files))
+    prepare_all(found)
+    merged = {d.location.file: d.message.partition(f" {tmp_path}")[0] for d in found.merged}
+    assert merged == ({f"{tmp_path}/{list(files)[-1]}": relation} if relation else {})

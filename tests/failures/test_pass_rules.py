@@ -260,6 +260,14 @@ def test_a_hunt_counts_only_with_a_violation():
     assert violated in combine([held], [], [violated], [search])[0]
 
 
+def test_a_partly_hunted_real_size_does_not_replace_the_reduced_instance():
+    search = Search("restart", {"data-loss": ()})
+    held = Answer(Cell("restart", "data-loss", "holds"), search, None, jobs.JobResult())
+    answers, (note,) = combine([held], [held], [], [search, evolve(search, hunt_only=True)])
+    assert answers == [held, held]
+    assert note.startswith("searched as a reduced instance, and in part at the real size")
+
+
 def report(verdict, *results, exit_code=0):
     return SimpleNamespace(verdict=verdict, results=results, exit_code=exit_code)
 

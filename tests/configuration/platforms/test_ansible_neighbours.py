@@ -32,3 +32,13 @@ def test_a_binary_file_is_no_inventory(tmp_path):
     write(tmp_path, PLAY)
     (tmp_path / "devops/tool.jar").write_bytes(b"PK\0\0\xbd\xff\xbd")
     assert not inventory(tmp_path).found.problems
+
+
+def test_a_start_script_that_no_task_runs_leaves_no_verdict(tmp_path):
+    tasks = "[{template: src=env.j2 dest=/etc/default/etcd}, {copy: src=up.sh dest=/opt/up.sh}]"
+    files = {
+        "own/site.yml": f"- hosts: all\n  tasks: {tasks}\n",
+        "own/up.sh": "#!/bin/sh\netcd --force-new-cluster\n",
+    }
+    (row,) = audited(write(tmp_path, PLAY | files))
+    assert "no task or unit runs this script" in row.problems[0].message
