@@ -42,3 +42,18 @@ def test_a_start_script_that_no_task_runs_leaves_no_verdict(tmp_path):
     }
     (row,) = audited(write(tmp_path, PLAY | files))
     assert "no task or unit runs this script" in row.problems[0].message
+
+
+@pytest.mark.parametrize(
+    ("content", "skipped"),
+    [(b"etcd", True), (b"etcd and kafka", False), (b"etcd\0\xbd\xff", False)],
+)
+def test_an_unused_role_is_skipped_only_if_it_shows_no_other_system(tmp_path, content, skipped):
+    files = {
+        "own/site.yml": PLAY["own/site.yml"] + "  roles: [used]\n",
+        "own/roles/used/tasks/main.yml": "- debug: msg=a\n",
+        "own/roles/old/files/data": "",
+    }
+    folder = write(tmp_path, PLAY | files)
+    (folder / "own/roles/old/files/data").write_bytes(content)
+    assert ("no playbook uses this role" in str(inventory(folder).skipped)) == skipped
