@@ -124,23 +124,8 @@ class Assembler:
         """Report a container of an unknown image that appears to run a supported system."""
         image = process.image
         name = process.workload.name
-        repository = split_reference(image.text)[0] if image else "-"
-        unresolved = bool(image.missing if image else process.unknown)
         for system in self.systems:
-            specs = (system.schema.spec(key) for key in process.environment if "." in key)
-            configured = sum(not s.ignored for s in specs if s) > 1
-            configured |= repository not in _RUNTIMES and any(
-                re.fullmatch(system.variables, key) for key in process.environment
-            )
-            label = re.sub(r"^\$\{\w+\}-", "", name) if unresolved else basename(repository)
-            named = system.is_name(label) and re.match(
-                f"(?:my)?(?:{system.keywords})", label, re.IGNORECASE
-            )
-            # A workload such as kafka, of an image such as kafka-kraft-mode.
-            role = rf"(?:[-_]?(?:{_ROLES}|{system.vocabulary.roles}))?[-_]?\d*"
-            products = f"{re.escape(system.title)}|{system.vocabulary.forks}"
-            server = re.fullmatch(f"(?i)({products}){role}", name)
-            alike = server and server[1].lower() in label and not _COMPANION.search(label)
+            configured = _has_server_variables(system, process)
             client = re.search("connect|client|mirror|consumer|producer", name)
             has_file = process.unknown and not client and process.files.find(system.files[0])
             if image and (wrapper := _wrapper_of(system, process)):
@@ -149,7 +134,7 @@ class Assembler:
                 )
                 problems = process.unknown or (unknown(wrapper.place, message),)
                 return self._server(system, evolve(process, unknown=problems))
-            recognised = (named and name) or (alike and not process.argv)
+            recognised = _is_named_like_server(system, process)
             if recognised or (system.launch is None and (configured or has_file)):
                 return self._server(system, process)
             if image and (presumed := system.presumed(process)):
@@ -202,6 +187,36 @@ def is_companion(name: str, image: str) -> bool:
     """Whether a workload or its image is named like a client or a tool of a server."""
     label = basename(split_reference(image)[0])
     return any(_COMPANION.search(text) or _CLIENT.fullmatch(text) for text in (name, label))
+
+
+def _repository(process: Process) -> str:
+    return split_reference(process.image.text)[0] if process.image else "-"
+
+
+def _has_server_variables(system: SystemSpec, process: Process) -> bool:
+    """Whether the environment has several deciding settings, or a variable of the system's images."""
+    specs = (system.schema.spec(key) for key in process.environment if "." in key)
+    if sum(not spec.ignored for spec in specs if spec) > 1:
+        return True
+    return _repository(process) not in _RUNTIMES and any(
+        re.fullmatch(system.variables, key) for key in process.environment
+    )
+
+
+def _is_named_like_server(system: SystemSpec, process: Process) -> bool:
+    """Judge by the name of the image, or by that of the workload if the image is unresolved."""
+    name = process.workload.name
+    unresolved = process.image.missing if process.image else process.unknown
+    label = re.sub(r"^\$\{\w+\}-", "", name) if unresolved else basename(_repository(process))
+    named = system.is_name(label) and re.match(
+        f"(?:my)?(?:{system.keywords})", label, re.IGNORECASE
+    )
+    # A workload such as kafka, of an image such as kafka-kraft-mode.
+    role = rf"(?:[-_]?(?:{_ROLES}|{system.vocabulary.roles}))?[-_]?\d*"
+    products = f"{re.escape(system.title)}|{system.vocabulary.forks}"
+    server = re.fullmatch(f"(?i)({products}){role}", name)
+    alike = server and server[1].lower() in label and not _COMPANION.search(label)
+    return bool((named and name) or (alike and not process.argv))
 
 
 def _wrapper_of(system: SystemSpec, process: Process) -> Setting | None:
@@ -286,15 +301,7 @@ def _files(
             raise absent_settings(path.place, name, path.text).error()
     if command.files or command.complete:
         return
-    usual = [path for other in system.images for path in other.files]
-    paths = image.files if image and (image.files or built_in) else (*usual, system.files[0])
-    if not built_in and len(provided := process.files.find(system.files[0])) == 1:
-        paths = (*paths, *provided)
-    elif process.image and process.image.form == DECLARED:
-        # A declared image may keep the file elsewhere than the one that it behaves like.
-        names = dict.fromkeys(map(basename, (*paths, system.files[0])))
-        provided = [path for name in names for path in process.files.find(name)]
-        paths = (*provided, *paths) if len(provided) == 1 else paths
+    paths = _default_paths(system, process, image)
     if source := next(filter(None, map(process.files.read, paths)), None):
         yield source
     elif not built_in:
@@ -306,6 +313,21 @@ def _files(
             cause=Cause.ABSENT_SETTINGS,
             subject=system.files[0],
         ).error()
+
+
+def _default_paths(system: SystemSpec, process: Process, image: ImageSpec | None) -> Sequence[str]:
+    """Return where to look, in order, for the settings of a server whose command names no file."""
+    built_in = bool(image and image.complete)
+    usual = [path for other in system.images for path in other.files]
+    paths = image.files if image and (image.files or built_in) else (*usual, system.files[0])
+    if not built_in and len(provided := process.files.find(system.files[0])) == 1:
+        paths = (*paths, *provided)
+    elif process.image and process.image.form == DECLARED:
+        # A declared image may keep the file elsewhere than the one that it behaves like.
+        names = dict.fromkeys(map(basename, (*paths, system.files[0])))
+        provided = [path for name in names for path in process.files.find(name)]
+        paths = (*provided, *paths) if len(provided) == 1 else paths
+    return paths
 
 
 def overlay(document: Document, settings: Iterable[Setting]) -> Document:

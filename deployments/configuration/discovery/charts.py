@@ -143,48 +143,79 @@ def read_release(release: Release, systems: Sequence[SystemSpec], workspace: Wor
     chart = release.chart
     if not (any(release.layers) or release.unapplied) and _is_local(chart, workspace):
         return found  # Its folder is checked like any other.
-    name = printable(chart.text.rstrip("/").rpartition("/")[2])
     for system in systems:
-        named = system.is_name(name)
-        bundled = system.parent_charts and re.fullmatch(system.parent_charts, name)
-        if not (named or bundled or any(_subcharts(system, layer) for layer in release.layers)):
-            continue
-        reason = "its defaults are not known"
-        try:
-            values = release.values(workspace)
-            # A subchart may have its parent's prefix, as cp-kafka has in cp-helm-charts.
-            keys = (system.title.lower(), f"{name.partition('-')[0]}-{system.title.lower()}")
-            if bundled and any(values.get(key, "enabled").text == "false" for key in keys):
-                continue
-            if (named or bundled) and release.version:
-                values = values.put(release.version, PINNED)
-            trees = [values] if named else _subcharts(system, values)
-            # The chart's name decides, because values may have no typical key, or another chart's.
-            key = name if named else system.title.lower()
-            known = trees and re.search(
-                rf"(?:bitnami\w*|{workspace.vocabulary.publishers})/", chart.text
-            )
-            installed = Tree(chart.place, {key: trees[0], INSTALLED: chart}) if known else None
-            nodes = _nodes(system, installed) if installed and named else []
-            nodes = nodes or [node for tree in trees for node in _nodes(system, tree)]
-            if bundled and not nodes:
-                nodes = _nodes(system, Tree(chart.place, {name: values, INSTALLED: chart}))
-            if installed and not (nodes or named):
-                nodes = _nodes(system, installed)
-        except ConfigurationError as error:
-            reason = diagnose(error, chart.place).message
-        else:
-            for node in nodes:
-                scope = f"{chart.place} {node.workload.scope}"
-                found.nodes.append(
-                    (system, evolve(node, workload=evolve(node.workload, scope=scope)))
-                )
-            if nodes or not system.may_be_cluster(f"{name} {values.unlocated()}"):
-                continue
-        message = f"this release of {name} runs {system.title}, but {reason}"
-        problem = _unrendered(chart.place, system, message)
-        found.problems.append(evolve(problem, cause=Cause.UNREAD_RELEASE, subject=name))
+        found.add(_read_release_of(system, release, workspace))
     return found
+
+
+def _read_release_of(system: SystemSpec, release: Release, workspace: Workspace) -> Found:
+    chart = release.chart
+    name = _chart_name(chart)
+    named = system.is_name(name)
+    bundled = _is_parent_chart(system, name)
+    if not (named or bundled or any(_subcharts(system, layer) for layer in release.layers)):
+        return Found()
+    try:
+        values = release.values(workspace)
+        # A subchart may have its parent's prefix, as cp-kafka has in cp-helm-charts.
+        keys = (system.title.lower(), f"{name.partition('-')[0]}-{system.title.lower()}")
+        if bundled and any(values.get(key, "enabled").text == "false" for key in keys):
+            return Found()
+        if (named or bundled) and release.version:
+            values = values.put(release.version, PINNED)
+        nodes = _installed_nodes(system, chart, values, workspace)
+    except ConfigurationError as error:
+        return _unread_release(system, chart, diagnose(error, chart.place).message)
+    if not nodes and system.may_be_cluster(f"{name} {values.unlocated()}"):
+        return _unread_release(system, chart, "its defaults are not known")
+    found = Found()
+    for node in nodes:
+        scope = f"{chart.place} {node.workload.scope}"
+        found.nodes.append((system, evolve(node, workload=evolve(node.workload, scope=scope))))
+    return found
+
+
+def _installed_nodes(
+    system: SystemSpec, chart: Tree, values: Tree, workspace: Workspace
+) -> list[Node]:
+    """Return the nodes from the first reading of a release's values that gives any."""
+    name = _chart_name(chart)
+    named = system.is_name(name)
+    trees = [values] if named else _subcharts(system, values)
+    has_known_publisher = trees and re.search(
+        rf"(?:bitnami\w*|{workspace.vocabulary.publishers})/", chart.text
+    )
+
+    def as_chart(key: str, own: Tree) -> list[Node]:
+        return _nodes(system, Tree(chart.place, {key: own, INSTALLED: chart}))
+
+    # As in bitnami/redis-cluster, the name decides: values may have no typical key, or another chart's.
+    if named and has_known_publisher and (nodes := as_chart(name, values)):
+        return nodes
+    if nodes := [node for tree in trees for node in _nodes(system, tree)]:
+        return nodes
+    # A chart such as cp-helm-charts installs the system even if the values do not mention it.
+    if _is_parent_chart(system, name) and (nodes := as_chart(name, values)):
+        return nodes
+    # The subchart of another product's chart is taken to be its publisher's chart of the system.
+    if has_known_publisher and not named:
+        return as_chart(system.title.lower(), trees[0])
+    return []
+
+
+def _chart_name(chart: Tree) -> str:
+    return printable(chart.text.rstrip("/").rpartition("/")[2])
+
+
+def _is_parent_chart(system: SystemSpec, name: str) -> bool:
+    return bool(system.parent_charts and re.fullmatch(system.parent_charts, name))
+
+
+def _unread_release(system: SystemSpec, chart: Tree, reason: str) -> Found:
+    name = _chart_name(chart)
+    message = f"this release of {name} runs {system.title}, but {reason}"
+    problem = _unrendered(chart.place, system, message)
+    return Found(problems=[evolve(problem, cause=Cause.UNREAD_RELEASE, subject=name)])
 
 
 def read_documented(release: Release, systems: Sequence[SystemSpec], workspace: Workspace) -> Found:

@@ -5,7 +5,7 @@ A definition that cannot be evaluated gets no verdict if it, or a file that it n
 
 import os
 import re
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
 from functools import partial
 
@@ -41,24 +41,8 @@ def search(sources: Sequence[Source], discovery: Discovery) -> Found:
         if s.file.endswith(("Vagrantfile", ".tf"))
         or any(system.mentioned(s.text) for system in discovery.systems)
     ]
-    projects: list[tuple[list[Source], list[_Evaluation]]] = [
-        (
-            [s],
-            [
-                partial(
-                    (provisioners if s.file.endswith("Vagrantfile") else cloudformation).machines, s
-                )
-            ],
-        )
-        for s in sources
-        if not s.file.endswith(".tf")
-    ]
-    modules = [s for s in sources if s.file.endswith(".tf")]
-    for root in roots(modules):
-        own = [s for s in modules if os.path.dirname(s.file) == os.path.dirname(root.file)]
-        projects.append((own, [partial(resources.machines, root, v) for v in variants(root)]))
     found = Found()
-    for own, evaluations in projects:
+    for own, evaluations in _projects(sources):
         with reading(own[0].place()):
             results = [_evaluate(variant, own, discovery) for variant in evaluations]
         for system in discovery.systems:
@@ -72,6 +56,23 @@ def search(sources: Sequence[Source], discovery: Discovery) -> Found:
             kept = {s.file for s in read if any(x.mentioned(s.text) for x in unread)}
             found.covered |= used - kept
     return found
+
+
+def _projects(sources: Sequence[Source]) -> list[tuple[list[Source], list[_Evaluation]]]:
+    """Return the files of each definition, with one evaluation for each of its variants."""
+    projects: list[tuple[list[Source], list[_Evaluation]]] = []
+    modules = []
+    for source in sources:
+        if source.file.endswith(".tf"):
+            modules.append(source)
+        elif source.file.endswith("Vagrantfile"):
+            projects.append(([source], [partial(provisioners.machines, source)]))
+        else:
+            projects.append(([source], [partial(cloudformation.machines, source)]))
+    for root in roots(modules):
+        own = [s for s in modules if os.path.dirname(s.file) == os.path.dirname(root.file)]
+        projects.append((own, [partial(resources.machines, root, v) for v in variants(root)]))
+    return projects
 
 
 def _evaluate(
@@ -95,21 +96,31 @@ def _evaluate(
         if reasons and not hidden:
             return _refused(reasons[0], sources, discovery)
         return Found(problems=hidden), set()
-    # The scripts get no check of their own, so a server that was not reached must be reported here.
-    absent = {*discovery.systems} - {system for system, node in found.nodes if not node.fragment}
+    found.problems += _unreached_servers(hosts, found, discovery.systems)
+    return found, _input_files(hosts, workspace)
+
+
+def _unreached_servers(
+    hosts: Sequence[Machine], found: Found, systems: Sequence[SystemSpec]
+) -> Iterator[Diagnostic]:
+    """Report the systems that an unapplied script may start, since it gets no check of its own."""
+    running = {system for system, node in found.nodes if not node.fragment}
     doubts = {problem: text for host in hosts for problem, text in host.doubts.items()}
-    for system in discovery.systems:
-        if system not in absent:
+    for system in systems:
+        if system in running:
             continue
         relevant = [p for p, text in doubts.items() if _may_deploy(system, text)]
         if relevant:
             problem = relevant[0]
             message = f"this deployment of {system.title} is not evaluated: {problem.message}"
-            found.problems.append(provisioning.not_read(problem.location, system, message))
+            yield provisioning.not_read(problem.location, system, message)
+
+
+def _input_files(hosts: Sequence[Machine], workspace: Workspace) -> set[str]:
     texts = (text for host in hosts for text in machines.written(host.state))
     places = (*(host.workload.place for host in hosts), *(p for t in texts for p in t.places))
     used = {file for file in workspace.used if not machines.ROLE.search(file)}
-    return found, used | {place.file for place in places}
+    return used | {place.file for place in places}
 
 
 def _may_deploy(system: SystemSpec, script: str) -> bool:

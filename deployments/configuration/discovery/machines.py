@@ -251,20 +251,7 @@ def _configured(host: Machine, problems: Problems, started: Found, discovery: Di
     found = Found()
     files = host.state.files
     executed = set(files.provided.workspace.used)
-    # A unit may pass the variables of its environment file as flags.
-    processes = (node.process for _, node in started.nodes if node.process)
-    given = {variable.place for process in processes for variable in process.environment.values()}
-    texts = [
-        text
-        for text in written(host.state)
-        if not (is_loaded(text, started) or (len({*text.places}) > 1 and given & {*text.places}))
-    ]
-    texts = [text for text in texts if not _is_unpacked(text, host)]
-    projects = filter(compose.is_compose, written(host.state) if started.nodes else ())
-    variables = {f"{os.path.dirname(project.name)}/.env" for project in projects}
-    for text in texts:
-        if text.name in variables and not _is_spoiled(text, host):
-            continue
+    for text in _unclaimed_files(host, started):
         systems = [
             s for s in discovery.systems if s.mentioned(f"{text.file} {text.name} {text.text}")
         ]
@@ -290,6 +277,26 @@ def _configured(host: Machine, problems: Problems, started: Found, discovery: Di
             result.nodes = [(s, n) for s, n in result.nodes if n.document.settings not in known]
             found.add(result)
     return found
+
+
+def _unclaimed_files(host: Machine, started: Found) -> list[Source]:
+    """Return the written files that belong to no started server and to no release archive."""
+    processes = (node.process for _, node in started.nodes if node.process)
+    given = {variable.place for process in processes for variable in process.environment.values()}
+    projects = filter(compose.is_compose, written(host.state) if started.nodes else ())
+    compose_variables = {f"{os.path.dirname(project.name)}/.env" for project in projects}
+
+    def supplies_variables(text: Source) -> bool:
+        # A unit may pass the variables of its environment file as flags.
+        if len({*text.places}) > 1 and given & {*text.places}:
+            return True
+        return text.name in compose_variables and not _is_spoiled(text, host)
+
+    return [
+        text
+        for text in written(host.state)
+        if not (is_loaded(text, started) or supplies_variables(text) or _is_unpacked(text, host))
+    ]
 
 
 def _on_host(system: SystemSpec, node: Node, host: Machine) -> Node:

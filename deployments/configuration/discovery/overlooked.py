@@ -74,7 +74,7 @@ def _overlooked(
     """
     wanted = [system for system in systems if system.member_sign]
     failed = {problem.location.file for problem in found.problems}
-    read = {s: {*Cluster(tuple(n for owner, n in found.nodes if owner is s)).files} for s in wanted}
+    read = {system: _files_of(system, found) for system in wanted}
     is_reported = cache(partial(_is_reported, found=found))
     for path, root in files.items():
         name = printable(str(path))
@@ -83,16 +83,16 @@ def _overlooked(
         text = lower_text(path)
         scan = Scan(text)
         is_code = scan.contains(_INFRASTRUCTURE)
-        # Most files have no sign of any system.
-        deploys = (
-            is_code or _DATA.search(name) or (_PROGRAM.search(name) and _may_start(wanted, scan))
-        )
-        suspects = [s for s in wanted if deploys or scan.contains(s.member_sign)]
+        suspects = _suspects(wanted, name, scan, is_code=is_code)
         with reading(Place(name, 1)) if suspects else nullcontext():
             for system in suspects:
-                line = 0 if name in read[system] else _signed_line(system, text)
-                if not line and name not in read[system] and is_code:
-                    line = _naming_line(system, text, found) if _PROGRAM.search(name) else 0
+                if name in read[system]:
+                    continue
+                line = _signed_line(system, text)
+                # A stack.ts that imports aws-cdk-lib, and edits the zoo.cfg beside it.
+                if not line and is_code and _PROGRAM.search(name):
+                    line = _naming_line(system, text, found)
+                # A fabfile.py with sudo("bin/zkServer.sh start"), and no settings in the tree.
                 if not (line or read[system]):
                     line = _deploying_line(system, path.relative_to(root).as_posix(), text)
                 if line and (is_code or not is_reported(system)):
@@ -100,6 +100,18 @@ def _overlooked(
                     message = f"this file configures a cluster of {system.title}, and was not read"
                     problem = unknown(Place(name, line), message, UNREAD_FIX, system=system.title)
                     yield system, problem, is_code
+
+
+def _files_of(system: SystemSpec, found: Found) -> set[str]:
+    return {*Cluster(tuple(node for owner, node in found.nodes if owner is system)).files}
+
+
+def _suspects(
+    systems: Sequence[SystemSpec], name: str, scan: Scan, *, is_code: bool
+) -> list[SystemSpec]:
+    """Return the systems for which a file is worth a closer look. For most files there is none."""
+    deploys = is_code or _DATA.search(name) or (_PROGRAM.search(name) and _may_start(systems, scan))
+    return [system for system in systems if deploys or scan.contains(system.member_sign)]
 
 
 def _may_start(systems: Sequence[SystemSpec], scan: Scan) -> bool:

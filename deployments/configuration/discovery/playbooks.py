@@ -97,6 +97,22 @@ def _unused_roles(
     if not deployed or any(run.problems for run in runs):
         return
     project = runs[0].project
+    for role in _unnamed_roles(runs, playbooks):
+        try:
+            files = [project.read(path) for path in project.walk(role)]
+        except (InputError, LimitError):
+            continue  # A role that cannot be read is not skipped.
+        text = " ".join(f"{source.file} {source.text}" for source in files)
+        systems = {system for system in discovery.systems if system.mentioned(text)}
+        if systems and systems <= deployed:
+            reason = "no playbook uses this role; name its folder to check it"
+            discovery.skipped.append(unknown(files[0].place(), reason))
+            yield from (source.file for source in files)
+
+
+def _unnamed_roles(runs: Sequence[Run], playbooks: Sequence[Source]) -> Iterator[Path]:
+    """Yield the roles beside those that ran, if no playbook or parsed file has their name."""
+    project = runs[0].project
     parsed = {path for run in runs for path in run.project.parsed}
     used = {role for path in parsed for role in path.parents if role.parent.name == "roles"}
     texts = (source.text for source in (*playbooks, *map(project.read, parsed)))
@@ -104,18 +120,8 @@ def _unused_roles(
     names = set(re.findall(r"[\w.-]+", code))
     for folder in sorted({role.parent for role in used}):
         for role in project.children(folder):
-            if role in used or role.name in names:
-                continue
-            try:
-                files = [project.read(path) for path in project.walk(role)]
-            except (InputError, LimitError):
-                continue  # A role that cannot be read is not skipped.
-            text = " ".join(f"{source.file} {source.text}" for source in files)
-            systems = {system for system in discovery.systems if system.mentioned(text)}
-            if systems and systems <= deployed:
-                reason = "no playbook uses this role; name its folder to check it"
-                discovery.skipped.append(unknown(files[0].place(), reason))
-                yield from (source.file for source in files)
+            if role not in used and role.name not in names:
+                yield role
 
 
 def _disabled(runs: Sequence[Run], discovery: Discovery) -> Iterator[str]:

@@ -9,7 +9,7 @@ from attrs import evolve
 from splitbrain.configuration.cluster import Cluster, Node
 from splitbrain.configuration.container import Container
 from splitbrain.configuration.declared import DECLARED
-from splitbrain.configuration.diagnostics import InputError, unknown
+from splitbrain.configuration.diagnostics import Diagnostic, InputError, unknown
 from splitbrain.configuration.discovery.assembly import is_companion
 from splitbrain.configuration.discovery.documents import parse_settings
 from splitbrain.configuration.discovery.relevance import is_settings
@@ -62,29 +62,9 @@ def with_mounted_settings(
     That is so of a declared image with other paths, and of an unknown image beside `servers`.
     """
     workload = container.workload
-    image = container.image
-    if image and image.form == DECLARED:
-        sources = [source for _, source in _mounted_settings(container, nodes, workspace)]
-        # Servers that each read one file of a folder may share it.
-        readers = [*nodes, *(servers if any(_reads(nodes, source) for source in sources) else ())]
-        for source in sources:
-            if not _reads(readers, source):
-                message = f"{image.text} does not read {source.name}, but the declared image may"
-                problem = unknown(source.place(), message, "Declare the variable that names it.")
-                return [(s, evolve(node, unknown=(*node.unknown, problem))) for s, node in nodes]
-    idle = (
-        container.one_shot
-        or container.entrypoint
-        or container.build
-        or general_image(workload.image).directory
-    )
-    arguments = "".join(word.text for word in container.command or ())
-    if (
-        nodes
-        or idle
-        or not workload.image
-        or not re.match(r"$|-|\S+\.(?:conf|cfg|properties)", arguments)
-    ):
+    if problem := _unread_by_declared_image(container, nodes, servers, workspace):
+        return [(s, evolve(node, unknown=(*node.unknown, problem))) for s, node in nodes]
+    if nodes or not _runs_unknown_entrypoint(container):
         return nodes
     near = [(s, n) for s, n in servers if n.workload.scope == workload.scope and not s.launch]
     if is_companion(workload.name, workload.image) or any(
@@ -101,6 +81,34 @@ def with_mounted_settings(
             document = parse_settings(source, system, {}, Siblings(workspace, source.place()))
         return [(system, Node(workload, document, unknown=(unknown(workload.place, message),)))]
     return nodes
+
+
+def _unread_by_declared_image(
+    container: Container, nodes: _Nodes, servers: _Nodes, workspace: Workspace
+) -> Diagnostic | None:
+    """Report a mounted settings file that only the real image, and not its stand-in, may read."""
+    image = container.image
+    if not image or image.form != DECLARED:
+        return None
+    sources = [source for _, source in _mounted_settings(container, nodes, workspace)]
+    # Servers that each read one file of a folder may share it.
+    readers = [*nodes, *(servers if any(_reads(nodes, source) for source in sources) else ())]
+    for source in sources:
+        if not _reads(readers, source):
+            message = f"{image.text} does not read {source.name}, but the declared image may"
+            return unknown(source.place(), message, "Declare the variable that names it.")
+    return None
+
+
+def _runs_unknown_entrypoint(container: Container) -> bool:
+    """Whether a private image's own entry point runs, with at most flags or a settings file."""
+    image = container.workload.image
+    if container.one_shot or container.entrypoint or container.build:
+        return False
+    if not image or general_image(image).directory:
+        return False
+    arguments = "".join(word.text for word in container.command or ())
+    return bool(re.match(r"$|-|\S+\.(?:conf|cfg|properties)", arguments))
 
 
 def _mounted_settings(

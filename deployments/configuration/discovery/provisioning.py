@@ -5,12 +5,12 @@ These formats are only searched for the images, charts, packages and commands of
 
 import os
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from functools import lru_cache
 
 from attrs import frozen
 
-from splitbrain.configuration.cluster import Cluster
+from splitbrain.configuration.cluster import Cluster, Node
 from splitbrain.configuration.container import Resource
 from splitbrain.configuration.diagnostics import Cause, Diagnostic, Place, unknown
 from splitbrain.configuration.discovery.found import Found
@@ -121,35 +121,49 @@ def unread(
     formats = {source: name for source in sources if (name := format_of(source))}
     for system in systems:
         alias = system.vocabulary.aliases
-        own = [
-            s
-            for s in formats
+        own = {
+            s: name
+            for s, name in formats.items()
             if system.mentioned(s.file) or system.mentioned(s.text) or contains(alias, s.text)
-        ]
-        if not own:
+        }
+        if own:
+            yield from _unread_of(system, own, found)
+
+
+def _unread_of(
+    system: SystemSpec, formats: Mapping[Source, str], found: Found
+) -> Iterator[Diagnostic]:
+    """formats: the files that mention the system, each with the name of its format."""
+    sources = list(formats)
+    nodes = [node for owner, node in found.nodes if owner is system and not node.fragment]
+    failed = {p.location.file for p in found.problems if system.is_subject_of(p)}
+    reported = {*Cluster(tuple(nodes)).files, *(p.location.file for p in found.problems)}
+    folders = _evaluated_modules(system, sources, nodes)
+    on_hosts = tuple(node for node in nodes if not (node.image or node.volume))
+    configured = _provides(sources, {*Cluster(on_hosts).files, *failed})
+    for source in sources:
+        if source.file in reported:
             continue
-        nodes = [node for owner, node in found.nodes if owner is system and not node.fragment]
-        failed = {p.location.file for p in found.problems if system.is_subject_of(p)}
-        reported = {*Cluster(tuple(nodes)).files, *(p.location.file for p in found.problems)}
-        folders = {os.path.dirname(n.place.file) for n in nodes if n.place.file.endswith(".tf")}
-        charts = (
-            s for s in own if any(system.mentioned(m[0]) for m in helm.TERRAFORM.finditer(s.text))
-        )
-        folders |= {ospath.normpath(os.path.dirname(source.file)) for source in charts}
-        on_hosts = tuple(node for node in nodes if not (node.image or node.volume))
-        configured = _provides(own, {*Cluster(on_hosts).files, *failed})
-        for source in own:
-            if source.file in reported:
-                continue
-            with reading(source.place()):
-                for sign in _signs(system, source, formats[source], folders):
-                    weak = sign.format in (_SCRIPT, _VARIABLES)
-                    if (sign.installs and configured) or (weak and (nodes or failed)):
-                        continue
-                    configured |= sign.installs
-                    what = f"this {sign.format} deploys {system.title}"
-                    yield not_read(sign.place, system, f"{what} with settings that were not read")
-                    break
+        with reading(source.place()):
+            for sign in _signs(system, source, formats[source], folders):
+                weak = sign.format in (_SCRIPT, _VARIABLES)
+                if (sign.installs and configured) or (weak and (nodes or failed)):
+                    continue
+                configured |= sign.installs
+                what = f"this {sign.format} deploys {system.title}"
+                yield not_read(sign.place, system, f"{what} with settings that were not read")
+                break
+
+
+def _evaluated_modules(
+    system: SystemSpec, sources: Sequence[Source], nodes: Sequence[Node]
+) -> set[str]:
+    """Return the folders of the Terraform modules that define the nodes or the system's releases."""
+    folders = {os.path.dirname(n.place.file) for n in nodes if n.place.file.endswith(".tf")}
+    for source in sources:
+        if any(system.mentioned(release[0]) for release in helm.TERRAFORM.finditer(source.text)):
+            folders.add(ospath.normpath(os.path.dirname(source.file)))
+    return folders
 
 
 def not_read(place: Place, system: SystemSpec, message: str) -> Diagnostic:
@@ -166,8 +180,8 @@ def _provides(sources: Sequence[Source], files: set[str]) -> bool:
     )
 
 
-def _signs(system: SystemSpec, source: Source, format: str, read: set[str]) -> Iterator[_Sign]:
-    """read: the folders of the Terraform modules that were evaluated to the system's nodes."""
+def _unread_code(source: Source, format: str, read: set[str]) -> str:
+    """Blank out what deploys nothing, or was read elsewhere. The rest keeps its offsets."""
     code = _COMMENT.sub(lambda comment: " " * len(comment[0]), source.text)
     for accounted in (helm.TERRAFORM, _PULL, _PROVIDERS):
         code = accounted.sub(lambda match: " " * len(match[0]), code)
@@ -178,6 +192,12 @@ def _signs(system: SystemSpec, source: Source, format: str, read: set[str]) -> I
         code = _TASK.sub(
             lambda task: " " * len(task[0]) if _REMOVED.search(task[0]) else task[0], code
         )
+    return code
+
+
+def _signs(system: SystemSpec, source: Source, format: str, read: set[str]) -> Iterator[_Sign]:
+    """read: the folders of the Terraform modules that were evaluated to the system's nodes."""
+    code = _unread_code(source, format, read)
     alias = re.compile(system.vocabulary.aliases, re.IGNORECASE)
     named = system.mentioned(
         re.sub(system.vocabulary.ambiguous, "", f"{source.file} {code}".lower())
@@ -198,9 +218,13 @@ def _signs(system: SystemSpec, source: Source, format: str, read: set[str]) -> I
                 for w in words.replace("::", "_").split()
             ):
                 yield _Sign(format, source.place_at(match.start()), pattern is _INSTALLATION)
-    # A shell script is interpreted, but its writes may be out of the interpreter's reach.
-    writes = re.search(rf"(?m)^\s*(?:cat|echo|tee)\b.*>.*{re.escape(system.files[0])}", code)
-    if writes if scripts.is_script(source) else format != _VARIABLES and system.is_started_by(code):
+    if scripts.is_script(source):
+        # A shell script is interpreted, but its writes may be out of the interpreter's reach.
+        writes = rf"(?m)^\s*(?:cat|echo|tee)\b.*>.*{re.escape(system.files[0])}"
+        installs = bool(re.search(writes, code))
+    else:
+        installs = format != _VARIABLES and system.is_started_by(code)
+    if installs:
         yield _Sign(format, source.place(), installs=True)
 
 

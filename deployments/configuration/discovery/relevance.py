@@ -57,6 +57,9 @@ _CHART = re.compile(r"\bchart: *[\"']?([\w./-]+)")
 _KIND = re.compile(r"(?m)^[ \t-]*+\"?kind\"?: *\"?(\w+)")
 _NAME = re.compile(r"(?:name|serviceName|app)\"?: *[\"']?([\w.-]+)")
 
+#: Scripts and Makefiles, each with its words.
+_Commands = dict[Source, set[str]]
+
 
 def is_deployment(source: Source) -> bool:
     """Whether a text is in a deployment format, as opposed to a settings file."""
@@ -73,33 +76,41 @@ def script_filter(
     """
     texts = (source for source in sources if not source.file.endswith(PROSE))
     concerned = {s for s in texts if any(mentions(system, s) for system in systems)}
-    waiting = {s: _words(s) for s in sources if is_command_file(s)}
+    commands = {s: _words(s) for s in sources if is_command_file(s)}
     used = {s for s in concerned if _is_used_by_name(s, systems)}
-    # Many scripts only apply, lint or scan a manifest, or another file that mentions a system.
-    editing = {s: words for s, words in waiting.items() if _EDITS.search(s.text)}
-    named = {word for words in editing.values() for word in words}
-    edited = {
-        s.basename for s in concerned - used if s.basename in named and _may_configure(s, systems)
-    }
-    editors = {s for s, words in editing.items() if words & edited}
-    # A script near a settings file may reach it through its folder or a pattern.
-    for used_file in used:
-        if is_command_file(used_file) or is_deployment(used_file):
-            continue
-        path = Path(used_file.file)
-        signs = {path.parent.name, f"*{path.suffix}"}
-        above = {*path.parents}
-        editors |= {
-            s for s, w in waiting.items() if w & signs and above & {*Path(s.file).parents[:2]}
-        }
-    concerned |= editors
+    concerned |= _editors(commands, concerned - used, systems)
+    concerned |= _near_settings(commands, used)
     names: set[str] = set()
     new = used
     while new:
         names.update(name for source in new for name in _signs_of_use(source))
-        new = {s for s, words in waiting.items() if s not in concerned and words & names}
+        new = {s for s, words in commands.items() if s not in concerned and words & names}
         concerned |= new
     return concerned.__contains__
+
+
+def _editors(commands: _Commands, files: set[Source], systems: Sequence[SystemSpec]) -> set[Source]:
+    """Return the scripts that may edit one of these files, if it can configure a system."""
+    # Many scripts only apply, lint or scan a manifest, or another file that mentions a system.
+    editing = {s: words for s, words in commands.items() if _EDITS.search(s.text)}
+    named = {word for words in editing.values() for word in words}
+    edited = {s.basename for s in files if s.basename in named and _may_configure(s, systems)}
+    return {s for s, words in editing.items() if words & edited}
+
+
+def _near_settings(commands: _Commands, files: set[Source]) -> set[Source]:
+    """Return the scripts that may reach a nearby settings file through its folder or a pattern."""
+    near = set()
+    for source in files:
+        if is_command_file(source) or is_deployment(source):
+            continue
+        path = Path(source.file)
+        signs = {path.parent.name, f"*{path.suffix}"}
+        above = {*path.parents}
+        for script, words in commands.items():
+            if words & signs and above & {*Path(script.file).parents[:2]}:
+                near.add(script)
+    return near
 
 
 def is_command_file(source: Source) -> bool:

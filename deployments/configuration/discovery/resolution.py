@@ -161,28 +161,16 @@ class Resolver:
         """Return the nodes of a deployment."""
         found = Found()
         assembler = Assembler(self.systems, self.workspace)
-        run = partial(self._container, assembler=assembler)
-        builds = evolve(self.builds, workspace=self.workspace)
         mounted: dict[Place, tuple[Source, Workload] | None] = {}
-        started = [_started(*pair, run) for pair in self._linked(deployment.containers)]
-        servers = [entry for _, nodes in started for entry in nodes if not entry[1].fragment]
-        serving = {
-            container.image.text for container, nodes in started if nodes and container.image
-        }
-        for container, own in started:
-            # The clients of a cluster may run the image of its servers.
-            doubted = not own and container.image and container.image.text not in serving
-            unlinked = links.without_guess(container) if doubted else None
-            nodes = run(unlinked) if unlinked else own
-            nodes = with_only_build(container, nodes, self.systems, builds, run)
-            nodes = with_mounted_settings(container, nodes, servers, self.workspace)
+        for container, nodes in self._containers(deployment.containers, assembler):
             found.nodes += nodes
             # A settings file that no recognised container mounts is checked on its own.
             workload = Workload(container.workload.place, name=container.workload.name)
-            for mount in (mount for c in (container, *container.init) for mount in c.mounts):
-                for source in mount.files.values():
-                    if nodes or source.place() not in mounted:
-                        mounted[source.place()] = None if nodes else (source, workload)
+            for source in _mounted_files(container):
+                if nodes:
+                    mounted[source.place()] = None
+                else:
+                    mounted.setdefault(source.place(), (source, workload))
         found.nodes = without_bystanders(found.nodes)
         for process in deployment.processes:
             with reading(process.workload.place):
@@ -201,6 +189,25 @@ class Resolver:
             relevant = any(concerns(system, source) for system in self.systems)
             (found.problems if relevant else self.skipped).append(problem)
         return found
+
+    def _containers(
+        self, containers: Sequence[Container], assembler: Assembler
+    ) -> Iterator[tuple[Container, list[tuple[SystemSpec, Node]]]]:
+        """Yield each container with its nodes. All run first, since a guess depends on the others."""
+        run = partial(self._container, assembler=assembler)
+        builds = evolve(self.builds, workspace=self.workspace)
+        started = [_started(*pair, run) for pair in self._linked(containers)]
+        servers = [entry for _, nodes in started for entry in nodes if not entry[1].fragment]
+        serving = {
+            container.image.text for container, nodes in started if nodes and container.image
+        }
+        for container, own in started:
+            # The clients of a cluster may run the image of its servers.
+            doubted = not own and container.image and container.image.text not in serving
+            unlinked = links.without_guess(container) if doubted else None
+            nodes = run(unlinked) if unlinked else own
+            nodes = with_only_build(container, nodes, self.systems, builds, run)
+            yield container, with_mounted_settings(container, nodes, servers, self.workspace)
 
     def _linked(self, containers: Sequence[Container]) -> Iterator[tuple[Container, Container]]:
         """Add the builds of private images, and the files that absolute paths stand for.
@@ -318,6 +325,12 @@ class Resolver:
                     if workload.platform is Platform.KUBERNETES and not (is_part or node.unknown):
                         node = node.assuming(OPERATOR_STEPS)
                     yield system, evolve(node, unknown=(*resource.unknown, *node.unknown))
+
+
+def _mounted_files(container: Container) -> Iterator[Source]:
+    for own in (container, *container.init):
+        for mount in own.mounts:
+            yield from mount.files.values()
 
 
 def _started(

@@ -95,61 +95,55 @@ class Walk:
 
     def files(self, root: Path) -> Iterator[Path]:
         """Yield the candidate files below `root`, sorted by name."""
-        exclusions = self._exclusions(root)
-        inherited = {str(root): _outer_rules(root)}
         settings = _globs((*self.globs, *(g for system in self.systems for g in system.files)))
         references = (glob for system in self.systems for glob in system.reference_files)
         readmes = (f"[Rr][Ee][Aa][Dd][Mm][Ee]{extension}" for extension in PROSE)
         auxiliary = _globs((*readmes, *provisioning.FILES, *references))
-        markers = [system.distribution.marker for system in self.systems if system.distribution]
         count = 0
+        for path in self._kept_files(root, settings):
+            self.seen.append(path)
+            if is_candidate(path.name) or settings.match(path.name):
+                count += 1
+                if count > MAX_FILES:
+                    problem = (
+                        f"more than {MAX_FILES:,} files: name subfolders, or use `audit --exclude`"
+                    )
+                    self.unvisited.append(unknown(Place(printable(str(root)), 1), problem))
+                    return
+                yield path
+            elif auxiliary.match(path.name):
+                self.auxiliary.append(path)
+
+    def _kept_files(self, root: Path, settings: re.Pattern[str]) -> Iterator[Path]:
+        """Yield the files that are not left out. `settings` matches further candidates' names."""
+        exclusions = self._exclusions(root)
+        inherited = {str(root): _outer_rules(root)}
+        markers = [system.distribution.marker for system in self.systems if system.distribution]
         charts: dict[str, _Chart] = {}
         for here, folders, names in os.walk(root, onerror=self._unlisted):
             here = str(Path(here))
             absolute = ospath.abspath(here)
             git = inherited.pop(here).enter(absolute)
             chart = self._chart(Path(here), names, charts.pop(here, None))
-            written = _written_files(Path(here), names)
-            subfolders = set(folders)
+            folder = _Folder(Path(here), absolute, frozenset(folders), git, chart)
+            written = _written_files(folder.path, names)
             kept = set()
-            for name in sorted({*folders, *names} - {".git", SETTINGS_FILE}):
+            for name in folder.entries(names):
                 path = Path(here, name)
-                is_folder = name in subfolders
-                entry = f"{absolute}/{name}/" if is_folder else f"{absolute}/{name}"
-                if chart and chart.is_standard(path):
-                    continue
-                reason = next((why for why, rules in exclusions if _is_ignored(entry, rules)), "")
-                if is_folder and not reason:
-                    reason = _unsearched_folder(path, root, markers, subfolders)
+                is_folder = name in folder.subfolders
                 if name in written:
-                    path = path.parent
-                    reason = "the reports of an earlier audit"
-                elif not reason and git.skips(entry):
-                    reason = "listed in .gitignore"
-                elif not reason and chart and chart.is_input(path, is_folder):
-                    reason = "input of a Helm chart"
-                if not reason and is_folder and self._is_project(path):
+                    self.omitted[folder.path] = "the reports of an earlier audit"
+                elif reason := folder.why_omitted(path, root, exclusions, markers):
+                    if is_folder or is_candidate(name) or settings.match(name):
+                        self.omitted[path] = reason
+                elif is_folder and self._is_project(path):
                     self.projects.append(path)
-                elif not reason:
+                else:
                     kept.add(name)
-                elif is_folder or name in written or is_candidate(name) or settings.match(name):
-                    self.omitted[path] = reason
             folders[:] = sorted(kept.intersection(folders))
             inherited |= {str(Path(here, name)): git for name in folders}
             charts |= {str(Path(here, name)): chart for name in folders if chart}
-            for name in sorted(kept.intersection(names)):
-                self.seen.append(path := Path(here, name))
-                if not (is_candidate(name) or settings.match(name)):
-                    if auxiliary.match(name):
-                        self.auxiliary.append(path)
-                elif (count := count + 1) <= MAX_FILES:
-                    yield path
-                else:
-                    problem = (
-                        f"more than {MAX_FILES:,} files: name subfolders, or use `audit --exclude`"
-                    )
-                    self.unvisited.append(unknown(Place(printable(str(root)), 1), problem))
-                    return
+            yield from (Path(here, name) for name in sorted(kept.intersection(names)))
 
     def _exclusions(self, root: Path) -> list[tuple[str, _Ignores]]:
         """Return the user's patterns, each with its reason. Naming a folder overrides the file's."""
@@ -192,6 +186,44 @@ class _Chart:
     def is_input(self, path: Path, is_folder: bool) -> bool:
         is_values = not is_folder and _VALUES.fullmatch(path.name)
         return bool(is_values) or (path.parent == self.folder and path.name in self.used)
+
+
+@frozen
+class _Folder:
+    """A folder of a walk, with the Git rules and the chart that apply in it."""
+
+    path: Path
+    absolute: str
+    subfolders: frozenset[str]
+    git: "_GitRules"
+    chart: _Chart | None
+
+    def entries(self, files: Sequence[str]) -> Iterator[str]:
+        """Yield the names of its subfolders and files, except those that are read in another way."""
+        for name in sorted({*self.subfolders, *files} - {".git", SETTINGS_FILE}):
+            if not (self.chart and self.chart.is_standard(self.path / name)):
+                yield name
+
+    def why_omitted(
+        self,
+        path: Path,
+        root: Path,
+        exclusions: Sequence[tuple[str, _Ignores]],
+        markers: Sequence[str],
+    ) -> str:
+        """Return the first reason to leave out one of its entries, or ""."""
+        is_folder = path.name in self.subfolders
+        entry = f"{self.absolute}/{path.name}/" if is_folder else f"{self.absolute}/{path.name}"
+        for reason, rules in exclusions:
+            if _is_ignored(entry, rules):
+                return reason
+        if is_folder and (reason := _unsearched_folder(path, root, markers, self.subfolders)):
+            return reason
+        if self.git.skips(entry):
+            return "listed in .gitignore"
+        if self.chart and self.chart.is_input(path, is_folder=is_folder):
+            return "input of a Helm chart"
+        return ""
 
 
 def _unsearched_folder(
