@@ -34,7 +34,7 @@ def guesses(
         if workload.scope and workload.name and not member.alone:
             deployments[_HOST.sub(r"\1", workload.scope), member.cluster].append(cluster)
     for clusters in deployments.values():
-        if not clusters[1:]:
+        if len(clusters) < 2:
             continue
         for members, evidence in (*_numbered(clusters), *_listed(clusters, files)):
             guess = Guess(

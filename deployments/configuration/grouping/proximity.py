@@ -111,15 +111,8 @@ def without_launchers(nodes: Sequence[Node], files: Sequence[str]) -> list[Node]
     notes: dict[Node, list[str]] = defaultdict(list)
     dropped = set()
     for node in nodes:
-        if not node.process or node.process.image or node.workload.hostname or not node.unknown:
-            continue
-        name = os.path.basename(node.process.argv[-1].text) if node.process.argv else ""
-        lacks_file = all(
-            problem.cause is Cause.BY_HAND
-            or (problem.cause is Cause.ABSENT_SETTINGS and problem.subject.endswith(name))
-            for problem in node.unknown
-        )
-        if name in files and lacks_file and not node.document.settings:
+        name = _absent_file(node)
+        if name is not None and name in files:
             named = ([n] for n in copies if os.path.basename(n.document.file) == name)
             if len(found := nearest([node], named)) == 1:
                 notes[found[0][0]].append(
@@ -127,3 +120,16 @@ def without_launchers(nodes: Sequence[Node], files: Sequence[str]) -> list[Node]
                 )
                 dropped.add(node)
     return [n.assuming(*notes[n]) if n in notes else n for n in nodes if n not in dropped]
+
+
+def _absent_file(node: Node) -> str | None:
+    """Return the name of the file in a host's command, if it sets nothing and lacks only that file."""
+    if not node.process or node.process.image or node.workload.hostname or not node.unknown:
+        return None
+    name = os.path.basename(node.process.argv[-1].text) if node.process.argv else ""
+    lacks_file = all(
+        problem.cause is Cause.BY_HAND
+        or (problem.cause is Cause.ABSENT_SETTINGS and problem.subject.endswith(name))
+        for problem in node.unknown
+    )
+    return name if lacks_file and not node.document.settings else None

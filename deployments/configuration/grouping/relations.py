@@ -2,6 +2,9 @@
 
 An entry that has a relation to another gets no row of its own. Unread input is never dropped: it is
 listed, or is a guess of the rows that it could change.
+
+The examples are layouts from `tests/audit/test_rows.py`. In them, a private image is one that the
+files do not build, so its containers have no verdict.
 """
 
 import os
@@ -89,24 +92,43 @@ def _may_use(user: Entry, part: Entry) -> bool:
     """Whether a deployment or a launcher without a verdict has a file in its project."""
     if not user.problems or user.kind is Kind.SETTINGS:
         return False
-    return part.is_image if user.problems[0].rule == CHART else user.contains(part)
+    if user.problems[0].rule == CHART:
+        # chart/Chart.yaml is not rendered, and may run the image of b/Dockerfile.
+        return part.is_image
+    return user.contains(part)
 
 
 def _needs_user(part: Entry, user: Entry) -> bool:
     """Whether readable settings leave the size of their cluster to a user without a verdict."""
     if not (part.specs and part.is_passive and user.problems) or user.accepted:
         return False
-    if part.is_single and part.is_template and part.kind is Kind.SETTINGS:
-        renders = user.is_template or not user.cluster.nodes or user.kind is Kind.LAUNCHER
-        if renders and user.problems[0].rule != CHART and user.environment == part.environment:
-            return True
-    if user.cluster.nodes:
-        lacks = any(p.cause in (Cause.ABSENT_SETTINGS, Cause.ABSENT_FILE) for p in user.problems)
-        reads = lacks or part.is_template
-    else:
-        reads = part.kind is Kind.LAUNCHER and user.problems[0].rule == INVALID
-    unsized = reads and user.kind is Kind.DEPLOYMENT and not part.is_sized
-    return (part.is_single or unsized) and _may_use(user, part)
+    if part.is_single:
+        # node/zoo.cfg lists no servers, and compose.yaml runs three of a private image.
+        return _may_use(user, part) or _may_render(user, part)
+    return not part.is_sized and _may_replicate(user, part) and _may_use(user, part)
+
+
+def _may_render(user: Entry, part: Entry) -> bool:
+    """Whether a user anywhere in the tree may add the members to a template of settings.
+
+    The unread a/job.nomad may render b/templates/zoo.cfg, but dev/job.nomad renders nothing in prod/.
+    """
+    if not (part.is_template and part.kind is Kind.SETTINGS):
+        return False
+    renders = user.is_template or not user.cluster.nodes or user.kind is Kind.LAUNCHER
+    return renders and user.problems[0].rule != CHART and user.environment == part.environment
+
+
+def _may_replicate(user: Entry, part: Entry) -> bool:
+    """Whether a deployment without a verdict may run any number of servers from a file."""
+    if user.kind is not Kind.DEPLOYMENT:
+        return False
+    if not user.cluster.nodes:
+        # compose.yaml cannot be parsed, and a/Dockerfile starts a Sentinel.
+        return part.kind is Kind.LAUNCHER and user.problems[0].rule == INVALID
+    # compose.yaml starts a Sentinel from the absent /etc/s.conf, which may be a/sentinel.conf.
+    lacks_file = any(p.cause in (Cause.ABSENT_SETTINGS, Cause.ABSENT_FILE) for p in user.problems)
+    return lacks_file or part.is_template
 
 
 def _is_unread(entry: Entry) -> bool:
@@ -116,13 +138,20 @@ def _is_unread(entry: Entry) -> bool:
 
 
 def _launches(part: Entry, owner: Entry) -> bool:
+    """Whether an unread file may start servers from checked files that start none themselves.
+
+    templates/zk.service.j2 starts a server from `{{ settings }}`, which may be files/zoo.cfg.
+    """
     launcher = part.kind is Kind.LAUNCHER or not part.cluster.nodes
     checked = bool(owner.specs) and owner.is_passive
     return checked and launcher and _is_unread(part) and _may_use(part, owner)
 
 
 def _edits(part: Entry, owner: Entry) -> bool:
-    """Whether an unread script that starts no server names a file of a cluster."""
+    """Whether an unread script that starts no server names a file of a cluster.
+
+    scripts/patch.sh runs `sed -i` on $HOME/conf/zoo.cfg, and compose.yaml mounts a zoo.cfg.
+    """
     script = part.kind is Kind.LAUNCHER and not part.cluster.nodes and _is_unread(part)
     if not (script and owner.specs and owner.contains(part)):
         return False
@@ -134,7 +163,10 @@ def _edits(part: Entry, owner: Entry) -> bool:
 
 
 def _may_maintain(part: Entry, owner: Entry) -> bool:
-    """Whether an unread launcher that deploys nothing itself lies in a deployment's project."""
+    """Whether an unread launcher that deploys nothing itself lies in a deployment's project.
+
+    restart.sh runs `zkServer.sh start` with an absent file, beside a checked compose.yaml.
+    """
     idle = (
         part.kind is Kind.LAUNCHER and _is_unread(part) and not (part.is_sized or part.is_template)
     )
@@ -148,6 +180,10 @@ def _installs(part: Entry) -> bool:
 
 
 def _is_template_of(part: Entry, owner: Entry) -> bool:
+    """Whether a file without a verdict is named like the template of a checked one.
+
+    templates/compose.yaml.tpl cannot be parsed, and compose.yaml is checked.
+    """
     return (
         bool(part.problems and owner.specs and not part.accepted)
         and part.rendered_name != os.path.basename(part.place.file)
@@ -161,16 +197,22 @@ def _is_unread_part(part: Entry, owner: Entry) -> bool:
     if not part.problems or part.kind is Kind.DEPLOYMENT or owner.kind > part.kind:
         return False
     if owner.specs:
+        # Beside a checked compose.yaml: zk/zk.service.j2, or settings on which no server starts.
         # Settings on which a server can start may be those of another cluster.
         invalid = all(problem.rule == INVALID for problem in part.problems)
         idle = invalid or (part.kind is Kind.LAUNCHER and not _installs(part))
         return idle and owner.kind is Kind.DEPLOYMENT and owner.contains(part) and not part.is_sized
     if owner.kind is Kind.SETTINGS:
+        # Neither zoo.cfg.j2 nor old/zoo.cfg.j2 is rendered.
         return part.is_template and owner.is_template and owner.contains(part)
-    # Launchers and templates serve each other anywhere in the tree.
+    if owner.contains(part):
+        # conf/zoo.cfg.j2, beside a compose.yaml that runs a private image.
+        return True
+    # Launchers and templates serve each other anywhere in the tree, as
+    # roles/a/templates/zk.service.j2 and roles/b/templates/zoo.cfg.j2 do.
     shared = part.kind is Kind.LAUNCHER or part.is_template
     anywhere = shared and (owner.kind is Kind.LAUNCHER or not part.cluster.nodes)
-    return owner.contains(part) or (anywhere and owner.environment == part.environment)
+    return anywhere and owner.environment == part.environment
 
 
 RELATIONS = (
@@ -218,7 +260,7 @@ def _links(entries: Sequence[Entry], relations: Sequence[Relation]) -> Iterator[
         for others in groups.values():
             for part in others[::-1]:
                 fit = [o for o in others[:_MAX_ENTRIES] if o is not part and relation.test(part, o)]
-                if fit and not (relation.sole and fit[1:]):
+                if fit and not (relation.sole and len(fit) > 1):
                     others.remove(part)
                     owners = fit if relation.effect is Effect.GUESS else [_nearest(part, fit)]
                     yield Link(part, relation, owners)

@@ -56,7 +56,8 @@ def is_entry_point(part: Entry, owner: Entry) -> bool:
     absent = all(p.cause is Cause.ABSENT_SETTINGS for n in script.nodes for p in n.unknown)
     plain = absent and not any(s.value for n in script.nodes for s in n.document.settings.values())
     harmless = plain or any(node.unknown for node in deployed.servers)
-    return contained and harmless and set() < paths(script) <= paths(deployed)
+    read = paths(script)
+    return contained and harmless and bool(read) and read <= paths(deployed)
 
 
 def is_copy(part: Entry, owner: Entry) -> bool:
@@ -67,9 +68,11 @@ def is_copy(part: Entry, owner: Entry) -> bool:
 def is_spare(part: Entry, owner: Entry) -> bool:
     """Whether files lie among those of containers or name only them, and give the same checks."""
     pair = part.system, part.cluster, owner.cluster
-    return _may_serve(part, owner) and (
-        _is_spare(*pair) or (_names_only(*pair) and _same_checks(*pair))
-    )
+    if not _may_serve(part, owner):
+        return False
+    if _lies_among_containers(*pair) and _is_no_other_cluster(*pair):
+        return True
+    return _names_only(*pair) and _same_checks(*pair)
 
 
 def _may_serve(part: Entry, owner: Entry) -> bool:
@@ -163,14 +166,18 @@ def _names_only(system: SystemSpec, unused: Cluster, deployed: Cluster) -> bool:
     return bool(hosts) and hosts <= names and not any(map(is_local, hosts))
 
 
-def _is_spare(system: SystemSpec, unused: Cluster, deployed: Cluster) -> bool:
-    """Whether files lie among those of a project's containers, and describe no other cluster."""
+def _lies_among_containers(system: SystemSpec, unused: Cluster, deployed: Cluster) -> bool:
+    """Whether files that nothing starts lie beside those of several containers."""
     servers = deployed.servers
     folders = {Path(file).parent for file in deployed.files}
     if len(servers) < 2 or not all(map(_is_container, servers)):
         return False
-    if any(n.process or not _is_beside(system, n.place.file, folders) for n in unused.nodes):
-        return False
+    return all(not n.process and _is_beside(system, n.place.file, folders) for n in unused.nodes)
+
+
+def _is_no_other_cluster(system: SystemSpec, unused: Cluster, deployed: Cluster) -> bool:
+    """Whether the hosts and settings of unused files show no cluster besides the containers."""
+    servers = deployed.servers
     peers = {peer for node in unused.nodes for peer in membership(system, node).peers}
     hosts = {parse_address(peer)[0] for peer in peers if not _PLACEHOLDER.search(peer)}
     finished = sum(not _is_template(system, node) for node in unused.nodes)
