@@ -60,11 +60,15 @@ def with_facts(settings: Settings, inventory: Inventory, row: Prepared) -> Prepa
     if values or require:
         origins = {knob: Origin("option", f"{place} (declared)") for knob, place in places.items()}
         target = evolve(target, given=values | {**target.given}, origins=origins, require=require)
-        # The checks made their guesses without the declared values.
-        stale = {n for check in row.checks for n in check.spec.assumptions if isinstance(n, Guess)}
-        target = evolve(target, cluster=_without_notes(target.cluster, stale))
+        target = evolve(target, cluster=_without_guesses_of_checks(row))
         row = prepare_within(target, inventory.limits)
     return noting(row, *notes.values(), *_variable_notes(settings, inventory, row))
+
+
+def _without_guesses_of_checks(row: Prepared) -> Cluster:
+    """Return a row's cluster without what its checks guessed before they had the declared values."""
+    stale = {n for check in row.checks for n in check.spec.assumptions if isinstance(n, Guess)}
+    return _without_notes(row.target.cluster, stale)
 
 
 def _variable_notes(settings: Settings, inventory: Inventory, row: Prepared) -> Iterator[str]:

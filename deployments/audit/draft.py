@@ -94,7 +94,7 @@ def _paths(root: Path, systems: Sequence[SystemSpec]) -> Iterator[str]:
         return
     yield "These paths deploy a supported system, or seem to:"
     for path, files in groups.items():
-        count = f" ({len(files)} files)" if files[1:] else ""
+        count = f" ({len(files)} files)" if len(files) > 1 else ""
         titles = ", ".join(sorted(filter(None, {*files}))) or "not read"
         yield f"  {path.relative_to(root).as_posix()}{count}: {titles}"
     yield "Search only some paths, or leave some out. Test folders count only in paths."
@@ -130,7 +130,7 @@ def _charts(root: Path, charts: dict[Path, list[SystemSpec]]) -> Iterator[str]:
 def _compose(root: Path, projects: Sequence[Source]) -> Iterator[str]:
     for folder in dict.fromkeys(Path(source.file).parent for source in projects):
         files = sorted(folder.glob("*compose*.y*ml"), key=lambda file: (len(file.name), file.name))
-        if files[1:]:
+        if len(files) > 1:
             yield "Compose files that are started together, in the order of -f."
             yield f"compose = [{{ files = {_array(root, files[:_MAX_LINES])} }}]"
             return

@@ -54,15 +54,7 @@ def _details(judgement: Judgement) -> Iterator[str]:
             yield from _table((_text(table.check.spec.subject) or "scenario", *HEADINGS), cells)
     if judgement.tables and judgement.answer:
         yield f"- result: {_text(judgement.answer)}"
-    for group in grouped(judgement.findings):
-        diagnostic = group.first.diagnostic
-        first, *others = (_text(f"{places}: {d.text}") for places, d in group.statements())
-        yield f"- {diagnostic.severity} `{diagnostic.rule}` {first}"
-        yield from (f"  - at {text}" for text in others)
-        for procedure in group.first.procedures:
-            summary, *details = map(_with_commands, procedure.lines())
-            yield f"  - {summary}"
-            yield from (f"    {line}" for line in details)
+    yield from _findings(judgement)
     for table in judgement.tables:
         remarks = table.remarks()
         yield from (f"- {label}: {_text(text)}" for label, text in remarks if label != "assumed")
@@ -74,6 +66,18 @@ def _details(judgement: Judgement) -> Iterator[str]:
         yield from (f"- assumed: {_text(text)}" for text in assumptions)
         yield "\n</details>"
     yield ""
+
+
+def _findings(judgement: Judgement) -> Iterator[str]:
+    for group in grouped(judgement.findings):
+        diagnostic = group.first.diagnostic
+        first, *others = (_text(f"{places}: {d.text}") for places, d in group.statements())
+        yield f"- {diagnostic.severity} `{diagnostic.rule}` {first}"
+        yield from (f"  - at {text}" for text in others)
+        for procedure in group.first.procedures:
+            summary, *details = map(_with_commands, procedure.lines())
+            yield f"  - {summary}"
+            yield from (f"    {line}" for line in details)
 
 
 def _table(headings: tuple[str, ...], body: Iterable[Iterable[str]]) -> list[str]:

@@ -49,13 +49,7 @@ def _degraded(table: FailureTable, evaluator: Evaluator, health: Health) -> Fail
     # No fault occurs at startup, and the cluster has formed.
     rows = [row for row in evaluator.policy.scenarios if row != "startup"]
     cases = [evolve(evaluator, check=c).evaluate(v, rows) for c in checks for v in c.cases()]
-    pairs = ((cell, _now(cell, cases)) for cell in table.cells if cell.scenario in rows)
-    worse = [
-        now
-        for cell, now in pairs
-        if cell.verdict != "not applicable"
-        and STATUSES.index(now.status) < STATUSES.index(cell.status)
-    ]
+    worse = _worse_cells([cell for cell in table.cells if cell.scenario in rows], cases)
     violated = sorted((c for c in worse if c.severity), key=lambda c: STATUSES.index(c.status))
     findings = [*map(Finding, health.losses)]
     if violated and (result := violated[0].result) and result.trace:
@@ -79,6 +73,17 @@ def _degraded(table: FailureTable, evaluator: Evaluator, health: Health) -> Fail
             for case in after.cases
         ),
     )
+
+
+def _worse_cells(intact: Sequence[Cell], damaged: Sequence[Evaluation]) -> list[Cell]:
+    """Return the results of the damaged cluster that are worse than those of the intact one."""
+    pairs = ((cell, _now(cell, damaged)) for cell in intact)
+    return [
+        now
+        for cell, now in pairs
+        if cell.verdict != "not applicable"
+        and STATUSES.index(now.status) < STATUSES.index(cell.status)
+    ]
 
 
 def _differs(table: FailureTable, name: str, value: object) -> bool:

@@ -74,18 +74,12 @@ class Evaluator:
         real = [search for search in searches if search.real_size and self.policy.deep]
         answers, remarks = self._with_real_size(values, answers, real)
         parts = self._graded([answer.part for answer in answers], values)
-        for entry in entries:
-            if isinstance(entry, NotSearched):
-                parts += [
-                    Cell(entry.scenario, question, entry.verdict, reason=entry.reason)
-                    for question in entry.questions
-                ]
-        faults = fault_notes((answer.part.scenario, answer.job) for answer in answers)
-        notes = dict.fromkeys(filter(None, (*remarks, *(a.search.note for a in answers), *faults)))
+        parts += _unsearched_parts(entries)
+        notes = _notes(answers, remarks)
         results = {answer.job: answer.results for answer in answers}
         cells = tuple(_cells(parts, rows))
         parts += self._warnings([answer.part for answer in advisory], values)
-        return Evaluation(values, cells, tuple(parts), tuple(notes), (*results.values(),))
+        return Evaluation(values, cells, tuple(parts), notes, (*results.values(),))
 
     def first_error(self, values: Mapping[str, Any], search: Search) -> Cell | None:
         """Return a violation of one search that makes its cell an error."""
@@ -263,3 +257,17 @@ def explain(
         message = f"a follower can force an election: {reason}"
     generic = Diagnostic(f"cluster/{cause}", "error", check.spec.place, message)
     return check.rules.explain(check.spec, violation) or generic
+
+
+def _unsearched_parts(entries: Sequence[Search | NotSearched]) -> Iterator[Cell]:
+    for entry in entries:
+        if isinstance(entry, NotSearched):
+            for question in entry.questions:
+                yield Cell(entry.scenario, question, entry.verdict, reason=entry.reason)
+
+
+def _notes(answers: Sequence[Answer], remarks: Sequence[str]) -> tuple[str, ...]:
+    """Return the remarks, then the notes on the searches and their faults, each once."""
+    faults = fault_notes((answer.part.scenario, answer.job) for answer in answers)
+    notes = (*remarks, *(answer.search.note for answer in answers), *faults)
+    return tuple(dict.fromkeys(filter(None, notes)))

@@ -2,6 +2,7 @@
 
 from collections.abc import Iterable, Iterator
 
+from splitbrain.checks.plan import Plan
 from splitbrain.configuration.scenarios import DISK_STALL, PARTIAL_PARTITION, ROLLING_RESTART
 from splitbrain.failures.jobs import Job
 from splitbrain.search.request import SearchRequest
@@ -24,21 +25,23 @@ class NotCovered(str):
 def fault_notes(searches: Iterable[tuple[str, Job]]) -> Iterator[str]:
     """Yield the shapes of the partitions, and what a rollout and a stalled disk leave out."""
     jobs = dict.fromkeys(searches)
+
+    def plans(row: str) -> list[Plan]:
+        return [job.plan(SearchRequest()) for scenario, job in jobs if scenario == row]
+
     for row in ("partition", PARTIAL_PARTITION):
-        plans = [job.plan(SearchRequest()) for scenario, job in jobs if scenario == row]
-        cuts = {cut for plan in plans for cut in plan.scope()["cuts"]}
+        cuts = {cut for plan in plans(row) for cut in plan.scope()["cuts"]}
         if cuts:
             yield f"{row}: {', or '.join(_SHAPES[cut] for cut in CUTS if cut in cuts)}"
-    plans = [job.plan(SearchRequest()) for scenario, job in jobs if scenario == ROLLING_RESTART]
-    if any(plan.environment.gate == "started" for plan in plans):
+    if any(plan.environment.gate == "started" for plan in plans(ROLLING_RESTART)):
         yield NotCovered(
             f"{ROLLING_RESTART}: a temporary outage. The rollout does not wait for a node to rejoin,"
             " so several can be away at once, and writes can stop for a while"
         )
-    plans = [job.plan(SearchRequest()) for scenario, job in jobs if scenario == DISK_STALL]
-    for model in (
-        plan.system().model_cache for plan in plans if plan.environment.budget.failed_disks
-    ):
+    for plan in plans(DISK_STALL):
+        if not plan.environment.budget.failed_disks:
+            continue
+        model = plan.system().model_cache
         if roles := " or ".join(sorted({id.kind for id in model.stopping})):
             who = "a process" if len(model.stopping) == len(model.ids) else f"a {roles} process"
             yield NotCovered(f"{DISK_STALL}: a write that hangs; {who} that cannot write stops")

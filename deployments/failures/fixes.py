@@ -84,16 +84,19 @@ def find_fix(evaluator: Evaluator, before: Evaluation) -> VerifiedFix | None:
             for c in choices
             if c.knob not in _changes(edits)
         ]
-        condition = f"if {' and '.join(assumed)}, " if assumed else ""
-        condition = (
-            "once the cluster has recovered, " if check.spec.health.doubts else ""
-        ) + condition
+        condition = _condition(assumed, is_damaged=bool(check.spec.health.doubts))
         remaining = (c for c in after if c.severity and not ranks[c.scenario, c.question])
         runbook = check.target.system.runbook()
         procedures = runbook.for_changes(check.spec.model, _changes(edits), check.deployment())
         parts = tuple(part for evaluation in evaluations for part in evaluation.parts)
         return VerifiedFix(edits, tuple(cost), condition, tuple(remaining), procedures, parts)
     return None
+
+
+def _condition(assumed: Sequence[str], *, is_damaged: bool) -> str:
+    """Return the clauses that say when a fix was shown to work."""
+    recovered = "once the cluster has recovered, " if is_damaged else ""
+    return f"{recovered}if {' and '.join(assumed)}, " if assumed else recovered
 
 
 def _changes(edits: Sequence[Fix]) -> dict[str, Any]:

@@ -1,7 +1,7 @@
 """Combines the searches of a reduced instance with the searches and hunts at the real size."""
 
 from collections import defaultdict
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Collection, Iterable, Iterator, Sequence
 
 from attrs import evolve, frozen
 
@@ -12,6 +12,8 @@ from splitbrain.search.request import SearchRequest
 
 #: The length of a hunt. It is a count and not a time, so that every run has the same findings.
 WALKS = 100
+
+_Subject = tuple[str, Question, str]
 
 
 @frozen
@@ -24,7 +26,7 @@ class Answer:
     results: JobResult
 
     @property
-    def subject(self) -> tuple[str, Question, str]:
+    def subject(self) -> _Subject:
         """The cell, and the model that answers for it."""
         return self.part.scenario, self.part.question, self.search.model
 
@@ -51,6 +53,18 @@ def combine(
     replaced = {answer.subject for answer in real} - undecided - partial
     # A counterexample stands, even if another property of its cell is undetermined.
     real = [a for a in real if a.subject not in undecided or a.part.verdict == "violated"]
+    notes = _scope_notes(real, replaced, unfinished)
+    reduced = [answer for answer in reduced if answer.subject not in replaced]
+    hunted = [answer for answer in hunted if answer.subject not in replaced]
+    found = (answer for answer in hunted if answer.part.verdict == "violated")
+    return [*real, *reduced, *found], [*notes, *_hunt_notes(hunted)]
+
+
+def _scope_notes(
+    real: Sequence[Answer], replaced: Collection[_Subject], unfinished: Sequence[Answer]
+) -> list[str]:
+    """Say which size answers each cell. `replaced` has those that the real size decides alone."""
+    undecided = {answer.subject for answer in unfinished}
     scopes = defaultdict(list)
     for answer in real:
         if answer.subject in replaced:
@@ -66,9 +80,7 @@ def combine(
             f"a reduced instance answers {_positions(unfinished)}, because the real size"
             f" is undetermined ({unfinished[0].part.reason})"
         )
-    reduced, hunted = ([a for a in each if a.subject not in replaced] for each in (reduced, hunted))
-    found = (answer for answer in hunted if answer.part.verdict == "violated")
-    return [*real, *reduced, *found], [*notes, *_hunt_notes(hunted)]
+    return notes
 
 
 def hunt_of(search: Search, job: Job, known: Iterable[Answer]) -> Search:

@@ -171,12 +171,11 @@ def _searched(evaluator: Evaluator) -> FailureTable:
     choices = check.spec.unspecified
     diagnostics = [_within(found, evaluator.policy.scenarios) for found in spec.diagnostics]
     warnings = [Finding(diagnostic) for diagnostic in diagnostics]
-    # `damage.py` applies the errors of a running cluster.
-    symptoms = (notice for notice in spec.health.notices if notice.severity == "warning")
-    denials = [*filter(denied_questions, (*diagnostics, *symptoms))]
-    denials.sort(key=lambda diagnostic: diagnostic.severity != "error")
-    obstacle = next((d for d in denials if denial_of(d).covers("startup", "availability")), None)
+    denials = _denials(diagnostics, spec.health.notices)
     if spec.single:
+        obstacle = next(
+            (d for d in denials if denial_of(d).covers("startup", "availability")), None
+        )
         return _single_node(evaluator, spec.single, warnings, obstacle)
     searched = tuple(evaluator.evaluate(values) for values in check.cases())
     cases = tuple(_doubted(case, denials) for case in searched)
@@ -190,12 +189,7 @@ def _searched(evaluator: Evaluator) -> FailureTable:
     findings = list(_findings(check, violated[:1] or cases))
     if fix:
         findings = [_with_fix(finding, fix) for finding in findings]
-    explained = {finding.diagnostic.rule for finding in findings}
-    findings += [
-        w for w in warnings if w.diagnostic.rule not in explained or w.diagnostic in denials
-    ]
-    origins = (parameter.origin for parameter in spec.parameters.values())
-    assumed = (*spec.assumptions, *(origin.text for origin in origins if origin.kind == "assumed"))
+    findings += _further_warnings(warnings, findings, denials)
     answer = filter(None, (verdicts.answer(), *(choice.beyond for choice in choices)))
     return FailureTable(
         check,
@@ -204,9 +198,32 @@ def _searched(evaluator: Evaluator) -> FailureTable:
         tuple(_merged_cells(choices, cases)),
         tuple(findings),
         fix,
-        tuple(dict.fromkeys((*assumed, *_stored_values(check)))),
+        _assumptions(check),
         cases,
     )
+
+
+def _denials(diagnostics: Sequence[Diagnostic], notices: Sequence[Diagnostic]) -> list[Diagnostic]:
+    """Return the findings that contradict an assumption of some cell, errors first."""
+    # `damage.py` applies the errors of a running cluster.
+    symptoms = (notice for notice in notices if notice.severity == "warning")
+    denials = filter(denied_questions, (*diagnostics, *symptoms))
+    return sorted(denials, key=lambda diagnostic: diagnostic.severity != "error")
+
+
+def _further_warnings(
+    warnings: Sequence[Finding], searched: Sequence[Finding], denials: Sequence[Diagnostic]
+) -> list[Finding]:
+    """Drop a warning whose rule a counterexample shows, unless it contradicts an assumption."""
+    explained = {finding.diagnostic.rule for finding in searched}
+    return [w for w in warnings if w.diagnostic.rule not in explained or w.diagnostic in denials]
+
+
+def _assumptions(check: Check) -> tuple[str, ...]:
+    spec = check.spec
+    origins = (parameter.origin for parameter in spec.parameters.values())
+    assumed = (*spec.assumptions, *(origin.text for origin in origins if origin.kind == "assumed"))
+    return tuple(dict.fromkeys((*assumed, *_stored_values(check))))
 
 
 def _with_fix(finding: Finding, fix: VerifiedFix) -> Finding:

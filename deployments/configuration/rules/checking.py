@@ -1,7 +1,8 @@
 """Applies the rules to a cluster, and gives each finding to the checks that it concerns."""
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from functools import partial
+from itertools import product
 
 from attrs import evolve
 
@@ -36,42 +37,53 @@ def with_findings(
     if specs:
         for server in system.facts(cluster, given):
             groups.setdefault(server.group, []).append(server)
-    searched = any(not spec.single for spec in specs)
-    if searched:
-        name = f"the rules of {system.title}"
-        found = {"": run(name, UNDECLARED, partial(system.findings, cluster))}
-        found[""] += release_is_unknown(system, cluster)
-    else:
-        found = {"": [*_unsaved(system, cluster, specs)]}
-    # A system's own finding of a cause is more specific than the shared one.
+    found = {"": _own_findings(system, cluster, specs)}
     specs = list(specs)
+    # A system's own finding of a cause is more specific than the shared one.
     explained = {(d.rule, d.severity) for d in found[""]}
-
-    def checks_of(group: str) -> Sequence[int]:
-        named = [index for index, spec in enumerate(specs) if group and spec.name == group]
-        return named or range(len(specs))
-
     for group, servers in groups.items():
         network = Network(servers)
         own = found.setdefault(group, [])
         for server in servers:
             own += server.refusals
             own += _container_listens_on_a_foreign_address(server)
-        if len(servers) > 1 or not all(specs[index].single for index in checks_of(group)):
+        checks = _checks_of(group, specs)
+        if len(servers) > 1 or not all(specs[index].single for index in checks):
             own += (d for d in network.findings() if (d.rule, d.severity) not in explained)
             own += _containers_share_a_name(network)
-            for index, guess in (
-                (i, guess) for guess in network.guesses() for i in checks_of(group)
-            ):
+            for guess, index in product(network.guesses(), checks):
                 specs[index] = evolve(specs[index], assumptions=(*specs[index].assumptions, guess))
     for server, diagnostic in storage.findings([s for servers in groups.values() for s in servers]):
         found[server.group].append(diagnostic)
+    return _distributed(system, found, specs)
+
+
+def _own_findings(
+    system: SystemSpec, cluster: Cluster, specs: Sequence[CheckSpec]
+) -> list[Diagnostic]:
+    """Return the findings of the system's own rules; for single nodes, only those about storage."""
+    if all(spec.single for spec in specs):
+        return [*_unsaved(system, cluster, specs)]
+    found = run(f"the rules of {system.title}", UNDECLARED, partial(system.findings, cluster))
+    return [*found, *release_is_unknown(system, cluster)]
+
+
+def _checks_of(group: str, specs: Sequence[CheckSpec]) -> Sequence[int]:
+    """Return the indices of the checks that are named after a group of servers, or else of all."""
+    named = [index for index, spec in enumerate(specs) if group and spec.name == group]
+    return named or range(len(specs))
+
+
+def _distributed(
+    system: SystemSpec, found: Mapping[str, Sequence[Diagnostic]], specs: Sequence[CheckSpec]
+) -> list[CheckSpec]:
+    """Give the findings of each group of servers to its checks. The group "" is the whole cluster."""
     specs = [evolve(spec, diagnostics=_declared(system, spec.diagnostics)) for spec in specs]
     for group, diagnostics in found.items():
         distinct = _distinct(
             d for d in _declared(system, diagnostics) if d.rule not in system.exempt
         )
-        for position, index in enumerate(checks_of(group)):
+        for position, index in enumerate(_checks_of(group, specs)):
             known = specs[index].diagnostics
             new = (d for d in distinct if (not position or denied_questions(d)) and d not in known)
             specs[index] = evolve(specs[index], diagnostics=(*known, *new))

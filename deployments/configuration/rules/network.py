@@ -108,7 +108,6 @@ class Network:
     def _problem(self, server: Facts, address: Address) -> Diagnostic | None:
         """Return why an address does not lead to a listener."""
         host = address.host
-        port = address.port
         place = address.place
         if not (named := self._named.get(host)):
             return self._unknown_pod(address) or self._unknown_container(server, address)
@@ -124,32 +123,24 @@ class Network:
             fix = "Put them on one network with `docker run --network`."
             fix = "Remove network_mode." if target.platform is Platform.COMPOSE else fix
             return finding("network/default-bridge", place, message, fix)
-        # A Kubernetes Service may map ports; the name of a container leads to its own.
-        listeners = [
-            [a for a in other.listeners if a.purpose == address.purpose] for other in named
-        ]
-        ports = {a.port for own in listeners for a in own}
-        if all(is_bridged(other.node) for other in named) and all(listeners):
-            reached = {a.port for own in listeners for a in own if not is_loopback(a.host)}
-            if port not in (reached or ports) and all(map(str.isdecimal, {port, *ports})):
-                message = f"{address.setting} has {host}:{port}, but {host} listens on {min(ports)}"
-                return finding(
-                    "network/wrong-port", place, message, "Use the container's own port."
-                )
-        return self._unknown_pod(address)
+        return _wrong_port(address, named) or self._unknown_pod(address)
+
+    def _needs_container(self, server: Facts, host: str) -> bool:
+        """Whether a host name appears to resolve only if a container has exactly that name."""
+        if not re.fullmatch(r"[a-z][\w-]*", host):
+            return False
+        if host in ("localhost", *server.node.workload.extra_hosts):
+            return False
+        # Compose also names a container after its project.
+        if any(re.search(f"[-_]{re.escape(n.workload.name.lower())}", host) for n in self.nodes):
+            return False
+        return len(self.nodes) > 1 and all(map(is_bridged, self.nodes))
 
     def _unknown_container(self, server: Facts, address: Address) -> Diagnostic | None:
         host = address.host
+        if not self._needs_container(server, host):
+            return None
         workloads = [node.workload for node in self.nodes]
-        if not re.fullmatch(r"[a-z][\w-]*", host) or host in (
-            "localhost",
-            *server.node.workload.extra_hosts,
-        ):
-            return None
-        # Compose also names a container after its project.
-        prefixed = any(re.search(f"[-_]{re.escape(w.name.lower())}", host) for w in workloads)
-        if prefixed or not (workloads[1:] and all(map(is_bridged, self.nodes))):
-            return None
         hosts = {peer.host for peer in (*server.peers, *server.advertised)}
         rule_id = "network/unknown-peer"
         by_name = address in server.peers and not hosts.isdisjoint(self._named)
@@ -298,7 +289,7 @@ class Network:
             # The containers of one pod have different ports.
             balanced = (s for s in named if peer.host in s.node.workload.balanced)
             pods = Counter(tuple(listener.port for listener in s.listeners) for s in balanced)
-            if max(pods.values(), default=0) > 1 and not (server.seeds and server.peers[1:]):
+            if max(pods.values(), default=0) > 1 and not (server.seeds and len(server.peers) > 1):
                 message = (
                     f"the Service {peer.host} sends each connection to any of its pods, so a node may"
                     " reach the wrong one, or itself"
@@ -347,3 +338,19 @@ def _is_elsewhere(prefix: str, namespace: str, pods: Sequence[Workload]) -> bool
     known = {a.split(".")[2] for pod in pods for a in pod.aliases if a.startswith(prefix)}
     literal = all(re.fullmatch(r"[a-z\d-]+", name) for name in (namespace, *known))
     return literal and known.isdisjoint((namespace, "default"))
+
+
+def _wrong_port(address: Address, named: Sequence[Facts]) -> Diagnostic | None:
+    """Report an address whose port is not among those of the containers that it names."""
+    host = address.host
+    port = address.port
+    # A Kubernetes Service may map ports; the name of a container leads to its own.
+    listeners = [[a for a in other.listeners if a.purpose == address.purpose] for other in named]
+    ports = {a.port for own in listeners for a in own}
+    if all(is_bridged(other.node) for other in named) and all(listeners):
+        reached = {a.port for own in listeners for a in own if not is_loopback(a.host)}
+        if port not in (reached or ports) and all(map(str.isdecimal, {port, *ports})):
+            message = f"{address.setting} has {host}:{port}, but {host} listens on {min(ports)}"
+            fix = "Use the container's own port."
+            return finding("network/wrong-port", address.place, message, fix)
+    return None

@@ -173,6 +173,14 @@ def _location(server: Facts, directory: Directory) -> object:
     return known and (workload.scope, workload.machine, host, source)
 
 
+def _lists_other_machines(servers: Sequence[Facts]) -> bool:
+    """Whether containers list several hosts, one of which is a machine or a foreign domain name."""
+    hosts = {peer.host for own in servers for peer in (*own.peers, *own.advertised)}
+    nodes = [own.node for own in servers]
+    foreign = hosts.difference(*(n.workload.names for n in nodes))
+    return len(hosts) > 1 and any(is_machine(h, nodes) or re.search(r"\.[a-z]", h) for h in foreign)
+
+
 def _shared(
     server: Facts, other: Facts, directory: Directory, servers: Sequence[Facts]
 ) -> Iterator[Diagnostic]:
@@ -187,12 +195,7 @@ def _shared(
             return
     elif storage.source.kind != "claim":
         swarm = workload.virtual_ip or workload.host or node.storage("/").kind == "ephemeral"
-        hosts = {peer.host for own in servers for peer in (*own.peers, *own.advertised)}
-        nodes = [own.node for own in servers]
-        foreign = hosts.difference(*(n.workload.names for n in nodes))
-        spread = len(hosts) > 1 and any(
-            is_machine(h, nodes) or re.search(r"\.[a-z]", h) for h in foreign
-        )
+        spread = _lists_other_machines(servers)
         on_one_host = bool(node.count and other.node.count) and not (swarm or spread)
         if not on_one_host and (
             node.place == other.node.place or workload.platform is Platform.DOCKER
