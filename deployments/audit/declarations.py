@@ -11,7 +11,7 @@ from splitbrain.audit.acceptance import with_accepted_errors
 from splitbrain.audit.checking import describe
 from splitbrain.audit.judgement import Judgement
 from splitbrain.audit.rows import noting, with_cluster
-from splitbrain.audit.settings_file import Acceptance, Scope, Settings
+from splitbrain.audit.settings_file import Acceptance, AuditSettings, DeclaredScope
 from splitbrain.configuration.cluster import Cluster
 from splitbrain.configuration.conclusions import Origin
 from splitbrain.configuration.declared import declaration
@@ -24,13 +24,13 @@ from splitbrain.failures.table import Finding
 from splitbrain.host.ospath import Path
 
 
-def _covers(scope: Scope, row: Prepared) -> bool:
+def _covers(scope: DeclaredScope, row: Prepared) -> bool:
     known = describe(row)
     names = {row.target.cluster.name, *(check.spec.name for check in row.checks)}
     return scope.covers(evolve(known, aliases=known.aliases | names))
 
 
-def with_facts(settings: Settings, inventory: Inventory, row: Prepared) -> Prepared:
+def with_facts(settings: AuditSettings, inventory: Inventory, row: Prepared) -> Prepared:
     """Prepare a row again with the declared parameters. `--set` takes precedence."""
     target = row.target
     applying = [
@@ -71,7 +71,7 @@ def _without_guesses_of_checks(row: Prepared) -> Cluster:
     return _without_notes(row.target.cluster, stale)
 
 
-def _variable_notes(settings: Settings, inventory: Inventory, row: Prepared) -> Iterator[str]:
+def _variable_notes(settings: AuditSettings, inventory: Inventory, row: Prepared) -> Iterator[str]:
     """Yield the declared variables that the files of a row, or the files beside them, refer to."""
     cluster = row.target.cluster
     folders = {Path(file).parent for file in cluster.files} if settings.variables else set()
@@ -82,7 +82,9 @@ def _variable_notes(settings: Settings, inventory: Inventory, row: Prepared) -> 
             yield declaration(variable.place, f"the variable {name}")
 
 
-def without_accepted_guesses(settings: Settings, row: Prepared, used: set[Acceptance]) -> Prepared:
+def without_accepted_guesses(
+    settings: AuditSettings, row: Prepared, used: set[Acceptance]
+) -> Prepared:
     """Turn the guesses that the settings file accepts into assumptions. `used` receives the entries."""
     cluster = row.target.cluster
     accepted: dict[str, str] = {}
@@ -95,7 +97,7 @@ def without_accepted_guesses(settings: Settings, row: Prepared, used: set[Accept
     return with_cluster(row, evolve(cluster, notes=notes)) if accepted else row
 
 
-def without_accepted_denials(settings: Settings, row: Prepared) -> Prepared:
+def without_accepted_denials(settings: AuditSettings, row: Prepared) -> Prepared:
     """Let cells hold beside the warnings that the settings file accepts."""
     rules = {e.finding for e in settings.accepted if e.finding and _covers(e.scope, row)}
 
@@ -123,7 +125,7 @@ def _without_notes(cluster: Cluster, removed: Collection[str]) -> Cluster:
     return evolve(cluster, nodes=tuple(nodes), notes=others(cluster.notes)) if removed else cluster
 
 
-def with_accepted_findings(settings: Settings, judgement: Judgement) -> Judgement:
+def with_accepted_findings(settings: AuditSettings, judgement: Judgement) -> Judgement:
     """Accept the errors if the settings file names them all, and turn accepted warnings into notes."""
     entries = (entry for entry in settings.accepted if entry.scope.covers(judgement))
     reasons = {e.finding: f"{e.reason} ({e.scope.place})" for e in entries if e.finding}

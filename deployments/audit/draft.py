@@ -13,7 +13,7 @@ from splitbrain.audit.settings_file import VERSION
 from splitbrain.configuration.diagnostics import InputError
 from splitbrain.configuration.discovery.releases import chart_systems
 from splitbrain.configuration.discovery.relevance import concerns
-from splitbrain.configuration.discovery.walking import Walk, read_lines
+from splitbrain.configuration.discovery.walking import FolderWalk, read_lines
 from splitbrain.configuration.grouping.entries import values_of
 from splitbrain.configuration.images import split_reference
 from splitbrain.configuration.platforms.compose import is_compose
@@ -50,7 +50,7 @@ _TAIL = """
 
 def draft(root: Path, systems: Sequence[SystemSpec]) -> str:
     """Return the text for a folder. It changes no result until a line is uncommented."""
-    walk = Walk(systems)
+    walk = FolderWalk(systems)
     found: dict[Source, list[SystemSpec]] = {}
     for path in walk.files(root):
         with suppress(InputError, OSError):

@@ -13,7 +13,7 @@ from splitbrain.audit.other_checks import point_to_other_checks
 from splitbrain.audit.remedies import UNMATCHED, remedy
 from splitbrain.audit.settings_file import (
     Acceptance,
-    Settings,
+    AuditSettings,
     find_settings,
     is_within,
     read_settings,
@@ -58,7 +58,7 @@ class Request:
 class Project:
     """The named paths that share a settings file, or that have none, and what they contain."""
 
-    settings: Settings
+    settings: AuditSettings
     names: Sequence[str]
     inventory: Inventory
     rows: Sequence[Prepared] = ()
@@ -204,7 +204,7 @@ def _read(names: Sequence[str], request: Request, options: Sequence[str]) -> lis
     projects = []
     while waiting:
         file, own = waiting.pop(min(waiting, key=len))
-        settings = read_settings(file, request.systems) if file else Settings()
+        settings = read_settings(file, request.systems) if file else AuditSettings()
         projects.append(Project(settings, own, _inventory(settings, own, request, options)))
         for folder in sorted(projects[-1].inventory.projects):
             add(str(folder))
@@ -212,7 +212,7 @@ def _read(names: Sequence[str], request: Request, options: Sequence[str]) -> lis
 
 
 def _inventory(
-    settings: Settings, names: Sequence[str], request: Request, options: Sequence[str]
+    settings: AuditSettings, names: Sequence[str], request: Request, options: Sequence[str]
 ) -> Inventory:
     declared = settings.declarations
     declared = evolve(
@@ -246,7 +246,7 @@ def _inventory(
     return inventory
 
 
-def _paths(settings: Settings, name: str) -> list[str]:
+def _paths(settings: AuditSettings, name: str) -> list[str]:
     """Return what to read for a named path: the declared paths in it, or else all of it."""
     declared = settings.paths
     root = settings.declarations.root

@@ -10,8 +10,8 @@ from splitbrain.configuration.declared import DECLARED
 from splitbrain.configuration.diagnostics import Diagnostic, Place, unknown
 from splitbrain.configuration.discovery.inventory import Inventory
 from splitbrain.configuration.grouping import lone_servers
-from splitbrain.configuration.grouping.entries import Entry, of_problem
-from splitbrain.configuration.grouping.relations import Effect, Link, related
+from splitbrain.configuration.grouping.entries import AuditEntry, of_problem
+from splitbrain.configuration.grouping.relations import EntryLink, RowEffect, related
 from splitbrain.configuration.settings import Guess, with_id
 from splitbrain.failures.preparation import Prepared
 from splitbrain.host import ospath
@@ -41,7 +41,7 @@ def one_row_each(
         for owner in link.owners:
             if owner in rows:
                 rows[owner] = _with_part(rows[owner], link, row)
-        if link.relation.effect is Effect.NO_VERDICT:
+        if link.relation.effect is RowEffect.NO_VERDICT:
             if row:
                 unread.append(problem)
             of_owner = link.owners[0].problems
@@ -76,28 +76,28 @@ def _guessing(row: Prepared, guess: Guess) -> Prepared:
     return with_cluster(row, evolve(cluster, nodes=tuple(n.assuming(guess) for n in cluster.nodes)))
 
 
-def _entry(row: Prepared) -> Entry:
+def _entry(row: Prepared) -> AuditEntry:
     cluster = row.target.cluster
     specs = [check.spec for check in row.checks]
-    return Entry(row.target.system, cluster.place, cluster, specs, row.problems)
+    return AuditEntry(row.target.system, cluster.place, cluster, specs, row.problems)
 
 
-def _problem(part: Entry) -> Diagnostic:
+def _problem(part: AuditEntry) -> Diagnostic:
     message = "these settings may be among those of another deployment, and were not checked"
     return next(iter(part.problems), unknown(part.place, message, "Name the file to check it."))
 
 
-def _with_part(row: Prepared, link: Link, merged: Prepared | None) -> Prepared:
+def _with_part(row: Prepared, link: EntryLink, merged: Prepared | None) -> Prepared:
     part = link.part
     effect = link.relation.effect
-    if effect is Effect.ASSUMPTION:
+    if effect is RowEffect.ASSUMPTION:
         claim = "is no further" if part.is_single else "describes the same"
         return noting(row, f"{part.place.file} {claim} cluster")
-    if effect is Effect.GUESS:
+    if effect is RowEffect.GUESS:
         problem = evolve(_problem(part), severity="warning")
         guess = Guess(f"{problem.location.file} changes no deciding setting", "files/unread")
         return evolve(_guessing(row, guess), warnings=(*row.warnings, problem))
-    if effect is Effect.MERGED and merged:
+    if effect is RowEffect.MERGED and merged:
         # The row that remains keeps any guess.
         return _union(*sorted((row, merged), key=lambda row: not row.target.cluster.guesses))
     return row

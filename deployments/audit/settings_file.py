@@ -53,7 +53,7 @@ _MAX_BYTES = 200_000
 
 
 @frozen
-class Scope:
+class DeclaredScope:
     """The clusters and unread files that an entry is about. An empty field matches all.
 
     note: every cluster of the entry has it, and `paths` are only those of its unread files.
@@ -78,10 +78,10 @@ class Scope:
 
 
 @frozen
-class Facts:
+class DeclaredFacts:
     """Parameters as for `--set`, each with its line, and required columns."""
 
-    scope: Scope
+    scope: DeclaredScope
     values: Mapping[str, tuple[str, Place]]
     require: tuple[str, ...]
 
@@ -90,14 +90,14 @@ class Facts:
 class Acceptance:
     """An accepted guess or finding, by its id."""
 
-    scope: Scope
+    scope: DeclaredScope
     guess: str
     finding: str
     reason: str
 
 
 @frozen
-class Settings:
+class AuditSettings:
     """The content of a settings file; by default, of none."""
 
     file: str = ""
@@ -106,10 +106,10 @@ class Settings:
     paths: tuple[Path, ...] | None = None
     variables: Mapping[str, Setting] = field(factory=dict)
     #: General ones first.
-    facts: tuple[Facts, ...] = ()
+    facts: tuple[DeclaredFacts, ...] = ()
     accepted: tuple[Acceptance, ...] = ()
     #: The paths, releases, projects, images and clusters, which must each get a verdict.
-    subjects: tuple[Scope, ...] = ()
+    subjects: tuple[DeclaredScope, ...] = ()
 
 
 def is_within(path: str | Path, folder: str | Path) -> bool:
@@ -132,7 +132,7 @@ def find_settings(name: str) -> Path | None:
     return found if not found or ospath.isabs(name) else Path(ospath.relpath(found))
 
 
-def read_settings(file: Path, systems: Sequence[SystemSpec]) -> Settings:
+def read_settings(file: Path, systems: Sequence[SystemSpec]) -> AuditSettings:
     """Read a settings file. Raises UsageError, with the line."""
     name = printable(str(file))
     try:
@@ -146,21 +146,23 @@ def read_settings(file: Path, systems: Sequence[SystemSpec]) -> Settings:
     table = table["tool"]["splitbrain"] if file.name == _PYPROJECT else table
     if table["version"] and (problem := version_problem(table["version"].value, VERSION)):
         table["version"].reject(problem)
-    return _Reader(file.parent, systems).settings(table.only(KEYS[""].split()))
+    return _SettingsReader(file.parent, systems).settings(table.only(KEYS[""].split()))
 
 
 @define
-class _Reader:
+class _SettingsReader:
     root: Path
     systems: Sequence[SystemSpec]
-    subjects: list[Scope] = field(factory=list)
+    subjects: list[DeclaredScope] = field(factory=list)
 
-    def settings(self, table: Located) -> Settings:
+    def settings(self, table: Located) -> AuditSettings:
         def each(key: str) -> list[Located]:
             return [entry.only(KEYS[key].split()) for entry in table[key].elements()]
 
         exclude = tuple(map(_pattern, table["exclude"].elements()))
-        named = [Scope(e.place, (*self.glob(e, exclude),)) for e in table["paths"].elements()]
+        named = [
+            DeclaredScope(e.place, (*self.glob(e, exclude),)) for e in table["paths"].elements()
+        ]
         clusters = [*map(self.facts, each("clusters"))]
         declarations = Declarations(
             self.root,
@@ -169,7 +171,7 @@ class _Reader:
             tuple(map(self.compose, each("compose"))),
             {name: self.image(name, entry) for name, entry in table["images"].entries().items()},
         )
-        return Settings(
+        return AuditSettings(
             table.file,
             declarations,
             tuple(path for scope in named for path in scope.paths) if table["paths"] else None,
@@ -226,7 +228,7 @@ class _Reader:
         )
         given = ", ".join((*map(str, files), *assigned)) or "its defaults"
         note = declaration(entry.place, printable(f"a release of {folder} with {given}"))
-        self.subjects.append(Scope(entry.place, (folder / "Chart.yaml", *files), note))
+        self.subjects.append(DeclaredScope(entry.place, (folder / "Chart.yaml", *files), note))
         values = HelmValues(files, tuple(options))
         return ChartRelease(folder, values, entry["name"].text(), entry["namespace"].text(), note)
 
@@ -238,7 +240,7 @@ class _Reader:
             variables["COMPOSE_PROFILES"] = ",".join(e.text() for e in entry["profiles"].elements())
         text = " + ".join(map(str, files)) + (f" with {', '.join(variables)}" if variables else "")
         note = declaration(entry.place, printable(f"the Compose project {text}"))
-        self.subjects.append(Scope(entry.place, files, note))
+        self.subjects.append(DeclaredScope(entry.place, files, note))
         return ComposeFiles(files, variables, note)
 
     def image(self, name: str, entry: Located) -> ImageAlias:
@@ -260,23 +262,25 @@ class _Reader:
                 ' it behaves like, such as "opensearchproject/opensearch:2.19"'
             )
         note = declaration(entry.place, printable(f"that {name} behaves like {like.value}"))
-        self.subjects.append(Scope(entry.place, note=note))
+        self.subjects.append(DeclaredScope(entry.place, note=note))
         image = Setting("image", like.value, like.place, form=DECLARED)
         return ImageAlias(image, environment, note, workdir)
 
-    def scope(self, entry: Located) -> Scope:
+    def scope(self, entry: Located) -> DeclaredScope:
         system = entry["system"].choice([s.title.lower() for s in self.systems], "a system")
         paths = (self.path(entry["file"]),) if entry["file"] else ()
-        return Scope(entry.place, paths, system=system, cluster=entry["cluster"].text())
+        return DeclaredScope(entry.place, paths, system=system, cluster=entry["cluster"].text())
 
-    def facts(self, entry: Located) -> Facts:
+    def facts(self, entry: Located) -> DeclaredFacts:
         scope = self.scope(entry)
         values = _leaves(entry["set"])
         systems = [s for s in self.systems if scope.system in ("", s.title.lower())]
         for name, value in values.items():
             _require_parameter(name, value, systems)
         columns = (e.choice(QUESTIONS, "a column") for e in entry["require"].elements())
-        return Facts(scope, {n: (v.scalar(), v.place) for n, v in values.items()}, tuple(columns))
+        return DeclaredFacts(
+            scope, {n: (v.scalar(), v.place) for n, v in values.items()}, tuple(columns)
+        )
 
     def acceptance(self, entry: Located) -> Acceptance:
         if bool(entry["guess"]) == bool(entry["finding"]):

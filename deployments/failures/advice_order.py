@@ -12,20 +12,20 @@ from attrs import evolve, frozen
 
 from splitbrain.configuration.procedures import Procedure
 from splitbrain.failures.caution import caution
-from splitbrain.failures.changes import Advice, Change
+from splitbrain.failures.changes import Advice, AdvisedChange
 from splitbrain.failures.hazards import Danger
 from splitbrain.failures.table import FailureTable, Finding
 
-Edge = tuple[Change, Change]
+Edge = tuple[AdvisedChange, AdvisedChange]
 
 
 @frozen
 class _Step:
     """One change of the sequence, or several for which no order is safe."""
 
-    changes: tuple[Change, ...]
+    changes: tuple[AdvisedChange, ...]
     #: The changes of the steps that must precede it, in order.
-    needs: tuple[Change, ...]
+    needs: tuple[AdvisedChange, ...]
 
 
 def in_safe_order(
@@ -64,7 +64,7 @@ def _sequence(advice: Advice) -> list[_Step]:
     import networkx as nx
 
     changes = [*advice.changes.values()]
-    graph: nx.DiGraph[Change] = nx.DiGraph()
+    graph: nx.DiGraph[AdvisedChange] = nx.DiGraph()
     graph.add_nodes_from(changes)
     for danger in Danger:
         if danger.is_grave:
@@ -119,7 +119,7 @@ def _preferences(advice: Advice) -> Iterator[Edge]:
             yield from _avoiding(danger, advice)
 
 
-def _leading(steps: Sequence[_Step]) -> list[tuple[Change, ...]]:
+def _leading(steps: Sequence[_Step]) -> list[tuple[AdvisedChange, ...]]:
     """Return the steps that resolve a hazard, and those that they need. All others can follow."""
     remedies = [step for step in steps if any(change.hazards for change in step.changes)]
     leading = {change for step in remedies for change in (*step.changes, *step.needs)}
@@ -127,7 +127,10 @@ def _leading(steps: Sequence[_Step]) -> list[tuple[Change, ...]]:
 
 
 def _with_waits(
-    table: FailureTable, parts: Sequence[Sequence[Change]], advice: Advice, steps: Sequence[_Step]
+    table: FailureTable,
+    parts: Sequence[Sequence[AdvisedChange]],
+    advice: Advice,
+    steps: Sequence[_Step],
 ) -> FailureTable:
     """Make each procedure of a table say what it waits for."""
     findings = []
@@ -151,7 +154,10 @@ def _with_waits(
 
 
 def _waiting(
-    procedure: Procedure, own: Sequence[Change], beside: Sequence[Change], steps: Sequence[_Step]
+    procedure: Procedure,
+    own: Sequence[AdvisedChange],
+    beside: Sequence[AdvisedChange],
+    steps: Sequence[_Step],
 ) -> Procedure:
     """own: the changes that it belongs to. beside: those that are printed with it, in order."""
     own_steps = [step for step in steps if any(change in own for change in step.changes)]

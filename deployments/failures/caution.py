@@ -2,7 +2,7 @@
 
 from collections.abc import Collection, Sequence
 
-from splitbrain.failures.changes import Change
+from splitbrain.failures.changes import AdvisedChange
 from splitbrain.failures.hazards import Danger, Statement
 
 #: The statements that each one makes needless.
@@ -12,7 +12,7 @@ _IMPLIES = {
 }
 
 
-def caution(steps: Sequence[Sequence[Change]], *, is_constrained: bool) -> str:
+def caution(steps: Sequence[Sequence[AdvisedChange]], *, is_constrained: bool) -> str:
     """State the hazards, and the sequence that resolves them.
 
     Args:
@@ -43,11 +43,11 @@ def _state(statements: Collection[Statement]) -> str:
     return ", and ".join(text for text in Statement if text in statements and text not in needless)
 
 
-def _name(step: Sequence[Change]) -> str:
+def _name(step: Sequence[AdvisedChange]) -> str:
     return " together with ".join(change.name for change in step)
 
 
-def _without_order(changes: Sequence[Change]) -> str:
+def _without_order(changes: Sequence[AdvisedChange]) -> str:
     names = " and ".join(change.name for change in changes)
     guides = dict.fromkeys(p.guide for change in changes for p in change.procedures if p.guide)
     advice = "Back up every node, and plan them as one change with the vendor's guide"

@@ -23,7 +23,7 @@ _STOP_NOTHING = (MEMBER_DOWN, UNCHECKED)
 
 
 @define(eq=False)
-class Change:
+class AdvisedChange:
     """The remedy of one rule in all tables, or a part of a verified fix that no finding names."""
 
     name: str
@@ -63,9 +63,9 @@ class Advice:
     required: Collection[str]
     accepted: Collection[str]
     #: By name, in the order of the findings.
-    changes: dict[str, Change] = field(factory=dict)
+    changes: dict[str, AdvisedChange] = field(factory=dict)
     #: For each table, the changes that each procedure of its verified fix belongs to.
-    fixes: list[list[list[Change]]] = field(factory=list)
+    fixes: list[list[list[AdvisedChange]]] = field(factory=list)
 
     def add(self, table: FailureTable) -> None:
         """Include the advice of a table."""
@@ -83,8 +83,8 @@ class Advice:
             return finding.diagnostic.rule not in self.accepted
         return finding.diagnostic.severity == "error"
 
-    def _change(self, name: str) -> Change:
-        return self.changes.setdefault(name, Change(name))
+    def _change(self, name: str) -> AdvisedChange:
+        return self.changes.setdefault(name, AdvisedChange(name))
 
     def _add_finding(self, finding: Finding, table: FailureTable) -> None:
         hazard = hazard_of(finding, table, self.required)
@@ -107,7 +107,7 @@ class Advice:
 
     def _add_part(
         self, part: Procedure, fix: VerifiedFix, findings: Sequence[Finding], table: FailureTable
-    ) -> list[Change]:
+    ) -> list[AdvisedChange]:
         """Include one procedure of a verified fix, and return the changes that it belongs to."""
         resolved = _resolved_by(part, fix.procedures, findings, table)
         names = [finding.diagnostic.rule for finding in resolved] or [_edit_name(part, fix)]

@@ -23,7 +23,7 @@ from splitbrain.failures.cells import NO_PLACEMENT, Cell, worst_cell
 from splitbrain.failures.fault_notes import fault_notes
 from splitbrain.failures.jobs import Job, JobResult, scenario_plan
 from splitbrain.failures.preparation import Check
-from splitbrain.failures.real_size import WALKS, Answer, combine, hunt_of
+from splitbrain.failures.real_size import WALKS, PropertyAnswer, combine, hunt_of
 from splitbrain.failures.searcher import Searcher
 from splitbrain.search.monitor import Verdict
 from splitbrain.traces.naming import rename_text
@@ -98,8 +98,8 @@ class Evaluator:
         return [job for _, job in self._counterparts(parts)]
 
     def _with_real_size(
-        self, values: Mapping[str, Any], reduced: list[Answer], searches: Sequence[Search]
-    ) -> tuple[list[Answer], list[str]]:
+        self, values: Mapping[str, Any], reduced: list[PropertyAnswer], searches: Sequence[Search]
+    ) -> tuple[list[PropertyAnswer], list[str]]:
         """Add the searches and hunts at the real size. Returns the answers that count, and notes."""
         # The hunts come first, because a search that does not finish leaves no time for them.
         hunts = (hunt_of(search, self.job(values, search), reduced) for search in searches)
@@ -116,11 +116,11 @@ class Evaluator:
 
     def _answers(
         self, values: Mapping[str, Any], searches: Sequence[Search], optional: bool = False
-    ) -> list[Answer]:
+    ) -> list[PropertyAnswer]:
         jobs = [self.job(values, search) for search in searches]
         results = self.searcher.run(jobs, optional)
         return [
-            Answer(part, search, job, results[job])
+            PropertyAnswer(part, search, job, results[job])
             for search, job in zip(searches, jobs, strict=True)
             for part in _parts(search, job, results[job])
         ]
@@ -266,7 +266,7 @@ def _unsearched_parts(entries: Sequence[Search | NotSearched]) -> Iterator[Cell]
                 yield Cell(entry.scenario, question, entry.verdict, reason=entry.reason)
 
 
-def _notes(answers: Sequence[Answer], remarks: Sequence[str]) -> tuple[str, ...]:
+def _notes(answers: Sequence[PropertyAnswer], remarks: Sequence[str]) -> tuple[str, ...]:
     """Return the remarks, then the notes on the searches and their faults, each once."""
     faults = fault_notes((answer.part.scenario, answer.job) for answer in answers)
     notes = (*remarks, *(answer.search.note for answer in answers), *faults)

@@ -17,7 +17,7 @@ _Subject = tuple[str, Question, str]
 
 
 @frozen
-class Answer:
+class PropertyAnswer:
     """The verdict on one property, with the search that gave it."""
 
     part: Cell
@@ -37,11 +37,11 @@ def _is_partial(search: Search) -> bool:
 
 
 def combine(
-    reduced: Sequence[Answer],
-    real: Sequence[Answer],
-    hunted: Sequence[Answer],
+    reduced: Sequence[PropertyAnswer],
+    real: Sequence[PropertyAnswer],
+    hunted: Sequence[PropertyAnswer],
     searches: Sequence[Search],
-) -> tuple[list[Answer], list[str]]:
+) -> tuple[list[PropertyAnswer], list[str]]:
     """Return the answers that count, and notes on the cells that each size has decided.
 
     searches: all those at the real size, including the ones that are only hunted.
@@ -61,7 +61,9 @@ def combine(
 
 
 def _scope_notes(
-    real: Sequence[Answer], replaced: Collection[_Subject], unfinished: Sequence[Answer]
+    real: Sequence[PropertyAnswer],
+    replaced: Collection[_Subject],
+    unfinished: Sequence[PropertyAnswer],
 ) -> list[str]:
     """Say which size answers each cell. `replaced` has those that the real size decides alone."""
     undecided = {answer.subject for answer in unfinished}
@@ -83,7 +85,7 @@ def _scope_notes(
     return notes
 
 
-def hunt_of(search: Search, job: Job, known: Iterable[Answer]) -> Search:
+def hunt_of(search: Search, job: Job, known: Iterable[PropertyAnswer]) -> Search:
     """Return a hunt with unrestricted healing, for the safety properties that no answer violates."""
     properties = job.plan(SearchRequest()).properties
     wanted = {p.name for p in properties if not p.is_progress and p.kind != "reachable"} - {
@@ -100,7 +102,7 @@ def hunt_of(search: Search, job: Job, known: Iterable[Answer]) -> Search:
     return evolve(search, properties=asked, faults=faults, hunt_only=True)
 
 
-def _hunt_notes(hunts: Sequence[Answer]) -> Iterator[str]:
+def _hunt_notes(hunts: Sequence[PropertyAnswer]) -> Iterator[str]:
     """Yield notes on the rows that were hunted, and on those whose hunt reached a limit."""
     stopped = dict.fromkeys(a.part.scenario for a in hunts if not a.results.final)
     if rows := dict.fromkeys(a.part.scenario for a in hunts if a.part.scenario not in stopped):
@@ -112,5 +114,5 @@ def _hunt_notes(hunts: Sequence[Answer]) -> Iterator[str]:
         yield f"a limit ended the hunt at the real size: {', '.join(stopped)}"
 
 
-def _positions(answers: Iterable[Answer]) -> str:
+def _positions(answers: Iterable[PropertyAnswer]) -> str:
     return name_positions({answer.subject[:2]: answer.part for answer in answers}.values())

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from splitbrain.configuration.discovery.walking import Walk, manifest_entry
+from splitbrain.configuration.discovery.walking import FolderWalk, manifest_entry
 from tests.support.systems import audited, inventory, write
 
 NODE = "discovery.zen.minimum_master_nodes: 1\n"
@@ -82,7 +82,7 @@ def test_each_path_that_is_not_searched_has_a_reason():
     files = {".gitignore": "ignored/\n*.yaml\n*.o\n", "a.yaml": COMPOSE, "a.o": ""}
     write(Path(), files | {"app/src/main/resources/x": ""})
     Path("link").symlink_to("../elsewhere")
-    walk = Walk((), exclude=["excluded"])
+    walk = FolderWalk((), exclude=["excluded"])
     assert not [path for path in walk.files(Path()) if path.suffix]
     assert {*map(str, walk.omitted)} == {*hidden[:4], "link", "a.yaml", "excluded"}
 

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from splitbrain.configuration.discovery.walking import Walk
+from splitbrain.configuration.discovery.walking import FolderWalk
 from splitbrain.configuration.sources import MOST_BYTES
 from tests.support.systems import audited, inventory, write
 
@@ -48,7 +48,7 @@ def test_ignored_files_are_those_that_git_ignores(start, tmp_path):
     listing = ["git", "ls-files", "--cached", "--others", "--exclude-per-directory=.gitignore"]
     root = tmp_path / start
     expected = subprocess.check_output(listing, cwd=root, text=True).split()
-    assert {str(path.relative_to(root)) for path in Walk(()).files(root)} == set(expected)
+    assert {str(path.relative_to(root)) for path in FolderWalk(()).files(root)} == set(expected)
 
 
 def test_an_ignored_file_is_read_if_another_refers_to_it(tmp_path):
@@ -201,7 +201,7 @@ def test_a_template_that_runs_only_an_exporter_is_unrelated(tmp_path, image, cou
 @pytest.mark.parametrize(("limit", "seen"), [(1, 2), (3, 3)])
 def test_a_walk_reports_that_it_stops_at_the_file_limit(tmp_path, monkeypatch, limit, seen):
     monkeypatch.setattr("splitbrain.configuration.discovery.walking.MAX_FILES", limit)
-    walk = Walk(())
+    walk = FolderWalk(())
     files = list(walk.files(write(tmp_path, dict.fromkeys(["a.yml", "b.yml", "c/d.yml"], ""))))
     assert (len(files), len(walk.seen)) == (limit, seen)
     assert ("more than 1 files" in str(walk.unvisited)) == (limit == 1)

@@ -12,7 +12,7 @@ from splitbrain.audit.baseline import Accepted, accept
 from splitbrain.audit.judgement import NO_VERDICT, Audit, Judgement, unread
 from splitbrain.audit.junit import to_junit
 from splitbrain.audit.projects import Project
-from splitbrain.audit.settings_file import Acceptance, Scope, Settings
+from splitbrain.audit.settings_file import Acceptance, AuditSettings, DeclaredScope
 from splitbrain.cli.audit import _exit_code, _write
 from splitbrain.configuration.diagnostics import Diagnostic, Place
 from splitbrain.configuration.discovery.inventory import Inventory
@@ -38,7 +38,9 @@ def cluster(verdict, **fields):
 
 
 def accepting(guess="", rule="", name=""):
-    return Settings(accepted=(Acceptance(Scope(PLACE, cluster=name), guess, rule, "known"),))
+    return AuditSettings(
+        accepted=(Acceptance(DeclaredScope(PLACE, cluster=name), guess, rule, "known"),)
+    )
 
 
 @pytest.mark.parametrize(
@@ -63,13 +65,13 @@ def test_an_audit_that_finds_nothing_fails():
 def test_an_unread_file_fails_beside_a_cluster_that_holds():
     inventory = Inventory([])
     inventory.found.problems.append(ERROR)
-    judgements = Project(Settings(), ["."], inventory, [None]).conclude([cluster("holds")])
+    judgements = Project(AuditSettings(), ["."], inventory, [None]).conclude([cluster("holds")])
     assert _exit_code(judgements, "no-verdict") == 10
 
 
 @pytest.mark.parametrize("found", [[], [cluster(NO_VERDICT, diagnostics=(ERROR,))]])
 def test_a_declared_cluster_needs_a_verdict(found):
-    settings = Settings("s.toml", subjects=(Scope(Place("s.toml", 1), cluster="a"),))
+    settings = AuditSettings("s.toml", subjects=(DeclaredScope(Place("s.toml", 1), cluster="a"),))
     judgements = Project(settings, ["."], Inventory([]), [None] * len(found)).conclude(found)
     assert _exit_code(judgements, "violated") == 10
 

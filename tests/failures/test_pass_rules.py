@@ -13,7 +13,7 @@ from splitbrain.configuration.settings import Guess, Setting
 from splitbrain.configuration.system import Fix
 from splitbrain.failures import jobs, sweeping
 from splitbrain.failures.cells import Cell, verdict_of
-from splitbrain.failures.real_size import Answer, combine
+from splitbrain.failures.real_size import PropertyAnswer, combine
 from splitbrain.failures.searcher import Searcher
 from splitbrain.failures.single_search import configuration_of
 from splitbrain.failures.unspecified import Verdicts
@@ -253,7 +253,7 @@ def test_a_fix_states_its_conditions_and_its_cost():
 def test_a_hunt_counts_only_with_a_violation():
     search = Search("restart", {"data-loss": ()}, hunt_only=True)
     held, violated = (
-        Answer(Cell("restart", "data-loss", verdict), search, None, jobs.JobResult())
+        PropertyAnswer(Cell("restart", "data-loss", verdict), search, None, jobs.JobResult())
         for verdict in ("holds", "violated")
     )
     assert combine([], [], [held], [search])[0] == []
@@ -262,7 +262,7 @@ def test_a_hunt_counts_only_with_a_violation():
 
 def test_a_partly_hunted_real_size_does_not_replace_the_reduced_instance():
     search = Search("restart", {"data-loss": ()})
-    held = Answer(Cell("restart", "data-loss", "holds"), search, None, jobs.JobResult())
+    held = PropertyAnswer(Cell("restart", "data-loss", "holds"), search, None, jobs.JobResult())
     answers, (note,) = combine([held], [held], [], [search, evolve(search, hunt_only=True)])
     assert answers == [held, held]
     assert note.startswith("searched as a reduced instance, and in part at the real size")

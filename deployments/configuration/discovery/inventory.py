@@ -23,10 +23,10 @@ from splitbrain.configuration.discovery.found import Found
 from splitbrain.configuration.discovery.logs import as_log, what_to_paste
 from splitbrain.configuration.discovery.overlooked import report_overlooked
 from splitbrain.configuration.discovery.registry import installed_platforms
-from splitbrain.configuration.discovery.releases import Releases
+from splitbrain.configuration.discovery.releases import ReleaseReader
 from splitbrain.configuration.discovery.relevance import concerns, is_deployment, mentions, sample
 from splitbrain.configuration.discovery.search import Discovery, PlatformSpec
-from splitbrain.configuration.discovery.walking import Walk
+from splitbrain.configuration.discovery.walking import FolderWalk
 from splitbrain.configuration.formats.line_format import is_lines, read_lines
 from splitbrain.configuration.grouping.relations import unused
 from splitbrain.configuration.limits import LimitExceeded, ReadLimits, reading
@@ -120,7 +120,7 @@ class Inventory:
         workspace = self._workspace(names)
         self.secrets.products = workspace.vocabulary.products
         discovery = Discovery(self.systems, workspace, self.skipped, platforms=self.platforms)
-        releases = Releases(
+        releases = ReleaseReader(
             discovery, self.secrets, self.rendering, self.omitted, self.helm_applied
         )
         files = [name for name in names if not os.path.isdir(name)]
@@ -157,7 +157,12 @@ class Inventory:
         )
 
     def _search(
-        self, sources: list[Source], named: list[Source], releases: Releases, *, in_folders: bool
+        self,
+        sources: list[Source],
+        named: list[Source],
+        releases: ReleaseReader,
+        *,
+        in_folders: bool,
     ) -> list[Source]:
         """Add the nodes that the platforms find, and return the texts that they could consult."""
         # Only the Compose files of `check --config A B` combine, as with `compose -f A -f B`.
@@ -344,10 +349,10 @@ class Inventory:
                 self.secrets.scan(source.text)
                 self.found.add(self._settings(source, discovery))
 
-    def _folder(self, folder: Path, releases: Releases) -> list[Source]:
+    def _folder(self, folder: Path, releases: ReleaseReader) -> list[Source]:
         discovery = releases.discovery
         globs = [glob for platform in self.platforms for glob in platform.files]
-        walk = Walk(self.systems, self.exclude, self.declared, globs=globs)
+        walk = FolderWalk(self.systems, self.exclude, self.declared, globs=globs)
         workspace = discovery.workspace
         paths = walk.files(folder)
         if self.expected and (main := folder / self.expected.files[0]).is_file():

@@ -32,7 +32,7 @@ _NAME = re.compile(r"""(?<![\w-])[\w-]+(?=["']?:)|(?<=[."])[\w-]+""")
 
 
 @define
-class Releases:
+class ReleaseReader:
     """Reads charts, overlays and declared Compose projects."""
 
     discovery: Discovery

@@ -72,7 +72,7 @@ _Ignores = tuple[tuple[str, GitIgnoreSpec], ...]
 
 
 @define
-class Walk:
+class FolderWalk:
     """A walk that honours `.gitignore` files and `exclude` patterns of the same syntax."""
 
     systems: Sequence[SystemSpec]

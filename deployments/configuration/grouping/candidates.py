@@ -12,7 +12,7 @@ HOST_DEPTH = 4
 
 
 @frozen(eq=False)
-class Candidate:
+class GroupCandidate:
     """A node with its evidence. `scope` is empty unless a deployment runs servers there."""
 
     index: int
@@ -33,4 +33,4 @@ class Candidate:
         return bool(self.scope), self.variant, *around
 
 
-Group = list[Candidate]
+Group = list[GroupCandidate]

@@ -14,7 +14,7 @@ from attrs import evolve, frozen
 
 from splitbrain.configuration.cluster import Cluster, Node
 from splitbrain.configuration.conclusions import Membership
-from splitbrain.configuration.grouping.candidates import HOST_DEPTH, Candidate, Group
+from splitbrain.configuration.grouping.candidates import HOST_DEPTH, Group, GroupCandidate
 from splitbrain.configuration.grouping.strays import with_strays
 from splitbrain.configuration.health import Reply
 from splitbrain.configuration.rules.quorum import is_local, parse_address
@@ -105,11 +105,11 @@ def cluster_of(system: SystemSpec, nodes: Sequence[Node], model: str = "") -> Cl
     return Cluster(tuple(nodes), name or ", ".join(workloads), model, tuple(notes), replies)
 
 
-def _member(index: int, system: SystemSpec, node: Node, running: set[str]) -> Candidate:
+def _member(index: int, system: SystemSpec, node: Node, running: set[str]) -> GroupCandidate:
     path = ospath.abspath(node.place.file)
     scope = node.workload.scope if node.workload.scope in running else ""
     variant = variant_of(path)
-    return Candidate(
+    return GroupCandidate(
         index, node, membership(system, node), scope, (*path.split("/")[:-1],), variant
     )
 
@@ -120,7 +120,7 @@ def _merge(groups: Sequence[Group], keys: Callable[[Group], Iterable[Hashable]])
     # Two clusters side by side may share weaker evidence, such as the default name of a group.
     keyed.sort(key=lambda pair: not isinstance(pair[1], _ClusterId))
     owner = {member: group for group in groups for member in group}
-    holders: dict[Hashable, list[Candidate]] = defaultdict(list)
+    holders: dict[Hashable, list[GroupCandidate]] = defaultdict(list)
     for member, key in keyed:
         # Only recent holders are tried, which keeps thousands of variants linear.
         for holder in reversed(holders[key][-8:]):
@@ -148,7 +148,7 @@ def _compatible(first: Group, second: Group) -> bool:
     return not names[0] & names[1] - {""}
 
 
-def _local_keys(member: Candidate, names: set[tuple[str, str]]) -> Iterator[Hashable]:
+def _local_keys(member: GroupCandidate, names: set[tuple[str, str]]) -> Iterator[Hashable]:
     """Yield the evidence that counts within a scope, or within a folder."""
     node = member.node
     membership = member.membership
@@ -213,7 +213,7 @@ def _host_keys(depth: int, outside: set[str], exact: bool) -> Callable[[Group], 
 def _absorb_unknown(groups: list[Group]) -> list[Group]:
     """Join servers whose settings are unknown to the clusters of their file or their image."""
 
-    def is_unknown(member: Candidate) -> bool:
+    def is_unknown(member: GroupCandidate) -> bool:
         return bool(member.node.unknown) and not (member.membership.peers or member.node.fragment)
 
     def areas(group: Group) -> set[Hashable]:

@@ -3,14 +3,14 @@
 import os
 import re
 
-from splitbrain.configuration.grouping.entries import Entry, Kind, values_of
+from splitbrain.configuration.grouping.entries import AuditEntry, Kind, values_of
 from splitbrain.configuration.grouping.strays import STANDALONE
 from splitbrain.configuration.system import CheckSpec
 
 _NUMBER = re.compile(r"\d+")
 
 
-def is_covered(part: Entry, owner: Entry) -> bool:
+def is_covered(part: AuditEntry, owner: AuditEntry) -> bool:
     """Whether files describe the cluster of their project again."""
     if not _is_plain(part) or part.is_single or not owner.specs or owner.is_single:
         return False
@@ -27,7 +27,7 @@ def is_covered(part: Entry, owner: Entry) -> bool:
     )
 
 
-def is_spare(part: Entry, owner: Entry) -> bool:
+def is_spare(part: AuditEntry, owner: AuditEntry) -> bool:
     """Whether a single node's files lie among those of a cluster, or of a single node's image."""
     if not (part.is_single and part.is_passive and _is_plain(part) and owner.specs):
         return False
@@ -38,7 +38,7 @@ def is_spare(part: Entry, owner: Entry) -> bool:
     return owner.kind is Kind.DEPLOYMENT and owner.contains(part) and not STANDALONE.search(path)
 
 
-def is_original(part: Entry, owner: Entry) -> bool:
+def is_original(part: AuditEntry, owner: AuditEntry) -> bool:
     """Whether one or two unused files are the original of a cluster's files, or further copies."""
     if not (part.specs and owner.specs) or part.kind is not Kind.SETTINGS or part.is_sized:
         return False
@@ -60,14 +60,14 @@ def is_original(part: Entry, owner: Entry) -> bool:
     )
 
 
-def _is_plain(part: Entry) -> bool:
+def _is_plain(part: AuditEntry) -> bool:
     """Whether it is no deployment, and nothing but its parameters can keep it from holding."""
     errors = (d for spec in part.specs for d in spec.diagnostics if d.severity == "error")
     doubts = part.cluster.guesses or any(errors) or any(spec.health for spec in part.specs)
     return bool(part.specs) and part.kind is not Kind.DEPLOYMENT and not doubts
 
 
-def _covers(spec: CheckSpec, copy: CheckSpec, part: Entry, deployed: bool) -> bool:
+def _covers(spec: CheckSpec, copy: CheckSpec, part: AuditEntry, deployed: bool) -> bool:
     """Whether two checks agree, apart from what only a deployment tells: size, storage, release."""
     if not copy.may_repeat(spec) or spec.name != copy.name:
         return False

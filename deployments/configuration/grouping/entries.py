@@ -44,7 +44,7 @@ class Kind(IntEnum):
 
 
 @define(eq=False, slots=False)
-class Entry:
+class AuditEntry:
     """A cluster with its checks or its problems, or an unread file, whose cluster is empty.
 
     accepted: the user accepts that it has no verdict, so it puts no other entry in doubt.
@@ -144,7 +144,7 @@ class Entry:
         """Whether it is checked as a single node."""
         return bool(self.specs) and all(spec.single for spec in self.specs)
 
-    def contains(self, part: "Entry") -> bool:
+    def contains(self, part: "AuditEntry") -> bool:
         """Whether another entry is in its project, and for no other environment."""
         inside = part.project[: len(self.project)] == self.project
         return inside and part.environment <= self.environment
@@ -155,7 +155,7 @@ def values_of(spec: CheckSpec) -> dict[str, object]:
     return {name: parameter.value for name, parameter in spec.parameters.items()}
 
 
-def of_problem(problem: Diagnostic, systems: Sequence[SystemSpec]) -> Entry | None:
+def of_problem(problem: Diagnostic, systems: Sequence[SystemSpec]) -> AuditEntry | None:
     """Return an unread file's entry, if the most specific evidence shows only one system."""
     file = problem.location.file
     name = _TEMPLATE.sub("", os.path.basename(file))
@@ -168,7 +168,7 @@ def of_problem(problem: Diagnostic, systems: Sequence[SystemSpec]) -> Entry | No
         [system for system in mentioned if system.mentioned(name) and _is_part(file)],
     ):
         if len(candidates) == 1:
-            return Entry(candidates[0], problem.location, Cluster(()), problems=(problem,))
+            return AuditEntry(candidates[0], problem.location, Cluster(()), problems=(problem,))
     return None
 
 

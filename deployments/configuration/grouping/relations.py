@@ -20,7 +20,7 @@ from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.diagnostics import CHART, INVALID, UNKNOWN, Cause
 from splitbrain.configuration.grouping import copies, unused_files
 from splitbrain.configuration.grouping.clusters import group
-from splitbrain.configuration.grouping.entries import LAUNCHERS, Entry, Kind
+from splitbrain.configuration.grouping.entries import LAUNCHERS, AuditEntry, Kind
 from splitbrain.configuration.sources import lower_text
 from splitbrain.configuration.system import SystemSpec
 from splitbrain.host.ospath import Path
@@ -30,7 +30,7 @@ _MAX_ENTRIES = 300
 _DEPLOYS = re.compile(r"\b(?:install|wget|curl|tar|ssh|scp|sudo|systemctl|nohup|docker run)\b")
 
 
-class Effect(Enum):
+class RowEffect(Enum):
     """The effect of a relation on an entry."""
 
     #: Its servers are dropped before the clusters are checked, which frees its fragments.
@@ -47,29 +47,29 @@ class Relation:
 
     #: Completes "FILE is ... OTHER FILE".
     name: str
-    effect: Effect
+    effect: RowEffect
     #: Takes the entry, then the other.
-    test: Callable[[Entry, Entry], object]
+    test: Callable[[AuditEntry, AuditEntry], object]
     #: Is equal for all entries that the test may relate.
-    key: Callable[[Entry], Hashable] = lambda entry: None
+    key: Callable[[AuditEntry], Hashable] = lambda entry: None
     #: It holds only if one other entry passes the test.
     sole: bool = False
 
 
 @frozen
-class Link:
+class EntryLink:
     """An entry's relation to the nearest other one; for a guess, to all that it could change."""
 
-    part: Entry
+    part: AuditEntry
     relation: Relation
-    owners: Sequence[Entry]
+    owners: Sequence[AuditEntry]
 
     def __str__(self) -> str:
         owners = ", ".join(str(owner.place) for owner in self.owners)
         return f"{self.relation.name} {owners}, so {self.relation.effect.value}"
 
 
-def _variant_key(entry: Entry) -> Hashable:
+def _variant_key(entry: AuditEntry) -> Hashable:
     nodes = tuple((str(n.place), n.workload.name) for n in entry.servers or entry.cluster.nodes)
     if entry.problems:
         return (entry.cluster.name, frozenset(nodes)) if nodes else entry
@@ -77,18 +77,18 @@ def _variant_key(entry: Entry) -> Hashable:
     return nodes[:3], entry.results
 
 
-def _content_key(entry: Entry) -> Hashable:
+def _content_key(entry: AuditEntry) -> Hashable:
     names = tuple(node.workload.name for node in entry.servers)
     return (entry.project, names, entry.results) if entry.specs else entry
 
 
-def _is_generated(part: Entry, owner: Entry) -> bool:
+def _is_generated(part: AuditEntry, owner: AuditEntry) -> bool:
     """Whether it is a manifest or a Compose file that a script writes."""
     written = part.kind is Kind.DEPLOYMENT and part.place.file.endswith(".sh")
     return written and any(node.workload.platform not in LAUNCHERS for node in part.servers[:1])
 
 
-def _may_use(user: Entry, part: Entry) -> bool:
+def _may_use(user: AuditEntry, part: AuditEntry) -> bool:
     """Whether a deployment or a launcher without a verdict has a file in its project."""
     if not user.problems or user.kind is Kind.SETTINGS:
         return False
@@ -98,7 +98,7 @@ def _may_use(user: Entry, part: Entry) -> bool:
     return user.contains(part)
 
 
-def _needs_user(part: Entry, user: Entry) -> bool:
+def _needs_user(part: AuditEntry, user: AuditEntry) -> bool:
     """Whether readable settings leave the size of their cluster to a user without a verdict."""
     if not (part.specs and part.is_passive and user.problems) or user.accepted:
         return False
@@ -108,7 +108,7 @@ def _needs_user(part: Entry, user: Entry) -> bool:
     return not part.is_sized and _may_replicate(user, part) and _may_use(user, part)
 
 
-def _may_render(user: Entry, part: Entry) -> bool:
+def _may_render(user: AuditEntry, part: AuditEntry) -> bool:
     """Whether a user anywhere in the tree may add the members to a template of settings.
 
     The unread a/job.nomad may render b/templates/zoo.cfg, but dev/job.nomad renders nothing in prod/.
@@ -119,7 +119,7 @@ def _may_render(user: Entry, part: Entry) -> bool:
     return renders and user.problems[0].rule != CHART and user.environment == part.environment
 
 
-def _may_replicate(user: Entry, part: Entry) -> bool:
+def _may_replicate(user: AuditEntry, part: AuditEntry) -> bool:
     """Whether a deployment without a verdict may run any number of servers from a file."""
     if user.kind is not Kind.DEPLOYMENT:
         return False
@@ -131,13 +131,13 @@ def _may_replicate(user: Entry, part: Entry) -> bool:
     return lacks_file or part.is_template
 
 
-def _is_unread(entry: Entry) -> bool:
+def _is_unread(entry: AuditEntry) -> bool:
     """Whether it shows neither settings nor an error of its own, and is not accepted."""
     settings = any(node.document.settings for node in entry.cluster.nodes)
     return {p.rule for p in entry.problems} == {UNKNOWN} and not (settings or entry.accepted)
 
 
-def _launches(part: Entry, owner: Entry) -> bool:
+def _launches(part: AuditEntry, owner: AuditEntry) -> bool:
     """Whether an unread file may start servers from checked files that start none themselves.
 
     templates/zk.service.j2 starts a server from `{{ settings }}`, which may be files/zoo.cfg.
@@ -147,7 +147,7 @@ def _launches(part: Entry, owner: Entry) -> bool:
     return checked and launcher and _is_unread(part) and _may_use(part, owner)
 
 
-def _edits(part: Entry, owner: Entry) -> bool:
+def _edits(part: AuditEntry, owner: AuditEntry) -> bool:
     """Whether an unread script that starts no server names a file of a cluster.
 
     scripts/patch.sh runs `sed -i` on $HOME/conf/zoo.cfg, and compose.yaml mounts a zoo.cfg.
@@ -162,7 +162,7 @@ def _edits(part: Entry, owner: Entry) -> bool:
     return any(name in text for name in names if re.fullmatch(r"[\w.-]+\.[a-z]+", name))
 
 
-def _may_maintain(part: Entry, owner: Entry) -> bool:
+def _may_maintain(part: AuditEntry, owner: AuditEntry) -> bool:
     """Whether an unread launcher that deploys nothing itself lies in a deployment's project.
 
     restart.sh runs `zkServer.sh start` with an absent file, beside a checked compose.yaml.
@@ -174,12 +174,12 @@ def _may_maintain(part: Entry, owner: Entry) -> bool:
     return bool(near) and not _installs(part)
 
 
-def _installs(part: Entry) -> bool:
+def _installs(part: AuditEntry) -> bool:
     is_script = part.place.file.endswith(".sh") or not part.is_passive
     return is_script and bool(_DEPLOYS.search(lower_text(Path(part.place.file))))
 
 
-def _is_template_of(part: Entry, owner: Entry) -> bool:
+def _is_template_of(part: AuditEntry, owner: AuditEntry) -> bool:
     """Whether a file without a verdict is named like the template of a checked one.
 
     templates/compose.yaml.tpl cannot be parsed, and compose.yaml is checked.
@@ -192,7 +192,7 @@ def _is_template_of(part: Entry, owner: Entry) -> bool:
     )
 
 
-def _is_unread_part(part: Entry, owner: Entry) -> bool:
+def _is_unread_part(part: AuditEntry, owner: AuditEntry) -> bool:
     """Whether a file without a verdict, which deploys nothing itself, has a possible user."""
     if not part.problems or part.kind is Kind.DEPLOYMENT or owner.kind > part.kind:
         return False
@@ -216,41 +216,41 @@ def _is_unread_part(part: Entry, owner: Entry) -> bool:
 
 
 RELATIONS = (
-    Relation("stock settings beside", Effect.SKIPPED, unused_files.is_stock),
-    Relation("an unused start script for", Effect.SKIPPED, unused_files.is_entry_point),
-    Relation("a template or copy of the settings of", Effect.SKIPPED, unused_files.is_copy),
-    Relation("spare settings for the containers of", Effect.SKIPPED, unused_files.is_spare),
+    Relation("stock settings beside", RowEffect.SKIPPED, unused_files.is_stock),
+    Relation("an unused start script for", RowEffect.SKIPPED, unused_files.is_entry_point),
+    Relation("a template or copy of the settings of", RowEffect.SKIPPED, unused_files.is_copy),
+    Relation("spare settings for the containers of", RowEffect.SKIPPED, unused_files.is_spare),
     Relation(
-        "a profile or overlay with the result of", Effect.MERGED, lambda *_: True, _variant_key
+        "a profile or overlay with the result of", RowEffect.MERGED, lambda *_: True, _variant_key
     ),
-    Relation("a generated copy of", Effect.MERGED, _is_generated, _content_key),
-    Relation("a copy of", Effect.ASSUMPTION, copies.is_covered),
-    Relation("a spare single node beside", Effect.ASSUMPTION, copies.is_spare),
-    Relation("possibly the settings of", Effect.NO_VERDICT, _needs_user),
-    Relation("an unread launcher of", Effect.GUESS, _launches, sole=True),
-    Relation("an unread script that may edit", Effect.GUESS, _edits),
-    Relation("an unread launcher beside", Effect.GUESS, _may_maintain, sole=True),
-    Relation("an unread template of", Effect.GUESS, _is_template_of),
-    Relation("possibly the original of the files of", Effect.GUESS, copies.is_original),
-    Relation("an unread file in the project of", Effect.NO_VERDICT, _is_unread_part),
+    Relation("a generated copy of", RowEffect.MERGED, _is_generated, _content_key),
+    Relation("a copy of", RowEffect.ASSUMPTION, copies.is_covered),
+    Relation("a spare single node beside", RowEffect.ASSUMPTION, copies.is_spare),
+    Relation("possibly the settings of", RowEffect.NO_VERDICT, _needs_user),
+    Relation("an unread launcher of", RowEffect.GUESS, _launches, sole=True),
+    Relation("an unread script that may edit", RowEffect.GUESS, _edits),
+    Relation("an unread launcher beside", RowEffect.GUESS, _may_maintain, sole=True),
+    Relation("an unread template of", RowEffect.GUESS, _is_template_of),
+    Relation("possibly the original of the files of", RowEffect.GUESS, copies.is_original),
+    Relation("an unread file in the project of", RowEffect.NO_VERDICT, _is_unread_part),
 )
 
 
-def unused(system: SystemSpec, nodes: Sequence[Node]) -> list[Link]:
+def unused(system: SystemSpec, nodes: Sequence[Node]) -> list[EntryLink]:
     """Return the clusters whose servers are skipped."""
     if not unused_files.may_exist(system, nodes):
         return []
     clusters = (c for c in group(system, nodes) if c.servers and system.is_cluster(c))
-    entries = [Entry(system, cluster.place, cluster) for cluster in clusters]
-    return [*_links(entries, [r for r in RELATIONS if r.effect is Effect.SKIPPED])]
+    entries = [AuditEntry(system, cluster.place, cluster) for cluster in clusters]
+    return [*_links(entries, [r for r in RELATIONS if r.effect is RowEffect.SKIPPED])]
 
 
-def related(entries: Sequence[Entry]) -> list[Link]:
+def related(entries: Sequence[AuditEntry]) -> list[EntryLink]:
     """Return the relations among checked clusters and unread files, in the order of the table."""
-    return [*_links(entries, [r for r in RELATIONS if r.effect is not Effect.SKIPPED])]
+    return [*_links(entries, [r for r in RELATIONS if r.effect is not RowEffect.SKIPPED])]
 
 
-def _links(entries: Sequence[Entry], relations: Sequence[Relation]) -> Iterator[Link]:
+def _links(entries: Sequence[AuditEntry], relations: Sequence[Relation]) -> Iterator[EntryLink]:
     # Of two entries that have a relation to each other, the earlier one in this order stays.
     rest = sorted(entries, key=lambda e: (e.kind, not e.cluster.nodes, e.is_passive, e.is_template))
     for relation in relations:
@@ -262,14 +262,14 @@ def _links(entries: Sequence[Entry], relations: Sequence[Relation]) -> Iterator[
                 fit = [o for o in others[:_MAX_ENTRIES] if o is not part and relation.test(part, o)]
                 if fit and not (relation.sole and len(fit) > 1):
                     others.remove(part)
-                    owners = fit if relation.effect is Effect.GUESS else [_nearest(part, fit)]
-                    yield Link(part, relation, owners)
+                    owners = fit if relation.effect is RowEffect.GUESS else [_nearest(part, fit)]
+                    yield EntryLink(part, relation, owners)
         kept = {entry for others in groups.values() for entry in others}
         rest = [entry for entry in rest if entry in kept]
 
 
-def _nearest(part: Entry, candidates: Sequence[Entry]) -> Entry:
-    def closeness(entry: Entry) -> tuple[int, int]:
+def _nearest(part: AuditEntry, candidates: Sequence[AuditEntry]) -> AuditEntry:
+    def closeness(entry: AuditEntry) -> tuple[int, int]:
         shared = sum(takewhile(bool, map(str.__eq__, entry.project, part.project)))
         return shared, -len(entry.project)
 

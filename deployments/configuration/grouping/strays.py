@@ -9,7 +9,7 @@ from collections.abc import Hashable, Sequence
 
 from attrs import evolve
 
-from splitbrain.configuration.grouping.candidates import HOST_DEPTH, Candidate, Group
+from splitbrain.configuration.grouping.candidates import HOST_DEPTH, Group, GroupCandidate
 from splitbrain.configuration.grouping.machines import machine_among
 from splitbrain.configuration.settings import Guess
 
@@ -44,7 +44,7 @@ def _join_namesakes(neighbours: Sequence[Group]) -> None:
             _move(present[1:], present[0])
 
 
-def _cluster_key(server: Candidate) -> Hashable:
+def _cluster_key(server: GroupCandidate) -> Hashable:
     """Return what a named server says of its cluster; None if that does not reach other hosts."""
     member = server.membership
     remote = machine_among(server.node, member.peers)

@@ -13,7 +13,7 @@ from attrs import evolve
 from splitbrain.configuration.cluster import Cluster, Node
 from splitbrain.configuration.diagnostics import Cause
 from splitbrain.configuration.grouping.clusters import membership
-from splitbrain.configuration.grouping.entries import Entry
+from splitbrain.configuration.grouping.entries import AuditEntry
 from splitbrain.configuration.rules.quorum import is_local, parse_address
 from splitbrain.configuration.settings import Platform, Setting
 from splitbrain.configuration.sources import variant_of
@@ -32,7 +32,7 @@ def may_exist(system: SystemSpec, nodes: Sequence[Node]) -> bool:
     return passive and any(node.process or _is_shipped(system, node) for node in nodes)
 
 
-def is_stock(part: Entry, other: Entry) -> bool:
+def is_stock(part: AuditEntry, other: AuditEntry) -> bool:
     """Whether a release's unedited files lie beside others."""
     running = _is_running(other.cluster)
     return _is_sample(part.system, part.cluster, running) and not _is_sample(
@@ -40,7 +40,7 @@ def is_stock(part: Entry, other: Entry) -> bool:
     )
 
 
-def is_entry_point(part: Entry, owner: Entry) -> bool:
+def is_entry_point(part: AuditEntry, owner: AuditEntry) -> bool:
     """Whether an unread script's server reads only paths at which containers have files."""
     script = part.cluster
     deployed = owner.cluster
@@ -60,12 +60,12 @@ def is_entry_point(part: Entry, owner: Entry) -> bool:
     return contained and harmless and bool(read) and read <= paths(deployed)
 
 
-def is_copy(part: Entry, owner: Entry) -> bool:
+def is_copy(part: AuditEntry, owner: AuditEntry) -> bool:
     """Whether files have the settings of deployed servers, apart from placeholders."""
     return _may_serve(part, owner) and _repeats(part.system, part.cluster, owner.cluster)
 
 
-def is_spare(part: Entry, owner: Entry) -> bool:
+def is_spare(part: AuditEntry, owner: AuditEntry) -> bool:
     """Whether files lie among those of containers or name only them, and give the same checks."""
     pair = part.system, part.cluster, owner.cluster
     if not _may_serve(part, owner):
@@ -75,7 +75,7 @@ def is_spare(part: Entry, owner: Entry) -> bool:
     return _names_only(*pair) and _same_checks(*pair)
 
 
-def _may_serve(part: Entry, owner: Entry) -> bool:
+def _may_serve(part: AuditEntry, owner: AuditEntry) -> bool:
     servers = part.servers
     deployed = owner.cluster
     return (

@@ -19,7 +19,7 @@ from splitbrain.configuration.rules.assumptions import (
     with_plugin_default,
 )
 from splitbrain.configuration.rules.causes import finding
-from splitbrain.configuration.rules.network import Network
+from splitbrain.configuration.rules.network import PeerNetwork
 from splitbrain.configuration.rules.reachability import is_bridged, is_remote_ip
 from splitbrain.configuration.rules.releases import release_is_unknown
 from splitbrain.configuration.rules.runner import merge_unchecked, rule, run
@@ -42,7 +42,7 @@ def with_findings(
     # A system's own finding of a cause is more specific than the shared one.
     explained = {(d.rule, d.severity) for d in found[""]}
     for group, servers in groups.items():
-        network = Network(servers)
+        network = PeerNetwork(servers)
         own = found.setdefault(group, [])
         for server in servers:
             own += server.refusals
@@ -130,7 +130,7 @@ def _container_listens_on_a_foreign_address(server: Facts) -> Iterator[Diagnosti
 
 
 @rule(APART)
-def _containers_share_a_name(network: Network) -> Iterator[Diagnostic]:
+def _containers_share_a_name(network: PeerNetwork) -> Iterator[Diagnostic]:
     """Compose starts only one of them.
 
     The services of one file may be started one by one, each on its own machine.

@@ -24,7 +24,7 @@ from splitbrain.configuration.rules.runner import rule
 from splitbrain.configuration.settings import Guess, Platform, Workload
 
 
-class Network:
+class PeerNetwork:
     """The servers that must reach each other, by the names that lead to them."""
 
     def __init__(self, servers: Sequence[Facts]) -> None:
