@@ -95,6 +95,7 @@ READ = {
         f"{CHART}imageTag: 6.8.23\nextraEnvs: [{{name: {MINIMUM}, value: '1'}}]",
         {QUORUM: 1},
     ),
+    "chart with a list of roles": (CHART + "roles: [master, data]", {"nodes": 3, LISTS: "all"}),
     "chart beats file": (f"esConfig: {{elasticsearch.yml: '{INITIAL}: x'}}", {LISTS: "all"}),
     "opensearch chart": ("opensearchJavaOpts: x\nsingleNode: true", {"nodes": 1}),
     "stable chart": (
@@ -163,6 +164,9 @@ REFUSED = {
     "envFrom": CHART + "envFrom: [{configMapRef: {name: x}}]",
     "extraVolumeMounts": CHART + "extraVolumeMounts: [{mountPath: /usr/share/elasticsearch/data}]",
     "a reference": f"{CHART}extraEnvs: [{{name: {INITIAL}, valueFrom: {{secretKeyRef: x}}}}]",
+    "none of these nodes has the master role": CHART + "roles: [data]",
+    "no master-eligible node runs here": CHART + "imageTag: 6.8.23\nroles: {master: false}",
+    "no cluster has 201": f"{SEEDS}: a\ngateway.expected_master_nodes: 201",
     "imageTag is missing": "minimumMasterNodes: 1",
     "from 0 to 100": eck({"count": 10**9}),
     "should be an integer": eck({"count": "three"}),
@@ -188,6 +192,27 @@ def test_no_verdict(problem):
 
 def test_an_option_for_the_list_does_not_hide_missing_seed_hosts():
     assert check_of(compose({SEEDS: ""}), initial_master_nodes="all").values["discovery"] is False
+
+
+def test_shrinking_can_be_disabled_at_run_time():
+    output = '{"persistent": {"cluster.auto_shrink_voting_configuration": "false"}}'
+    assert check_of(compose(), output).values["auto_shrink_voting_configuration"] is False
+
+
+def test_a_failed_request_leaves_the_state_unknown():
+    reply = '{"error": {"root_cause": [{"type": "security_exception"}]}, "status": 403}'
+    assert "this request failed" in refusal(CAT_NODES + reply)
+
+
+def test_a_file_beside_services_may_stand_for_any_number_of_voters():
+    (choice,) = check_of(compose({INITIAL: "a"}), f"{SEEDS}: a").spec.unspecified
+    assert "do not give the replica count" in choice.why
+
+
+@pytest.mark.parametrize(("given", "warns"), [({}, True), ({"ephemeral": False}, False)])
+def test_an_option_for_the_storage_replaces_the_warning_of_zen(given, warns):
+    spec = check_of(eck({"count": 3, **EMPTY_DIR}, version="6.8.0"), **given).spec
+    assert any("half of the voters" in d.message for d in spec.diagnostics) is warns
 
 
 def test_a_list_that_names_another_node_implies_at_least_two():

@@ -2,6 +2,7 @@
 
 import pytest
 
+from splitbrain.configuration.scenarios import one_each
 from splitbrain.failures.evaluation import Evaluator, Policy
 from splitbrain.failures.searcher import Searcher
 from splitbrain.models.systems.elasticsearch.names import INITIAL, MINIMUM, SEEDS
@@ -44,6 +45,14 @@ def test_data_nodes_in_other_files_are_an_assumption():
     assert "shard_copies" not in spec.parameters
     assert any("copies of each shard" in text for text in spec.assumptions)
     assert not any("copies of each shard" in text for text in check_of(compose()).spec.assumptions)
+
+
+@pytest.mark.parametrize(("hosts", "crashes"), [("1,2", 1), ("3,4,5", one_each((1, 2)))])
+def test_a_host_keeps_its_minority_or_majority_among_three_nodes(hosts, crashes):
+    check = check_of(eck({"count": 5}))
+    searches = check.rules.scenarios(check.complete(check.values | {"hosts": hosts}))
+    search = next(search for search in searches if search.scenario == "host-down")
+    assert (search.parameters["nodes"], search.faults["crashes"]) == (3, crashes)
 
 
 def test_data_nodes_in_one_zone_fail_together():
