@@ -16,7 +16,7 @@ from splitbrain.configuration.versions import release_of
 from splitbrain.models.systems.elasticsearch import names
 from splitbrain.models.systems.elasticsearch.operators import read_resource
 from splitbrain.models.systems.elasticsearch.output import flatten
-from splitbrain.models.systems.elasticsearch.pods import Pods
+from splitbrain.models.systems.elasticsearch.pods import NodeSet
 from splitbrain.traces.characters import printable
 
 _ELASTIC = {
@@ -69,7 +69,7 @@ def read_values(values: Tree) -> Iterable[Node]:
     return _official(values, "elasticsearch").nodes() if grouped else ()
 
 
-def _official(values: Tree, product: str) -> Pods:
+def _official(values: Tree, product: str) -> NodeSet:
     default = "opensearch-cluster" if product == "opensearch" else product
     cluster = values.get("clusterName").text or default
     prefix = values.get("nameOverride").text or cluster
@@ -88,7 +88,7 @@ def _official(values: Tree, product: str) -> Pods:
         command = values.get("readinessProbe", "exec") or values.get("readinessProbe", "httpGet")
         probe = " ".join(word.text for word in command.scalars()) or "9200"
         workload = evolve(workload, readiness=Setting("readinessProbe", probe, values.place))
-    pods = Pods(workload, replicas.setting("replicas"), persistence(values))
+    pods = NodeSet(workload, replicas.setting("replicas"), persistence(values))
     pods.add(
         _file(values.get("esConfig" if product == "elasticsearch" else "config", f"{product}.yml"))
     )
@@ -133,7 +133,7 @@ def _version(values: Tree, product: str) -> Setting:
     return Setting(product, "", values.place)
 
 
-def _stable(values: Tree) -> Pods:
+def _stable(values: Tree) -> NodeSet:
     version = values.get("image", "tag") or values.get("appVersion")
     master = values.get("master")
     for name, tree in (("appVersion", version), ("master.replicas", master.get("replicas"))):
@@ -142,7 +142,7 @@ def _stable(values: Tree) -> Pods:
     workload = Workload(
         values.place, "Helm values", "master", version.setting("elasticsearch"), notes=_NOTES
     )
-    pods = Pods(workload, master.get("replicas").setting("master.replicas"), persistence(master))
+    pods = NodeSet(workload, master.get("replicas").setting("master.replicas"), persistence(master))
     pods.generate(names.CLUSTER, values.get("cluster", "name").text or "elasticsearch")
     pods.generate(names.HOSTS, "discovery")
     pods.generate(names.INITIAL, pods.names)
@@ -169,7 +169,7 @@ def _bitnami(values: Tree, product: str) -> list[Node]:
         part = values.get(role)
         workload = Workload(values.place, "Helm values", role, version, notes=_NOTES)
         count = part.get("replicaCount") or part.get("replicas") or Tree(part.place, "2")
-        groups.append(pods := Pods(workload, count.setting("replicaCount"), persistence(part)))
+        groups.append(pods := NodeSet(workload, count.setting("replicaCount"), persistence(part)))
         roles = [role, *(extra.text for extra in part.get("extraRoles").elements)]
         if not part.flag("masterOnly", default=True):
             roles.append("data")
@@ -186,7 +186,7 @@ def _bitnami(values: Tree, product: str) -> list[Node]:
     return [node for pods in groups for node in pods.nodes()]
 
 
-def _reject_overrides(pods: Pods, tree: Tree) -> None:
+def _reject_overrides(pods: NodeSet, tree: Tree) -> None:
     for key in _BITNAMI_OVERRIDES.split():
         if (value := tree.get(*key.split("."))).text != "false":
             pods.reject(value, key)

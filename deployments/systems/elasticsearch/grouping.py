@@ -20,7 +20,7 @@ from splitbrain.models.systems.elasticsearch.nodes import (
     membership,
     storage,
 )
-from splitbrain.models.systems.elasticsearch.releases import release
+from splitbrain.models.systems.elasticsearch.releases import is_older_than, release
 from splitbrain.models.systems.elasticsearch.settings import SCHEMA
 
 PACKAGE = "package"
@@ -129,7 +129,7 @@ def _are_numbered(first: list[Node], second: list[Node]) -> bool:
         return (
             len(kinds) == len({re.sub(r"[-_]?\d+$", "", n.workload.name) for n in nodes}) == 1
             and len({node.workload.name for node in nodes}) == len(nodes)
-            and all(in_container(node) and () < release(node) < (7,) for node in nodes)
+            and all(in_container(node) and is_older_than(node, (7,)) for node in nodes)
             and not any(SCHEMA.find(n, name) for n in nodes for name in (HOSTS, PROVIDERS, TYPE))
         )
     return False

@@ -29,7 +29,7 @@ from splitbrain.models.systems.elasticsearch.nodes import (
     may_be_eligible,
     standalone,
 )
-from splitbrain.models.systems.elasticsearch.releases import release, runs_zen2
+from splitbrain.models.systems.elasticsearch.releases import is_older_than, release, runs_zen2
 from splitbrain.models.systems.elasticsearch.settings import SCHEMA, listed
 from splitbrain.traces.characters import printable
 
@@ -94,7 +94,7 @@ def _directories(node: Node) -> tuple[Directory, ...]:
             return ()
     # Several nodes take subdirectories of one path, by default before version 5.
     alone = "node.max_local_storage_nodes" not in node.document.settings
-    alone &= runs_zen2(node) or not () < release(node) < (5,)
+    alone &= runs_zen2(node) or not is_older_than(node, (5,))
     setting = SCHEMA.find(node, names.DATA_PATH)
     if setting and (setting.missing or setting.value is None or not in_container(node)):
         paths = [*listed(setting)]
@@ -295,7 +295,9 @@ def _node_publishes_address_of_another(node: Node, nodes: Sequence[Node]) -> Ite
 def _nodes_have_no_discovery(nodes: Sequence[Node]) -> Iterator[Diagnostic]:
     """Before version 7, nodes without seed hosts may each become the master of their own cluster."""
     finders = (names.HOSTS, names.PROVIDERS, names.TYPE)
-    if not nodes[1:] or any(runs_zen2(n) or any(SCHEMA.find(n, f) for f in finders) for n in nodes):
+    if len(nodes) < 2 or any(
+        runs_zen2(n) or any(SCHEMA.find(n, f) for f in finders) for n in nodes
+    ):
         return
     # The images for Kubernetes look for a Service by default.
     if any(n.process and n.process.image and "kubernetes" in n.process.image.text for n in nodes):

@@ -17,7 +17,7 @@ from splitbrain.configuration.versions import release_of
 from splitbrain.models.systems.elasticsearch import names
 from splitbrain.models.systems.elasticsearch.nodes import eligible
 from splitbrain.models.systems.elasticsearch.output import flatten
-from splitbrain.models.systems.elasticsearch.pods import Pods
+from splitbrain.models.systems.elasticsearch.pods import NodeSet
 from splitbrain.traces.characters import printable
 
 KINDS = ("Elasticsearch", "OpenSearchCluster")
@@ -57,7 +57,7 @@ def read_resource(resource: Resource, scope: Sequence[Resource]) -> Iterable[Nod
     return [node for pods in groups for node in pods.nodes()]
 
 
-def _node_set(resource: Resource, tree: Tree, count: Tree) -> Pods:
+def _node_set(resource: Resource, tree: Tree, count: Tree) -> NodeSet:
     pod = tree.get("podTemplate", "spec")
     data = _named(pod.get("volumes"), "elasticsearch-data")
     workload = evolve(
@@ -66,7 +66,7 @@ def _node_set(resource: Resource, tree: Tree, count: Tree) -> Pods:
         version=resource.tree.get("spec", "version").setting("elasticsearch"),
         host=_host(pod),
     )
-    pods = Pods(workload, count.setting("count"), _volume(data) if data else _claim(tree))
+    pods = NodeSet(workload, count.setting("count"), _volume(data) if data else _claim(tree))
     pods.add(flatten(tree.get("config")))
     container = _named(pod.get("containers"), "elasticsearch")
     pods.add_environment(container.get("env"))
@@ -122,7 +122,7 @@ def _roles(node_set: Tree) -> set[str]:
     }
 
 
-def _node_pool(resource: Resource, tree: Tree) -> Pods:
+def _node_pool(resource: Resource, tree: Tree) -> NodeSet:
     general = resource.tree.get("spec", "general")
     workload = evolve(
         resource.workload,
@@ -130,7 +130,7 @@ def _node_pool(resource: Resource, tree: Tree) -> Pods:
         version=general.get("version").setting("opensearch"),
         host=_host(tree),
     )
-    pods = Pods(
+    pods = NodeSet(
         workload, tree.get("replicas").setting("replicas"), _volume(tree.get("persistence"))
     )
     pods.add([tree.get("roles").setting(names.ROLES)])

@@ -30,7 +30,7 @@ from splitbrain.configuration.rules.runner import rule
 from splitbrain.configuration.settings import Setting, items
 from splitbrain.models.systems.elasticsearch import bootstrap, hosts, names
 from splitbrain.models.systems.elasticsearch.nodes import eligible, holds_data
-from splitbrain.models.systems.elasticsearch.releases import release, runs_zen2
+from splitbrain.models.systems.elasticsearch.releases import is_older_than, runs_zen2
 from splitbrain.models.systems.elasticsearch.settings import SCHEMA
 
 _ALLOCATION = "cluster.routing.allocation"
@@ -115,7 +115,7 @@ def discovery_relies_on_multicast(node: Node, in_cluster: bool) -> Iterator[Diag
         return  # The shared rules report the list, unless the platform fills it in.
     if hosts.comparable_seeds(node):
         return
-    enabled = known_text(setting) == "true" if setting else () < release(node) < (2,)
+    enabled = known_text(setting) == "true" if setting else is_older_than(node, (2,))
     forwarded = any(port == "54328" for _, port in node.workload.published or ())
     if enabled and (in_cluster or forwarded or setting):
         message = (

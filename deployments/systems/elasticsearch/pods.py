@@ -19,7 +19,7 @@ _SERVER_PATH = re.compile(r"(?:elastic|open)search(?:\.yml|/(?:config|data)/?$)"
 
 
 @define
-class Pods:
+class NodeSet:
     """Collects the settings of a StatefulSet. Later settings override earlier ones."""
 
     workload: Workload

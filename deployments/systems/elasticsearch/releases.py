@@ -118,6 +118,12 @@ def release(node: Node) -> Release:
     return () if found == EVER else found
 
 
+def is_older_than(node: Node, limit: Release) -> bool:
+    """Whether the files specify a release, and it is before `limit`."""
+    found = release(node)
+    return bool(found) and found < limit
+
+
 def runs_zen2(node: Node, comments: bool = True) -> bool:
     """Whether a node is version 7 or later.
 

@@ -34,7 +34,11 @@ from splitbrain.models.systems.elasticsearch.network import facts, master_probes
 from splitbrain.models.systems.elasticsearch.nodes import membership, standalone
 from splitbrain.models.systems.elasticsearch.operators import AUTOSCALER, KINDS, read_resource
 from splitbrain.models.systems.elasticsearch.output import KEYWORDS, TABLE, health_of, read_output
-from splitbrain.models.systems.elasticsearch.releases import is_opensearch, release, runs_zen2
+from splitbrain.models.systems.elasticsearch.releases import (
+    is_older_than,
+    is_opensearch,
+    runs_zen2,
+)
 from splitbrain.models.systems.elasticsearch.settings import SCHEMA, recognise
 from splitbrain.models.systems.elasticsearch.shard_scenarios import with_shards
 
@@ -104,7 +108,7 @@ def _is_zen2(layers: Layers, model: str, given: Values) -> bool:
     modern = model == ZEN2.name or any(runs_zen2(n, "version" not in given) for n in layers.nodes)
     if modern:
         for node in layers.nodes:
-            if () < release(node) < (7,):
+            if is_older_than(node, (7,)):
                 message = (
                     "this node is older than version 7, and cannot be checked as part of a Zen2"
                     " cluster"

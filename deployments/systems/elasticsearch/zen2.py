@@ -26,7 +26,7 @@ from splitbrain.models.systems.elasticsearch.nodes import (
     storage,
     voting_only,
 )
-from splitbrain.models.systems.elasticsearch.releases import is_opensearch, release
+from splitbrain.models.systems.elasticsearch.releases import is_older_than, is_opensearch, release
 from splitbrain.models.systems.elasticsearch.settings import SCHEMA, is_array_text, known
 from splitbrain.models.systems.elasticsearch.voters import (
     MAX_VOTERS,
@@ -61,7 +61,7 @@ def validate(node: Node) -> None:
             for setting in filter(is_array_text, SCHEMA.all(node, name)):
                 message = f"older releases take the brackets in {setting.name} as part of the names"
                 raise UnknownValueError(setting.place, message, "Write a,b,c.")
-    generated = ANY_RELEASE in node.document.commented and not () < release(node) < (8,)
+    generated = ANY_RELEASE in node.document.commented and not is_older_than(node, (8,))
     if generated and _has_seeds(node) and eligible(node) and not SCHEMA.find(node, names.INITIAL):
         message = f"since version 8 the package writes {names.INITIAL}, and the script keeps it"
         raise UnknownValueError(node.place, message, "Check the finished file.")
@@ -254,7 +254,7 @@ def _roles_and_storage(
             "ephemeral",
             derived(format_numbers(disks, len(voters)), first.description, first.place),
         )
-    if old := next((node for node in voters if () < release(node) < (7, 9)), None):
+    if old := next((node for node in voters if is_older_than(node, (7, 9))), None):
         yield "disk_health_check", derived(False, "the release is older than 7.9", old.place)
     if shrink := layers.dynamic.get(names.AUTO_SHRINK):
         yield (

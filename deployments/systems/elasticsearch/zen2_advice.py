@@ -8,7 +8,7 @@ from splitbrain.configuration.system import CheckSpec, Fix, Values
 from splitbrain.models.systems.elasticsearch import shard_scenarios
 from splitbrain.models.systems.elasticsearch.names import INITIAL, SEEDS
 from splitbrain.models.systems.elasticsearch.zen2 import LISTS
-from splitbrain.models.systems.elasticsearch.zen2_scenarios import Layout
+from splitbrain.models.systems.elasticsearch.zen2_scenarios import VoterLayout
 from splitbrain.models.systems.elasticsearch.zen_scenarios import UNAVAILABLE
 
 _SEPARATE = "Each accepts writes, and they can never be merged"
@@ -39,7 +39,7 @@ def _lost_disk(violation: Violation) -> tuple[str, str, str] | None:
 
 def _no_master(violation: Violation) -> tuple[str, str, str]:
     values = violation.values
-    layout = Layout.of(values)
+    layout = VoterLayout.of(values)
     if not values["discovery"]:
         return (
             "never-forms",
@@ -63,7 +63,7 @@ def _no_master(violation: Violation) -> tuple[str, str, str]:
 
 def _two_clusters(violation: Violation) -> tuple[str, str, str] | None:
     values = violation.values
-    if not Layout.of(values).can_split:
+    if not VoterLayout.of(values).can_split:
         return None
     cause = f"{INITIAL} differs between the nodes"
     if "auto" in values[LISTS]:

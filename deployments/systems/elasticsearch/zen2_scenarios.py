@@ -52,7 +52,7 @@ _LARGE = ("partition-restart", "two-failovers", "restart-all", ROLLING_RESTART)
 
 
 @frozen
-class Layout:
+class VoterLayout:
     """The master-eligible nodes, by number."""
 
     lists: Sequence[Numbers | None]
@@ -60,7 +60,7 @@ class Layout:
     ephemeral: Numbers
 
     @classmethod
-    def of(cls, values: Values) -> "Layout":
+    def of(cls, values: Values) -> "VoterLayout":
         """Parse the parameters of a cluster."""
         size = values["nodes"]
         sets = (numbers(values[name], size) for name in ("voting_only", "ephemeral"))
@@ -86,7 +86,7 @@ class Layout:
             for (a, first), (b, second) in combinations(self.founders.items(), 2)
         )
 
-    def reduced(self, lost: int) -> "Layout":
+    def reduced(self, lost: int) -> "VoterLayout":
         """Return three nodes that behave like these when a fault removes `lost` of them."""
         if self.size <= 3:
             return self
@@ -97,7 +97,7 @@ class Layout:
         masters = 0 if not full else 1 if full <= lost else 2 if self.voting_only else 3
         first = 1 if {*founders} & {*self.ephemeral} else 2
         ephemeral = (1, 2, 3)[first - 1 :][: len(self.ephemeral)]
-        return Layout(bootstrap_lists(lists, 3), (1, 2, 3)[masters:], ephemeral)
+        return VoterLayout(bootstrap_lists(lists, 3), (1, 2, 3)[masters:], ephemeral)
 
     def masters(self, down: Numbers) -> list[int]:
         """Return one possible master of each kind."""
@@ -113,7 +113,7 @@ class Layout:
 
 def scenarios(values: Values) -> Iterator[Search | NotSearched]:
     """Yield the searches of every row."""
-    real = Layout.of(values)
+    real = VoterLayout.of(values)
     yield from _rows(real, values, reduce=True)
     if real.size > 3:
         for search in with_all_nodes(_rows(real, values, reduce=False), real.size):
@@ -122,7 +122,7 @@ def scenarios(values: Values) -> Iterator[Search | NotSearched]:
             yield evolve(search, hunt_only=search.hunt_only or is_large)
 
 
-def _rows(real: Layout, values: Values, reduce: bool) -> Iterator[Search | NotSearched]:
+def _rows(real: VoterLayout, values: Values, reduce: bool) -> Iterator[Search | NotSearched]:
     small, note = (real.reduced(0), _note(real)) if reduce else (real, "")
     founded = any(values["discovery"] or len(own) == 1 for own in real.founders.values())
     host_rows = ["host-down"] if values["hosts"] else []
@@ -156,7 +156,7 @@ def _rows(real: Layout, values: Values, reduce: bool) -> Iterator[Search | NotSe
             yield _star(real)
 
 
-def _bootstrapping(row: str, layout: Layout, values: Values, note: str) -> Iterator[Search]:
+def _bootstrapping(row: str, layout: VoterLayout, values: Values, note: str) -> Iterator[Search]:
     """Yield the searches in which the fault hits empty nodes."""
     faults = faults_of(row, values, layout.size, layout.ephemeral)
     parameters = layout.parameters()
@@ -167,7 +167,7 @@ def _bootstrapping(row: str, layout: Layout, values: Values, note: str) -> Itera
         yield Search(row, SPLIT, faults, parameters, note)
 
 
-def _formed(row: str, real: Layout, values: Values, reduce: bool) -> Iterator[Search]:
+def _formed(row: str, real: VoterLayout, values: Values, reduce: bool) -> Iterator[Search]:
     """Yield the searches that start with a master."""
     note = _note(real) if reduce else ""
     failing_hosts = values["hosts"].split("/") if row == "host-down" else ("",)
@@ -203,15 +203,17 @@ def _formed(row: str, real: Layout, values: Values, reduce: bool) -> Iterator[Se
             yield Search(row, {**SPLIT, **LOSS, **availability(row)}, faults | write, start, note)
 
 
-def _star(real: Layout) -> Search:
+def _star(real: VoterLayout) -> Search:
     """Return the search of a star, which three nodes cannot show, with up to five."""
     size = min(real.size, FIVE_VOTERS)
     passive = range(size - min(len(real.voting_only), size - 1) + 1, size + 1)
-    start = Layout(bootstrap_lists("none", size), (*passive,), ()).parameters() | {"established": 1}
+    start = VoterLayout(bootstrap_lists("none", size), (*passive,), ()).parameters() | {
+        "established": 1
+    }
     note = f"a star is searched with {size} of {real.size} master-eligible nodes, for availability"
     return Search(PARTIAL_PARTITION, AVAILABLE, STAR, start, note)
 
 
-def _note(real: Layout) -> str:
+def _note(real: VoterLayout) -> str:
     voters = real.size
     return reduction_note(voters, voters // 2 + 1, 3, "master-eligible nodes") if voters > 3 else ""
