@@ -4,7 +4,7 @@ The server compares an entry with `node.name`, the IP address, and the IP addres
 not resolve host names.
 """
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 
 from attrs import frozen
 
@@ -79,33 +79,45 @@ def match(voters: Sequence[Node], size: int) -> Bootstrap:
     """Number the entries. Nodes beyond `voters` have no file, and are assumed to be like the first."""
     wanted = dict.fromkeys(entry for node in voters for entry in entries(node))
     wanted.pop(_ITSELF, None)
-    numbered: dict[str, int] = {}
+    certain = _match_known_names(wanted, voters)
+    ambiguous = {entry for entry, number in certain.items() if not number}
+    numbered = dict(certain)
+    for entry in wanted:
+        if entry not in certain:
+            numbered[entry] = _guess_node(entry, voters, size, taken=numbered.values())
+    lists = [_list_of(node, number, numbered, ambiguous) for number, node in enumerate(voters, 1)]
+    assumed = [entry for entry, number in numbered.items() if number and entry not in certain]
+    unmatched = [entry for entry, number in numbered.items() if not number]
+    without_file = size - len(voters)
+    return Bootstrap(lists + lists[:1] * without_file, assumed, unmatched)
+
+
+def _match_known_names(wanted: Iterable[str], voters: Sequence[Node]) -> dict[str, int]:
+    """Return the number of the node for each entry that matches one; 0 if it matches several."""
+    numbered = {}
     for entry in wanted:
         if found := [number for number, node in enumerate(voters, 1) if _matches(entry, node)]:
             numbered[entry] = found[0] if len(found) == 1 else 0
-    ambiguous = {entry for entry, number in numbered.items() if not number}
-    assumed = []
-    for entry in wanted:
-        if entry in numbered:
-            continue
-        free = (number for number in range(1, size + 1) if number not in numbered.values())
-        numbered[entry] = next(
-            (n for n in free if n > len(voters) or _may_be(entry, voters[n - 1])), 0
-        )
-        if numbered[entry]:
-            assumed.append(entry)
-    lists: list[Numbers | None] = []
-    for number, node in enumerate(voters, 1):
-        own = tuple(numbered.get(entry, number) for entry in entries(node))
-        # The server gives up if an entry matches two nodes, or a node matches two entries.
-        if ambiguous & {*entries(node)} or any(n and own.count(n) > 1 for n in own):
-            own = (0,)
-        configured = any(
-            SCHEMA.find(node, n) for n in (names.INITIAL, names.HOSTS, names.PROVIDERS)
-        )
-        lists.append(own if configured else None)
-    unmatched = [entry for entry, number in numbered.items() if not number]
-    return Bootstrap(lists + lists[:1] * (size - len(lists)), assumed, unmatched)
+    return numbered
+
+
+def _guess_node(entry: str, voters: Sequence[Node], size: int, taken: Collection[int]) -> int:
+    """Return the number of the first remaining node that an entry may name, or 0."""
+    free = (number for number in range(1, size + 1) if number not in taken)
+    return next((n for n in free if n > len(voters) or _may_be(entry, voters[n - 1])), 0)
+
+
+def _list_of(
+    node: Node, number: int, numbered: Mapping[str, int], ambiguous: set[str]
+) -> Numbers | None:
+    """Return a node's list by number; None if it has no discovery setting and bootstraps itself."""
+    if not any(SCHEMA.find(node, name) for name in (names.INITIAL, names.HOSTS, names.PROVIDERS)):
+        return None
+    own = tuple(numbered.get(entry, number) for entry in entries(node))
+    # The server gives up if an entry matches two nodes, or a node matches two entries.
+    if ambiguous & {*entries(node)} or any(n and own.count(n) > 1 for n in own):
+        return (0,)
+    return own
 
 
 def _name(node: Node) -> str:

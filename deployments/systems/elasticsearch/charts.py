@@ -73,21 +73,12 @@ def _official(values: Tree, product: str) -> NodeSet:
     default = "opensearch-cluster" if product == "opensearch" else product
     cluster = values.get("clusterName").text or default
     prefix = values.get("nameOverride").text or cluster
-    name = (
-        values.get("fullnameOverride").text
-        or f"{prefix}-{values.get('nodeGroup').text or 'master'}"
-    )
     version = _version(values, product)
     single = product == "opensearch" and values.flag("singleNode")
     replicas = (
         Tree(values.place, "1") if single else values.get("replicas") or Tree(values.place, "3")
     )
-    notes = _NOTES if version.text else (*_NOTES, "the chart is a current one")
-    workload = Workload(values.place, "Helm values", printable(name), version, notes=notes)
-    if product == "opensearch" and not values.get("updateStrategy").text.startswith("OnDelete"):
-        command = values.get("readinessProbe", "exec") or values.get("readinessProbe", "httpGet")
-        probe = " ".join(word.text for word in command.scalars()) or "9200"
-        workload = evolve(workload, readiness=Setting("readinessProbe", probe, values.place))
+    workload = _official_workload(values, product, prefix, version)
     pods = NodeSet(workload, replicas.setting("replicas"), persistence(values))
     pods.add(
         _file(values.get("esConfig" if product == "elasticsearch" else "config", f"{product}.yml"))
@@ -95,13 +86,11 @@ def _official(values: Tree, product: str) -> NodeSet:
     pods.settings.pop(names.NAME, None)
     pods.generate(names.CLUSTER, cluster)
     roles = values.get("roles")
-    master = roles.flag("master", default=True)
-    if isinstance(roles.data, tuple):
-        master = any(role.text == "master" for role in roles.elements)
-        pods.add([roles.setting(names.ROLES)] if roles.data or product == "opensearch" else [])
+    is_master = _has_master_role(roles)
+    if isinstance(roles.data, tuple) and (roles.data or product == "opensearch"):
+        pods.add([roles.setting(names.ROLES)])
     pods.add(flatten(roles, "node."))
-    service = values.get("masterService").text or values.get("fullnameOverride").text
-    seed = f"{service or prefix + '-master'}-headless"
+    seed = _master_service(values, prefix)
     if product == "elasticsearch" and release_of(version.text) < (7,):
         pods.generate(names.HOSTS, seed)
         pods.add(
@@ -111,13 +100,39 @@ def _official(values: Tree, product: str) -> NodeSet:
         pods.generate(names.SEEDS, seed)
         if single:
             pods.generate(names.TYPE, "single-node")
-        elif master:
+        elif is_master:
             pods.generate(names.INITIAL, pods.names)
     pods.add_environment(values.get("extraEnvs"))
     pods.reject(values.get("envFrom"), "envFrom")
     for key in ("extraVolumeMounts", "secretMounts"):
         pods.reject_edits(values.get(key), key)
     return pods
+
+
+def _official_workload(values: Tree, product: str, prefix: str, version: Setting) -> Workload:
+    """Return the StatefulSet that the chart of Elastic or OpenSearch creates."""
+    group = values.get("nodeGroup").text or "master"
+    name = values.get("fullnameOverride").text or f"{prefix}-{group}"
+    notes = _NOTES if version.text else (*_NOTES, "the chart is a current one")
+    workload = Workload(values.place, "Helm values", printable(name), version, notes=notes)
+    if product == "opensearch" and not values.get("updateStrategy").text.startswith("OnDelete"):
+        command = values.get("readinessProbe", "exec") or values.get("readinessProbe", "httpGet")
+        probe = " ".join(word.text for word in command.scalars()) or "9200"
+        workload = evolve(workload, readiness=Setting("readinessProbe", probe, values.place))
+    return workload
+
+
+def _has_master_role(roles: Tree) -> bool:
+    """The roles are a list, as in `[master, data]`, or a mapping, as in `{master: false}`."""
+    if isinstance(roles.data, tuple):
+        return any(role.text == "master" for role in roles.elements)
+    return roles.flag("master", default=True)
+
+
+def _master_service(values: Tree, prefix: str) -> str:
+    """Return the headless Service that the chart gives every node as its seed host."""
+    service = values.get("masterService").text or values.get("fullnameOverride").text
+    return f"{service or prefix + '-master'}-headless"
 
 
 def _version(values: Tree, product: str) -> Setting:

@@ -1,7 +1,7 @@
 """Adds the installed version to each cluster, and joins groups that are meant as one cluster."""
 
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from contextlib import suppress
 
 from splitbrain.configuration.cluster import Node
@@ -45,9 +45,18 @@ def packages(source: Source) -> Iterator[Node]:
 
 def grouping(nodes: Sequence[Node], shared: Grouping) -> list[list[Node]]:
     """Return the nodes of each cluster."""
-    groups: list[list[Node]] = []
     members = [node for node in nodes if node.fragment != PACKAGE]
-    for group in shared([node for node in members if not _is_tribe(node)] or members):
+    groups = _joined(shared([node for node in members if not _is_tribe(node)] or members))
+    groups = _without_repeated_nodes(groups)
+    groups = _without_preparations(groups)
+    share_out((node for node in nodes if node.fragment == PACKAGE), groups)
+    return groups
+
+
+def _joined(parts: Iterable[list[Node]]) -> list[list[Node]]:
+    """Join the groups that the shared rules keep apart, but that are meant as one cluster."""
+    groups: list[list[Node]] = []
+    for group in parts:
         # Groups are in the order of their files, so those of one cluster are adjacent.
         if groups and any(
             joins(groups[-1], group)
@@ -56,19 +65,26 @@ def grouping(nodes: Sequence[Node], shared: Grouping) -> list[list[Node]]:
             groups[-1] += group
         else:
             groups.append(group)
-    # An override file repeats the node of its host, which has already joined the other hosts.
-    spread = {_identity(n) for g in groups if len({folder([m]) for m in g}) > 1 for n in g}
-    groups = [group for group in groups if group[1:] or _identity(group[0]) not in spread]
-    configured = [group for group in groups if not all(map(_only_prepares, group))]
-    # Settings files that nothing starts are what a package or a bare command is for.
-    loose = any(not node.process for group in configured for node in group)
-    groups = [
-        group
-        for group in groups
-        if group in configured or not (loose or (configured and _is_entry_point(group[0])))
-    ]
-    share_out((node for node in nodes if node.fragment == PACKAGE), groups)
     return groups
+
+
+def _without_repeated_nodes(groups: list[list[Node]]) -> list[list[Node]]:
+    """An override file repeats the node of its host, which has already joined the other hosts."""
+    spread = {_identity(n) for g in groups if len({folder([m]) for m in g}) > 1 for n in g}
+    return [group for group in groups if len(group) > 1 or _identity(group[0]) not in spread]
+
+
+def _without_preparations(groups: list[list[Node]]) -> list[list[Node]]:
+    """Drop the groups that only install or start a server that other files configure."""
+    configured = [group for group in groups if not all(map(_only_prepares, group))]
+    if not configured:
+        return groups
+    # Settings files that nothing starts are what a package or a bare command is for:
+    # start.sh has `bin/elasticsearch -d`, and the settings are in conf/a/elasticsearch.yml.
+    if any(not node.process for group in configured for node in group):
+        return configured
+    # image/docker-entrypoint.sh lies beside a compose.yaml that runs the official image.
+    return [group for group in groups if group in configured or not _is_entry_point(group[0])]
 
 
 def _is_tribe(node: Node) -> bool:

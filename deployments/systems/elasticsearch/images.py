@@ -4,7 +4,7 @@ Sources: the start scripts of the images of Elastic, OpenSearch, Docker's librar
 """
 
 import re
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 
 from attrs import evolve
 
@@ -63,6 +63,11 @@ def command_line(process: Process) -> CommandLine:
     settings = tuple(
         substituted((s for s in found if not s.name.startswith("default.")), process.variables)
     )
+    return CommandLine(_settings_file(process, settings), settings)
+
+
+def _settings_file(process: Process, settings: Sequence[Setting]) -> tuple[Setting, ...]:
+    """Return the first file that an option or a variable selects, or () for the default one."""
     files = [setting for setting in settings if setting.name == "config"]
     folders = (
         (process.environment.get("ES_PATH_CONF"), "elasticsearch"),
@@ -70,7 +75,7 @@ def command_line(process: Process) -> CommandLine:
         *((setting, "elasticsearch") for setting in settings if setting.name == "path.conf"),
     )
     files += [evolve(at, value=f"{at.text.rstrip('/')}/{name}.yml") for at, name in folders if at]
-    return CommandLine(tuple(files[:1]), settings)
+    return tuple(files[:1])
 
 
 def substituted(settings: Iterable[Setting], variables: Mapping[str, str]) -> Iterator[Setting]:

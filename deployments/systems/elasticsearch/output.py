@@ -220,6 +220,15 @@ def _colour(root: Tree) -> str:
 
 
 def _facts(root: Tree) -> Iterator[Observation]:
+    yield from _health_facts(root)
+    for name, block in _settings(root).items():
+        if name.startswith("cluster.blocks.read_only") and block.text == "true":
+            yield Outage(block.place, Cause.BLOCKED, f"{name} is true", "Set it to null.")
+    yield from _voter_facts(root)
+
+
+def _health_facts(root: Tree) -> Iterator[Observation]:
+    """Yield what `_cluster/health`, `_cat/health` or the reply to a failed request shows."""
     place = root.get("status").place
     colour = _colour(root)
     found = (root.get(f"discovered_{name}").text for name in ("master", "cluster_manager"))
@@ -238,9 +247,10 @@ def _facts(root: Tree) -> Iterator[Observation]:
         yield from (Count(place, int(size)), Claim(place, "the number of nodes", size))
     if colour and (name := root.get("cluster_name").text):
         yield Claim(place, "the cluster's name", name)
-    for name, block in _settings(root).items():
-        if name.startswith("cluster.blocks.read_only") and block.text == "true":
-            yield Outage(block.place, Cause.BLOCKED, f"{name} is true", "Set it to null.")
+
+
+def _voter_facts(root: Tree) -> Iterator[Observation]:
+    """Yield the voters in the replies of `_nodes` and `_cluster/state`."""
     nodes = root.get("nodes").entries.values() if root.get("cluster_name") else ()
     roles = [
         {role.text for role in node.get("roles").elements} for node in nodes if node.get("settings")

@@ -153,19 +153,27 @@ def zen_version(nodes: Sequence[Node], warnings: list[Diagnostic]) -> Value | Ch
     versions = possible(RELEASES, found)
     if not versions:
         versions = tuple(v for v, span in RELEASES.items() if any(e.allows(span) for e in found))
-        old = next((e for e in found if not e.allows(RELEASES["6.x"])), found[0])
-        new = next((e for e in found if e is not old and e.allows(RELEASES["6.x"])), found[-1])
-        conflict = why = f"{old.what} and {new.what} belong to different versions"
+        conflict = _why_no_version_fits(found)
+        why = conflict
     elif len(versions) < len(RELEASES):
-        others = [span for name, span in RELEASES.items() if name not in versions]
-        why = "from " + " and ".join(
-            dict.fromkeys(deciding(span, found)[0].what for span in others)
-        )
+        why = _why_only(versions, found)
     if conflict:
         warnings.append(Diagnostic("elasticsearch/version", "warning", nodes[0].place, conflict))
     if len(versions) == 1:
         return derived(versions[0], why)
     return Choice("version", {v: LABELS[v] for v in reversed(versions)}, why, "--set version=...")
+
+
+def _why_no_version_fits(found: Sequence[Evidence]) -> str:
+    old = next((e for e in found if not e.allows(RELEASES["6.x"])), found[0])
+    new = next((e for e in found if e is not old and e.allows(RELEASES["6.x"])), found[-1])
+    return f"{old.what} and {new.what} belong to different versions"
+
+
+def _why_only(versions: Sequence[str], found: Sequence[Evidence]) -> str:
+    """Name the evidence that rules out each of the other versions."""
+    others = [span for name, span in RELEASES.items() if name not in versions]
+    return "from " + " and ".join(dict.fromkeys(deciding(span, found)[0].what for span in others))
 
 
 def _images(nodes: Sequence[Node]) -> Iterator[Evidence]:

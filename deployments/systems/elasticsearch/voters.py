@@ -38,13 +38,13 @@ class Voters:
     hosts: tuple[str, ...] = ()
 
 
-def count(nodes: Sequence[Node], closed: bool = False) -> Voters:
+def count(nodes: Sequence[Node], *, closed: bool = False) -> Voters:
     """Return the number of master-eligible nodes. Raises InputError.
 
     closed: a seed host without a domain that matches no workload is a leftover, not a further node.
     """
     if is_deployed(nodes):
-        found = _from_workloads(nodes, closed)
+        found = _from_workloads(nodes, closed=closed)
     else:
         found = _from_files(nodes) if len(nodes) > 1 else _from_seeds(nodes[0])
     for setting in _all(nodes, names.EXPECTED_MASTERS):
@@ -125,7 +125,7 @@ def _from_files(nodes: Sequence[Node]) -> Voters:
     return Voters(len(voters), len(voters), why, hosts=labels(voters))
 
 
-def _from_workloads(nodes: Sequence[Node], closed: bool) -> Voters:
+def _from_workloads(nodes: Sequence[Node], *, closed: bool) -> Voters:
     voters = [node for node in nodes if eligible(node)]
     number = sum(node.count or 0 for node in voters)
     workloads = ", ".join(dict.fromkeys(f"{n.workload.name} ({n.place})".strip() for n in voters))
@@ -137,18 +137,25 @@ def _from_workloads(nodes: Sequence[Node], closed: bool) -> Voters:
         raise InputError(
             nodes[0].place, "no master-eligible node runs here", "Give their files too."
         )
+    if further := _seeds_elsewhere(nodes, voters, closed=closed):
+        why = f"{workloads}, and {further} more among the seed hosts"
+        return Voters(number + further, number + further, why)
+    return Voters(number, number, f"counted from {workloads}", hosts=labels(voters))
+
+
+def _seeds_elsewhere(nodes: Sequence[Node], voters: Sequence[Node], *, closed: bool) -> int:
+    """Count the voters' seed hosts that none of these workloads can account for."""
     peers = {peer for node in voters for peer in hosts.seeds(node) if peer[0] != LOOPBACK}
     outside = {peer for peer in peers if not any(hosts.reaches(peer[0], node) for node in nodes)}
     sets = {node.workload.name for node in nodes}
     outside -= {peer for peer in outside if hosts.label(peer[0]).rpartition("-")[0] in sets}
+    # The services a, b and c have the seed hosts a,b,c,d: d is a leftover.
     outside -= {peer for peer in outside if closed and "." not in peer[0]}
     # An unmatched host may be another name of a node here that no seed host matches one to one.
     matches = ([node for node in nodes if hosts.reaches(host, node)] for host, _ in peers)
     named = {found[0] for found in matches if len(found) == 1}
-    if (further := len(outside) - (len(nodes) - len(named))) > 0:
-        why = f"{workloads}, and {further} more among the seed hosts"
-        return Voters(number + further, number + further, why)
-    return Voters(number, number, f"counted from {workloads}", hosts=labels(voters))
+    unnamed = len(nodes) - len(named)
+    return max(len(outside) - unnamed, 0)
 
 
 def labels(nodes: Sequence[Node]) -> tuple[str, ...]:

@@ -122,7 +122,7 @@ def scenarios(values: Values) -> Iterator[Search | NotSearched]:
             yield evolve(search, hunt_only=search.hunt_only or is_large)
 
 
-def _rows(real: VoterLayout, values: Values, reduce: bool) -> Iterator[Search | NotSearched]:
+def _rows(real: VoterLayout, values: Values, *, reduce: bool) -> Iterator[Search | NotSearched]:
     small, note = (real.reduced(0), _note(real)) if reduce else (real, "")
     founded = any(values["discovery"] or len(own) == 1 for own in real.founders.values())
     host_rows = ["host-down"] if values["hosts"] else []
@@ -146,7 +146,7 @@ def _rows(real: VoterLayout, values: Values, reduce: bool) -> Iterator[Search | 
         if row == TWO_DOWN and real.size < FIVE_VOTERS:
             yield too_few_for_two_down(real.size, "master-eligible nodes")
             continue
-        yield from _formed(row, real, values, reduce)
+        yield from _formed(row, real, values, reduce=reduce)
         if founded and row in ("restart", "partition"):
             yield from _bootstrapping(row, small, values, note)
         if row == "partition":
@@ -167,27 +167,23 @@ def _bootstrapping(row: str, layout: VoterLayout, values: Values, note: str) -> 
         yield Search(row, SPLIT, faults, parameters, note)
 
 
-def _formed(row: str, real: VoterLayout, values: Values, reduce: bool) -> Iterator[Search]:
+def _formed(row: str, real: VoterLayout, values: Values, *, reduce: bool) -> Iterator[Search]:
     """Yield the searches that start with a master."""
     note = _note(real) if reduce else ""
     failing_hosts = values["hosts"].split("/") if row == "host-down" else ("",)
     for host in failing_hosts:
         down = numbers(host, real.size)
-        lost = (
-            real.size // 2
-            if row.startswith("partition")
-            else max(len({*down} - {*real.voting_only}), 1)
-        )
-        small = real.reduced(2 if row == TWO_DOWN else lost) if reduce else real
+        small = real.reduced(_masters_lost(row, real, down)) if reduce else real
         if down and small is not real:
+            # The host keeps its minority or majority among the three nodes.
             down = (1,) if 2 * len(down) < real.size else (1, 2)
-        faults = (
-            {"crashes": one_each(down) if down[1:] else 1}
-            if down or row == TWO_DOWN
-            else faults_of(row, values, small.size, small.ephemeral)
-        )
-        if row == TWO_DOWN and not reduce:
-            faults = {"crashes": 2}
+        faults: dict[str, Any]
+        if row == TWO_DOWN:
+            faults = {"crashes": 1 if reduce else 2}
+        elif down:
+            faults = {"crashes": one_each(down) if len(down) > 1 else 1}
+        else:
+            faults = faults_of(row, values, small.size, small.ephemeral)
         parameters = small.parameters()
         if "lost_disks" not in faults or values["bootstrap_once"]:
             parameters[LISTS] = "none"
@@ -201,6 +197,15 @@ def _formed(row: str, real: VoterLayout, values: Values, reduce: bool) -> Iterat
                 yield Search(row, {**TWO_CLUSTERS, **LOSS}, faults, start, note)
                 start = start | {LISTS: "none"}
             yield Search(row, {**SPLIT, **LOSS, **availability(row)}, faults | write, start, note)
+
+
+def _masters_lost(row: str, real: VoterLayout, down: Numbers) -> int:
+    """Return how many possible masters a row's fault can remove. `down` are on the failed host."""
+    if row == TWO_DOWN:
+        return 2
+    if row.startswith("partition"):
+        return real.size // 2
+    return max(len({*down} - {*real.voting_only}), 1)
 
 
 def _star(real: VoterLayout) -> Search:
