@@ -10,16 +10,16 @@ from splitbrain.configuration.rules.runner import unchecked
 from splitbrain.configuration.scenarios import TWO_DOWN
 from splitbrain.configuration.schema import Value, derived
 from splitbrain.configuration.system import CheckSpec
-from splitbrain.models.systems.elasticsearch.layers import Layers
+from splitbrain.models.systems.elasticsearch import wording
+from splitbrain.models.systems.elasticsearch.facts import ElasticsearchFacts
 from splitbrain.models.systems.elasticsearch.nodes import eligible, ephemeral, holds_data
 
 #: all_copies_fail: the rows in which every data node can be down, as in "host-down,two-down".
 FACTS = {"shard_copies": 2, "ephemeral_copies": 0, "all_copies_fail": ""}
-_ONE_COPY = "a fault leaves one of the two copies of each shard with the master"
-_COPY_SURVIVES = Denial(_ONE_COPY, ("data-loss", "availability"))
+_COPY_SURVIVES = Denial(wording.ONE_COPY, ("data-loss", "availability"))
 
 
-def with_data_nodes(spec: CheckSpec, layers: Layers, voters: int) -> CheckSpec:
+def with_data_nodes(spec: CheckSpec, facts: ElasticsearchFacts, voters: int) -> CheckSpec:
     """Add the facts about data nodes to the check of a cluster.
 
     Args:
@@ -29,21 +29,21 @@ def with_data_nodes(spec: CheckSpec, layers: Layers, voters: int) -> CheckSpec:
     small = False
     diagnostics = spec.diagnostics
     try:
-        data = [*filter(holds_data, layers.nodes)]
+        data = [*filter(holds_data, facts.nodes)]
         small = bool(data) and 0 < voters <= 3 and all(map(eligible, data))
         if lost := [*filter(None, map(ephemeral, data))]:
             found["ephemeral_copies"] = derived(
                 min(len(lost), 2), lost[0].description, lost[0].place
             )
         counted = all(node.count or not node.workload.replicas for node in data)
-        if counted and sum(map(eligible, layers.nodes)) == voters and not layers.running:
-            found |= _from_files(data, layers.nodes, "bootstrap_once" in spec.parameters)
+        if counted and sum(map(eligible, facts.nodes)) == voters and not facts.running:
+            found |= _from_files(facts, data, operated="bootstrap_once" in spec.parameters)
     except InputError as error:
         diagnostics += (unchecked("a fault takes every copy of a shard", _COPY_SURVIVES, error),)
-    if layers.running and len(layers.data) < 2:
-        place = [*layers.data, *layers.running][0].place
-        found["shard_copies"] = derived(len(layers.data), "the data nodes in _cat/nodes", place)
-    assumed = () if small or "shard_copies" in found else (_ONE_COPY,)
+    if facts.running and len(facts.data) < 2:
+        place = [*facts.data, *facts.running][0].place
+        found["shard_copies"] = derived(len(facts.data), "the data nodes in _cat/nodes", place)
+    assumed = () if small or "shard_copies" in found else (wording.ONE_COPY,)
     return evolve(
         spec,
         parameters={**spec.parameters, **found},
@@ -53,12 +53,11 @@ def with_data_nodes(spec: CheckSpec, layers: Layers, voters: int) -> CheckSpec:
 
 
 def _from_files(
-    data: Sequence[Node], nodes: Sequence[Node], operated: bool
+    facts: ElasticsearchFacts, data: Sequence[Node], *, operated: bool
 ) -> Iterator[tuple[str, Value]]:
     # Other formats often deploy the data nodes from files of their own.
-    services = all(n.workload.replicas and n.workload.replicas.form == "implied" for n in nodes)
-    if not data and (operated or services):
-        yield "shard_copies", derived(0, "no node has a data role", nodes[0].place)
+    if not data and (operated or facts.are_services):
+        yield "shard_copies", derived(0, "no node has a data role", facts.nodes[0].place)
     elif len(data) == 1:
         yield "shard_copies", derived(1, "there is one data node", data[0].place)
     elif data:

@@ -1,16 +1,10 @@
 """The system: Elasticsearch of every version, and OpenSearch."""
 
-from collections.abc import Sequence
 from functools import partial
 
-from attrs import evolve
-
-from splitbrain.configuration.cluster import Cluster, Node
-from splitbrain.configuration.diagnostics import InputError
-from splitbrain.configuration.health import facts_of
+from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.procedures import read_runbook
-from splitbrain.configuration.schema import derived
-from splitbrain.configuration.system import CheckSpec, ModelSpec, SystemSpec, Values
+from splitbrain.configuration.system import ModelSpec, SystemSpec
 from splitbrain.configuration.vocabulary import Part, Vocabulary
 from splitbrain.models.systems.elasticsearch import (
     data_nodes,
@@ -22,20 +16,19 @@ from splitbrain.models.systems.elasticsearch import (
     zen_advice,
     zen_scenarios,
 )
-from splitbrain.models.systems.elasticsearch.advice import findings, one_voter
+from splitbrain.models.systems.elasticsearch.advice import findings
 from splitbrain.models.systems.elasticsearch.ansible import role_settings
 from splitbrain.models.systems.elasticsearch.charts import read_values
+from splitbrain.models.systems.elasticsearch.checks import checks
 from splitbrain.models.systems.elasticsearch.denials import DENIALS
-from splitbrain.models.systems.elasticsearch.distribution import ASSUMED, DISTRIBUTION
+from splitbrain.models.systems.elasticsearch.distribution import DISTRIBUTION
 from splitbrain.models.systems.elasticsearch.grouping import PACKAGE, grouping, packages
 from splitbrain.models.systems.elasticsearch.images import IMAGES, command_line
-from splitbrain.models.systems.elasticsearch.layers import Layers, combine
 from splitbrain.models.systems.elasticsearch.network import facts, master_probes
-from splitbrain.models.systems.elasticsearch.nodes import membership, standalone
+from splitbrain.models.systems.elasticsearch.nodes import membership
 from splitbrain.models.systems.elasticsearch.operators import AUTOSCALER, KINDS, read_resource
-from splitbrain.models.systems.elasticsearch.output import KEYWORDS, TABLE, health_of, read_output
+from splitbrain.models.systems.elasticsearch.output import KEYWORDS, TABLE, read_output
 from splitbrain.models.systems.elasticsearch.releases import (
-    is_older_than,
     is_opensearch,
     runs_zen2,
 )
@@ -60,7 +53,7 @@ RULES = {
     "version": "A setting does not fit the version.",
 }
 ZEN = ModelSpec(
-    "elasticsearch",
+    zen.MODEL,
     partial(with_shards, zen_scenarios.scenarios, documents=False),
     {"nodes": 3, "minimum_master_nodes": 2, "version": "6.x"},
     zen_advice.explain,
@@ -84,50 +77,6 @@ ZEN2 = ModelSpec(
     },
     rejoin_probes=master_probes,
 )
-
-
-def checks(cluster: Cluster, given: Values) -> Sequence[CheckSpec]:
-    """Choose the model by version, and derive its parameters."""
-    layers = combine(cluster)
-    modern = _is_zen2(layers, cluster.model, given)
-    if modern:
-        for node in layers.nodes:
-            zen2.validate(node)
-    spec = None if "nodes" in given else _standalone(layers.nodes, modern)
-    spec = spec or (zen2.check if modern else zen.check)(layers, given)
-    warnings = one_voter(layers.nodes) if spec.single else ()
-    if any(ASSUMED in node.document.commented for node in layers.nodes):
-        spec = evolve(spec, assumptions=(*spec.assumptions, "the script edits the stock file"))
-    size = spec.parameters["nodes"].value if "nodes" in spec.parameters else given.get("nodes", 0)
-    spec = spec if spec.single else data_nodes.with_data_nodes(spec, layers, size)
-    health = health_of(facts_of(cluster), size, modern)
-    return [evolve(spec, diagnostics=(*spec.diagnostics, *warnings), health=health)]
-
-
-def _is_zen2(layers: Layers, model: str, given: Values) -> bool:
-    modern = model == ZEN2.name or any(runs_zen2(n, "version" not in given) for n in layers.nodes)
-    if modern:
-        for node in layers.nodes:
-            if is_older_than(node, (7,)):
-                message = (
-                    "this node is older than version 7, and cannot be checked as part of a Zen2"
-                    " cluster"
-                )
-                raise InputError(node.place, message, "Check each version on its own.")
-    # Role letters other than these came with version 7.
-    return modern or any({*row.text} - {*"mdic-"} for row in layers.running)
-
-
-def _standalone(nodes: Sequence[Node], modern: bool) -> CheckSpec | None:
-    """Return the check of a node that joins no other. Replicas of such a node are searched."""
-    alone = next(filter(None, map(standalone, nodes)), None)
-    if alone is None or (modern and nodes[1:] and len({node.place for node in nodes}) == 1):
-        return None
-    reason = f"{alone.name} is {alone.text}, so the node joins no other"
-    if len(nodes) > 1:
-        raise InputError(alone.place, f"{reason}, but {len(nodes)} nodes were given")
-    size = {"nodes": derived(1, reason, alone.place)}
-    return CheckSpec((ZEN2 if modern else ZEN).name, alone.place, size, single=reason)
 
 
 def _renamed(node: Node) -> dict[str, str]:

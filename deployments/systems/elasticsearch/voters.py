@@ -10,8 +10,9 @@ from collections.abc import Iterator, Sequence
 from attrs import evolve, frozen
 
 from splitbrain.configuration.cluster import Node
-from splitbrain.configuration.diagnostics import Diagnostic, InputError
+from splitbrain.configuration.diagnostics import Diagnostic, InputError, Place
 from splitbrain.configuration.rules.assumptions import FORGETS
+from splitbrain.configuration.rules.quorum import Member, voter_warnings
 from splitbrain.configuration.rules.runner import rule
 from splitbrain.configuration.settings import Setting, integer, require_variables
 from splitbrain.models.systems.elasticsearch import hosts, names
@@ -20,7 +21,6 @@ from splitbrain.models.systems.elasticsearch.nodes import eligible, ephemeral
 from splitbrain.models.systems.elasticsearch.settings import known
 
 VOTER = "master-eligible node"
-SINGLE = "one master-eligible node: no second master, and no failover"
 #: A larger number of master-eligible nodes is taken as a mistake.
 MAX_VOTERS = 200
 
@@ -166,6 +166,12 @@ def labels(nodes: Sequence[Node]) -> tuple[str, ...]:
 
 def _all(nodes: Sequence[Node], name: str) -> list[Setting]:
     return [setting for node in nodes if (setting := known(node, name))]
+
+
+def quorum_warnings(size: int, machines: Sequence[str], place: Place) -> Iterator[Diagnostic]:
+    """Warn about the number of voters and their shared hosts. `machines` is empty if unknown."""
+    members = [Member(machine, "", place) for machine in machines or [""] * size]
+    return voter_warnings(members, f"{VOTER}s")
 
 
 @rule(FORGETS)

@@ -7,158 +7,132 @@ from attrs import evolve
 from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.conclusions import Choice, Origin
 from splitbrain.configuration.diagnostics import (
-    ContradictionError,
     Diagnostic,
-    InputError,
     Place,
-    UnknownValueError,
 )
-from splitbrain.configuration.rules.quorum import Member, voter_warnings
 from splitbrain.configuration.schema import Value, derived
-from splitbrain.configuration.settings import integer, require_variables
+from splitbrain.configuration.settings import Setting, integer
 from splitbrain.configuration.system import CheckSpec, Values
-from splitbrain.models.systems.elasticsearch import hosts, names
-from splitbrain.models.systems.elasticsearch.layers import Layers
+from splitbrain.models.systems.elasticsearch import hosts, names, wording
+from splitbrain.models.systems.elasticsearch.facts import (
+    QUORUM,
+    ElasticsearchFacts,
+    ZenFacts,
+    read_zen_facts,
+)
 from splitbrain.models.systems.elasticsearch.names import MINIMUM
-from splitbrain.models.systems.elasticsearch.nodes import eligible, ephemeral, placement
+from splitbrain.models.systems.elasticsearch.nodes import ephemeral, placement
 from splitbrain.models.systems.elasticsearch.releases import zen_version
 from splitbrain.models.systems.elasticsearch.settings import SCHEMA
 from splitbrain.models.systems.elasticsearch.voters import (
     MAX_VOTERS,
-    SINGLE,
-    VOTER,
     Voters,
     count,
+    quorum_warnings,
     voter_restarts_empty,
 )
 
-QUORUM = "minimum_master_nodes"
-ASSUMPTIONS = (
-    "every node discovers the others, no timeout fires early, and a ping round is atomic",
-    "a write is a cluster state update, such as creating an index template",
-)
+MODEL = "elasticsearch"
 
 
-def check(layers: Layers, given: Values) -> CheckSpec:
+def check(facts: ElasticsearchFacts, given: Values) -> CheckSpec:
     """Return the check of a cluster. Raises InputError."""
-    nodes = layers.nodes
-    _require_resolved(nodes, given)
-    voters = nodes if {"nodes", QUORUM} <= given.keys() else [*filter(eligible, nodes)]
+    zen = read_zen_facts(facts, given)
     warnings: list[Diagnostic] = []
-    minimums = [] if QUORUM in given else _minimums(layers, voters, warnings)
+    minimums = [] if QUORUM in given else _minimums(zen, warnings)
     minimum = min(minimums, key=lambda value: value.value, default=derived(given.get(QUORUM), ""))
-    place = minimum.place or _discovery_line(voters or nodes)
-    size = _count(layers, given, warnings)
+    place = minimum.place or zen.discovery_line
+    size = _count(facts, given, warnings)
     if (largest := max(minimum.value, size.least)) > MAX_VOTERS:
-        raise InputError(place, f"no cluster has {largest:,} master-eligible nodes")
-    found = {
-        QUORUM: minimum,
-        "version": zen_version(nodes, warnings),
-        "nodes": _sizes(size, minimum.value),
-    }
-    exact = size.least if isinstance(found["nodes"], Value) else 0
-    if len({max(value.value, 1) for value in minimums}) > 1:
-        found["minimums"] = _per_node(minimums, exact, place)
-    version = found["version"]
-    rejoin = SCHEMA.common(nodes, names.REJOIN)
-    if (
-        not rejoin.value
-        and isinstance(version, Value)
-        and given.get("version", version.value) == "1.7"
-    ):
-        found["rejoin_on_master_gone"] = rejoin
-    if storage := next(filter(None, map(ephemeral, voters)), None):
+        raise wording.too_many_voters(place, largest)
+    version = zen_version(facts.nodes, warnings)
+    sizes = _sizes(size, minimum.value)
+    exact_size = size.least if isinstance(sizes, Value) else 0
+    found = {QUORUM: minimum, "version": version, "nodes": sizes}
+    found |= _per_node(minimums, exact_size, place)
+    found |= _rejoin(facts.nodes, version, given)
+    if storage := next(filter(None, map(ephemeral, zen.voters)), None):
         found["ephemeral"] = derived(
             True, f"the data path is on {storage.description}", storage.place
         )
         # Before version 7, the known limit of every failover can hide this loss in the table.
-        if exact != 1 and "ephemeral" not in given:
-            warnings += voter_restarts_empty(voters)
-    if machines := placement(voters, exact):
+        if exact_size != 1 and "ephemeral" not in given:
+            warnings += voter_restarts_empty(zen.voters)
+    machines = placement(zen.voters, exact_size)
+    if machines:
         most = max(machines.count(machine) for machine in machines if machine)
         found["voters_per_host"] = derived(most, "the most master-eligible nodes on one host")
-    warnings += voter_warnings(
-        [Member(at, "", place) for at in machines or [""] * exact], f"{VOTER}s"
-    )
+    warnings += quorum_warnings(exact_size, machines, place)
     found = {name: value for name, value in found.items() if name not in given}
     return CheckSpec(
-        "elasticsearch",
+        MODEL,
         place,
         {name: value for name, value in found.items() if isinstance(value, Value)},
         tuple(value for value in found.values() if isinstance(value, Choice)),
-        single=SINGLE if exact == 1 and minimum.value <= 1 else "",
-        assumptions=ASSUMPTIONS,
-        diagnostics=tuple(dict.fromkeys([*warnings, *_lenient_booleans(nodes)])),
+        single=wording.SINGLE if exact_size == 1 and minimum.value <= 1 else "",
+        assumptions=wording.ZEN_ASSUMPTIONS,
+        diagnostics=tuple(dict.fromkeys([*warnings, *_lenient_booleans(facts.nodes)])),
         hosts=size.hosts,
     )
 
 
-def _require_resolved(nodes: Sequence[Node], given: Values) -> None:
-    """Report all missing variables at once."""
-    needed = [] if QUORUM in given else [names.MASTER, names.CLIENT, MINIMUM]
-    if "nodes" not in given:
-        needed += [names.MASTER, names.CLIENT, names.HOSTS]
-    require_variables(s for node in nodes for name in needed for s in SCHEMA.all(node, name))
-
-
-def _discovery_line(nodes: Sequence[Node]) -> Place:
-    """Return the line at which a missing setting would be added."""
-    return next((s.place for node in nodes for s in SCHEMA.all(node, names.HOSTS)), nodes[0].place)
-
-
-def _minimums(layers: Layers, voters: Sequence[Node], warnings: list[Diagnostic]) -> list[Value]:
+def _minimums(zen: ZenFacts, warnings: list[Diagnostic]) -> Sequence[Value]:
     """Return each voter's minimum_master_nodes."""
-    first = layers.nodes[0]
-    static = [SCHEMA.value(node, MINIMUM) for node in voters or layers.nodes]
-    if dynamic := layers.dynamic.get(MINIMUM):
-        lowest = min(static, key=lambda value: value.value)
-        if lowest.value < integer(dynamic) and not first.fragment:
-            message = (
-                f"{MINIMUM} is {lowest.value} here but {dynamic.text} at run time ({dynamic.place})."
-                " After a restart a node uses its file until it has joined, and can elect itself"
-            )
-            place = lowest.place or first.place
-            fix = f"Set it to {dynamic.text} in every file."
-            warnings.append(
-                Diagnostic("elasticsearch/dynamic-minimum", "warning", place, message, fix)
-            )
+    if dynamic := zen.dynamic_minimum:
+        warnings += _file_has_lower_minimum(zen, dynamic)
         return [Value(integer(dynamic), Origin("read", str(dynamic.place)), dynamic.place)]
-    explicit = [value for value in static if value.place]
-    if first.fragment and not explicit:
-        fix = "Also give a node's file, or the output of GET _cluster/settings?include_defaults."
-        raise UnknownValueError(first.place, f"this output does not show {MINIMUM}", fix)
-    if voters:
-        return static
-    role = SCHEMA.find(first, names.MASTER) or SCHEMA.find(first, names.CLIENT) or first
-    message = "this is a node without a vote"
-    fix = "Give the file of a master-eligible node."
+    explicit = [value for value in zen.static_minimums if value.place]
+    if zen.is_from_output and not explicit:
+        raise wording.output_lacks_minimum(zen)
+    if zen.voters:
+        return zen.static_minimums
+    # The only file is that of a data node, with `node.master: false`.
     if not explicit:
-        raise UnknownValueError(role.place, message, fix)
-    message += f"; the master-eligible nodes are assumed to have the same {MINIMUM}"
-    warnings.append(Diagnostic("elasticsearch/no-vote", "warning", role.place, message, fix))
+        raise wording.no_zen_voter(zen)
+    warnings.append(wording.minimum_of_a_non_voter(zen))
     return explicit
 
 
-def _per_node(minimums: Sequence[Value], size: int, place: Place) -> Value:
+def _file_has_lower_minimum(zen: ZenFacts, dynamic: Setting) -> Iterator[Diagnostic]:
+    lowest = min(zen.static_minimums, key=lambda value: value.value)
+    if lowest.value < integer(dynamic) and not zen.is_from_output:
+        message = (
+            f"{MINIMUM} is {lowest.value} here but {dynamic.text} at run time ({dynamic.place})."
+            " After a restart a node uses its file until it has joined, and can elect itself"
+        )
+        place = lowest.place or zen.nodes[0].place
+        fix = f"Set it to {dynamic.text} in every file."
+        yield Diagnostic("elasticsearch/dynamic-minimum", "warning", place, message, fix)
+
+
+def _per_node(minimums: Sequence[Value], size: int, place: Place) -> dict[str, Value]:
+    """Return each node's own minimum if they differ. A value below 1 acts like 1."""
+    if len({max(value.value, 1) for value in minimums}) <= 1:
+        return {}
     text = ",".join(str(value.value) for value in minimums)
     if len(minimums) != size:
-        message = f"{MINIMUM} differs between nodes ({text}), and there is not one file per node"
-        raise ContradictionError(message, place)
-    return derived(text, f"{MINIMUM} differs between nodes", place)
+        raise wording.minimums_differ(place, text)
+    return {"minimums": derived(text, f"{MINIMUM} differs between nodes", place)}
 
 
-def _count(layers: Layers, given: Values, warnings: list[Diagnostic]) -> Voters:
-    if stated := layers.stated_size(given):
+def _rejoin(nodes: Sequence[Node], version: Value | Choice, given: Values) -> dict[str, Value]:
+    """Return `rejoin_on_master_gone` if it is off, which only releases 1.4 to 1.7 allow."""
+    rejoin = SCHEMA.common(nodes, names.REJOIN)
+    is_supported = isinstance(version, Value) and given.get("version", version.value) == "1.7"
+    return {"rejoin_on_master_gone": rejoin} if is_supported and not rejoin.value else {}
+
+
+def _count(facts: ElasticsearchFacts, given: Values, warnings: list[Diagnostic]) -> Voters:
+    if stated := facts.stated_size(given):
         return stated
-    warnings += hosts.seed_warnings(layers.nodes[0])
-    return count(layers.nodes)
+    warnings += hosts.seed_warnings(facts.nodes[0])
+    return count(facts.nodes)
 
 
 def _sizes(size: Voters, quorum: int) -> Value | Choice:
     """Return the size, or the possible sizes up to twice the quorum, from where all are unsafe."""
     if size.from_seeds and quorum > size.least:
-        why = f"the {size.least} seed hosts are only some of the nodes: an election needs {quorum}"
-        size = evolve(size, why=why)
+        size = evolve(size, why=wording.too_few_seeds(size.least, quorum))
     elif size.least == size.most:
         return derived(size.least, size.why)
     quorum = max(quorum, 1)
@@ -166,10 +140,8 @@ def _sizes(size: Voters, quorum: int) -> Value | Choice:
     limit = size.most if size.most and size.most >= least else 3 * MAX_VOTERS
     most = min(max(least, 2 * quorum), limit)
     sizes = sorted({least, most - 1, most} - {least - 1}) if quorum > 3 else range(least, most + 1)
-    beyond = (
-        "with more nodes, each side of a partition can also elect a master" if limit > most else ""
-    )
-    return Choice("nodes", {n: str(n) for n in sizes}, size.why, "--nodes", VOTER, beyond)
+    beyond = wording.LARGER_SIZES_SPLIT if limit > most else ""
+    return wording.any_size(sizes, size.why, beyond)
 
 
 def _lenient_booleans(nodes: Sequence[Node]) -> Iterator[Diagnostic]:

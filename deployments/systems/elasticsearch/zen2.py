@@ -5,46 +5,39 @@ from collections.abc import Iterator, Mapping, Sequence
 from attrs import evolve
 
 from splitbrain.configuration.cluster import Node
-from splitbrain.configuration.conclusions import Choice
 from splitbrain.configuration.diagnostics import Diagnostic, InputError, Place, UnknownValueError
 from splitbrain.configuration.rules.assumptions import APART, NO_KNOWN_EFFECT
-from splitbrain.configuration.rules.quorum import Member, shared_hosts, voter_warnings
+from splitbrain.configuration.rules.quorum import shared_hosts
 from splitbrain.configuration.rules.runner import rule
 from splitbrain.configuration.schema import Value, assumed, derived
-from splitbrain.configuration.settings import Platform, boolean
+from splitbrain.configuration.settings import boolean
 from splitbrain.configuration.system import CheckSpec, Values
 from splitbrain.models.elasticsearch_zen2.topology import format_lists, format_numbers
-from splitbrain.models.systems.elasticsearch import bootstrap, hosts, names
+from splitbrain.models.systems.elasticsearch import bootstrap, names, wording
 from splitbrain.models.systems.elasticsearch.distribution import ANY_RELEASE
-from splitbrain.models.systems.elasticsearch.layers import Layers
+from splitbrain.models.systems.elasticsearch.facts import (
+    ElasticsearchFacts,
+    Zen2Facts,
+    read_zen2_facts,
+)
 from splitbrain.models.systems.elasticsearch.nodes import (
     eligible,
     ephemeral,
     in_container,
     placement,
     standalone,
-    storage,
     voting_only,
 )
 from splitbrain.models.systems.elasticsearch.releases import is_older_than, is_opensearch, release
-from splitbrain.models.systems.elasticsearch.settings import SCHEMA, is_array_text, known
+from splitbrain.models.systems.elasticsearch.settings import SCHEMA, is_array_text
 from splitbrain.models.systems.elasticsearch.voters import (
     MAX_VOTERS,
-    SINGLE,
-    VOTER,
-    Voters,
-    count,
-    is_deployed,
+    quorum_warnings,
     voter_restarts_empty,
 )
-from splitbrain.traces.characters import printable
 
 MODEL = "elasticsearch-zen2"
 LISTS = "initial_master_nodes"
-ASSUMPTIONS = (
-    "no timeout fires early, and no voting exclusion is in force",
-    "indices have the default settings: one replica, and an fsync for each request",
-)
 _REMOVED_IN_8 = ("discovery.zen.", names.MASTER, "node.data", "node.ingest", names.VOTING_ONLY)
 
 
@@ -75,136 +68,98 @@ def validate(node: Node) -> None:
         raise InputError(role.place, "a voting-only node must also have the master role")
 
 
-def check(layers: Layers, given: Values) -> CheckSpec:
+def check(facts: ElasticsearchFacts, given: Values) -> CheckSpec:
     """Return the check of a cluster. Raises InputError."""
-    voters = [*filter(eligible, layers.nodes)]
-    if not voters:
-        fix = "Give the files of the master-eligible nodes."
-        several = "none of these nodes has the master role, so they cannot elect a master"
-        message = several if layers.nodes[1:] else "this is a node without a vote"
-        raise UnknownValueError(layers.nodes[0].place, message, fix)
-    size = _count(layers, voters, given)
-    voters = voters[: size.least]
-    exact = size.least == size.most
-    lines = (
-        s for name in (names.INITIAL, names.HOSTS) for n in voters for s in SCHEMA.all(n, name)
-    )
-    place = next(lines, voters[0]).place
-    largest = size.most or max(size.least, 3)
-    if largest > MAX_VOTERS:
-        raise InputError(place, f"no cluster has {largest:,} master-eligible nodes")
-    warnings = list(_warnings(voters)) if largest > 1 else []
-    found = dict(_roles_and_storage(layers, voters, largest))
+    zen2 = read_zen2_facts(facts, given)
+    if zen2 is None:
+        raise wording.no_zen2_voter(facts)
+    if zen2.largest > MAX_VOTERS:
+        raise wording.too_many_voters(zen2.place, zen2.largest)
+    has_peers = zen2.largest > 1
+    warnings = list(_warnings(zen2.voters)) if has_peers else []
+    found = dict(_roles_and_storage(facts, zen2.voters, zen2.largest))
     if LISTS not in given:
-        found |= _bootstrap(layers, voters, largest, place, warnings)
-    if largest > 1 and (isolated := _isolation(layers.nodes, place)):
+        found |= _bootstrap(zen2, warnings)
+    if has_peers and (isolated := _isolation(facts.nodes, zen2.place)):
         found["discovery"] = isolated
-    if exact:
+    size = zen2.size
+    open_values = []
+    if zen2.is_size_open:
+        open_values.append(wording.any_size(range(size.least, zen2.largest + 1), size.why))
+    else:
         found["nodes"] = derived(size.least, size.why)
-        machines = placement(voters, size.least)
-        warnings += voter_warnings(
-            [Member(at, "", place) for at in machines or [""] * largest], f"{VOTER}s"
-        )
+        machines = placement(zen2.voters, size.least)
+        warnings += quorum_warnings(zen2.largest, machines, zen2.place)
         if machines:
-            groups = [format_numbers(group, largest) for group in shared_hosts(machines).values()]
-            found["hosts"] = derived("/".join(groups) or "1", "the nodes that share a host")
-    sizes = {n: str(n) for n in range(size.least, largest + 1)}
+            found["hosts"] = _host_groups(machines)
+    is_single = zen2.largest == 1 and LISTS in found and not _never_forms(found)
     return CheckSpec(
         MODEL,
-        place,
+        zen2.place,
         {name: value for name, value in found.items() if name not in given},
-        () if exact else (Choice("nodes", sizes, size.why, "--nodes", VOTER),),
-        single=SINGLE if largest == 1 and LISTS in found and not _never_forms(found) else "",
-        assumptions=ASSUMPTIONS if largest > 1 else (),
+        tuple(open_values),
+        single=wording.SINGLE if is_single else "",
+        assumptions=wording.ZEN2_ASSUMPTIONS if has_peers else (),
         diagnostics=tuple(dict.fromkeys(warnings)),
         hosts=() if size.from_seeds else size.hosts,
     )
 
 
-def _count(layers: Layers, voters: Sequence[Node], given: Values) -> Voters:
-    """Count as for Zen. The bootstrap list is further evidence, since it names only voters."""
-    if stated := layers.stated_size(given):
-        return stated
-    size = count(layers.nodes, closed=True)
-    if size.most and is_deployed(layers.nodes):
-        extends = _joins_other_services(layers.nodes)
-        more = len(bootstrap.match(voters, size.least).unmatched) if extends else 0
-        why = f"{size.why}, and {more} more in {names.INITIAL}"
-        return Voters(size.least + more, size.most + more, why) if more else size
-    listed = max(len(bootstrap.entries(node)) for node in voters)
-    if listed > 1 and (listed > size.least or size.least != size.most):
-        why = f"the entries of {names.INITIAL}" if listed >= size.least else size.why
-        return Voters(max(listed, size.least), max(listed, size.least), why)
-    replicated = in_container(voters[0]) and voters[0].workload.scope
-    if len(layers.nodes) == 1 and not (_looks_elsewhere(voters[0]) or replicated):
-        return size if size.most else Voters(1, 1, "no seed host names another node")
-    others = 0 if size.most else len(bootstrap.match(voters, len(voters)).unmatched)
-    return evolve(size, least=max(size.least, len(voters) + others))
+def _host_groups(machines: Sequence[str]) -> Value:
+    """Return the voters that fail together, given the host of each."""
+    groups = [format_numbers(group, len(machines)) for group in shared_hosts(machines).values()]
+    return derived("/".join(groups) or "1", "the nodes that share a host")
 
 
-def _joins_other_services(nodes: Sequence[Node]) -> bool:
-    """Whether these services have only those of another Compose file as seed hosts."""
-    seeds = {host for node in nodes for host, _ in hosts.seeds(node)}
-    seeds = {hosts.FACT.sub("", host) for host in seeds}
-    services = all(n.workload.replicas and n.workload.replicas.form == "implied" for n in nodes)
-    here = any("." in host or hosts.reaches(host, node) for host in seeds for node in nodes)
-    return bool(seeds) and services and not here
-
-
-def _looks_elsewhere(node: Node) -> bool:
-    own = {hosts.LOOPBACK, hosts.node_name(node).lower(), *hosts.own_addresses(node)}
-    return bool(known(node, names.PROVIDERS) or {host for host, _ in hosts.seeds(node)} - own)
-
-
-def _bootstrap(
-    layers: Layers, voters: Sequence[Node], size: int, place: Place, warnings: list[Diagnostic]
-) -> dict[str, Value]:
+def _bootstrap(zen2: Zen2Facts, warnings: list[Diagnostic]) -> dict[str, Value]:
     """Return how the cluster forms."""
-    if alone := standalone(voters[0]):
+    # A chart with three replicas has `discovery.type: single-node` in its extraEnvs.
+    if alone := standalone(zen2.voters[0]):
         why = f"{alone.name} is {alone.text} on every replica"
         return {LISTS: derived("self", why, alone.place)}
-    matched = bootstrap.match(voters, size)
-    setting = next(filter(None, map(bootstrap.setting_of, voters)), None)
-    running = bool(layers.running) or voters[0].workload.platform is Platform.API
-    text = "none" if running and not setting else format_lists(matched.lists)
-    found = {
-        LISTS: derived(text, setting.name if setting else f"{names.INITIAL} is not set", place)
-    }
-    if setting and size > 1 and (matched.assumed or len(voters) < size):
-        claims = (
-            [f"{printable(', '.join(matched.assumed))} can be master"] if matched.assumed else []
-        )
-        if len(voters) < size:
-            claims.append(f"all nodes have the same {setting.name}")
-        found[LISTS] = evolve(assumed(text, ", and ".join(claims)), place=place)
-    if not setting and voters[0].fragment:
-        found[LISTS] = assumed(text, "the nodes have persistent storage and no bootstrap list")
+    matched = bootstrap.match(zen2.voters, zen2.largest)
+    found = {LISTS: _lists(zen2, matched)}
+    setting = zen2.bootstrap_list
     if setting:
         warnings += matched.warnings(setting)
-    if setting and setting.form == "operator":
+    has_operator = setting is not None and setting.form == "operator"
+    if has_operator:
         found["bootstrap_once"] = derived(True, "the operator bootstraps the cluster")
-    if running or "bootstrap_once" in found:
+    if zen2.is_running or has_operator:
         found["formed"] = derived(True, "the cluster is running, or has an operator")
-    elif text == "none" and any(map(_outlives_edits, voters)):
-        found["formed"] = assumed(True, f"the cluster formed before {names.INITIAL} was removed")
-        if not any(map(_had_list, voters)) and not voters[0].fragment:
-            message = (
-                f"{names.INITIAL} is not set, so nodes with empty data paths never elect a master"
-            )
-            fix = "Set it for the first start. A cluster that has formed does not need it."
-            # A plain file without the list is what the vendor advises for a running cluster.
-            new = any(n.workload.platform or SCHEMA.find(n, names.MINIMUM) for n in voters)
-            rule_id = "elasticsearch/never-forms"
-            warnings.append(Diagnostic(rule_id, "warning" if new else "note", place, message, fix))
+    elif found[LISTS].value == "none" and zen2.data_outlives_edits:
+        # Compose services have seed hosts and a volume for their data, but no list.
+        found["formed"] = assumed(True, wording.FORMED_EARLIER)
+        warnings += _empty_nodes_never_elect(zen2)
     return found
 
 
-def _had_list(node: Node) -> bool:
-    """Whether the bootstrap list is commented out, as the vendor advises once a cluster has formed."""
-    commented = node.document.commented
-    return ANY_RELEASE not in commented and any(
-        name in commented for name in (names.INITIAL, names.INITIAL_MANAGERS)
-    )
+def _lists(zen2: Zen2Facts, matched: bootstrap.Bootstrap) -> Value:
+    """Return the bootstrap lists, as an assumption if the input does not show all of them."""
+    setting = zen2.bootstrap_list
+    if setting is None:
+        text = "none" if zen2.is_running else format_lists(matched.lists)
+        if zen2.is_from_output:
+            return assumed(text, wording.NO_LIST_IN_OUTPUT)
+        return derived(text, f"{names.INITIAL} is not set", zen2.place)
+    text = format_lists(matched.lists)
+    # One elasticsearch.yml lists a, b and c, and stands for all three.
+    if zen2.largest > 1 and (matched.assumed or zen2.has_absent_voters):
+        assumption = wording.guessed_lists(zen2, setting, matched.assumed)
+        return evolve(assumed(text, assumption), place=zen2.place)
+    return derived(text, setting.name, zen2.place)
+
+
+def _empty_nodes_never_elect(zen2: Zen2Facts) -> Iterator[Diagnostic]:
+    """Warn about files without a bootstrap list, unless they show that they had one."""
+    if zen2.had_bootstrap_list or zen2.is_from_output:
+        return
+    message = f"{names.INITIAL} is not set, so nodes with empty data paths never elect a master"
+    fix = "Set it for the first start. A cluster that has formed does not need it."
+    # A plain file without the list is what the vendor advises for a running cluster.
+    may_be_new = any(n.workload.platform or SCHEMA.find(n, names.MINIMUM) for n in zen2.voters)
+    rule_id = "elasticsearch/never-forms"
+    yield Diagnostic(rule_id, "warning" if may_be_new else "note", zen2.place, message, fix)
 
 
 def _isolation(nodes: Sequence[Node], place: Place) -> Value | None:
@@ -228,19 +183,14 @@ def _has_seeds(node: Node) -> bool:
     )
 
 
-def _outlives_edits(node: Node) -> bool:
-    """Whether the data survives a change of the settings, which replaces a container."""
-    return not in_container(node) or storage(node).kind == "persistent"
-
-
 def _roles_and_storage(
-    layers: Layers, voters: Sequence[Node], size: int
+    facts: ElasticsearchFacts, voters: Sequence[Node], size: int
 ) -> Iterator[tuple[str, Value]]:
     if size == 1:
         return
     roles = {number: role for number, node in enumerate(voters, 1) if (role := voting_only(node))}
-    if layers.running and len(voters) < size:
-        roles = {n: row for n, row in enumerate(layers.running[:size], 1) if "v" in row.text}
+    if facts.running and len(voters) < size:
+        roles = {n: row for n, row in enumerate(facts.running[:size], 1) if "v" in row.text}
     if roles:
         yield (
             "voting_only",
@@ -256,7 +206,7 @@ def _roles_and_storage(
         )
     if old := next((node for node in voters if is_older_than(node, (7, 9))), None):
         yield "disk_health_check", derived(False, "the release is older than 7.9", old.place)
-    if shrink := layers.dynamic.get(names.AUTO_SHRINK):
+    if shrink := facts.dynamic.get(names.AUTO_SHRINK):
         yield (
             "auto_shrink_voting_configuration",
             derived(boolean(shrink), shrink.name, shrink.place),

@@ -6,9 +6,9 @@ from splitbrain.configuration.diagnostics import Diagnostic
 from splitbrain.configuration.scenarios import PARTIAL_PARTITION, Violation
 from splitbrain.configuration.system import CheckSpec, Fix, Values
 from splitbrain.models.systems.elasticsearch import shard_scenarios
+from splitbrain.models.systems.elasticsearch.facts import QUORUM
 from splitbrain.models.systems.elasticsearch.names import MINIMUM
 from splitbrain.models.systems.elasticsearch.releases import LABELS
-from splitbrain.models.systems.elasticsearch.zen import QUORUM
 from splitbrain.models.systems.elasticsearch.zen_scenarios import (
     DIVERGED,
     LAST_WRITE,
