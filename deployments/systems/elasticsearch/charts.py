@@ -184,7 +184,8 @@ def _bitnami(values: Tree, product: str) -> list[Node]:
         part = values.get(role)
         workload = Workload(values.place, "Helm values", role, version, notes=_NOTES)
         count = part.get("replicaCount") or part.get("replicas") or Tree(part.place, "2")
-        groups.append(pods := NodeSet(workload, count.setting("replicaCount"), persistence(part)))
+        pods = NodeSet(workload, count.setting("replicaCount"), persistence(part))
+        groups.append(pods)
         roles = [role, *(extra.text for extra in part.get("extraRoles").elements)]
         if not part.flag("masterOnly", default=True):
             roles.append("data")

@@ -295,9 +295,9 @@ def _node_publishes_address_of_another(node: Node, nodes: Sequence[Node]) -> Ite
 def _nodes_have_no_discovery(nodes: Sequence[Node]) -> Iterator[Diagnostic]:
     """Before version 7, nodes without seed hosts may each become the master of their own cluster."""
     finders = (names.HOSTS, names.PROVIDERS, names.TYPE)
-    if len(nodes) < 2 or any(
-        runs_zen2(n) or any(SCHEMA.find(n, f) for f in finders) for n in nodes
-    ):
+    if len(nodes) < 2:
+        return
+    if any(runs_zen2(n) or any(SCHEMA.find(n, f) for f in finders) for n in nodes):
         return
     # The images for Kubernetes look for a Service by default.
     if any(n.process and n.process.image and "kubernetes" in n.process.image.text for n in nodes):

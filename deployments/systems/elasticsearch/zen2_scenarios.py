@@ -212,9 +212,8 @@ def _star(real: VoterLayout) -> Search:
     """Return the search of a star, which three nodes cannot show, with up to five."""
     size = min(real.size, FIVE_VOTERS)
     passive = range(size - min(len(real.voting_only), size - 1) + 1, size + 1)
-    start = VoterLayout(bootstrap_lists("none", size), (*passive,), ()).parameters() | {
-        "established": 1
-    }
+    layout = VoterLayout(bootstrap_lists("none", size), (*passive,), ())
+    start = layout.parameters() | {"established": 1}
     note = f"a star is searched with {size} of {real.size} master-eligible nodes, for availability"
     return Search(PARTIAL_PARTITION, AVAILABLE, STAR, start, note)
 
