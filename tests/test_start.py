@@ -152,7 +152,8 @@ def test_lazy_names_are_listed_before_their_use_and_without_extras():
     program = (
         "import inspect, sys; sys.modules['greenlet'] = None; import splitbrain\n"
         "assert {*splitbrain.__all__, 'tolerates', 'deep_check'} <= {*dir(splitbrain)}\n"
-        "splitbrain.errors.ModelError, splitbrain.spec.protocol.Protocol\n"
+        "splitbrain.errors.ModelError, splitbrain.semantics.shares.Shares, splitbrain.Id\n"
+        "splitbrain.spec.properties.Situation; assert not hasattr(splitbrain.spec, 'absent')\n"
         "inspect.getmembers(splitbrain)"
     )
     assert subprocess.run([sys.executable, "-c", program], check=False).returncode == 0

@@ -26,3 +26,11 @@ A fault is a step too. Most change only the `World`, which then disables or enab
 A reduction that changes the transition system declares what it hides (`reductions.py`), and is off if
 a property observes that. `watchdog.py` stops a search at a limit, even inside a handler.
 """
+
+from types import ModuleType
+
+from splitbrain.host.submodules import import_submodule
+
+
+def __getattr__(name: str) -> ModuleType:
+    return import_submodule(__name__, name)

@@ -22,3 +22,11 @@ it, and a `Harness` (`harness.py`) records the rules under which it ran.
 
 Users import all of this from `splitbrain`. `models/two_phase_commit/model.py` is a short example.
 """
+
+from types import ModuleType
+
+from splitbrain.host.submodules import import_submodule
+
+
+def __getattr__(name: str) -> ModuleType:
+    return import_submodule(__name__, name)

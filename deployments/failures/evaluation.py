@@ -88,9 +88,14 @@ class Evaluator:
         for answer in self._answers(values, [search]):
             # One at a time, because each may need further searches of the reference.
             (part,) = self._graded([answer.part], values)
-            if part.severity == "error":
+            if part.severity == "error" and self._is_reference_decided(part):
                 return part
         return None
+
+    def _is_reference_decided(self, part: Cell) -> bool:
+        """If a limit has ended a search of the reference, the violation may be a known limit."""
+        results = self.searcher.run(job for _, job in self._counterparts([part]))
+        return all(result.final for result in results.values())
 
     def reference_jobs(self, values: Mapping[str, Any], search: Search) -> list[Job]:
         """Return the searches of the reference that are needed to grade the result of one search."""

@@ -52,6 +52,14 @@ def test_a_known_limit_is_not_announced(stderr_of, command):
     assert "known limit" in command.out
 
 
+def test_a_violation_is_not_confirmed_if_a_limit_ends_the_reference(stderr_of, monkeypatch):
+    def unless_reference(job, request):
+        return run_job(job, request) if job.parameters else JobResult.undetermined(job, "time")
+
+    monkeypatch.setattr(searcher, "run_job", unless_reference)
+    assert not found_in(stderr_of(UNSYNCED))
+
+
 def test_the_line_names_a_value_that_the_files_leave_open(stderr_of):
     (line,) = found_in(stderr_of("sync: no\n"))
     assert "(node-down), if nodes is 2: " in line
