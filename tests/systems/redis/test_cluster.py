@@ -154,3 +154,18 @@ def test_settings_belong_to_the_member_with_that_port(tmp_path):
     assert_values(sound, can_fail_over="yes")
     assert_values(barred, can_fail_over="yes,no")
     assert barred.spec.subject == "shard of 192.0.2.2:7020"
+
+
+def test_nodes_with_different_passwords_may_not_replicate(tmp_path):
+    files = {f"{n}.conf": f"cluster-enabled yes\nrequirepass p{n}\nmasterauth p{n}" for n in "12"}
+    (check,) = configured(
+        "redis-cluster", *sorted(write(tmp_path, files).iterdir()), nodes=3
+    ).checks
+    (choice,) = check.spec.unspecified
+    assert (choice.knob, list(choice.values)) == ("can_replicate", ["yes", "no"])
+
+
+def test_a_list_of_members_suffices_if_persistence_is_given():
+    (check,) = configured("redis-cluster", FILES / "cluster/nodes.conf", appendonly="true").checks
+    assert_values(check, nodes=3, appendonly=True)
+    assert "settings that are not given have their defaults" in check.spec.assumptions

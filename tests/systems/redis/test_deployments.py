@@ -3,6 +3,8 @@
 import pytest
 import yaml
 
+from splitbrain.configuration.cluster import Cluster
+from tests.support.systems import inventory, write
 from tests.systems.redis.deployments import MONITOR, assert_values, checks_in, problems_in
 
 
@@ -181,3 +183,49 @@ def test_resources_and_values(tmp_path, text, expected):
 )
 def test_overrides_that_are_not_applied_prevent_a_verdict(tmp_path, text, message):
     assert message in problems_in(tmp_path, {"redis.yaml": text})
+
+
+def test_a_release_before_the_modelled_rules_gets_no_verdict(tmp_path):
+    files = compose(node=server("--cluster-enabled yes", "3.0.3"))
+    assert "Redis 3.0.3 predates the modelled rules" in problems_in(tmp_path, files)
+
+
+def test_a_client_that_creates_a_cluster_elsewhere_gets_no_check(tmp_path):
+    job = {"image": "redis", "command": "redis-cli --cluster create a:1 b:1 c:1"}
+    found = inventory(write(tmp_path, compose(job=job))).found.nodes
+    system, command = next(pair for pair in found if pair[1].fragment == "command")
+    assert system.checks(Cluster((command,)), {}) == []
+
+
+def test_equal_instances_may_become_replicas_at_run_time(tmp_path):
+    (check,) = checks_in(tmp_path, compose(store=server() | {"scale": 3}, watch=sentinels()))
+    (choice,) = check.spec.unspecified
+    assert (choice.knob, list(choice.values)) == ("replicas", [0, 2])
+    assert choice.why == "no instance has replicaof, but the command may be given at run time"
+
+
+def test_a_replicaof_command_for_an_absent_instance_changes_no_role(tmp_path):
+    job = {"image": "redis", "command": "redis-cli -h absent replicaof store 6379"}
+    files = compose(store=server(), other=server(), watch=sentinels(), job=job)
+    assert_values(*checks_in(tmp_path, files), replicas=0)
+
+
+def test_a_monitored_replica_of_an_absent_master_stands_in_for_it(tmp_path):
+    (check,) = checks_in(tmp_path, compose(copy=REPLICA, watch=sentinels("copy")))
+    assert "the master has the settings of its replicas" in check.spec.assumptions
+
+
+def test_pinned_containers_give_the_placement(tmp_path):
+    def on(host):
+        return {"deploy": {"placement": {"constraints": [f"node.hostname == {host}"]}}}
+
+    files = compose(store=server() | on("a"), copy=REPLICA | on("b"), watch=sentinels() | on("a"))
+    assert_values(*checks_in(tmp_path, files), placement="sentinel1+redis1,redis2")
+
+
+@pytest.mark.parametrize(("projects", "is_joined"), [(["blue"], True), (["blue", "green"], False)])
+def test_sentinels_join_another_project_only_if_one_fits(tmp_path, projects, is_joined):
+    for name in projects:
+        write(tmp_path / name, compose(store=server("--appendonly yes"), copy=REPLICA))
+    write(tmp_path / "watch", compose(watch=sentinels()))
+    assert_values(*checks_in(tmp_path, {}), appendonly=is_joined)

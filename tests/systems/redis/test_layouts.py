@@ -265,3 +265,9 @@ def test_counts_that_a_script_sets_one_after_the_other(tmp_path):
     files = {"s.conf": MONITOR, "up.sh": "".join(f"docker-compose {step}\n" for step in steps)}
     (check,) = checks_in(tmp_path, WATCHED | files)
     assert_values(check, nodes=5, replicas=2)
+
+
+def test_a_create_command_above_two_clusters_gives_the_size_of_both(tmp_path):
+    files = {f"{name}/redis.conf": "cluster-enabled yes" for name in ("orders", "billing")}
+    files["create.sh"] = "redis-cli --cluster create a:1 b:1 c:1 d:1"
+    assert sizes(tmp_path, files) == ["4", "4"]

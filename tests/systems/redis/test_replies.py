@@ -4,8 +4,11 @@ import json
 
 import pytest
 
+from splitbrain.configuration.cluster import Cluster
+from splitbrain.configuration.health import observations_of
+from splitbrain.configuration.observations import Down, Member
 from splitbrain.errors import ConfigurationError
-from tests.support.systems import configured, write
+from tests.support.systems import configured, inventory, write
 from tests.systems.redis.deployments import FILES, assert_values
 
 
@@ -121,3 +124,27 @@ def test_info_gives_counts_but_no_quorum(tmp_path):
 def test_truncated_output_is_rejected(tmp_path, model, reply):
     with pytest.raises(ConfigurationError, match=r"lacks|CONFIG GET save,"):
         read(tmp_path, model, raw(flat(reply)[:-2]))
+
+
+def observed_with_replica(folder, fields, kind):
+    text = "# Replication\nrole:master\nconnected_slaves:1\n"
+    text += f"# Replication\nrole:slave\n{fields}\nconnected_slaves:0\n"
+    found = inventory(write(folder, {"out.txt": text}) / "out.txt").found
+    nodes = tuple(node for _, node in found.nodes)
+    return [
+        seen for seen in observations_of(Cluster(nodes, replies=nodes)) if isinstance(seen, kind)
+    ]
+
+
+@pytest.mark.parametrize(
+    ("seconds", "lag"),
+    [(300, ""), (301, "its link has been down for 301 s, more than the default settings allow")],
+)
+def test_info_shows_a_replica_that_is_too_stale_for_promotion(tmp_path, seconds, lag):
+    fields = f"master_link_status:down\nmaster_link_down_since_seconds:{seconds}"
+    assert [member.lag for member in observed_with_replica(tmp_path, fields, Member)] == ["", lag]
+
+
+def test_info_shows_a_replica_with_priority_0(tmp_path):
+    (down,) = observed_with_replica(tmp_path, "master_link_status:up\nslave_priority:0", Down)
+    assert down.role == "replicas that can be promoted"

@@ -163,3 +163,21 @@ def test_warnings(tmp_path):
     text = " ".join(diagnostic.text for diagnostic in check.spec.diagnostics)
     for phrase in ("than 3", "quorum 1", "failover-timeout", "other hosts", "resolve-hostnames"):
         assert phrase in text
+
+
+def test_two_of_three_sentinels_with_one_id_get_no_verdict(tmp_path):
+    with pytest.raises(ConfigurationError, match="same sentinel myid, and count as one voter"):
+        sentinel(tmp_path, sentinels=f"sentinel myid {'1' * 40}", last=MONITOR)
+
+
+def test_a_given_priority_replaces_an_unresolved_one(tmp_path):
+    found = sentinel(tmp_path, replica="replica-priority ${PRIORITY}", replica_priority="100,0")
+    assert_values(*found.checks, replica_priority="100,0")
+
+
+def test_known_replicas_without_a_file_have_the_settings_of_the_last_one(tmp_path):
+    known = "".join(f"sentinel known-replica orders 192.0.2.{n} 6379\n" for n in (2, 3))
+    (check,) = sentinel(tmp_path, sentinels=known).checks
+    assert_values(check, replicas=2)
+    note = f"the other replicas have the settings of the one at {tmp_path / 'replica.conf'}"
+    assert any(assumption.startswith(note) for assumption in check.spec.assumptions)
