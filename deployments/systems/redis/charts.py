@@ -10,7 +10,7 @@ from splitbrain.configuration.formats.tree import Tree
 from splitbrain.configuration.pods import pod_count, refuse, unordered
 from splitbrain.configuration.settings import Setting, Workload
 from splitbrain.models.systems.redis.command import flags
-from splitbrain.models.systems.redis.pods import Pods, lines
+from splitbrain.models.systems.redis.pods import RedisPods, lines
 from splitbrain.models.systems.redis.settings import FALLBACK, LEADS_UNANSWERED
 
 _OVERRIDES = (
@@ -42,11 +42,11 @@ def chart(values: Tree) -> Iterator[Node]:
         yield from _bitnami(values, product)
 
 
-def _pods(values: Tree, product: str, persistence: Tree) -> Pods:
+def _pods(values: Tree, product: str, persistence: Tree) -> RedisPods:
     workload = Workload(values.place, "Helm values", "Helm values", scope=str(values.place))
     repository = values.get("image", "repository").text or product
     image = f"{repository}:{values.get('image', 'tag').text}"
-    return Pods.of(workload, image, persistence, persistence.flag(default=True))
+    return RedisPods.of(workload, image, persistence, persistence.flag(default=True))
 
 
 def _disabled(commands: Tree) -> list[Setting]:

@@ -17,7 +17,7 @@ from splitbrain.models.systems.redis.settings import HOSTS, MASTERS, MONITOR, RE
 
 
 @frozen
-class _Script:
+class _StartScript:
     """The variables of a start script, by their names in Bitnami's Redis images less `REDIS_`."""
 
     process: Process
@@ -74,7 +74,7 @@ class _Script:
         return not bypassed and process.files.read(mounted) is None
 
 
-def _bitnami_setup(script: _Script) -> Iterator[Setting]:
+def _bitnami_setup(script: _StartScript) -> Iterator[Setting]:
     empty = script.process.environment.get("ALLOW_EMPTY_PASSWORD")
     if empty and empty.text.lower() in TRUE:
         yield script.line("protected-mode", "no")
@@ -110,7 +110,7 @@ def _bitnami_setup(script: _Script) -> Iterator[Setting]:
 def _bitnami_server(process: Process, provided: Document | None) -> Iterator[Setting]:
     if server_program(process):
         return
-    script = _Script(process)
+    script = _StartScript(process)
     if provided is None:
         yield script.line("dir", f"/bitnami/{script.product}/data")
         yield script.line("save", "")
@@ -122,7 +122,7 @@ def _bitnami_server(process: Process, provided: Document | None) -> Iterator[Set
 def _bitnami_cluster(process: Process, provided: Document | None) -> Iterator[Setting]:
     if server_program(process):
         return
-    script = _Script(process)
+    script = _StartScript(process)
     if provided is None:
         yield script.line("dir", f"/bitnami/{script.product}/data")
         yield script.line("cluster-enabled", "yes")
@@ -140,7 +140,7 @@ def _bitnami_cluster(process: Process, provided: Document | None) -> Iterator[Se
 def _bitnami_sentinel(process: Process, provided: Document | None) -> Iterator[Setting]:
     if server_program(process):
         return
-    script = _Script(process)
+    script = _StartScript(process)
     quorum = script.get("SENTINEL_QUORUM")
     if provided and (monitor := provided.settings.get(MONITOR)):
         if quorum and words(monitor)[-1:] != (quorum.text,):
@@ -167,7 +167,7 @@ def script_asks_sentinels(node: Node) -> bool:
     """
     if not (node.process and node.image and node.image.settings is _bitnami_server):
         return False
-    script = _Script(node.process)
+    script = _StartScript(node.process)
     if server_program(node.process) or not script.runs_setup():
         return False
     return script.text("REPLICATION_MODE") in ("slave", "replica") and bool(
@@ -185,7 +185,7 @@ def file_kept_by_script(node: Node) -> str:
 def _stack(process: Process, provided: Document | None) -> Iterator[Setting]:
     """The start script's options override the file, and REDIS_ARGS overrides those."""
     if not server_program(process):
-        script = _Script(process)
+        script = _StartScript(process)
         yield script.line("dir", script.get("DATA_DIR") or "/data")
         yield script.line("protected-mode", "no")
         yield from script.flags("ARGS")
@@ -193,7 +193,7 @@ def _stack(process: Process, provided: Document | None) -> Iterator[Setting]:
 
 def _valkey(process: Process, provided: Document | None) -> Iterator[Setting]:
     if not process.overrides_entrypoint:
-        yield from _Script(process).flags("EXTRA_FLAGS")
+        yield from _StartScript(process).flags("EXTRA_FLAGS")
 
 
 def has_setup_script(node: Node) -> bool:
@@ -204,7 +204,7 @@ def has_setup_script(node: Node) -> bool:
 def _grokzen(process: Process, provided: Document | None) -> Iterator[Setting]:
     """The image runs a whole cluster in one container."""
     if not server_program(process):
-        script = _Script(process)
+        script = _StartScript(process)
         variables = process.environment
         yield script.line("cluster-enabled", "yes")
         yield script.line("appendonly", "yes")

@@ -12,7 +12,7 @@ from splitbrain.configuration.formats.tree import Tree
 from splitbrain.configuration.pods import pod_count, refuse
 from splitbrain.configuration.settings import Guess, Setting
 from splitbrain.models.systems.redis.command import PROGRAMS, flags
-from splitbrain.models.systems.redis.pods import Pods, lines
+from splitbrain.models.systems.redis.pods import RedisPods, lines
 from splitbrain.models.systems.redis.settings import RESTARTS_AS_REPLICA, words
 
 KINDS = ("RedisFailover", "RedisCluster", "RedisReplication", "RedisSentinel")
@@ -65,7 +65,9 @@ def _failover(resource: Resource) -> Iterator[Node]:
         return
     storage = redis.get("storage")
     image = redis.get("image").text
-    pods = Pods.of(resource.workload, image, storage, bool(storage.get("persistentVolumeClaim")))
+    pods = RedisPods.of(
+        resource.workload, image, storage, bool(storage.get("persistentVolumeClaim"))
+    )
     sentinels = pod_count(sentinel.get("replicas"), 0) or 3
     quorum = Tree(sentinel.place)
     settings = _custom_command(sentinel)
@@ -102,14 +104,14 @@ def _custom_command(role: Tree) -> list[Setting]:
     return list(flags(argv, None))
 
 
-def _pods(resource: Resource, spec: Tree, persistence: bool = True) -> Pods:
+def _pods(resource: Resource, spec: Tree, persistence: bool = True) -> RedisPods:
     for variable in spec.get("env").elements:
         if _OPSTREE_VARIABLES.fullmatch(variable.get("name").text):
             refuse(spec, "env")
     storage = spec.get("storage")
     image = spec.get("kubernetesConfig", "image").text
     persistent = persistence and bool(storage.get("volumeClaimTemplate"))
-    return Pods.of(resource.workload, image, storage, persistent)
+    return RedisPods.of(resource.workload, image, storage, persistent)
 
 
 def _find(scope: Sequence[Resource], kind: str, name: Tree) -> Resource | None:
@@ -130,7 +132,7 @@ def _config_map(name: Tree, scope: Sequence[Resource], role: str = "") -> list[S
     return lines(found.tree.get("data", f"redis-{role}additional.conf"))
 
 
-def _settings(pods: Pods, config: Tree, scope: Sequence[Resource]) -> list[Setting]:
+def _settings(pods: RedisPods, config: Tree, scope: Sequence[Resource]) -> list[Setting]:
     return [
         pods.default("appendonly", "yes" if pods.volume.kind == "persistent" else "no"),
         *_config_map(config.get("additionalRedisConfig"), scope),
@@ -139,7 +141,7 @@ def _settings(pods: Pods, config: Tree, scope: Sequence[Resource]) -> list[Setti
 
 
 def _replication(
-    pods: Pods, spec: Tree, scope: Sequence[Resource], more: Sequence[Setting] = ()
+    pods: RedisPods, spec: Tree, scope: Sequence[Resource], more: Sequence[Setting] = ()
 ) -> Iterator[Node]:
     settings = [*more, *_settings(pods, spec.get("redisConfig"), scope)]
     return pods.replication(

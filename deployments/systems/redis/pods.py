@@ -29,14 +29,14 @@ def lines(tree: Tree) -> list[Setting]:
 
 
 @frozen
-class Pods:
+class RedisPods:
     """The pods of one deployment, which share a name."""
 
     workload: Workload
     volume: Storage
 
     @classmethod
-    def of(cls, workload: Workload, image: str, storage: Tree, persistent: bool) -> "Pods":
+    def of(cls, workload: Workload, image: str, storage: Tree, persistent: bool) -> "RedisPods":
         """Describe pods by their image, and by the value that decides their storage."""
         repository, tag = split_reference(image)
         if "valkey" in repository:

@@ -36,7 +36,7 @@ _LAST_COMMON = 11
 
 
 @frozen
-class _Build:
+class _ServerBuild:
     is_valkey: bool
     release: Release
     #: The table above covers its release. A tag such as `latest` may be beyond it.
@@ -50,7 +50,7 @@ class _Build:
             return _LAST_COMMON
         return max(number for since, number in _REDIS.items() if since <= self.release)
 
-    def loads(self, master: "_Build") -> bool:
+    def loads(self, master: "_ServerBuild") -> bool:
         """Whether it is known to load a master's snapshot."""
         if not master.is_known:
             return self.is_valkey == master.is_valkey and self.release[:2] >= master.release[:2]
@@ -107,7 +107,7 @@ def newer_master(instances: Sequence[Node]) -> Diagnostic | None:
     return None
 
 
-def _fails_to_load(master: _Build) -> str:
+def _fails_to_load(master: _ServerBuild) -> str:
     return "cannot load" if master.is_known else "is not known to load"
 
 
@@ -120,12 +120,14 @@ def _possible_masters(node: Node, instances: Sequence[Node]) -> list[Node]:
     return []
 
 
-def _mismatch(masters: Sequence[Node], replicas: Sequence[Node]) -> tuple[_Build, _Build] | None:
+def _mismatch(
+    masters: Sequence[Node], replicas: Sequence[Node]
+) -> tuple[_ServerBuild, _ServerBuild] | None:
     pairs = product(dict.fromkeys(_builds(masters)), dict.fromkeys(_builds(replicas)))
     return next(((master, replica) for master, replica in pairs if not replica.loads(master)), None)
 
 
-def _builds(nodes: Sequence[Node]) -> Iterator[_Build]:
+def _builds(nodes: Sequence[Node]) -> Iterator[_ServerBuild]:
     """Yield the known releases. A public image without a version is pulled in its current one."""
     for node in nodes:
         image = node.process.image if node.process else None
@@ -134,6 +136,8 @@ def _builds(nodes: Sequence[Node]) -> Iterator[_Build]:
         is_public = node.image and node.image.complete
         if version := node.workload.version:
             name = f"{'Valkey' if is_valkey(node) else 'Redis'} {version.text}"
-            yield _Build(is_valkey(node), release, is_known, name, version.place)
+            yield _ServerBuild(is_valkey(node), release, is_known, name, version.place)
         elif image and is_public and not image.missing and "@" not in image.text:
-            yield _Build(is_valkey(node), release, is_known, f"the image {image.text}", image.place)
+            yield _ServerBuild(
+                is_valkey(node), release, is_known, f"the image {image.text}", image.place
+            )

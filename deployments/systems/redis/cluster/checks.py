@@ -22,8 +22,8 @@ from splitbrain.configuration.system import CheckSpec, Values
 from splitbrain.models.systems.redis import access, data
 from splitbrain.models.systems.redis.cluster.mentions import require_all_members
 from splitbrain.models.systems.redis.cluster.topology import (
-    Member,
-    Topology,
+    ClusterMember,
+    ClusterShape,
     cluster_is_unsettled,
     members,
     topologies,
@@ -69,7 +69,7 @@ def cluster_checks(nodes: Sequence[Node], given: Values) -> Iterator[CheckSpec]:
         yield from _distinct_checks(nodes, servers, shapes, given)
     else:
         for group in _workloads(servers):
-            yield from _cluster(Topology(group[0], group[0].place), group, {}, given)
+            yield from _cluster(ClusterShape(group[0], group[0].place), group, {}, given)
 
 
 def _validate_server(node: Node) -> None:
@@ -87,7 +87,7 @@ def _is_resized(given: Values) -> bool:
     return "nodes" in given or "replicas" in given
 
 
-def _require_settings(listing: Node, shapes: Sequence[Topology], given: Values) -> None:
+def _require_settings(listing: Node, shapes: Sequence[ClusterShape], given: Values) -> None:
     """Raise UnknownValueError if a list of members does not suffice for a verdict."""
     if "appendonly" in given or "save" in given:
         return
@@ -101,18 +101,18 @@ def _require_settings(listing: Node, shapes: Sequence[Topology], given: Values) 
 
 
 def _require_members(
-    nodes: Sequence[Node], servers: Sequence[Node], shapes: Sequence[Topology]
+    nodes: Sequence[Node], servers: Sequence[Node], shapes: Sequence[ClusterShape]
 ) -> None:
     """Raise UnknownValueError if a cluster's size comes from servers that may not all form it."""
     if not all(node.count for node in servers):
         return
-    for shape in shapes or [Topology(servers[0], servers[0].place, replicas=1)]:
+    for shape in shapes or [ClusterShape(servers[0], servers[0].place, replicas=1)]:
         if not (shape.shards or named(shape.source, MASTERS)):
             require_all_members(nodes, len(servers), shape.replicas or 0)
 
 
 def _distinct_checks(
-    nodes: Sequence[Node], servers: Sequence[Node], shapes: Sequence[Topology], given: Values
+    nodes: Sequence[Node], servers: Sequence[Node], shapes: Sequence[ClusterShape], given: Values
 ) -> list[CheckSpec]:
     """Several commands may create the same cluster, each with other names for its members."""
     distinct: dict[str, list[CheckSpec]] = {}
@@ -145,8 +145,8 @@ def _workloads(servers: Sequence[Node]) -> list[Sequence[Node]]:
 
 
 def _identify(
-    shape: Topology, nodes: Sequence[Node], servers: Sequence[Node]
-) -> dict[Member, Node]:
+    shape: ClusterShape, nodes: Sequence[Node], servers: Sequence[Node]
+) -> dict[ClusterMember, Node]:
     """Match members to settings, by address or by the nodes.conf in the same folder."""
     folders = {
         member.id: PurePath(node.place.file).parent
@@ -163,7 +163,7 @@ def _identify(
 
 
 def _cluster(
-    shape: Topology, servers: Sequence[Node], known: dict[Member, Node], given: Values
+    shape: ClusterShape, servers: Sequence[Node], known: dict[ClusterMember, Node], given: Values
 ) -> Iterator[CheckSpec]:
     sizes, choices = _sizes(shape, servers)
     base = CheckSpec(
@@ -198,7 +198,7 @@ def _cluster(
 
 
 def _guessed_replicas(
-    shape: Topology, sizes: dict[str, Value], servers: Sequence[Node], given: Values
+    shape: ClusterShape, sizes: dict[str, Value], servers: Sequence[Node], given: Values
 ) -> Iterator[Guess]:
     """Only six nodes, the documented minimum, imply one replica for each master."""
     unstated = sizes["replicas"].origin.kind == "assumed" and not shape.shards
@@ -208,7 +208,7 @@ def _guessed_replicas(
 
 
 def _guessed_members(
-    shape: Topology, sizes: dict[str, Value], servers: Sequence[Node], given: Values
+    shape: ClusterShape, sizes: dict[str, Value], servers: Sequence[Node], given: Values
 ) -> Iterator[Guess]:
     """A script may start fewer nodes than its own command needs to create the cluster."""
     own = all(n.count and n.workload.place.file == shape.place.file for n in servers)
@@ -219,7 +219,7 @@ def _guessed_members(
         )
 
 
-def _total(shape: Topology, sizes: dict[str, Value], given: Values) -> int | str:
+def _total(shape: ClusterShape, sizes: dict[str, Value], given: Values) -> int | str:
     """Return the number of masters and replicas together."""
     if shape.shards and not {"nodes", "replicas"} & set(given):
         return sum(map(len, shape.shards))
@@ -233,7 +233,9 @@ def _host_kind(host: str) -> list[str]:
     return sorted(name if name == "m1" else name[0] for name in host.split("+"))
 
 
-def _sizes(shape: Topology, servers: Sequence[Node]) -> tuple[dict[str, Value], tuple[Choice, ...]]:
+def _sizes(
+    shape: ClusterShape, servers: Sequence[Node]
+) -> tuple[dict[str, Value], tuple[Choice, ...]]:
     one_each = len({text_of(node, "port") for node in servers}) == len(servers) >= 6
     count = len(servers) if one_each or all(node.count for node in servers) else 0
     found = {"replicas": assumed(1, "each master has a replica; nodes.conf would show it")}
@@ -255,8 +257,8 @@ def _sizes(shape: Topology, servers: Sequence[Node]) -> tuple[dict[str, Value], 
 
 def _with_settings(
     spec: CheckSpec,
-    shape: Topology,
-    shard: Sequence[Member],
+    shape: ClusterShape,
+    shard: Sequence[ClusterMember],
     candidates: Sequence[Sequence[Node]],
     given: Values,
 ) -> CheckSpec:
@@ -296,7 +298,7 @@ def _with_settings(
 
 
 def _parameters(
-    shape: Topology, shard: Sequence[Member], nodes: Sequence[Node], given: Values
+    shape: ClusterShape, shard: Sequence[ClusterMember], nodes: Sequence[Node], given: Values
 ) -> dict[str, Value]:
     found = data.data_parameters(nodes, given)
     links = [access.replication_denied(nodes[0], nodes[-1])]
@@ -321,7 +323,10 @@ def _parameters(
 
 
 def _with_members(
-    spec: CheckSpec, shape: Topology, shard: Sequence[Member], known: dict[Member, Node]
+    spec: CheckSpec,
+    shape: ClusterShape,
+    shard: Sequence[ClusterMember],
+    known: dict[ClusterMember, Node],
 ) -> CheckSpec:
     """Add a shard's size, and the names and hosts of the processes."""
     master, *replicas = shard
@@ -342,7 +347,9 @@ def _with_members(
     return evolve(spec, parameters={**spec.parameters, **found}, hosts=names)
 
 
-def _warnings(shape: Topology, spec: CheckSpec, servers: Sequence[Node]) -> Iterator[Diagnostic]:
+def _warnings(
+    shape: ClusterShape, spec: CheckSpec, servers: Sequence[Node]
+) -> Iterator[Diagnostic]:
     yield from cluster_is_unsettled(shape)
     yield from _node_votes_twice(servers)
     yield from _all_nodes_share_host(shape)
@@ -367,7 +374,7 @@ def _node_votes_twice(servers: Sequence[Node]) -> Iterator[Diagnostic]:
 
 
 @rule(SEARCHED)
-def _all_nodes_share_host(shape: Topology) -> Iterator[Diagnostic]:
+def _all_nodes_share_host(shape: ClusterShape) -> Iterator[Diagnostic]:
     """The failure of one host stops the whole cluster."""
     hosts = [member.address[0] for shard in shape.shards for member in shard]
     if len(hosts) > 1 and (len(set(hosts)) == 1 or all(map(is_local, hosts))):

@@ -29,7 +29,7 @@ from splitbrain.models.systems.redis.settings import (
 
 
 @frozen
-class Member:
+class ClusterMember:
     """A node of the cluster. `master` is the id of its master, or "-"."""
 
     id: str
@@ -48,7 +48,7 @@ class Member:
 
 
 @frozen
-class Topology:
+class ClusterShape:
     """The shape of a cluster, as far as it is known. Each shard lists its master first."""
 
     source: Node
@@ -56,11 +56,11 @@ class Topology:
     rule: str = ""
     masters: int | None = None
     replicas: int | None = None
-    shards: tuple[tuple[Member, ...], ...] = ()
+    shards: tuple[tuple[ClusterMember, ...], ...] = ()
     assumptions: tuple[str, ...] = ()
 
 
-def members(node: Node) -> list[Member]:
+def members(node: Node) -> list[ClusterMember]:
     """Return the members that nodes.conf or command output lists."""
     found = []
     for line in named(node, MEMBER):
@@ -68,7 +68,7 @@ def members(node: Node) -> list[Member]:
         address, _, rest = endpoint.partition(",")
         hostname = rest.partition(",")[0]
         address = address.partition("@")[0]
-        member = Member(
+        member = ClusterMember(
             id, _address(address), hostname or address, line.place, (*flags.split(","),)
         )
         found.append(evolve(member, master=master, epoch=epoch, slots=tuple(slots.split())))
@@ -80,7 +80,7 @@ def _address(text: str) -> Address:
     return (host, port) if colon else (port, "6379")
 
 
-def topologies(nodes: Sequence[Node]) -> list[Topology]:
+def topologies(nodes: Sequence[Node]) -> list[ClusterShape]:
     """Return the clusters that nodes describe. A running cluster's own view takes precedence."""
     _reject_copies(nodes)
     if running := _running(nodes):
@@ -98,7 +98,7 @@ def topologies(nodes: Sequence[Node]) -> list[Topology]:
     return list(_mentioned(nodes, servers[0], count)) if servers else []
 
 
-def _running(nodes: Sequence[Node]) -> list[Topology]:
+def _running(nodes: Sequence[Node]) -> list[ClusterShape]:
     """Return each cluster that has slots, from the list of its members with the highest epoch."""
     listed = [node for node in nodes if any(member.owns_slots for member in members(node))]
     listed.sort(key=lambda node: -max(int(member.epoch or 0) for member in members(node)))
@@ -122,7 +122,9 @@ def _creations(nodes: Sequence[Node]) -> list[Node]:
     return list(distinct.values())
 
 
-def _creatable(creations: list[Node], servers: int, added: Sequence[Setting]) -> Iterator[Topology]:
+def _creatable(
+    creations: list[Node], servers: int, added: Sequence[Setting]
+) -> Iterator[ClusterShape]:
     """Yield the clusters of the commands that redis-cli accepts, or of all if it accepts none."""
     working = [node for node in creations if not _is_rejected(node)] or creations
     guesses = [
@@ -138,13 +140,13 @@ def _creatable(creations: list[Node], servers: int, added: Sequence[Setting]) ->
         yield evolve(shape, assumptions=(*shape.assumptions, *guesses))
 
 
-def _mentioned(nodes: Sequence[Node], source: Node, servers: int) -> Iterator[Topology]:
+def _mentioned(nodes: Sequence[Node], source: Node, servers: int) -> Iterator[ClusterShape]:
     """Yield the clusters of the commands that are only mentioned, as in a README."""
     for line, replicas, masters in mentions.shapes(nodes, servers):
         if masters:
             bounded(masters, line.place)
         notes = (f"the cluster is created by the command at {line.place}",)
-        yield Topology(
+        yield ClusterShape(
             source, line.place, "--cluster-replicas", masters, replicas, assumptions=notes
         )
 
@@ -159,7 +161,7 @@ def _is_rejected(node: Node) -> bool:
 
 def _reject_copies(nodes: Sequence[Node]) -> None:
     """Raise ContradictionError if the nodes.conf of several nodes gives them one id."""
-    owners: dict[str, Member] = {}
+    owners: dict[str, ClusterMember] = {}
     for node in nodes:
         if not node.place.file.endswith(".conf"):
             continue
@@ -172,12 +174,12 @@ def _reject_copies(nodes: Sequence[Node]) -> None:
                 raise ContradictionError(message, own.place, first.place)
 
 
-def _with_added(shape: Topology, lines: Sequence[Setting]) -> Topology:
+def _with_added(shape: ClusterShape, lines: Sequence[Setting]) -> ClusterShape:
     """Add the replicas that the script which creates a cluster of masters then gives to `add-node`."""
     added = {line.text: line.place for line in lines if line.place.file == shape.place.file}
     if shape.replicas or not (shape.shards and added):
         return shape
-    joined = [Member(text, _address(text), text, place) for text, place in added.items()]
+    joined = [ClusterMember(text, _address(text), text, place) for text, place in added.items()]
     count = len(shape.shards)
     return evolve(
         shape,
@@ -188,7 +190,7 @@ def _with_added(shape: Topology, lines: Sequence[Setting]) -> Topology:
     )
 
 
-def _with_spare(shape: Topology, servers: int, later: Sequence[Setting]) -> Topology:
+def _with_spare(shape: ClusterShape, servers: int, later: Sequence[Setting]) -> ClusterShape:
     """Take the nodes that a cluster of masters leaves out for replicas, if a command attaches some."""
     masters = len(shape.shards)
     if shape.replicas or not (later and 0 < 2 * masters <= servers):
@@ -206,7 +208,7 @@ def _with_spare(shape: Topology, servers: int, later: Sequence[Setting]) -> Topo
     )
 
 
-def _listed(node: Node) -> Topology:
+def _listed(node: Node) -> ClusterShape:
     listed = members(node)
     bounded(len(listed), node.place)
     alive = [member for member in listed if not {"fail", "noaddr"} & set(member.flags)]
@@ -215,10 +217,10 @@ def _listed(node: Node) -> Topology:
         for master in sorted(listed, key=lambda member: member.name)
         if master.owns_slots
     )
-    return Topology(node, node.place, "the list of members", len(shards), shards=shards)
+    return ClusterShape(node, node.place, "the list of members", len(shards), shards=shards)
 
 
-def _planned(node: Node, servers: int) -> Topology:
+def _planned(node: Node, servers: int) -> ClusterShape:
     settings = node.document.settings
     place = settings[REPLICAS].place
     replicas = bounded(number(settings[REPLICAS]), place)
@@ -226,7 +228,7 @@ def _planned(node: Node, servers: int) -> Topology:
         if not bounded(number(masters), masters.place):
             raise InputError(masters.place, "the cluster has no master with slots")
         notes = ("the other nodes are replicas, evenly distributed",) if node.fragment else ()
-        return Topology(
+        return ClusterShape(
             node, masters.place, "the cluster's size", number(masters), replicas, (), notes
         )
     hosts = settings[HOSTS]
@@ -237,12 +239,12 @@ def _planned(node: Node, servers: int) -> Topology:
     if words(hosts) and enough and all(re.search(r":[\w${}]+$", host) for host in unresolved):
         return _created(node, hosts, replicas)
     if (count := servers // (replicas + 1)) < 3:
-        return Topology(node, place, "--cluster-replicas", None, replicas)
+        return ClusterShape(node, place, "--cluster-replicas", None, replicas)
     note = f"the cluster is created from all {servers} nodes"
-    return Topology(node, place, "--cluster-replicas", count, replicas, (), (note,))
+    return ClusterShape(node, place, "--cluster-replicas", count, replicas, (), (note,))
 
 
-def _created(node: Node, hosts: Setting, replicas: int) -> Topology:
+def _created(node: Node, hosts: Setting, replicas: int) -> ClusterShape:
     """Assign roles as redis-cli does: masters from each host in turn, replicas on other hosts."""
     total = bounded(len(words(hosts)), hosts.place)
     rule = f"{total} nodes with --cluster-replicas {replicas}"
@@ -250,29 +252,29 @@ def _created(node: Node, hosts: Setting, replicas: int) -> Topology:
         raise InputError(
             hosts.place, f"{rule} make {count} masters, but redis-cli needs at least 3"
         )
-    by_host: dict[str, list[Member]] = {}
+    by_host: dict[str, list[ClusterMember]] = {}
     for text in words(hosts):
-        member = Member(text, _address(text), text, hosts.place)
+        member = ClusterMember(text, _address(text), text, hosts.place)
         by_host.setdefault(member.address[0], []).append(member)
     ordered = [member for row in zip_longest(*by_host.values()) for member in row if member]
     masters = ordered[:count]
     rest = ordered[count:]
 
-    def assign(shift: int) -> tuple[tuple[Member, ...], ...]:
+    def assign(shift: int) -> tuple[tuple[ClusterMember, ...], ...]:
         rotated = rest[shift:] + rest[:shift]
         return tuple((master, *rotated[at::count]) for at, master in enumerate(masters))
 
-    def spread(shards: Sequence[Sequence[Member]]) -> int:
+    def spread(shards: Sequence[Sequence[ClusterMember]]) -> int:
         return sum(len({member.address[0] for member in shard}) for shard in shards)
 
     shards = max(map(assign, range(count)), key=spread)
     shared = replicas and 1 < len(by_host) < total
     notes = ("redis-cli places replicas on other hosts than their masters",) if shared else ()
-    return Topology(node, hosts.place, rule, count, replicas, shards, notes)
+    return ClusterShape(node, hosts.place, rule, count, replicas, shards, notes)
 
 
 @runner.rule(UNSETTLED)
-def cluster_is_unsettled(topology: Topology) -> Iterator[Diagnostic]:
+def cluster_is_unsettled(topology: ClusterShape) -> Iterator[Diagnostic]:
     """A failure, a migration or a conflict of epochs is under way at the time of the output."""
     listed = members(topology.source)
     epochs = Counter(member.epoch for member in listed if member.owns_slots and member.epoch)

@@ -35,7 +35,7 @@ from splitbrain.models.systems.redis.advice import (
 )
 from splitbrain.models.systems.redis.roles import is_service_name
 from splitbrain.models.systems.redis.searches import profiles
-from splitbrain.models.systems.redis.sentinel.monitors import Monitor
+from splitbrain.models.systems.redis.sentinel.monitors import MasterView
 from splitbrain.models.systems.redis.sentinel.scenarios import votes_needed
 from splitbrain.models.systems.redis.settings import MONITOR, argument, last, named, release, words
 
@@ -155,7 +155,7 @@ def fixes(spec: CheckSpec, values: Values) -> Iterator[Fix]:
 
 
 def warnings(
-    views: Sequence[Monitor], nodes: Sequence[Node], sentinels: int, quorum: int
+    views: Sequence[MasterView], nodes: Sequence[Node], sentinels: int, quorum: int
 ) -> Iterator[Diagnostic]:
     """Yield the risks that the table does not show. `sentinels` is 0 if their number is unknown."""
     first = views[0]
@@ -180,7 +180,7 @@ def warnings(
 
 @rule(SEARCHED)
 def _one_sentinel_starts_failover(
-    first: Monitor, sentinels: int, quorum: int
+    first: MasterView, sentinels: int, quorum: int
 ) -> Iterator[Diagnostic]:
     """A single sentinel that loses contact replaces a healthy master."""
     place = first.line.place
@@ -189,7 +189,7 @@ def _one_sentinel_starts_failover(
 
 
 @rule(SECOND_WRITER)
-def _masters_share_epoch(first: Monitor) -> Iterator[Diagnostic]:
+def _masters_share_epoch(first: MasterView) -> Iterator[Diagnostic]:
     """Votes for the failover of one master count for that of another."""
     place = first.line.place
     if len(masters := named(first.node, MONITOR)) > 1 and masters[0] is first.line:
@@ -201,7 +201,7 @@ def _masters_share_epoch(first: Monitor) -> Iterator[Diagnostic]:
 
 
 @rule(NO_FAILOVER)
-def _failover_times_out(first: Monitor) -> Iterator[Diagnostic]:
+def _failover_times_out(first: MasterView) -> Iterator[Diagnostic]:
     """A sentinel abandons each failover before it sees the promotion."""
     timeout = first.option("failover-timeout")
     if (
@@ -237,7 +237,7 @@ def _replicas_reject_each_other(nodes: Sequence[Node]) -> Iterator[Diagnostic]:
 
 
 @rule()
-def _passwords_differ(views: Sequence[Monitor], nodes: Sequence[Node]) -> list[Diagnostic]:
+def _passwords_differ(views: Sequence[MasterView], nodes: Sequence[Node]) -> list[Diagnostic]:
     """An instance rejects a replica or a sentinel. The search covers this for known passwords."""
     offered = [last(node, "masterauth") for node in nodes if not named(node, "masteruser")]
     offered += [view.option("auth-pass") for view in views if not view.option("auth-user")]
@@ -248,7 +248,7 @@ def _passwords_differ(views: Sequence[Monitor], nodes: Sequence[Node]) -> list[D
 
 
 @rule(APART)
-def _sentinels_never_meet(first: Monitor, master: Node) -> Iterator[Diagnostic]:
+def _sentinels_never_meet(first: MasterView, master: Node) -> Iterator[Diagnostic]:
     """The sentinels may not use the channel on which they announce themselves."""
     if line := without_channel(master, first.option("auth-user")):
         message = (
@@ -260,7 +260,7 @@ def _sentinels_never_meet(first: Monitor, master: Node) -> Iterator[Diagnostic]:
 
 
 @rule(APART)
-def _master_is_its_own_replica(views: Sequence[Monitor]) -> Iterator[Diagnostic]:
+def _master_is_its_own_replica(views: Sequence[MasterView]) -> Iterator[Diagnostic]:
     """A sentinel lists the master among its replicas.
 
     Sentinel never records this itself: it is left over when only the monitor line is edited.
@@ -277,7 +277,7 @@ def _master_is_its_own_replica(views: Sequence[Monitor]) -> Iterator[Diagnostic]
 
 
 @rule(NOT_A_QUESTION)
-def _master_has_loopback_address(monitor: Monitor) -> Iterator[Diagnostic]:
+def _master_has_loopback_address(monitor: MasterView) -> Iterator[Diagnostic]:
     """The sentinels send remote clients to their own hosts."""
     host = monitor.address[0]
     place = monitor.line.place
@@ -293,7 +293,7 @@ def _resolves_names(node: Node) -> bool:
 
 
 @rule(APART)
-def _sentinel_rejects_host_name(monitor: Monitor) -> Iterator[Diagnostic]:
+def _sentinel_rejects_host_name(monitor: MasterView) -> Iterator[Diagnostic]:
     """A sentinel exits because its master's address is a name."""
     host = monitor.address[0]
     node = monitor.node
@@ -313,7 +313,7 @@ def _sentinel_rejects_host_name(monitor: Monitor) -> Iterator[Diagnostic]:
 
 
 @rule(NO_FAILOVER)
-def _stopped_master_loses_its_name(monitor: Monitor) -> Iterator[Diagnostic]:
+def _stopped_master_loses_its_name(monitor: MasterView) -> Iterator[Diagnostic]:
     """The sentinels block on the name of the failed master."""
     host = monitor.address[0]
     node = monitor.node

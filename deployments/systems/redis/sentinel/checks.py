@@ -23,7 +23,7 @@ from splitbrain.models.systems.redis.roles import (
 from splitbrain.models.systems.redis.sentinel import voters
 from splitbrain.models.systems.redis.sentinel.advice import warnings
 from splitbrain.models.systems.redis.sentinel.instances import Instances, find_instances
-from splitbrain.models.systems.redis.sentinel.monitors import Monitor, by_master
+from splitbrain.models.systems.redis.sentinel.monitors import MasterView, by_master
 from splitbrain.models.systems.redis.settings import (
     OBSERVED,
     RESTARTS_AS_REPLICA,
@@ -69,7 +69,9 @@ def watched_instances(nodes: Sequence[Node]) -> Iterator[list[Node]]:
         yield [node for node in servers if node in watched]
 
 
-def _with_commanded_roles(nodes: Sequence[Node], groups: Sequence[Sequence[Monitor]]) -> list[Node]:
+def _with_commanded_roles(
+    nodes: Sequence[Node], groups: Sequence[Sequence[MasterView]]
+) -> list[Node]:
     """Return the instances, with the roles that REPLICAOF commands give them."""
     servers = [node for node in nodes if not (node.fragment or is_sentinel(node))]
     masters = [node for views in groups for node in at_address(servers, views[0].address)]
@@ -89,7 +91,7 @@ def _with_commanded_roles(nodes: Sequence[Node], groups: Sequence[Sequence[Monit
 
 
 def _check(
-    views: Sequence[Monitor], instances: Instances, observed: Sequence[Setting], given: Values
+    views: Sequence[MasterView], instances: Instances, observed: Sequence[Setting], given: Values
 ) -> CheckSpec:
     for node in instances.nodes:
         validate(node)
@@ -122,7 +124,7 @@ def _check(
 
 
 def _data_nodes(
-    monitor: Monitor, instances: Instances, given: Values
+    monitor: MasterView, instances: Instances, given: Values
 ) -> tuple[list[Node], list[str]]:
     """Return the master and at least one replica, with the assumptions that filled any gaps."""
     if not instances.nodes:
@@ -163,7 +165,7 @@ def _instance_parameters(nodes: Sequence[Node], given: Values) -> dict[str, Valu
 
 
 def _replica_count(
-    views: Sequence[Monitor], instances: Instances, observed: Sequence[Setting], required: int
+    views: Sequence[MasterView], instances: Instances, observed: Sequence[Setting], required: int
 ) -> Value | Choice:
     place = views[0].line.place
     for line in observed:
@@ -193,7 +195,7 @@ def _replica_count(
 
 
 def _obstacles(
-    views: Sequence[Monitor], nodes: Sequence[Node], instances: Instances
+    views: Sequence[MasterView], nodes: Sequence[Node], instances: Instances
 ) -> dict[str, Value]:
     """Return the parameters for rejected passwords and renamed commands."""
     found = {}
@@ -204,7 +206,7 @@ def _obstacles(
         if any(links):
             found["can_replicate"] = data.permitted(links)
 
-    def denied(view: Monitor, node: Node) -> Setting | None:
+    def denied(view: MasterView, node: Node) -> Setting | None:
         # Command output does not show credentials.
         if view.node.fragment:
             return None
@@ -228,7 +230,7 @@ def _obstacles(
     return found
 
 
-def _placement(views: Sequence[Monitor], nodes: Sequence[Node]) -> dict[str, Value]:
+def _placement(views: Sequence[MasterView], nodes: Sequence[Node]) -> dict[str, Value]:
     """Return the hosts to which the deployment pins nodes, or else those that sentinels recorded."""
     sentinels = [view.node.workload.host for view in views]
     instances = [node.workload.host for node in dict.fromkeys(nodes)]

@@ -13,7 +13,7 @@ from splitbrain.models.systems.redis.roles import (
     master_of,
     ports,
 )
-from splitbrain.models.systems.redis.sentinel.monitors import Monitor
+from splitbrain.models.systems.redis.sentinel.monitors import MasterView
 from splitbrain.models.systems.redis.settings import is_placeholder, is_unresolved, named
 
 
@@ -52,7 +52,7 @@ def monitored_replica(address: Address, nodes: Sequence[Node]) -> Node | None:
     return found[0] if upstream and at_address(nodes, upstream) else None
 
 
-def _masters(monitor: Monitor, nodes: Sequence[Node], others: Sequence[Address]) -> list[Node]:
+def _masters(monitor: MasterView, nodes: Sequence[Node], others: Sequence[Address]) -> list[Node]:
     host, port = monitor.address
     if found := at_address(nodes, monitor.address):
         if leading := [node for node in found if _may_lead(node, nodes)]:
@@ -75,7 +75,9 @@ def _masters(monitor: Monitor, nodes: Sequence[Node], others: Sequence[Address])
     return []
 
 
-def find_instances(monitor: Monitor, nodes: Sequence[Node], others: Sequence[Monitor]) -> Instances:
+def find_instances(
+    monitor: MasterView, nodes: Sequence[Node], others: Sequence[MasterView]
+) -> Instances:
     """Select the data nodes of a master. `others` are the other masters of the same files."""
     foreign = [other.address for other in others if other.address != monitor.address]
     masters = _masters(monitor, nodes, foreign)

@@ -27,7 +27,7 @@ from splitbrain.models.systems.redis.settings import (
 
 
 @frozen(eq=False)
-class Monitor:
+class MasterView:
     """One sentinel's view of one master. `line` is its `sentinel monitor`."""
 
     node: Node
@@ -89,14 +89,14 @@ class Monitor:
         return [a for a in self.known("known-replica", "known-slave") if a != self.address]
 
 
-def monitors(node: Node) -> list[Monitor]:
+def monitors(node: Node) -> list[MasterView]:
     """Return the masters of a sentinel. Raises InputError if it would not start."""
     validate(node)
     lines = [line for line in node.document.directives if line.name.startswith("sentinel ")]
     for line in lines:
         _check_syntax(line)
-    found: dict[str, Monitor] = {}
-    for monitor in (Monitor(node, line) for line in named(node, MONITOR)):
+    found: dict[str, MasterView] = {}
+    for monitor in (MasterView(node, line) for line in named(node, MONITOR)):
         line = monitor.line
         first = found.setdefault(monitor.name, monitor)
         conditions = tuple(name for name in line.missing if name not in line.text)
@@ -139,12 +139,12 @@ def _check_syntax(line: Setting) -> None:
         raise rejected(line, "the time must be positive")
 
 
-def by_master(sentinels: Sequence[Node]) -> list[list[Monitor]]:
+def by_master(sentinels: Sequence[Node]) -> list[list[MasterView]]:
     """Group the views of each master, the most recent configuration first.
 
     Equal names are separate masters if several sentinels monitor each of their unrelated addresses.
     """
-    names: dict[str, dict[object, list[Monitor]]] = {}
+    names: dict[str, dict[object, list[MasterView]]] = {}
     for monitor in (monitor for node in sentinels for monitor in monitors(node)):
         open_address = is_placeholder(monitor.address[0])
         key = monitor.node.workload.name if open_address else monitor.target

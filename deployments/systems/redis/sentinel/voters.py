@@ -15,30 +15,30 @@ from splitbrain.models.systems.redis.acl import VOTING
 from splitbrain.models.systems.redis.data import bounded
 from splitbrain.models.systems.redis.roles import at_address, is_service_name
 from splitbrain.models.systems.redis.sentinel.instances import Instances
-from splitbrain.models.systems.redis.sentinel.monitors import Monitor
+from splitbrain.models.systems.redis.sentinel.monitors import MasterView
 from splitbrain.models.systems.redis.settings import is_placeholder, is_unresolved, text_of, words
 
 
-def quorums(views: Sequence[Monitor], given: Values) -> dict[str, Value]:
+def quorums(views: Sequence[MasterView], given: Values) -> dict[str, Value]:
     """Return the quorum, and that of each sentinel if they differ."""
     if "quorum" in given:
         return {"quorum": Value(given["quorum"], Origin("option", "--set"))}
-    stated = sorted((view for view in views if words(view.line)[3]), key=Monitor.quorum)
+    stated = sorted((view for view in views if words(view.line)[3]), key=MasterView.quorum)
     if not stated:
         fix = "Give the output of SENTINEL masters, or use --set quorum=N."
         raise UnknownValueError(views[0].line.place, "the quorum is not in this input", fix)
-    highest = max(stated, key=Monitor.quorum)
+    highest = max(stated, key=MasterView.quorum)
     place = highest.line.place
     origin = Origin("read", str(place))
     if highest.line.form == "image":
         origin = Origin("default", f"of the image, chart or operator ({place})")
     found = {"quorum": Value(highest.quorum(), origin, place)}
     if stated[0].quorum() != highest.quorum():
-        found["quorums"] = derived(joined(map(Monitor.quorum, stated)), "per sentinel", place)
+        found["quorums"] = derived(joined(map(MasterView.quorum, stated)), "per sentinel", place)
     return found
 
 
-def is_enclosed(view: Monitor, instances: Instances) -> bool:
+def is_enclosed(view: MasterView, instances: Instances) -> bool:
     """Whether no other host can take part: an operator runs the nodes, the master's name is that
     of a container beside the sentinel, or one command starts a master and replicas on loopback."""
     own = view.node.workload
@@ -53,7 +53,7 @@ def is_enclosed(view: Monitor, instances: Instances) -> bool:
 
 
 def size(
-    views: Sequence[Monitor], instances: Instances, observed: Sequence[Setting], quorum: int
+    views: Sequence[MasterView], instances: Instances, observed: Sequence[Setting], quorum: int
 ) -> Value | Choice:
     """Return the number of sentinels, or the numbers that matter if the files do not give it."""
     servers = [view.node for view in views if not view.node.fragment]
@@ -90,7 +90,7 @@ def size(
 
 
 def phantoms(
-    views: Sequence[Monitor], observed: Sequence[Setting], running: int
+    views: Sequence[MasterView], observed: Sequence[Setting], running: int
 ) -> dict[str, Value]:
     """Return the number of recorded sentinels that no longer run, if there are any."""
     counts = [(len(view.known("known-sentinel")) + 1, view.line.place) for view in views]
@@ -100,7 +100,7 @@ def phantoms(
     return {"phantoms": derived(known - running, rule, place)} if known > running else {}
 
 
-def shared_ids(views: Sequence[Monitor]) -> dict[str, Value]:
+def shared_ids(views: Sequence[MasterView]) -> dict[str, Value]:
     """Return the sentinels that ignore each other's Hello messages because their ids are equal."""
     lines = [view.node.document.settings.get("sentinel myid") for view in views]
     ids = [line for line in lines if line and not is_unresolved(line)]
@@ -117,7 +117,7 @@ def shared_ids(views: Sequence[Monitor]) -> dict[str, Value]:
     return {"isolated": derived(len(shared), "sentinel myid", shared[0].place)}
 
 
-def check_peer_passwords(views: Sequence[Monitor]) -> None:
+def check_peer_passwords(views: Sequence[MasterView]) -> None:
     """Raise ContradictionError if one sentinel cannot request another's vote."""
     servers = [view.node for view in views if not view.node.fragment]
     for client in servers:
@@ -135,7 +135,7 @@ def check_peer_passwords(views: Sequence[Monitor]) -> None:
                 )
 
 
-def addresses(views: Sequence[Monitor], instances: Instances) -> dict[str, Value]:
+def addresses(views: Sequence[MasterView], instances: Instances) -> dict[str, Value]:
     """Return `same_master` if one sentinel monitors a replica. Raises for other disagreements."""
     first = views[0]
     nodes = instances.nodes
