@@ -3,7 +3,7 @@
 import os
 import re
 from collections import defaultdict
-from collections.abc import Hashable, Sequence
+from collections.abc import Hashable, Mapping, Sequence
 
 from splitbrain.configuration.cluster import Cluster, Node
 from splitbrain.configuration.diagnostics import InputError
@@ -178,25 +178,26 @@ def _with_added_nodes(groups: list[Group]) -> list[Group]:
         )
         file = group[0].place.file
         folders[(os.path.dirname(file), variant_of(file)) if counted else number].append(group)
-    result = []
-    for parts in folders.values():
-        wholes = [part for part in parts if len(Cluster(tuple(part)).servers) > 2]
-        rest = [node for part in parts if part not in wholes for node in part]
-        # Several variants of a project may run the same nodes.
-        if len({frozenset(n.place for n in part if not n.fragment) for part in wholes}) == 1:
-            result += [whole + rest for whole in wholes]
-        elif not wholes and {n.workload.platform for n in rest if not n.fragment} == {
-            Platform.SCRIPT
-        }:
-            result.append(rest)
-        else:
-            result += parts
-    return result
+    return [group for parts in folders.values() for group in _joined_parts(parts)]
+
+
+def _joined_parts(parts: list[Group]) -> list[Group]:
+    """Return the clusters that the groups of one folder form."""
+    wholes = [part for part in parts if len(Cluster(tuple(part)).servers) > 2]
+    rest = [node for part in parts if part not in wholes for node in part]
+    # Several variants of a project may run the same nodes.
+    clusters = {frozenset(n.place for n in part if not n.fragment) for part in wholes}
+    # compose.yml runs six nodes, and compose-add.yml two more.
+    if len(clusters) == 1:
+        return [whole + rest for whole in wholes]
+    # add.sh starts two nodes, and restart.sh one.
+    if not wholes and {n.workload.platform for n in rest if not n.fragment} == {Platform.SCRIPT}:
+        return [rest]
+    return parts
 
 
 def _with_creation(groups: list[Group]) -> list[Group]:
-    """Move a stray `--cluster create` to the clusters above it that have the containers it names,
-    or else to the only cluster in its folder or in those below."""
+    """Move a stray `--cluster create`, with its script's other commands, to what it creates."""
     sharded = defaultdict(list)
     for group in groups:
         if "cluster" in _roles(group):
@@ -206,18 +207,34 @@ def _with_creation(groups: list[Group]) -> list[Group]:
         if "cluster" in _roles(group):
             continue
         for node in [node for node in group if named(node, HOSTS)]:
-            folders = Path(node.place.file).parents
-            hosts = {host.partition(":")[0] for line in named(node, HOSTS) for host in words(line)}
-            above = (g for folder in folders[1:2] for g in sharded[folder])
-            targets = [g for g in above if hosts and hosts <= {n.workload.name for n in g}]
-            targets = targets or (sharded[folders[0]] if len(sharded[folders[0]]) == 1 else [])
-            if targets and not any(named(other, HOSTS) for g in targets for other in g):
-                script = [n for n in group if n.fragment and n.place.file == node.place.file]
-                moved = [n for n in script if not named(n, HOSTS)] + [node]
+            targets = _created_by(node, sharded)
+            has_creation = any(named(other, HOSTS) for target in targets for other in target)
+            if targets and not has_creation:
+                moved = [*_other_commands(node, group), node]
                 group[:] = [n for n in group if n not in moved]
                 for target in targets:
                     target += moved
     return [group for group in groups if group]
+
+
+def _created_by(command: Node, sharded: Mapping[Path, list[Group]]) -> list[Group]:
+    """Return the clusters of a command. `sharded` has those in each folder or directly below it."""
+    folders = Path(command.place.file).parents
+    hosts = {host.partition(":")[0] for line in named(command, HOSTS) for host in words(line)}
+    # scripts/create.sh names the services r1 to r6 of compose.yaml.
+    if hosts and len(folders) > 1:
+        above = sharded.get(folders[1], [])
+        if by_name := [g for g in above if hosts <= {node.workload.name for node in g}]:
+            return by_name
+    # create.sh lies beside the only cluster, as in 7000/redis.conf to 7003/redis.conf.
+    beside = sharded.get(folders[0], [])
+    return beside if len(beside) == 1 else []
+
+
+def _other_commands(creation: Node, group: Group) -> Group:
+    """Return the commands of the same script that create no cluster, such as `add-node`."""
+    script = [node for node in group if node.fragment and node.place.file == creation.place.file]
+    return [node for node in script if not named(node, HOSTS)]
 
 
 def _with_state(groups: list[Group]) -> list[Group]:
@@ -292,6 +309,21 @@ def _host_key(group: Group) -> Hashable:
 
 def _instances(sentinels: Group, unwatched: Sequence[Group], role: str) -> Group:
     """Return the nearest instances that the monitored address leads to."""
+    nearest = _nearest_groups(sentinels, unwatched, role)
+    # master/compose.yml runs a container that ignores master/conf/redis.conf.
+    if sentinels[0].process and any(group[0].image for group in nearest):
+        nearest = [group for group in nearest if group[0].process]
+    # A project that runs its own master does not get replicas from files that nothing starts.
+    if any(node.image and _role(node) == "master" for node in sentinels if not node.fragment):
+        nearest = [group for group in nearest if group[0].process]
+    # blue/ and green/ each run a master with the monitored name, so neither is chosen.
+    if len(nearest) > 1 and (role == "master" or any(len(group) > 1 for group in nearest)):
+        return []
+    return [node for group in nearest for node in group]
+
+
+def _nearest_groups(sentinels: Group, unwatched: Sequence[Group], role: str) -> list[Group]:
+    """Return the closest groups, at most two folders up, that may supply a missing role."""
     addresses = _monitored(sentinels)
     file = ospath.abspath(sentinels[0].place.file)
     ranked: dict[int, list[Group]] = defaultdict(list)
@@ -302,15 +334,7 @@ def _instances(sentinels: Group, unwatched: Sequence[Group], role: str) -> Group
         near = other != file and distance <= 2 and variant_of(file) == variant_of(other)
         if fits and near and any(_leads_to(address, group) for address in addresses):
             ranked[distance].append(group)
-    nearest = ranked[min(ranked)] if ranked else []
-    if sentinels[0].process and any(group[0].image for group in nearest):
-        nearest = [group for group in nearest if group[0].process]
-    # A project that runs its own master does not get replicas from files that nothing starts.
-    if any(node.image and _role(node) == "master" for node in sentinels if not node.fragment):
-        nearest = [group for group in nearest if group[0].process]
-    if len(nearest) > 1 and (role == "master" or any(len(group) > 1 for group in nearest)):
-        return []
-    return [node for group in nearest for node in group]
+    return ranked[min(ranked)] if ranked else []
 
 
 def _leads_to(address: roles.Address, group: Group) -> bool:

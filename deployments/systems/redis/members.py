@@ -33,17 +33,7 @@ _SERVER = re.compile(r"(?m)^(\S+:\d+)> |(?:redis|valkey)-cli (.*)")
 
 def of_info(paste: Paste, lines: Sequence[Setting]) -> Iterator[Member | Down]:
     """Yield the instance of each reply to `INFO replication`. The reply does not name its master."""
-    replies: list[Record] = []
-    server: Record = {}
-    for line in lines:
-        if line.name == "run_id":
-            # It is in the section before the role.
-            server = {line.name: line}
-        elif line.name == "role":
-            replies.append({**server, line.name: line})
-            server = {}
-        elif replies:
-            replies[-1].setdefault(line.name, line)
+    replies = _info_replies(lines)
     ends = [fields["role"].place.line for fields in replies]
     addresses = [_asked(paste.between(start, end)) for start, end in pairwise([0, *ends])]
     asked = [*zip(addresses, replies, strict=True)]
@@ -58,7 +48,7 @@ def of_info(paste: Paste, lines: Sequence[Setting]) -> Iterator[Member | Down]:
         id = text_of(fields, "run_id") or by_address or str(place)
         name = names.setdefault(id, address or f"the one at {place}")
         history = frozenset[str]()
-        role = Role.FOLLOWER if linked or not replies[1:] else Role.LEADERLESS
+        role = Role.FOLLOWER if linked or len(replies) == 1 else Role.LEADERLESS
         lag = ""
         if fields["role"].text == state.MASTER:
             # A promoted replica keeps the id of its former master as its second one.
@@ -75,6 +65,22 @@ def of_info(paste: Paste, lines: Sequence[Setting]) -> Iterator[Member | Down]:
         elif text_of(fields, "slave_priority") == "0":
             yield Down(place, name, "has priority 0", state.CANDIDATES, state.UNNAMED, "Raise it.")
         yield Member(place, id, name, role, _TERMS, state.UNNAMED, history=history, lag=lag)
+
+
+def _info_replies(lines: Sequence[Setting]) -> list[Record]:
+    """Divide the lines of several replies. Each has one `role`."""
+    replies: list[Record] = []
+    server: Record = {}
+    for line in lines:
+        if line.name == "run_id":
+            # It is in the section before the role.
+            server = {line.name: line}
+        elif line.name == "role":
+            replies.append({**server, line.name: line})
+            server = {}
+        elif replies:
+            replies[-1].setdefault(line.name, line)
+    return replies
 
 
 def _identifies(address: str, fields: Record) -> bool:
@@ -101,34 +107,59 @@ def of_sentinels(records: Sequence[Record]) -> Iterator[Observation]:
     by_address = {_address(master): master for master in masters}
     only = masters[0] if len({master["name"].text for master in masters}) == 1 else {}
     for record in records:
-        place = record["name"].place
-        address = _address(record)
-        flags = text_of(record, "flags")
-        failed = bool(re.search(r"[so]_down|disconnected", flags))
-        reported = text_of(record, "role-reported")
         if state.role_of(record) == state.MASTER:
-            role = Role.FOLLOWER if reported == "slave" else Role.LEADER
-            role = Role.FAILED_LEADER if failed and role is Role.LEADER else role
-            count = _number(record, "num-slaves") if "num-slaves" in record else None
-            yield Member(place, address, address, role, _TERMS, record["name"].text, replicas=count)
+            yield _monitored_master(record)
         elif state.role_of(record) == REPLICAS:
-            master = by_address.get(_address(record, "master-host", "master-port"), only)
-            down = _number(record, "master-link-down-time")
-            allowed = _VALIDITY_FACTOR * _number(record, "down-after-milliseconds")
-            # The time since the master failed does not count. It is unknown without its record.
-            is_stale = master and 0 < allowed < down - _number(master, "s-down-time")
-            role = Role.LEADER if reported == state.MASTER else Role.FOLLOWER
-            followed = _address(record, "master-host", "master-port")
-            # Host names may be aliases of each other.
-            are_numeric = only and re.fullmatch(r"[\d.:]+", followed + _address(only))
-            if only and are_numeric and not failed and text_of(record, "master-host"):
-                for own in (_address(only), followed):
-                    yield Claim(place, "the master", own, only["name"].text)
-            role = Role.FAILED if failed else role
-            subject = text_of(master, "name") or address
-            lag = f"its link has been down for {down // 1000:,} s" if is_stale else ""
-            able = "0" not in (text_of(record, f"{k}-priority") for k in ("slave", "replica"))
-            yield Member(place, address, address, role, _TERMS, subject, lag=lag, electable=able)
+            if only:
+                yield from _master_claims(record, only)
+            yield _monitored_replica(record, by_address.get(_followed(record), only))
+
+
+def _monitored_master(record: Record) -> Member:
+    if text_of(record, "role-reported") == "slave":
+        role = Role.FOLLOWER
+    else:
+        role = Role.FAILED_LEADER if _has_failed(record) else Role.LEADER
+    name = record["name"]
+    address = _address(record)
+    count = _number(record, "num-slaves") if "num-slaves" in record else None
+    return Member(name.place, address, address, role, _TERMS, name.text, replicas=count)
+
+
+def _monitored_replica(record: Record, master: Record) -> Member:
+    """`master` is empty if the replies do not show the replica's master."""
+    if _has_failed(record):
+        role = Role.FAILED
+    else:
+        role = Role.LEADER if text_of(record, "role-reported") == state.MASTER else Role.FOLLOWER
+    down_ms = _number(record, "master-link-down-time")
+    allowed_ms = _VALIDITY_FACTOR * _number(record, "down-after-milliseconds")
+    # The time since the master failed does not count. It is unknown without its record.
+    is_stale = master and 0 < allowed_ms < down_ms - _number(master, "s-down-time")
+    lag = f"its link has been down for {down_ms // 1000:,} s" if is_stale else ""
+    place = record["name"].place
+    address = _address(record)
+    subject = text_of(master, "name") or address
+    able = "0" not in (text_of(record, f"{k}-priority") for k in ("slave", "replica"))
+    return Member(place, address, address, role, _TERMS, subject, lag=lag, electable=able)
+
+
+def _master_claims(replica: Record, master: Record) -> Iterator[Claim]:
+    """Yield the master's address according to the sentinel, and according to a working replica."""
+    addresses = (_address(master), _followed(replica))
+    # Host names may be aliases of each other.
+    are_numeric = re.fullmatch(r"[\d.:]+", "".join(addresses))
+    if are_numeric and not _has_failed(replica) and text_of(replica, "master-host"):
+        for address in addresses:
+            yield Claim(replica["name"].place, "the master", address, master["name"].text)
+
+
+def _has_failed(record: Record) -> bool:
+    return bool(re.search(r"[so]_down|disconnected", text_of(record, "flags")))
+
+
+def _followed(replica: Record) -> str:
+    return _address(replica, "master-host", "master-port")
 
 
 def of_cluster(lines: Sequence[Setting]) -> Iterator[Observation]:

@@ -52,54 +52,70 @@ def facts(cluster: Cluster, given: Values) -> Iterator[Facts]:
     """Yield the facts about each instance and sentinel."""
     servers = _members(cluster.servers)
     remote = _is_remote(cluster)
-    sidecars = not are_apart(filter(is_sentinel, servers))
-    created = [
-        Address(*parse_address(word), line.place, "--cluster create")
-        for node in cluster.nodes
-        if node.fragment == "command"
-        and servers
-        and node.workload.scope == servers[0].workload.scope
-        for line in named(node, HOSTS)
-        for word in words(line)
-        if not is_placeholder(word)
-    ]
-    # The master may be a container that is not recognised.
-    mastered = any(not (is_sentinel(node) or master_of(node)) for node in cluster.servers)
+    are_sentinels_apart = are_apart(filter(is_sentinel, servers))
+    created = _created_members(cluster, servers[0]) if servers else []
+    has_master = any(not (is_sentinel(node) or master_of(node)) for node in cluster.servers)
     caches = {
         name for node in cluster.servers if node not in servers for name in node.workload.names
     }
+
+    def is_peer(node: Node, host: str) -> bool:
+        """Whether the host that a node names as its master must be one of the servers."""
+        if host.lower() in caches:
+            return False
+        if is_loopback(host):
+            return is_sentinel(node) and are_sentinels_apart
+        # The master may be a container that is not recognised.
+        return has_master
+
     for node in servers:
-        listed = [(line, words(line)[1:3]) for line in named(node, MONITOR)]
-        listed += ((line, words(line)) for line in named(node, "replicaof", "slaveof")[-1:])
         peers = [
-            Address(address[0].lower(), address[1], line.place, line.name)
-            for line, address in listed
-            if len(address) == 2 and address[1].isdecimal() and not is_unresolved(line)
-            if address[0].lower() not in caches
-            if (is_sentinel(node) and not sidecars if is_loopback(address[0]) else mastered)
+            Address(host.lower(), port, line.place, line.name)
+            for line, host, port in _named_masters(node)
+            if is_peer(node, host)
         ]
         if is_cluster_node(node):
             peers += created
-        own = {
-            text_of(node, "port", "26379" if is_sentinel(node) else "6379"),
-            text_of(node, "tls-port"),
-        } - {"", "0"}
-        bind = _last(node, "bind")
-        announced = tuple(announcements.announced(node))
-        hosts = [host.lstrip("-") for host in " ".join(words(bind)).split()] or [""]
         yield Facts(
             node,
-            tuple(
-                Address(host, port, (bind or node).place, "bind")
-                for port in sorted(own)
-                for host in hosts
-            ),
-            advertised=announced,
+            _bound_addresses(node),
+            advertised=tuple(announcements.announced(node)),
             peers=tuple(peers),
             remote=remote,
             address_settings=tuple(_address_settings(node)),
             directories=() if is_sentinel(node) else tuple(state_files.data_files(node)),
         )
+
+
+def _created_members(cluster: Cluster, server: Node) -> list[Address]:
+    """Return the addresses in the `--cluster create` commands of a server's project."""
+    return [
+        Address(*parse_address(word), line.place, "--cluster create")
+        for node in cluster.nodes
+        if node.fragment == "command" and node.workload.scope == server.workload.scope
+        for line in named(node, HOSTS)
+        for word in words(line)
+        if not is_placeholder(word)
+    ]
+
+
+def _named_masters(node: Node) -> Iterator[tuple[Setting, str, str]]:
+    """Yield each `sentinel monitor` and the last `replicaof`, if resolved, with host and port."""
+    listed = [(line, words(line)[1:3]) for line in named(node, MONITOR)]
+    if replicaof := last(node, "replicaof"):
+        listed.append((replicaof, words(replicaof)))
+    for line, address in listed:
+        if len(address) == 2 and address[1].isdecimal() and not is_unresolved(line):
+            yield line, address[0], address[1]
+
+
+def _bound_addresses(node: Node) -> tuple[Address, ...]:
+    default = "26379" if is_sentinel(node) else "6379"
+    ports = {text_of(node, "port", default), text_of(node, "tls-port")} - {"", "0"}
+    bind = _last(node, "bind")
+    hosts = [host.lstrip("-") for host in " ".join(words(bind)).split()] or [""]
+    place = (bind or node).place
+    return tuple(Address(host, port, place, "bind") for port in sorted(ports) for host in hosts)
 
 
 def _address_settings(node: Node) -> Iterator[Setting | None]:

@@ -159,18 +159,25 @@ def membership(node: Node) -> Membership:
     The checks then select the nodes of each master and of each cluster.
     """
     kind = "cluster" if is_cluster_node(node) else "replication"
+    # The pods of an operator's resource or of a chart.
     if node.volume:
         return Membership(cluster=node.workload.name)
     if node.workload.platform is Platform.DOCKERFILE and node.fragment == "command":
         return Membership(tokens=_tokens(node, kind))
     if node.workload.scope and (node.process or node.fragment == REPLICATE):
         return Membership(names=frozenset({f"any {kind}"}))
+    # A container runs `redis-cli -h store CONFIG SET save ''`, which may concern either kind.
     if node.fragment and node.unknown:
         return Membership(peers=frozenset({"any cluster", "any replication"}))
     if node.fragment == "command":
         hosts = {host.lower() for line in named(node, HOSTS, ADDED_REPLICA) for host in words(line)}
         by_name = any(is_service_name(host.partition(":")[0]) for host in hosts)
         return Membership(peers=frozenset(hosts if by_name else {"any cluster"}))
+    return _file_membership(node, kind)
+
+
+def _file_membership(node: Node, kind: str) -> Membership:
+    """Outside a project, nodes belong together by the addresses that they name and by folder."""
     lines = named(node, MONITOR, "sentinel known-sentinel")
     addresses = [words(line)[1:3] for line in lines]
     addresses += [words(line) for line in named(node, "replicaof", "slaveof")]

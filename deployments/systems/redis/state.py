@@ -158,21 +158,11 @@ def _records(records: Sequence[Record]) -> Iterator[Fact]:
     groups: dict[tuple[str, str], Record] = defaultdict(dict)
     for at, record in enumerate(records):
         role = role_of(record)
+        if role == MASTER:
+            yield from _master_damage(record)
+            continue
         place = record["name"].place
         problem = _problem(record)
-        if role == MASTER:
-            name = record["name"].text
-            if text_of(record, "role-reported") == "slave":
-                problem = f"the master of {name} is a replica (role-reported)"
-                fix = "Promote the instance with the newest data, and let the sentinels monitor it."
-                fix += " Back up the others first: they discard their own keys."
-                yield Outage(place, Cause.NO_LEADER, problem, fix, name)
-            elif problem:
-                yield Outage(place, Cause.NO_LEADER, _master_down(name), _RESTART, name)
-            elif "failover_in_progress" in text_of(record, "flags"):
-                problem = f"the failover of {name} has not finished"
-                yield Notice(Diagnostic(STALLED, "error", place, problem, INSPECT), name)
-            continue
         subject = next(filter(None, (*named[at::-1], *named[at:])), "") if role == REPLICAS else ""
         address = f"{text_of(record, 'ip')}:{text_of(record, 'port')}"
         if problem:
@@ -191,6 +181,22 @@ def _records(records: Sequence[Record]) -> Iterator[Fact]:
         yield Count(place, len(working) + own, role, subject)
         if role == REPLICAS:
             yield Count(place, sum(member.text != "0" for member in working), CANDIDATES, subject)
+
+
+def _master_damage(record: Record) -> Iterator[Fact]:
+    """Yield what is wrong with a master in a sentinel's reply."""
+    place = record["name"].place
+    name = record["name"].text
+    if text_of(record, "role-reported") == "slave":
+        problem = f"the master of {name} is a replica (role-reported)"
+        fix = "Promote the instance with the newest data, and let the sentinels monitor it."
+        fix += " Back up the others first: they discard their own keys."
+        yield Outage(place, Cause.NO_LEADER, problem, fix, name)
+    elif _problem(record):
+        yield Outage(place, Cause.NO_LEADER, _master_down(name), _RESTART, name)
+    elif "failover_in_progress" in text_of(record, "flags"):
+        problem = f"the failover of {name} has not finished"
+        yield Notice(Diagnostic(STALLED, "error", place, problem, INSPECT), name)
 
 
 def _slots(source: Source, members: Sequence[Setting]) -> Iterator[Fact]:

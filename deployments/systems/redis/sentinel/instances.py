@@ -53,12 +53,21 @@ def monitored_replica(address: Address, nodes: Sequence[Node]) -> Node | None:
 
 
 def _masters(monitor: MasterView, nodes: Sequence[Node], others: Sequence[Address]) -> list[Node]:
-    host, port = monitor.address
+    """Return the nodes that may be the master. `others` are the addresses of other masters."""
     if found := at_address(nodes, monitor.address):
         if leading := [node for node in found if _may_lead(node, nodes)]:
             return leading
+        # The sentinels monitor an instance that starts as a replica.
         if (address := master_of(found[0])) and (roots := at_address(nodes, address)):
             return roots
+    return _likely_masters(monitor, nodes, others)
+
+
+def _likely_masters(
+    monitor: MasterView, nodes: Sequence[Node], others: Sequence[Address]
+) -> list[Node]:
+    """Guess by the strongest evidence, as when the address is that of a published port."""
+    host, port = monitor.address
     taken = [node for address in others for node in at_address(nodes, address)]
     free = [node for node in nodes if node not in taken and _may_lead(node, nodes)]
     followed = [n for node in nodes if (a := master_of(node)) for n in at_address(nodes, a)]

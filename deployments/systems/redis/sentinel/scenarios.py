@@ -120,10 +120,11 @@ def _searches(
             nodes[at]["replica_priority"] = "0"
     kept = reduce_replicas(nodes, scenario, lost)
     voters, sentinels = reduce_sentinels(values, sentinels) if reduce else ({}, sentinels)
-    faults = _FAULTS.get(scenario, {})
     if scenario == "host-down":
         crashes = [f"redis{number}=1" for number, at in enumerate(kept, 1) if at in lost]
-        faults = {"crashes": ",".join(([f"sentinel={sentinels}"] if sentinels else []) + crashes)}
+        if sentinels:
+            crashes.insert(0, f"sentinel={sentinels}")
+        faults: Values = {"crashes": ",".join(crashes)}
     elif scenario == TWO_DOWN:
         faults = {"crashes": f"sentinel={sentinels},redis=1"}
     elif scenario == "restart-all":
@@ -132,30 +133,52 @@ def _searches(
         faults = {"crashes": each, "restarts": each}
     elif scenario == ROLLING_RESTART:
         faults = {**rollout(values), "rollouts": "redis=1"}
+    else:
+        faults = _FAULTS.get(scenario, {})
     uses_disk = restarts(faults) or scenario == DISK_STALL
     parameters = replica_parameters(kept.values(), uses_disk) | voters
-    validity = scenario not in _NO_STALE_REPLICA or (
-        values["restarts_as_replica"] and restarts(faults)
-    )
-    parameters |= {"data_set": True, "replica_validity": validity, **_PARAMETERS.get(scenario, {})}
-    if not (validity and restarts(faults)):
-        parameters |= {"restarts_as_replica": False, "promotes_unsynced": True}
-    notes = [_NOTES.get(scenario, ""), replica_note(values, parameters)]
-    if scenario == "startup":
-        quorum = values["quorums"] or values["quorum"]
-        notes.append(
-            f"sentinels: {values['nodes']}, quorum: {quorum}, replicas: {values['replicas']}"
-        )
-    elif voters:
-        notes.append(reduction_note(values["nodes"], votes_needed(values), 3, "sentinels"))
+    parameters |= _scenario_parameters(values, scenario, faults)
+    notes = _size_notes(values, scenario, parameters, is_reduced=bool(voters))
     if len(kept) > 3 and "partition" in scenario and not values["candidates"]:
         parameters["candidates"] = 2
         notes.append("during a partition, two sentinels start failovers")
     searched = {**values, **parameters}
     if searched["nodes"] > 3 and not searched["candidates"]:
         notes.append("of more than three sentinels, two start failovers")
+    yield from searches(
+        scenario, faults, parameters, notes, symmetry=_uses_symmetry(searched, scenario)
+    )
+
+
+def _scenario_parameters(values: Values, scenario: str, faults: Values) -> dict[str, Any]:
+    """Return the parameters of a row, without the behaviour that its faults cannot cause."""
+    may_be_stale = scenario not in _NO_STALE_REPLICA or (
+        values["restarts_as_replica"] and restarts(faults)
+    )
+    found = {"data_set": True, "replica_validity": may_be_stale, **_PARAMETERS.get(scenario, {})}
+    if not (may_be_stale and restarts(faults)):
+        found |= {"restarts_as_replica": False, "promotes_unsynced": True}
+    return found
+
+
+def _size_notes(
+    values: Values, scenario: str, parameters: Values, *, is_reduced: bool
+) -> list[str]:
+    """Say which nodes fail and how many are searched. `is_reduced` refers to the sentinels."""
+    notes = [_NOTES.get(scenario, ""), replica_note(values, parameters)]
+    if scenario == "startup":
+        quorum = values["quorums"] or values["quorum"]
+        notes.append(
+            f"sentinels: {values['nodes']}, quorum: {quorum}, replicas: {values['replicas']}"
+        )
+    elif is_reduced:
+        notes.append(reduction_note(values["nodes"], votes_needed(values), 3, "sentinels"))
+    return notes
+
+
+def _uses_symmetry(searched: Values, scenario: str) -> bool:
+    """Whether the search is large, and its three sentinels are interchangeable."""
     distinct = any(searched[name] for name in ("quorums", "isolated", "candidates"))
-    symmetric = searched["nodes"] == 3 and values["same_master"] and not distinct
+    symmetric = searched["nodes"] == 3 and searched["same_master"] and not distinct
     # Verifying the symmetry costs more than it saves in the other searches.
-    large = scenario in ("partition-restart", "two-failovers")
-    yield from searches(scenario, faults, parameters, notes, symmetric and large)
+    return symmetric and scenario in ("partition-restart", "two-failovers")
