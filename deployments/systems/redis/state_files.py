@@ -28,7 +28,7 @@ from splitbrain.models.systems.redis.saved_roles import (
     settings_path,
     start_sends_replicaof,
 )
-from splitbrain.models.systems.redis.sentinel.checks import watched_instances
+from splitbrain.models.systems.redis.sentinel.facts import watched_instances
 from splitbrain.models.systems.redis.settings import SCHEMA, is_unresolved, named, text_of
 
 

@@ -1,14 +1,12 @@
-"""Turns the nodes of a Redis Cluster into one check for each distinct kind of shard."""
+"""Decides from the facts of a Redis Cluster on one check for each distinct kind of shard."""
 
-import re
-from collections.abc import Iterator, Sequence
-from pathlib import PurePath
+from collections.abc import Iterator, Mapping, Sequence
 
 from attrs import evolve
 
 from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.conclusions import Choice
-from splitbrain.configuration.diagnostics import Diagnostic, UnknownValueError
+from splitbrain.configuration.diagnostics import Diagnostic
 from splitbrain.configuration.rules.assumptions import (
     BUGGY,
     NOT_A_QUESTION,
@@ -20,24 +18,24 @@ from splitbrain.configuration.schema import Value, assumed, derived
 from splitbrain.configuration.settings import Guess, Setting
 from splitbrain.configuration.system import CheckSpec, Values
 from splitbrain.models.systems.redis import access, data
+from splitbrain.models.systems.redis.cluster import wording
+from splitbrain.models.systems.redis.cluster.facts import (
+    ClusterLayout,
+    RedisClusterFacts,
+    read_facts,
+)
 from splitbrain.models.systems.redis.cluster.mentions import require_all_members
 from splitbrain.models.systems.redis.cluster.topology import (
     ClusterMember,
     ClusterShape,
     cluster_is_unsettled,
     members,
-    topologies,
 )
-from splitbrain.models.systems.redis.command import make_node
-from splitbrain.models.systems.redis.roles import at_address, master_of
 from splitbrain.models.systems.redis.settings import (
     MASTERS,
     SCHEMA,
     named,
-    rejected,
     release,
-    text_of,
-    validate,
 )
 
 _NO_FAILOVER = "cluster-replica-no-failover"
@@ -48,124 +46,66 @@ _SHARED = (
 )
 
 
-def cluster_checks(nodes: Sequence[Node], given: Values) -> Iterator[CheckSpec]:
+def checks(nodes: Sequence[Node], given: Values) -> Iterator[CheckSpec]:
     """Yield the checks of all clusters that these nodes form."""
-    servers = [node for node in nodes if not node.fragment]
-    for node in servers:
-        _validate_server(node)
-    shapes = topologies(nodes)
-    if not servers:
-        _require_settings(nodes[0], shapes, given)
-        servers = [make_node(nodes[0].workload, ())]
-        note = "settings that are not given have their defaults"
-        shapes = [evolve(shape, assumptions=(*shape.assumptions, note)) for shape in shapes]
-    if not (shapes or given) and len(servers) == 1 and _is_closed(servers[0]):
-        sentence = "one node in cluster mode: no replica and no failover"
-        yield CheckSpec("redis-cluster", servers[0].place, single=sentence)
+    facts = read_facts(nodes)
+    # The only input is nodes.conf, or the output of CLUSTER NODES.
+    if not facts.has_settings:
+        _require_settings(facts, given)
+        facts = evolve(facts, shapes=[wording.assuming_defaults(shape) for shape in facts.shapes])
+    if not given and facts.is_single:
+        yield CheckSpec("redis-cluster", facts.servers[0].place, single=wording.SINGLE_NODE)
         return
     if not _is_resized(given):
-        _require_members(nodes, servers, shapes)
-    if shapes:
-        yield from _distinct_checks(nodes, servers, shapes, given)
+        _require_members(facts)
+    if facts.shapes:
+        yield from _distinct_checks(facts, given)
     else:
-        for group in _workloads(servers):
-            yield from _cluster(ClusterShape(group[0], group[0].place), group, {}, given)
-
-
-def _validate_server(node: Node) -> None:
-    """Raise an error if the server would not start in cluster mode."""
-    validate(node)
-    SCHEMA.value(node, "cluster-enabled")
-    if master_of(node):
-        raise rejected(named(node, "replicaof", "slaveof")[-1], "not allowed in cluster mode")
-    port = text_of(node, "port")
-    if re.fullmatch(r"\d{5}", port) and int(port) > 55535 and not named(node, "cluster-port"):
-        raise rejected(named(node, "port")[-1], "the bus port, 10000 higher, exceeds 65535")
+        for layout in facts.layouts():
+            yield from _cluster(layout, given)
 
 
 def _is_resized(given: Values) -> bool:
     return "nodes" in given or "replicas" in given
 
 
-def _require_settings(listing: Node, shapes: Sequence[ClusterShape], given: Values) -> None:
+def _require_settings(facts: RedisClusterFacts, given: Values) -> None:
     """Raise UnknownValueError if a list of members does not suffice for a verdict."""
     if "appendonly" in given or "save" in given:
         return
     # With fewer than three masters, no settings let a replica take over.
-    deficient = all(0 < len(s.shards) < 3 and min(map(len, s.shards)) > 1 for s in shapes)
-    if shapes and deficient and not _is_resized(given):
+    if facts.has_too_few_masters and not _is_resized(given):
         return
-    message = "this lists the members of a cluster, but not their settings"
-    fix = "Also give a redis.conf or the output of CONFIG GET '*', or use --set appendonly=..."
-    raise UnknownValueError(listing.place, message, fix)
+    raise wording.members_without_settings(facts.nodes[0].place)
 
 
-def _require_members(
-    nodes: Sequence[Node], servers: Sequence[Node], shapes: Sequence[ClusterShape]
-) -> None:
+def _require_members(facts: RedisClusterFacts) -> None:
     """Raise UnknownValueError if a cluster's size comes from servers that may not all form it."""
+    servers = facts.servers
     if not all(node.count for node in servers):
         return
-    for shape in shapes or [ClusterShape(servers[0], servers[0].place, replicas=1)]:
+    for shape in facts.shapes or [ClusterShape(servers[0], servers[0].place, replicas=1)]:
         if not (shape.shards or named(shape.source, MASTERS)):
-            require_all_members(nodes, len(servers), shape.replicas or 0)
+            require_all_members(facts.nodes, len(servers), shape.replicas or 0)
 
 
-def _distinct_checks(
-    nodes: Sequence[Node], servers: Sequence[Node], shapes: Sequence[ClusterShape], given: Values
-) -> list[CheckSpec]:
+def _distinct_checks(facts: RedisClusterFacts, given: Values) -> list[CheckSpec]:
     """Several commands may create the same cluster, each with other names for its members."""
     distinct: dict[str, list[CheckSpec]] = {}
-    for index, shape in enumerate(shapes):
-        specs = list(_cluster(shape, servers, _identify(shape, nodes, servers), given))
+    for index, layout in enumerate(facts.layouts()):
+        shape = layout.shape
+        specs = list(_cluster(layout, given))
         values = [sorted((n, v.value) for n, v in spec.parameters.items()) for spec in specs]
-        separate = members(shape.source) or (shape.shards and len(servers) != specs[0].size)
+        separate = members(shape.source) or (shape.shards and len(facts.servers) != specs[0].size)
         distinct.setdefault(repr(index if separate else values), specs)
     return [spec for specs in distinct.values() for spec in specs]
 
 
-def _is_closed(node: Node) -> bool:
-    """Whether a container's fixed port allows only one of it, and no peer can reach its bus."""
-    published = node.workload.published
-    port = text_of(node, "port", "6379")
-    ports = {port, text_of(node, "tls-port")}
-    return (
-        bool(node.count and node.workload.private_network and published)
-        and all(outer.isdecimal() and inner in ports for outer, inner in published or ())
-        and not named(node, "cluster-announce-ip", "cluster-announce-hostname")
-    )
-
-
-def _workloads(servers: Sequence[Node]) -> list[Sequence[Node]]:
-    """Separate workloads if each is large enough to be a cluster with replicas."""
-    groups: dict[object, list[Node]] = {}
-    for node in servers:
-        groups.setdefault((node.place, node.workload.name), []).append(node)
-    return [*groups.values()] if all(len(group) >= 6 for group in groups.values()) else [servers]
-
-
-def _identify(
-    shape: ClusterShape, nodes: Sequence[Node], servers: Sequence[Node]
-) -> dict[ClusterMember, Node]:
-    """Match members to settings, by address or by the nodes.conf in the same folder."""
-    folders = {
-        member.id: PurePath(node.place.file).parent
-        for node in nodes
-        for member in members(node)
-        if "myself" in member.flags
-    }
-    found = {}
-    for member in (member for shard in shape.shards for member in shard):
-        beside = [n for n in servers if PurePath(n.place.file).parent == folders.get(member.id)]
-        if len(matches := at_address(servers, member.address) or beside) == 1:
-            found[member] = matches[0]
-    return found
-
-
-def _cluster(
-    shape: ClusterShape, servers: Sequence[Node], known: dict[ClusterMember, Node], given: Values
-) -> Iterator[CheckSpec]:
-    sizes, choices = _sizes(shape, servers)
+def _cluster(layout: ClusterLayout, given: Values) -> Iterator[CheckSpec]:
+    shape = layout.shape
+    servers = layout.servers
+    known = layout.identified
+    sizes, choices = _sizes(layout)
     base = CheckSpec(
         "redis-cluster",
         next(iter(known.values()), servers[0]).place,
@@ -174,22 +114,21 @@ def _cluster(
         size=_total(shape, sizes, given),
         assumptions=(
             *shape.assumptions,
-            *_guessed_replicas(shape, sizes, servers, given),
-            *_guessed_members(shape, sizes, servers, given),
+            *_guesses(layout, sizes, given),
             *access.assumptions(servers),
         ),
     )
-    spare = [node for node in servers if node not in known.values()] or servers
+    spare = layout.spare_servers
     kinds: dict[object, CheckSpec] = {}
     for shard in sorted(shape.shards, key=len) or [()]:
         candidates = [[known[m]] if m in known else spare for m in shard] or [spare, spare]
-        spec = _with_settings(base, shape, shard, candidates, given)
+        spec = _with_settings(base, _possible_values(shape, shard, candidates, given))
         if shard:
             spec = _with_members(spec, shape, shard, known)
         spec = evolve(spec, unspecified=tuple(c for c in spec.unspecified if c.knob not in given))
         values = {name: value.value for name, value in spec.parameters.items()}
-        if layout := values.get("placement"):
-            values["placement"] = sorted(map(_host_kind, layout.split(",")))
+        if placement := values.get("placement"):
+            values["placement"] = sorted(map(_host_kind, placement.split(",")))
         kinds.setdefault(repr((values, spec.unspecified)), spec)
     for number, spec in enumerate(kinds.values()):
         subject = f"shard of {spec.hosts[0]}" if len(kinds) > 1 else ""
@@ -197,26 +136,17 @@ def _cluster(
         yield evolve(spec, subject=subject, diagnostics=warnings)
 
 
-def _guessed_replicas(
-    shape: ClusterShape, sizes: dict[str, Value], servers: Sequence[Node], given: Values
-) -> Iterator[Guess]:
-    """Only six nodes, the documented minimum, imply one replica for each master."""
-    unstated = sizes["replicas"].origin.kind == "assumed" and not shape.shards
-    usual = "nodes" in sizes and len(servers) == 6
-    if unstated and not usual and "replicas" not in given:
-        yield Guess("each master has one replica", "members/one-replica")
-
-
-def _guessed_members(
-    shape: ClusterShape, sizes: dict[str, Value], servers: Sequence[Node], given: Values
-) -> Iterator[Guess]:
-    """A script may start fewer nodes than its own command needs to create the cluster."""
-    own = all(n.count and n.workload.place.file == shape.place.file for n in servers)
-    if own and shape.replicas is not None and "nodes" not in {*sizes, *given}:
-        yield Guess(
-            f"the cluster has more nodes than the {len(servers)} that are started here",
-            "members/more-nodes",
-        )
+def _guesses(layout: ClusterLayout, sizes: dict[str, Value], given: Values) -> Iterator[Guess]:
+    shape = layout.shape
+    are_replicas_assumed = sizes["replicas"].origin.kind == "assumed" and not shape.shards
+    # Only six nodes, the documented minimum, imply one replica for each master.
+    is_usual_size = "nodes" in sizes and len(layout.servers) == 6
+    if are_replicas_assumed and not is_usual_size and "replicas" not in given:
+        yield wording.ONE_REPLICA
+    # A script may start fewer nodes than its own command needs to create the cluster.
+    is_size_open = "nodes" not in sizes and "nodes" not in given
+    if layout.is_started_by_creator and shape.replicas is not None and is_size_open:
+        yield wording.more_nodes(len(layout.servers))
 
 
 def _total(shape: ClusterShape, sizes: dict[str, Value], given: Values) -> int | str:
@@ -233,11 +163,9 @@ def _host_kind(host: str) -> list[str]:
     return sorted(name if name == "m1" else name[0] for name in host.split("+"))
 
 
-def _sizes(
-    shape: ClusterShape, servers: Sequence[Node]
-) -> tuple[dict[str, Value], tuple[Choice, ...]]:
-    one_each = len({text_of(node, "port") for node in servers}) == len(servers) >= 6
-    count = len(servers) if one_each or all(node.count for node in servers) else 0
+def _sizes(layout: ClusterLayout) -> tuple[dict[str, Value], tuple[Choice, ...]]:
+    shape = layout.shape
+    count = layout.node_count
     found = {"replicas": assumed(1, "each master has a replica; nodes.conf would show it")}
     if shape.replicas is not None:
         found["replicas"] = derived(shape.replicas, shape.rule, shape.place)
@@ -250,29 +178,34 @@ def _sizes(
     elif (masters := count // (found["replicas"].value + 1)) >= 3:
         found["nodes"] = assumed(masters, f"{masters} of the {count} nodes are masters")
     else:
-        why = "only nodes.conf or the output of CLUSTER NODES gives the number of masters"
-        return found, (Choice("nodes", {3: "3", 4: "4"}, why, "--nodes", "master"),)
+        return found, (wording.ANY_MASTERS,)
     return found, ()
 
 
-def _with_settings(
-    spec: CheckSpec,
+def _with_settings(spec: CheckSpec, options: Mapping[str, Sequence[Value]]) -> CheckSpec:
+    """Add a shard's settings. If a parameter may have several values, each is checked."""
+    found = dict(spec.parameters)
+    choices = list(spec.unspecified)
+    for name, values in options.items():
+        if len({value.value for value in values}) == 1:
+            found[name] = values[0]
+        else:
+            choices.append(wording.nodes_differ(name, values, spec.place))
+    return evolve(spec, parameters=found, unspecified=tuple(choices))
+
+
+def _possible_values(
     shape: ClusterShape,
     shard: Sequence[ClusterMember],
     candidates: Sequence[Sequence[Node]],
     given: Values,
-) -> CheckSpec:
-    """Add a shard's settings. Each member has those of one of its `candidates`.
-
-    If the candidates differ, the shard is checked with each of their values.
-    """
+) -> dict[str, list[Value]]:
+    """Return the values of each parameter, if each member may be any of its `candidates`."""
     variants = [
         _parameters(shape, shard, [nodes[at % len(nodes)] for nodes in candidates], given)
         for at in range(max(map(len, candidates)))
     ]
     pool = list(dict.fromkeys(node for nodes in candidates for node in nodes))
-    found = dict(spec.parameters)
-    choices = list(spec.unspecified)
     unset = {"ephemeral": False, "can_replicate": "yes", "can_fail_over": "yes"}
     options = {
         name: [v.get(name) or derived(unset.get(name, ""), "") for v in variants]
@@ -283,18 +216,10 @@ def _with_settings(
         n.replace("-", "_"): [data.effective(node, n, given) for node in pool] for n in _SHARED
     }
     if len(variants) > 1:
-        pairs = ((replica, master) for replica in pool for master in pool[:1])
-        if line := next(filter(None, (access.replication_denied(*pair) for pair in pairs)), None):
+        denials = (access.replication_denied(replica, pool[0]) for replica in pool)
+        if line := next(filter(None, denials), None):
             options.setdefault("can_replicate", [derived("yes", "")]).append(data.permitted([line]))
-    for name, values in options.items():
-        distinct = {value.value: str(value.value) for value in values}
-        if len(distinct) == 1:
-            found[name] = values[0]
-        else:
-            place = next((value.place for value in values if value.place), spec.place)
-            why = f"the nodes differ ({place}), and the files do not show which value applies"
-            choices.append(Choice(name, distinct, why, f"--set {name}=..."))
-    return evolve(spec, parameters=found, unspecified=tuple(choices))
+    return options
 
 
 def _parameters(
@@ -326,7 +251,7 @@ def _with_members(
     spec: CheckSpec,
     shape: ClusterShape,
     shard: Sequence[ClusterMember],
-    known: dict[ClusterMember, Node],
+    known: Mapping[ClusterMember, Node],
 ) -> CheckSpec:
     """Add a shard's size, and the names and hosts of the processes."""
     master, *replicas = shard
@@ -340,7 +265,7 @@ def _with_members(
     found = {"replicas": derived(len(replicas), shape.rule, master.place)}
     everywhere = [member.address[0] for members in shape.shards for member in members]
     shared = 1 < len(set(everywhere)) < len(everywhere)
-    found |= data.placement(hosts, master.place, shared)
+    found |= data.placement(hosts, master.place, shared=shared)
     if not replicas and any(len(other) > 1 for other in shape.shards):
         found["others_replicated"] = derived(True, shape.rule, shape.place)
     names = tuple(member.name for member in processes.values())

@@ -7,9 +7,11 @@ from difflib import get_close_matches
 from attrs import evolve, frozen
 
 from splitbrain.configuration.cluster import Node
-from splitbrain.configuration.diagnostics import UnknownValueError
+from splitbrain.configuration.diagnostics import ContradictionError, UnknownValueError
 from splitbrain.configuration.settings import Setting, require_filled, require_variables
 from splitbrain.errors import did_you_mean
+from splitbrain.models.systems.redis.access import denied
+from splitbrain.models.systems.redis.acl import VOTING
 from splitbrain.models.systems.redis.roles import Address
 from splitbrain.models.systems.redis.settings import (
     MASTER_OPTIONS,
@@ -137,6 +139,24 @@ def _check_syntax(line: Setting) -> None:
         yes(line)
     elif option.endswith(("milliseconds", "timeout")) and re.fullmatch(r"0+|-.*", values[1]):
         raise rejected(line, "the time must be positive")
+
+
+def check_peer_passwords(views: Sequence[MasterView]) -> None:
+    """Raise ContradictionError if one sentinel cannot request another's vote."""
+    servers = [view.node for view in views if not view.node.fragment]
+    for client in servers:
+        own = client.document.settings
+        password = own.get("sentinel sentinel-pass") or own.get("requirepass")
+        for server in servers:
+            if server is client:
+                continue
+            if line := denied(server, own.get("sentinel sentinel-user"), password, VOTING):
+                raise ContradictionError(
+                    f"{line.name}: this locks out the sentinel at {client.place}, which cannot"
+                    " request this one's vote; give all sentinels the same credentials",
+                    line.place,
+                    client.place,
+                )
 
 
 def by_master(sentinels: Sequence[Node]) -> list[list[MasterView]]:

@@ -4,19 +4,17 @@ from collections import Counter
 from collections.abc import Sequence
 
 from splitbrain.configuration.conclusions import Choice, Origin
-from splitbrain.configuration.diagnostics import ContradictionError, UnknownValueError
-from splitbrain.configuration.rules.quorum import is_local
 from splitbrain.configuration.schema import Value, derived
 from splitbrain.configuration.settings import Setting
 from splitbrain.configuration.system import Values
 from splitbrain.models.redis_common.per_node import joined
-from splitbrain.models.systems.redis.access import denied
-from splitbrain.models.systems.redis.acl import VOTING
 from splitbrain.models.systems.redis.data import bounded
-from splitbrain.models.systems.redis.roles import at_address, is_service_name
+from splitbrain.models.systems.redis.roles import at_address
+from splitbrain.models.systems.redis.sentinel import wording
+from splitbrain.models.systems.redis.sentinel.facts import SentinelFacts
 from splitbrain.models.systems.redis.sentinel.instances import Instances
 from splitbrain.models.systems.redis.sentinel.monitors import MasterView
-from splitbrain.models.systems.redis.settings import is_placeholder, is_unresolved, text_of, words
+from splitbrain.models.systems.redis.settings import is_placeholder, is_unresolved, words
 
 
 def quorums(views: Sequence[MasterView], given: Values) -> dict[str, Value]:
@@ -25,8 +23,7 @@ def quorums(views: Sequence[MasterView], given: Values) -> dict[str, Value]:
         return {"quorum": Value(given["quorum"], Origin("option", "--set"))}
     stated = sorted((view for view in views if words(view.line)[3]), key=MasterView.quorum)
     if not stated:
-        fix = "Give the output of SENTINEL masters, or use --set quorum=N."
-        raise UnknownValueError(views[0].line.place, "the quorum is not in this input", fix)
+        raise wording.unknown_quorum(views[0].line.place)
     highest = max(stated, key=MasterView.quorum)
     place = highest.line.place
     origin = Origin("read", str(place))
@@ -38,55 +35,30 @@ def quorums(views: Sequence[MasterView], given: Values) -> dict[str, Value]:
     return found
 
 
-def is_enclosed(view: MasterView, instances: Instances) -> bool:
-    """Whether no other host can take part: an operator runs the nodes, the master's name is that
-    of a container beside the sentinel, or one command starts a master and replicas on loopback."""
-    own = view.node.workload
-    host = view.address[0]
-    if is_local(host) and view.node.process and instances.replicas:
-        return all(node.workload.place == own.place for node in instances.nodes)
-    return bool(view.node.volume) or any(
-        own.private_network and view.node.count and is_service_name(host)
-        for node in instances.masters
-        if node.workload.scope == own.scope and host in node.workload.names
-    )
-
-
-def size(
-    views: Sequence[MasterView], instances: Instances, observed: Sequence[Setting], quorum: int
-) -> Value | Choice:
+def size(facts: SentinelFacts, quorum: int) -> Value | Choice:
     """Return the number of sentinels, or the numbers that matter if the files do not give it."""
-    servers = [view.node for view in views if not view.node.fragment]
-    for line in observed:
+    for line in facts.reports:
         if count := bounded(int(words(line)[2]), line.place):
             return derived(count, "as reported by a sentinel", line.place)
-    best = max(views, key=lambda view: len(set(view.known("known-sentinel"))))
+    sentinels = facts.sentinels
+    best = facts.best_informed
     known = len(set(best.known("known-sentinel"))) + 1
-    deployed = all(node.count for node in servers)
-    if known > len(servers) and not (deployed and len(servers) > 1):
+    are_several_deployed = facts.are_sentinels_deployed and len(sentinels) > 1
+    # One rewritten sentinel.conf has a `sentinel known-sentinel` line for each peer.
+    if known > len(sentinels) and not are_several_deployed:
         return derived(
             bounded(known, best.line.place),
             "this sentinel and those that it knows",
             best.line.place,
         )
-    # A file with one sentinel and one instance may be that of one host among several.
-    whole = is_enclosed(best, instances) or (
-        deployed and instances.masters and len(instances.nodes) > 1
-    )
-    counted = len({text_of(node, "port") for node in servers}) == len(servers) or not any(
-        node.process and not node.count for node in servers
-    )
-    if whole or (len(servers) > 1 and counted):
-        place = (servers[0].workload.replicas or servers[0]).place
-        return derived(len(servers), "the sentinels in the files", place)
+    if facts.has_all_sentinels:
+        place = (sentinels[0].workload.replicas or sentinels[0]).place
+        return derived(len(sentinels), "the sentinels in the files", place)
     bounded(quorum, best.line.place)
     numbers = {quorum, max(2, quorum), max(3, quorum + 1)}
-    why = "the files do not give the number of sentinels"
-    if any(view.replicas for view in views):
-        numbers.add(1)
-        why = "this sentinel knows replicas but no other sentinel, so it may be alone"
-    beyond = "with more, enough remain after the loss of one"
-    return Choice("nodes", {n: str(n) for n in sorted(numbers)}, why, "--nodes", "sentinel", beyond)
+    if any(view.replicas for view in facts.views):
+        return wording.sentinel_may_be_alone({1, *numbers})
+    return wording.any_sentinels(numbers)
 
 
 def phantoms(
@@ -109,30 +81,8 @@ def shared_ids(views: Sequence[MasterView]) -> dict[str, Value]:
     if not shared:
         return {}
     if counts[shared[0].text] < len(views) or any(v.known("known-sentinel") for v in views):
-        raise ContradictionError(
-            "several sentinels have the same sentinel myid, and count as one voter; delete the"
-            " generated lines before copying the file",
-            *(line.place for line in shared),
-        )
+        raise wording.shared_id(shared)
     return {"isolated": derived(len(shared), "sentinel myid", shared[0].place)}
-
-
-def check_peer_passwords(views: Sequence[MasterView]) -> None:
-    """Raise ContradictionError if one sentinel cannot request another's vote."""
-    servers = [view.node for view in views if not view.node.fragment]
-    for client in servers:
-        own = client.document.settings
-        password = own.get("sentinel sentinel-pass") or own.get("requirepass")
-        for server in servers:
-            if server is client:
-                continue
-            if line := denied(server, own.get("sentinel sentinel-user"), password, VOTING):
-                raise ContradictionError(
-                    f"{line.name}: this locks out the sentinel at {client.place}, which cannot"
-                    " request this one's vote; give all sentinels the same credentials",
-                    line.place,
-                    client.place,
-                )
 
 
 def addresses(views: Sequence[MasterView], instances: Instances) -> dict[str, Value]:
@@ -155,9 +105,4 @@ def addresses(views: Sequence[MasterView], instances: Instances) -> dict[str, Va
         other.address in first.replicas or at_address(nodes, other.address)
     ):
         return {"same_master": derived(False, "this sentinel monitors a replica", other.line.place)}
-    raise ContradictionError(
-        f"{first.name} is {':'.join(first.address)} here but {':'.join(other.address)} at"
-        f" {other.line.place}; sentinels that start with different addresses never agree",
-        first.line.place,
-        other.line.place,
-    )
+    raise wording.different_addresses(first, other)
