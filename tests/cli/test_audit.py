@@ -11,6 +11,11 @@ from pathlib import Path
 import pytest
 import yaml
 
+from splitbrain.audit.judgement import Audit
+from splitbrain.cli.audit_report import print_audit
+from splitbrain.cli.table_report import TablePrinter
+from splitbrain.configuration.diagnostics import Cause, unknown
+from splitbrain.configuration.sources import Place
 from tests.support.cli_samples import Command
 from tests.support.output_schema import VALIDATOR
 from tests.support.places import CACHE_HOME, ROOT
@@ -189,3 +194,28 @@ def test_a_few_common_names_among_many_others_get_no_verdict(
     (tmp_path / "balancer.properties").write_text(BALANCER)
     assert command("check", "elasticsearch", "--config", tmp_path / "balancer.properties") == 10
     assert "another program's" in command.err
+
+
+@pytest.mark.parametrize(
+    ("options", "message"),
+    [
+        (["--list", "--format", "json"], "--list gives no verdicts"),
+        (["--values", "a/small.yml"], "--values is for Helm"),
+    ],
+)
+def test_an_option_without_effect_is_refused(command, folder, options, message):
+    assert command("audit", *options) == 2
+    assert message in command.err
+
+
+def test_skipped_files_are_counted_unless_another_check_reads_them(capsys):
+    hint = unknown(Place("a.yml", 1), "no table", "", cause=Cause.OTHER_CHECK)
+    log = unknown(Place("b.log", 1), "a log", "", cause=Cause.LOG)
+    audit = Audit([], skipped=[hint, log])
+    print_audit(audit, TablePrinter(verbose=False))
+    out = capsys.readouterr().out
+    assert "not audited: a.yml:1" in out and "skipped 1 unrelated file;" in out
+    print_audit(audit, TablePrinter(verbose=True))
+    out = capsys.readouterr().out
+    assert re.findall(r"skipped: (\S+):1", out) == ["a.yml", "b.log"]
+    assert "not audited" not in out

@@ -225,3 +225,11 @@ def test_a_partial_match_says_what_it_lacks(command):
     first = command.out.splitlines()[0]
     assert first.startswith("kafka/unclean-election ")
     assert first.endswith("[no match for: banana]")
+
+
+@pytest.mark.parametrize(
+    ("line", "words"), [("2 leaders", ("2", "leaders")), ("etcd 2 3", ("2", "3"))]
+)
+def test_an_ambiguous_number_without_a_dot_is_a_word(line, words):
+    query = Query.parse(line.split(), catalogues(None))
+    assert (query.release, query.words) == ((), words)

@@ -11,6 +11,7 @@ from splitbrain import Budget, Environment
 from splitbrain.catalogue.catalogue import Bug, plan_of_bug, plan_of_scope, read
 from splitbrain.errors import ModelError, UsageError
 from splitbrain.loading.registry import installed
+from splitbrain.loading.scope import without_effect
 from tests.support.cli_samples import Command, write_model
 
 # -- words and numbers -----------------------------------------------------------------------------
@@ -103,6 +104,24 @@ def test_an_option_without_effect_is_refused(
 def test_a_rule_without_effect_gets_a_warning(command, tmp_path, args, message):
     assert command("check", write_model(tmp_path), *args) == 0
     assert command.err.startswith("warning: ") and message in command.err
+
+
+@pytest.mark.parametrize(
+    ("options", "name", "reason"),
+    [
+        ({"budget": Budget(crashes={"n1": 1}, restarts={"n2": 1})}, "restarts", "no n2 crashes"),
+        ({"budget": Budget(crashes=1, lost_disks=1)}, "lost_disks", "needs a crash and a restart"),
+        ({"budget": Budget(damaged_disks=1)}, "damaged_disks", "no handler of DiskDamaged"),
+        ({"budget": Budget(expiries=1)}, "expiries", "no handler of Expire"),
+        ({"budget": Budget(drifts=1)}, "drifts", "no handler of Drift"),
+        ({"budget": Budget(duplicates=1)}, "duplicates", "handles no message"),
+        ({"budget": Budget(drops=1)}, "drops", "handles no message"),
+        ({}, "links", "handles no message"),
+        ({"timing": "synchronous"}, "timing", "the model has none"),
+    ],
+)
+def test_an_option_without_effect_has_a_reason(options, name, reason):
+    assert reason in without_effect(Environment(**options), handlers=())[name]
 
 
 def test_distinct_repeated_options_and_zero_budgets_are_valid(

@@ -314,3 +314,29 @@ def test_an_error_in_the_greenlet_of_a_discarded_task_is_no_result():
             helper.switch()
 
     assert violations(program(main)) == {}
+
+
+def spinning_thread(node):
+    while True:
+        time.sleep(0)
+
+
+async def spinning_task(node):
+    while True:
+        await asyncio.sleep(0)
+
+
+@pytest.mark.parametrize("main", [spinning_thread, spinning_task])
+def test_a_loop_that_only_yields_is_reported_at_its_line(main, monkeypatch):
+    monkeypatch.setattr("splitbrain.locks.runtime.process.MAX_SWITCHES", 50)
+    line = main.__code__.co_firstlineno + 2
+    assert f":{line}: n1 is in an endless loop in which no time passes" in refusal(main)
+
+
+def test_a_thread_that_refuses_to_end_does_not_block_the_check():
+    def persist():
+        while True:
+            with suppress(GreenletExit):
+                time.sleep(1)
+
+    assert run_alone(lambda node: threading.Thread(target=persist, daemon=True).start()) is None

@@ -228,3 +228,17 @@ def test_the_example_in_the_manual():
     names = {}
     exec(example, names)
     assert names["sim"].length > 5
+
+
+def test_a_partition_of_another_simulation_can_be_taken():
+    cut = bully(partitions=1).partition("n1")
+    sim = bully(partitions=1)
+    sim.step(cut)
+    assert sim.state == cut.state
+
+
+def test_an_error_abridges_a_long_list_of_steps():
+    with pytest.raises(StepError) as caught:
+        Simulation(Raft(nodes=7), partitions=1).step(kind="cut")
+    _, *steps, last = str(caught.value).splitlines()
+    assert (len(steps), last) == (40, "  ...")

@@ -13,7 +13,16 @@ from splitbrain.traces.changes import changes
 from splitbrain.traces.messages import Flight, flights
 from splitbrain.traces.partitions import label, order_lanes, walls_of
 from splitbrain.traces.story import Sent, story
-from splitbrain.traces.trace import Action, Envelope, Step
+from splitbrain.traces.summary import step_lines
+from splitbrain.traces.trace import (
+    Action,
+    Comparison,
+    Difference,
+    Envelope,
+    Explanation,
+    Step,
+    Trap,
+)
 from tests.support.traces_samples import Run, both_ways, faults, message, random_runs, split_brain
 
 PING = Envelope("n1", "n2", message("Ping"))
@@ -294,3 +303,20 @@ def test_at_the_start_each_process_shows_the_fields_that_differ() -> None:
     assert start.changes == ("term: 2", "log: ()", "role: FOLLOWER") and start.mark is None
     two = Run("n1", "n2").start(processes={"n1": {"term": 1}, "n2": {"term": 2}})
     assert [cell.changes for cell in story(two.trace()).cells] == [("term: 1",), ("term: 2",)]
+
+
+def test_a_step_in_one_line_has_its_marks_and_its_outcome_with_the_fix() -> None:
+    run = Run("n1", "n2").local("n1", "send", PING).drop(PING)
+    explanation = Explanation(
+        changes=((1, "n1", "term: 0 → 1"), (1, "n2", "votes")),
+        comparison=Comparison(differences=(Difference(1, "n1", "term: 0 → 1", "waits"),)),
+    )
+    told = evolve(story(run.trace()), explanation=explanation, trap=Trap(2))
+    assert dict(step_lines(told, [1, 2])) == {
+        1: "n1 send — n2 votes; term: 0 → 1 — with the fix: waits",
+        2: "lost: n1 → n2 Ping — the goal is missed from here on",
+    }
+    assert dict(step_lines(told, [1, 2], effects=False)) == {
+        1: "n1 send — term: 0 → 1 — with the fix: waits",
+        2: "lost: n1 → n2 Ping",
+    }
