@@ -1,5 +1,6 @@
 """Counterexamples as plain data (`trace.py`), and as text, files and diagrams.
 
-`scope.py` puts a scope into words, `drawing.py` draws the space-time diagram, and `events.py`
-derives the happens-before graph for `dot.py`.
+`scope.py` and `actions.py` put a scope and an action into words. `story.py` and `cells.py` derive the
+content of the space-time diagram, and `drawing.py` draws it. `events.py` derives the happens-before
+graph for `dot.py`.
 """

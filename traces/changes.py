@@ -74,19 +74,20 @@ def _change(name: str, old: Any, new: Any) -> Iterator[str]:
         for index, (old_item, new_item) in replaced.items():
             yield from _change(f"{name}[{index}]", old_item, new_item)
         return
+    yield f"{name}: {_whole_change(old, new)}"
+
+
+def _whole_change(old: Any, new: Any) -> str:
+    """The change of a value that is not described part by part."""
     if new == {"#set": []} and "#set" in _keys(old):
-        yield f"{name}: reset to empty"
-        return
+        return "reset to empty"
     if _sequence(new) == [] and (items := _sequence(old)):
-        yield f"{name}: cleared (had {known(', '.join(map(short, items)))})".removesuffix(
-            " (had …)"
-        )
-        return
+        had = known(", ".join(map(short, items)))
+        return f"cleared (had {had})".removesuffix(" (had …)")
     if new == NOTHING and known(value_text(old)) == "…":
-        yield f"{name}: cleared"
-        return
+        return "cleared"
     whole = f"{known(value_text(old))} → {value_text(new)}"
-    yield f"{name}: {_difference(old, new) or whole}"
+    return _difference(old, new) or whole
 
 
 def _replaced_items(old: Any, new: Any) -> dict[int, tuple[Any, Any]]:

@@ -5,8 +5,9 @@ from typing import Literal
 
 from attrs import evolve, frozen
 
+from splitbrain.traces.cells import Cell
 from splitbrain.traces.messages import flights
-from splitbrain.traces.story import Cell, Story
+from splitbrain.traces.story import Story
 from splitbrain.traces.summary import trap_border
 from splitbrain.traces.timeline import Timeline
 from splitbrain.traces.trace import Trace

@@ -6,7 +6,8 @@ from itertools import groupby
 
 from attrs import evolve
 
-from splitbrain.traces.story import Banner, Cell, Story
+from splitbrain.traces.cells import Cell
+from splitbrain.traces.story import Banner, Story
 
 #: A shorter stretch keeps its details.
 LEAST_FOLDED = 6

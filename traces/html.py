@@ -4,13 +4,14 @@ from functools import cache
 from itertools import pairwise
 from typing import TYPE_CHECKING, Any
 
+from splitbrain.traces.actions import action_text, envelope_text
 from splitbrain.traces.changes import value_text
 from splitbrain.traces.characters import printable
 from splitbrain.traces.comparison_text import both_outcomes, heading
 from splitbrain.traces.drawing import draw
 from splitbrain.traces.naming import with_roles
 from splitbrain.traces.partitions import label
-from splitbrain.traces.story import action_text, envelope_text, story, with_senders
+from splitbrain.traces.story import story, with_senders
 from splitbrain.traces.summary import outcome
 from splitbrain.traces.svg import to_svg
 from splitbrain.traces.trace import Action, Trace

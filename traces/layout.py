@@ -12,10 +12,11 @@ from itertools import accumulate
 from attrs import evolve, frozen
 
 from splitbrain.traces import lettering
+from splitbrain.traces.cells import Cell
 from splitbrain.traces.characters import printable
 from splitbrain.traces.messages import Flight
 from splitbrain.traces.picture import BLUE, BROWN, CODE, INK, MAGENTA, PURPLE, RED, SLATE, WHITE
-from splitbrain.traces.story import Banner, Cell, Story
+from splitbrain.traces.story import Banner, Story
 from splitbrain.traces.summary import trap_border
 
 MARGIN = 22.0
@@ -190,31 +191,9 @@ def lay_out(story: Story, top: Callable[[float], float]) -> Layout:
         lines = lettering.wrapped(banner.text, TAG_LIMIT, 9.5, bold=True)
         tags[banner.row] = (*tags.get(banner.row, ()), (banner, lines))
     position = {lane: place for place, lane in enumerate(story.lanes)}
-    rightward = [way.envelope.dst for way in story.flights]
-    right = [
-        position[dst] > position[way.envelope.src]
-        for dst, way in zip(rightward, story.flights, strict=True)
-    ]
+    right = [position[way.envelope.dst] > position[way.envelope.src] for way in story.flights]
     channels = _channels(story.flights, right)
-    columns: dict[str, Column] = {}
-    walls: dict[int, float] = {}
-    walled = {wall.gap for partition in story.partitions for wall in partition.walls}
-    x = MARGIN + GUTTER
-    for place, lane in enumerate(story.lanes):
-        text = [
-            line.width for (owner, _), block in blocks.items() if owner == lane for line in block
-        ]
-        widest = max(text, default=40.0)
-        used = {side: _used(lane, side, story.flights, right, channels) for side in (False, True)}
-        half = header_width(lane) / 2 + 5
-        x += max(_LEFT + CHANNEL * used[False], half)
-        right_channels = x + TEXT_OFFSET + widest + 6
-        columns[lane] = Column(x, header_width(lane), right_channels)
-        x = max(right_channels + CHANNEL * used[True] + 4, x + half)
-        if place in walled:
-            walls[place] = x + _WALL / 2
-            x += _WALL
-    edge = max(x, _LEAST_PAGE - MARGIN)
+    columns, walls, edge = _columns(story, blocks, right, channels)
     labels = [lettering.wrapped(link.label, _LINK_LIMIT, 9.5, bold=True) for link in story.links]
     pitch = max(map(tag_width, labels), default=0.0) + 6
     slots = _slots([("", link.first, link.last + 1) for link in story.links])
@@ -253,6 +232,34 @@ def lay_out(story: Story, top: Callable[[float], float]) -> Layout:
         ring=ring,
         foot=max(rows[-1].bottom, ring) + 18,
     )
+
+
+def _columns(
+    story: Story,
+    blocks: dict[tuple[str, int], tuple[TextLine, ...]],
+    right: list[bool],
+    channels: dict[int, int],
+) -> tuple[dict[str, Column], dict[int, float], float]:
+    """Place the lanes from left to right. Returns their columns, the walls and the right edge."""
+    columns: dict[str, Column] = {}
+    walls: dict[int, float] = {}
+    walled = {wall.gap for partition in story.partitions for wall in partition.walls}
+    x = MARGIN + GUTTER
+    for place, lane in enumerate(story.lanes):
+        text = [
+            line.width for (owner, _), block in blocks.items() if owner == lane for line in block
+        ]
+        widest = max(text, default=40.0)
+        used = {side: _used(lane, side, story.flights, right, channels) for side in (False, True)}
+        half = header_width(lane) / 2 + 5
+        x += max(_LEFT + CHANNEL * used[False], half)
+        right_channels = x + TEXT_OFFSET + widest + 6
+        columns[lane] = Column(x, header_width(lane), right_channels)
+        x = max(right_channels + CHANNEL * used[True] + 4, x + half)
+        if place in walled:
+            walls[place] = x + _WALL / 2
+            x += _WALL
+    return columns, walls, max(x, _LEAST_PAGE - MARGIN)
 
 
 def waits(flight: Flight) -> bool:

@@ -10,9 +10,9 @@ from typing import Any
 
 from attrs import evolve
 
+from splitbrain.traces.actions import envelope_text
 from splitbrain.traces.plain import is_record, short
 from splitbrain.traces.schedule import event_line, heard_text, one_line, sent_text
-from splitbrain.traces.story import envelope_text
 from splitbrain.traces.trace import Action, Envelope, State
 
 #: Precedes the messages in the description of an initial state.

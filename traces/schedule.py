@@ -30,11 +30,11 @@ from typing import Any
 from attrs import evolve, field, frozen
 
 from splitbrain.traces import itf
+from splitbrain.traces.actions import action_text
 from splitbrain.traces.errors import TraceError
 from splitbrain.traces.files import read_text
 from splitbrain.traces.itf_reader import Node, read_harness, read_trap
 from splitbrain.traces.plain import MODEL_ERROR, NOTHING, short
-from splitbrain.traces.story import action_text
 from splitbrain.traces.trace import Action, State, Trace, Trap
 
 #: The prefix of a partition's line.
@@ -147,6 +147,26 @@ def one_line(text: str) -> str:
 
 def dump(trace: Trace, symptom: str = "") -> str:
     """The text of a `.trace` file; equal traces give equal text."""
+    head = _head(trace, symptom)
+    start, *steps = trace.steps
+    lines = [
+        with_choice(event_line(step.action, trace.lanes, step.state.blocked), step.choice)
+        for step in steps
+        if step.action is not None
+    ]
+    if start.choice:
+        lines.insert(0, one_line(start.choice))
+    width = len(str(len(steps))) + 1
+    first = 0 if start.choice else 1
+    body = "".join(f"{number:>{width}}  {line}\n" for number, line in zip(count(first), lines))
+    text = f"{_toml(head)}\n{body}"
+    # A trace that cannot be read again is better refused now than when it is replayed.
+    load(text)
+    return text
+
+
+def _head(trace: Trace, symptom: str) -> dict[str, Any]:
+    """The settings and the claim, which precede the steps."""
     known = {name: "none" if value == NOTHING else value for name, value in trace.knobs.items()}
     world = {name: value for name, value in trace.scope.items() if value and name != "nodes"}
     nodes = {"nodes": trace.scope["nodes"]} if "nodes" in trace.scope else {}
@@ -171,21 +191,7 @@ def dump(trace: Trace, symptom: str = "") -> str:
             head["bounds"] = list(trace.trap.bounds)
         if trace.trap.fair:
             head["epoch_shift"] = trace.trap.shift
-    start, *steps = trace.steps
-    lines = [
-        with_choice(event_line(step.action, trace.lanes, step.state.blocked), step.choice)
-        for step in steps
-        if step.action is not None
-    ]
-    if start.choice:
-        lines.insert(0, one_line(start.choice))
-    width = len(str(len(steps))) + 1
-    first = 0 if start.choice else 1
-    body = "".join(f"{number:>{width}}  {line}\n" for number, line in zip(count(first), lines))
-    text = f"{_toml(head)}\n{body}"
-    # A trace that cannot be read again is better refused now than when it is replayed.
-    load(text)
-    return text
+    return head
 
 
 def _toml(head: Mapping[str, Any]) -> str:

@@ -6,9 +6,10 @@ from collections.abc import Iterator, Mapping, Sequence
 from attrs import frozen
 from rich.text import Text
 
+from splitbrain.traces.cells import MARKS, Cell, received
 from splitbrain.traces.changes import value_text
 from splitbrain.traces.lines import broken
-from splitbrain.traces.story import MARKS, Cell, Story, in_row, received
+from splitbrain.traces.story import Story, in_row
 from splitbrain.traces.trace import State, Trace
 
 

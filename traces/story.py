@@ -4,29 +4,29 @@
 layout, the table and any other renderer only decide how they look.
 """
 
-import re
 from bisect import bisect_left, bisect_right
-from collections.abc import Callable, Mapping, Sized
+from collections.abc import Callable
 from itertools import groupby
 from operator import attrgetter
-from typing import Literal, TypeVar
+from typing import TypeVar
 
 from attrs import evolve, frozen
 
-from splitbrain.traces.changes import known, value_text
+from splitbrain.traces.actions import abstract_text, world_text
+from splitbrain.traces.cells import Cell, cells_of, is_folded
+from splitbrain.traces.changes import value_text
 from splitbrain.traces.characters import printable
-from splitbrain.traces.comparison_text import condition, fixed_text
-from splitbrain.traces.messages import MESSAGE_LOST, Fate, Flight, flights
+from splitbrain.traces.comparison_text import condition
+from splitbrain.traces.messages import MESSAGE_LOST, Flight, flights
 from splitbrain.traces.naming import with_roles, without_folder
 from splitbrain.traces.partitions import Link, Pair, Partition, cut_links, order_lanes, partitions
 from splitbrain.traces.partitions import label as cut_label
-from splitbrain.traces.plain import order, short
+from splitbrain.traces.plain import short
 from splitbrain.traces.scope import scope_text
 from splitbrain.traces.trace import (
     Action,
     ClientOperation,
     Ending,
-    Envelope,
     Explanation,
     KnownBug,
     RecoveryPhase,
@@ -34,58 +34,6 @@ from splitbrain.traces.trace import (
     Trace,
     Trap,
 )
-
-Mark = Literal["dot", "crash", "restart", "pause", "resume"]
-
-#: A diagram omits the fields that no view shows if a process has more changes than this in a step.
-MANY_CHANGES = 5
-
-#: The text for each mark of a fault.
-MARKS: Mapping[Mark | None, str] = {
-    "crash": "down",
-    "restart": "up",
-    "pause": "paused",
-    "resume": "resumed",
-}
-
-
-@frozen
-class Sent:
-    """One message to one or more processes, with the same fate."""
-
-    text: str
-    lost: bool
-
-
-@frozen
-class Cell:
-    """The content of one row of one lane."""
-
-    lane: str
-    row: int
-    #: The symbol on the lifeline; None if the lane only changes along with another.
-    mark: Mark | None = None
-    title: str = ""
-    note: str = ""
-    #: The message that a delivery consumed. One that is too long to be written out again stands in
-    #: full where it was sent: in the row `told`.
-    received: str = ""
-    told: int | None = None
-    #: The label of a band that begins here.
-    leads: str = ""
-    #: All of them.
-    changes: tuple[str, ...] = ()
-    sent: tuple[Sent, ...] = ()
-    #: The changes that a diagram has room for.
-    shown: tuple[str, ...] = ()
-    #: A summary of the messages that are left out of `sent`.
-    folded: str = ""
-    #: The action of a refined specification, in words.
-    abstract: str = ""
-    #: The outcome with the fix, if it differs.
-    fixed: str = ""
-    #: The file and line of the handler.
-    location: str = ""
 
 
 @frozen
@@ -159,13 +107,10 @@ class Story:
         last = self.rows - 1
         written = {row for row, _, _ in found.changes}
         values = "the values of the goal" if self.ends == "reached" else "the conflicting values"
-        # A model may lose its state at the restart instead of the crash.
-        restarts = {(span.lane, span.last + 1) for span in self.down if span.first in found.faults}
-        losses = {c.row for c in self.cells if c.changes and (c.lane, c.row) in restarts}
         differing = {each.step for each in found.differences if each.kind != "later"}
         marks = {
             f"where {values} were written": written,
-            "the faults that the run needs": {*found.faults, *losses},
+            "the faults that the run needs": self._rows_of_needed_faults(),
             f"what differs {condition(found.comparison)}": differing,
         }
         if self.trap is not None:
@@ -176,6 +121,13 @@ class Story:
                 leading = (b for b in self.bands if b.last == last and b.lane in self.culprits)
                 marks["where the named nodes began to lead"] = {band.first for band in leading}
         return {meaning: rows - {0} for meaning, rows in marks.items() if rows - {0}}
+
+    def _rows_of_needed_faults(self) -> set[int]:
+        faults = self.explanation.faults
+        # A model may lose its state at the restart instead of the crash.
+        restarts = {(span.lane, span.last + 1) for span in self.down if span.first in faults}
+        losses = {c.row for c in self.cells if c.changes and (c.lane, c.row) in restarts}
+        return {*faults, *losses}
 
     def deciding(self) -> set[int]:
         """All marked rows."""
@@ -229,7 +181,7 @@ def story(trace: Trace, fold: bool = False) -> Story:
         settings=_settings(trace),
         lanes=lanes,
         rows=len(states),
-        cells=_cells(trace, lanes, ways, fold),
+        cells=cells_of(trace, lanes, ways, fold),
         banners=_banners(trace, lanes, blocked),
         flights=tuple(w for w in drawn if {w.envelope.src, w.envelope.dst} <= set(lanes)),
         partitions=partitions(lanes, blocked),
@@ -260,16 +212,6 @@ def in_row(items: tuple[_InRow, ...], row: int) -> tuple[_InRow, ...]:
     """The cells or banners of one row. A story has them in the order of their rows."""
     row_of = attrgetter("row")
     return items[bisect_left(items, row, key=row_of) : bisect_right(items, row, key=row_of)]
-
-
-def is_folded(trace: Trace, way: Flight) -> bool:
-    """Whether a message never arrives, and is the subject of no step and no property."""
-    if trace.ending == "open" or trace.explanation.reads_messages:
-        return False
-    if way.fate == "in flight" and trace.trap and trace.trap.loop is not None:
-        # The next round of the cycle may deliver it.
-        return way.sent <= trace.trap.loop
-    return way.fate in ("in flight", "discarded")
 
 
 def with_senders(trace: Trace) -> dict[int, Action]:
@@ -341,7 +283,7 @@ def _banners(
     for row in range(len(trace.steps)):
         action = actions.get(row)
         if action and action.process is None and action.action:
-            banners.append(Banner(row, "abstract", _abstract(action)))
+            banners.append(Banner(row, "abstract", abstract_text(action)))
         if blocked[row] and (row == 0 or blocked[row] != blocked[row - 1]):
             words = cut_label(lanes, blocked[row])
             banners.append(Banner(row, "cut", f"partition: {words}"))
@@ -364,213 +306,3 @@ def _further_losses(trace: Trace, row: int) -> str:
         return ""
     others = len(before.state.network) - len(after.state.network) - 1
     return f", and {others} more" if others > 0 else ""
-
-
-def world_text(action: Action) -> str:
-    """An action of the network in words."""
-    names = {
-        "drop": "lost",
-        MESSAGE_LOST: "lost in the outage",
-        "duplicate": "duplicated",
-        "heartbeats": "the failure detector listens for heartbeats instead of pinging",
-    }
-    text = names.get(action.kind, action.name)
-    if action.envelope is not None:
-        text += f": {envelope_text(action.envelope)}"
-    # A property that fails says how: "one_leader raised ZeroDivisionError: ...".
-    return f"{text} {action.note}" if action.note else text
-
-
-def envelope_text(envelope: Envelope) -> str:
-    """A message with its ends: `n1 → n2 Vote(term 2)`."""
-    return f"{envelope.src} → {envelope.dst} {envelope.text}".lstrip()
-
-
-def _cells(
-    trace: Trace, lanes: tuple[str, ...], ways: tuple[Flight, ...], fold: bool
-) -> tuple[Cell, ...]:
-    leaving: dict[tuple[str, int], list[Flight]] = {}
-    arrived: dict[tuple[str, int | None], Flight] = {}
-    for way in ways:
-        leaving.setdefault((way.envelope.src, way.sent), []).append(way)
-        if way.fate == "delivered":
-            arrived.setdefault((way.envelope.dst, way.ended), way)
-    cells = (
-        _cell(trace, lane, row, leaving.get((lane, row), []), arrived.get((lane, row)), fold)
-        for row in range(len(trace.steps))
-        for lane in lanes
-    )
-    return tuple(filter(None, cells))
-
-
-def _cell(
-    trace: Trace, lane: str, row: int, ways: list[Flight], arrived: Flight | None, fold: bool
-) -> Cell | None:
-    """The cell of one lane in one step.
-
-    Args:
-        ways: The messages that the lane sends.
-        arrived: The message that it receives.
-    """
-    step = trace.steps[row]
-    before = trace.steps[row - 1].state if row else None
-    after = step.state
-    action = step.action if step.action and step.action.process == lane else None
-    leads = after.leads.get(lane)
-    begins = leads is not None and (before is None or before.leads.get(lane) != leads)
-    mark = _mark(before, after, lane) or ("dot" if action else None)
-    if before is None:
-        changed = shown = _unlike_others(after, lane)
-    else:
-        changed = shown = after.changes_since(before).get(lane, ())
-        # A wrong rule may show in any field, unless a comparison has found it.
-        may_omit = trace.ending != "violated" or trace.explanation.locates_fix
-        if may_omit and len(changed) > MANY_CHANGES:
-            shown = _shown(changed, [name for owner, name in step.unseen if owner == lane])
-    folded = [way for way in ways if fold and is_folded(trace, way)]
-    lines = _sent([way for way in ways if way not in folded]) if ways else ()
-    differences = (d for d in trace.explanation.differences if (d.step, d.lane) == (row, lane))
-    fixed = next((fixed_text(d, trace.explanation.comparison) for d in differences), "")
-    if not (mark or begins or changed or lines or folded or fixed):
-        return None
-    if action and arrived:
-        if before and before.processes == after.processes and not (ways or action.note):
-            shown = ("no visible effect",)
-        action = evolve(action, envelope=arrived.envelope)
-    received, shortened = _received(action) if action else ("", False)
-    if received and (empty := dict(trace.explanation.empty_fields).get(row)):
-        received += f" with {empty}"
-    return Cell(
-        lane=lane,
-        row=row,
-        mark=mark,
-        title=_title(action) if action else "",
-        note=action.note if action else "",
-        received=received,
-        told=arrived.sent if arrived and shortened else None,
-        leads=f"leads, {leads}" if leads and begins else "leads" if begins else "",
-        changes=changed,
-        sent=lines,
-        shown=shown,
-        folded=_folded(folded, ways, trace.recovery is not None) if folded else "",
-        abstract=_abstract(action) if action else "",
-        fixed=fixed,
-        location=trace.code[row][0].location if action and row in trace.code else "",
-    )
-
-
-def _abstract(action: Action) -> str:
-    return f"specification: {action.action}" if action.action else ""
-
-
-def _folded(folded: list[Flight], ways: list[Flight], continues: bool) -> str:
-    def kind(way: Flight) -> tuple[str, str]:
-        return way.envelope.text.partition("(")[0], way.envelope.dst
-
-    drawn = {kind(way) for way in ways if way not in folded}
-    repeated = {name for name, _ in drawn.intersection(map(kind, folded))}
-    receivers: dict[str, set[str]] = {}
-    for name, lane in map(kind, folded):
-        receivers.setdefault(f"other {name}" if name in repeated else name, set()).add(lane)
-    sent = (f"{name} to {', '.join(sorted(lanes, key=order))}" for name, lanes in receivers.items())
-    return f"{'not yet' if continues else 'not'} delivered: {'; '.join(sent)}"
-
-
-def _shown(every: tuple[str, ...], unseen: list[str]) -> tuple[str, ...]:
-    """The changes that a view shows, and the number of the others."""
-    prefixes = tuple(name + end for name in unseen for end in ":[.")
-    kept = [change for change in every if not change.startswith(prefixes)]
-    omitted = len(every) - len(kept)
-    noun = "more changes" if kept else "changes"
-    return (*kept, f"+ {omitted} {noun}") if omitted > 1 else every
-
-
-def _title(action: Action) -> str:
-    name = f"{action.name} [{action.label}]" if action.label else action.name
-    if action.peer is not None and action.peer not in action.name.split():
-        return f"{name} {action.peer}"
-    return name
-
-
-def _received(action: Action) -> tuple[str, bool]:
-    """The sender and text of a received message, and whether the text was too long to repeat."""
-    if action.envelope is None:
-        return "", False
-    text = action.envelope.text
-    shortened = known(text) != text
-    said = _said(action, f"{text.partition('(')[0]}…" if shortened else text)
-    source = f"{action.envelope.src or 'the initial network'} "
-    received = f"{source}{said.removeprefix('…').lstrip(': ')}".strip()
-    return f"← {received}", shortened
-
-
-def _said(action: Action, message: str) -> str:
-    """A message without its name where its handler, which is named already, is called alike."""
-    name = re.match(rf"{re.escape(action.name)}\b", message)
-    return message[name.end() :] if name else message
-
-
-def action_text(action: Action, lanes: tuple[str, ...], blocked: Sized = ()) -> str:
-    """An action in one line: `n1 Join ← n2 (round 1)`, `partition: n1 | n2 n3`.
-
-    blocked: all pairs that are blocked after it.
-    """
-    if action.process is not None:
-        text = f"{action.process} {_title(action)}"
-        if action.envelope is not None:
-            source = f" ← {action.envelope.src}" if action.envelope.src else ""
-            text += f"{source} {_said(action, action.envelope.text)}"
-        return text.rstrip()
-    if action.kind == "cut":
-        whole = len(blocked) <= len(action.pairs)
-        return f"partition: {cut_label(lanes, frozenset(action.pairs), whole)}"
-    return "healed" if action.kind == "heal" else world_text(action)
-
-
-def received(cell: Cell) -> str:
-    """A cell's received message, for text output, which has no arrow from the sending step."""
-    return cell.received + (f", sent in step {cell.told}" if cell.told else "")
-
-
-def _mark(before: State | None, after: State, lane: str) -> Mark | None:
-    """The mark of a lane, derived from the states and not from the action's name."""
-    if before is None:
-        return "crash" if lane in after.down else "pause" if lane in after.paused else None
-    if (lane in before.down) != (lane in after.down):
-        return "crash" if lane in after.down else "restart"
-    if (lane in before.paused) != (lane in after.paused):
-        return "pause" if lane in after.paused else "resume"
-    return None
-
-
-def _unlike_others(state: State, lane: str) -> tuple[str, ...]:
-    """The initial fields in which the processes of one kind differ, as `field: value`."""
-    own = state.processes[lane]
-    alike = [fields for fields in state.processes.values() if fields.keys() == own.keys()]
-    return tuple(
-        f"{name}: {value_text(value)}"
-        for name, value in own.items()
-        if any(fields[name] != value for fields in alike)
-    )
-
-
-def _sent(ways: list[Flight]) -> tuple[Sent, ...]:
-    """The messages that a lane sends in a row: one line for each message and fate."""
-    remarks: dict[Fate, str] = {
-        "delivered": "",
-        "lost": " (lost)",
-        "discarded": " (lost)",
-        "in flight": " (in flight)",
-        "again": " (again)",
-    }
-    groups: dict[tuple[str, str], list[str]] = {}
-    for way in ways:
-        if way.copied is not None:
-            continue
-        receivers = groups.setdefault((way.envelope.text, remarks[way.fate]), [])
-        if way.envelope.dst not in receivers:
-            receivers.append(way.envelope.dst)
-    return tuple(
-        Sent(f"→ {' '.join(receivers)} {text}{remark}", lost=remark == " (lost)")
-        for (text, remark), receivers in groups.items()
-    )

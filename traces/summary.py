@@ -6,11 +6,12 @@ from textwrap import shorten
 
 from attrs import evolve, frozen
 
+from splitbrain.traces.cells import Cell
 from splitbrain.traces.comparison_text import both_outcomes
 from splitbrain.traces.plain import MODEL_ERROR
 from splitbrain.traces.scope import amount, listed
 from splitbrain.traces.story import Banner, Story, in_row
-from splitbrain.traces.trace import SURVIVE, ClientOperation, TableCell, TableRow
+from splitbrain.traces.trace import SURVIVE, ClientOperation, RecoveryPhase, TableCell, TableRow
 
 #: The most characters that are shown of a history.
 LONGEST_HISTORY = 400
@@ -118,35 +119,48 @@ def step_lines(
     differences = {d.step: d for d in story.explanation.differences if d.kind != "later"}
     for row in sorted(rows):
         actor = next((cell for cell in in_row(story.cells, row) if cell.title), None)
-        event = "; ".join(banner.text for banner in in_row(story.banners, row))
         if actor:
-            event = f"{actor.lane} {actor.title}"
-            for way in story.flights:
-                if (way.ended, way.fate) == (row, "delivered"):
-                    event = f"{actor.lane} receives {actor.title} from {way.envelope.src}"
-                    if way.sent:
-                        event += f", sent in step {way.sent}"
-            event += f" ({actor.note})" if actor.note else ""
-            event += f" at {actor.location}" if actor.location else ""
-        reasons = [
-            text if actor and lane == actor.lane else f"{lane} {text}"
-            for step, lane, text in story.explanation.changes
-            if step == row
-        ]
-        if actor and not reasons and row not in differences:
-            reasons += actor.shown
-        if row in story.explanation.faults:
-            reasons.append("the run needs this fault")
-        if story.trap and row == story.trap.first:
-            reasons.append("the goal is missed from here on")
-        parts = [event, "; ".join(reasons) if effects else ""]
-        if difference := differences.get(row):
+            event = _event_text(story, actor)
+        else:
+            event = "; ".join(banner.text for banner in in_row(story.banners, row))
+        difference = differences.get(row)
+        details = _effects(story, row, actor, is_compared=row in differences) if effects else []
+        if difference:
             actual = difference.actual.removeprefix(f"({actor.note}) " if actor else "")
-            others = [reason for reason in reasons if effects and reason not in actual]
-            parts[1] = "; ".join(
-                [*others, both_outcomes(evolve(difference, actual=actual), comparison)]
-            )
-        yield row, " — ".join(filter(None, parts))
+            details = [detail for detail in details if detail not in actual]
+            details.append(both_outcomes(evolve(difference, actual=actual), comparison))
+        yield row, " — ".join(filter(None, (event, "; ".join(details))))
+
+
+def _event_text(story: Story, actor: Cell) -> str:
+    """The event of a process: `n1 receives Vote from n2, sent in step 3`."""
+    event = f"{actor.lane} {actor.title}"
+    for way in story.flights:
+        if (way.ended, way.fate) == (actor.row, "delivered"):
+            event = f"{actor.lane} receives {actor.title} from {way.envelope.src}"
+            if way.sent:
+                event += f", sent in step {way.sent}"
+    if actor.note:
+        event += f" ({actor.note})"
+    if actor.location:
+        event += f" at {actor.location}"
+    return event
+
+
+def _effects(story: Story, row: int, actor: Cell | None, *, is_compared: bool) -> list[str]:
+    """What a step changes, and why it is marked. A comparison states the changes itself."""
+    effects = [
+        text if actor and lane == actor.lane else f"{lane} {text}"
+        for step, lane, text in story.explanation.changes
+        if step == row
+    ]
+    if actor and not effects and not is_compared:
+        effects += actor.shown
+    if row in story.explanation.faults:
+        effects.append("the run needs this fault")
+    if story.trap and row == story.trap.first:
+        effects.append("the goal is missed from here on")
+    return effects
 
 
 def history_lines(story: Story) -> list[str]:
@@ -191,13 +205,21 @@ def untested_faults(story: Story) -> str:
 def final_table(story: Story) -> FinalTable | None:
     """The views after the recovery phase, or else the fields that explain the result."""
     if story.recovery and story.recovery.views:
-        views = {node: dict(fields) for node, fields in story.recovery.views}
-        names = dict.fromkeys(name for fields in views.values() for name in fields)
-        rows = (TableRow(n, tuple(TableCell(v.get(n, "")) for v in views.values())) for n in names)
-        title = f"State after {amount(story.recovery.rounds, 'fair rounds')}"
-        if story.recovery.stage == SURVIVE:
-            title = "State at the panic"
-        return FinalTable(title, tuple(views), tuple(rows))
+        return _recovery_table(story.recovery)
+    return _explanation_table(story)
+
+
+def _recovery_table(phase: RecoveryPhase) -> FinalTable:
+    views = {node: dict(fields) for node, fields in phase.views}
+    names = dict.fromkeys(name for fields in views.values() for name in fields)
+    rows = (TableRow(n, tuple(TableCell(v.get(n, "")) for v in views.values())) for n in names)
+    title = f"State after {amount(phase.rounds, 'fair rounds')}"
+    if phase.stage == SURVIVE:
+        title = "State at the panic"
+    return FinalTable(title, tuple(views), tuple(rows))
+
+
+def _explanation_table(story: Story) -> FinalTable | None:
     found = story.explanation
     last = story.rows - 1
     read = [(row, dict(zip(found.columns, row.cells, strict=False))) for row in found.rows]

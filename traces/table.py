@@ -4,8 +4,9 @@ from rich import box
 from rich.table import Table
 from rich.text import Text
 
+from splitbrain.traces.cells import MARKS, Cell, received
 from splitbrain.traces.changes import value_text
-from splitbrain.traces.story import MARKS, Cell, Story, in_row, received
+from splitbrain.traces.story import Story, in_row
 from splitbrain.traces.trace import Trace
 
 

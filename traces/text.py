@@ -158,6 +158,12 @@ def _end(told: Story) -> Iterator[Text]:
         why = f": {told.reason}" if told.reason else ""
         when = "" if told.recovery else f" after step {last}"
         yield Text.assemble((what + when, "bold red"), (why, "red"))
+    yield from _lasting(told)
+
+
+def _lasting(told: Story) -> Iterator[Text]:
+    """A line with the leaders and faults of the last state, if it has any."""
+    last = told.rows - 1
     lasting = [
         *(
             (band.first, f"{band.lane} leads", band.label)

@@ -29,10 +29,10 @@ from splitbrain.semantics.state import ClusterState
 from splitbrain.semantics.system import System
 from splitbrain.semantics.watchdog import Stopped
 from splitbrain.spec.properties import folds_of
+from splitbrain.traces.actions import action_text
 from splitbrain.traces.contrast import IMPOSSIBLE, Transition, contrast, state_contrast
 from splitbrain.traces.naming import without_fields
 from splitbrain.traces.plain import MODEL_ERROR, plain
-from splitbrain.traces.story import action_text
 from splitbrain.traces.trace import Comparison, Difference, State, Trace
 
 #: The number of controls that are tried for one run.

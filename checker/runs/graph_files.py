@@ -2,7 +2,7 @@
 
 import json
 from collections import Counter
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Collection, Iterator, Mapping
 from html import escape
 from typing import Any
 
@@ -11,6 +11,7 @@ import networkx as nx
 
 from splitbrain.errors import UsageError
 from splitbrain.runs.state_graph import Graph
+from splitbrain.traces.actions import envelope_text
 from splitbrain.traces.characters import printable
 from splitbrain.traces.dot import quoted
 from splitbrain.traces.lines import broken
@@ -18,12 +19,13 @@ from splitbrain.traces.partitions import label as cut_label
 from splitbrain.traces.picture import AMBER, CODE, FAINT, INK, RED, SLATE, WHITE
 from splitbrain.traces.plain import NOTHING, short
 from splitbrain.traces.scope import amount
-from splitbrain.traces.story import envelope_text
 from splitbrain.traces.trace import Envelope
 
 Attributes = Mapping[str, Any]
 #: The values in a state, by subject and field name.
 Facts = Mapping[tuple[str, str], str]
+#: The edge that first reaches each state. It is empty unless the drawing is compact.
+Entries = Mapping[int, tuple[int, int, int]]
 
 _LINE = ",\n"
 _FONT = "Helvetica"
@@ -87,11 +89,7 @@ def _image(graph: Graph, ending: str) -> bytes:
 
 
 def _drawing(graph: Graph) -> graphviz.Digraph:
-    """The Graphviz graph. Boxes omit the fields that are equal in all states."""
-    lanes = tuple(graph.graph["processes"])
-    facts = {node: _facts(attributes, lanes) for node, attributes in graph.nodes(data=True)}
-    names = {name for known in facts.values() for name in known}
-    varying = {name for name in names if len({known.get(name) for known in facts.values()}) > 1}
+    """The Graphviz graph."""
     # Boxes are wide, so stack the states of a level vertically if there are many.
     depths = Counter(graph.nodes[node]["depth"] for node in graph)
     direction = "LR" if max(depths.values()) > len(depths) else "TB"
@@ -114,6 +112,16 @@ def _drawing(graph: Graph) -> graphviz.Digraph:
         },
         edge_attr={"fontname": _FONT, "fontsize": "10"},
     )
+    _add_boxes(drawing, graph, entries)
+    _add_arrows(drawing, graph, entries)
+    return drawing
+
+
+def _add_boxes(drawing: graphviz.Digraph, graph: Graph, entries: Entries) -> None:
+    """Draw the states, without the fields that are equal in all of them."""
+    lanes = tuple(graph.graph["processes"])
+    facts = {node: _facts(attributes, lanes) for node, attributes in graph.nodes(data=True)}
+    varying = _varying(facts.values())
     for node, attributes in graph.nodes(data=True):
         shown = {name: fact for name, fact in facts[node].items() if name in varying}
         whole = "\n".join(f"{' '.join(name).strip()}: {fact}" for name, fact in facts[node].items())
@@ -133,10 +141,22 @@ def _drawing(graph: Graph) -> graphviz.Digraph:
             penwidth="3" if attributes["initial"] else "1",
             peripheries="2" if attributes["at_rest"] else "1",
         )
+
+
+def _varying(states: Collection[Facts]) -> set[tuple[str, str]]:
+    names = {name for facts in states for name in facts}
+    return {name for name in names if len({facts.get(name) for facts in states}) > 1}
+
+
+def _add_arrows(drawing: graphviz.Digraph, graph: Graph, entries: Entries) -> None:
     for source, target, key, attributes in graph.edges(keys=True, data=True):
         is_minor = bool(entries) and entries.get(target) != (source, target, key)
         broken = [f"violates {name}" for name in attributes["violates"]]
         label = quoted(printable("; ".join([attributes["label"], *broken])))
+        if attributes["on_counterexample"] or broken:
+            color = RED
+        else:
+            color = FAINT if is_minor else SLATE
         drawing.edge(
             str(source),
             str(target),
@@ -145,15 +165,10 @@ def _drawing(graph: Graph) -> graphviz.Digraph:
             tooltip=label,
             style="dashed" if is_minor else "solid",
             weight="1" if is_minor else "20",
-            color=RED
-            if attributes["on_counterexample"] or broken
-            else FAINT
-            if is_minor
-            else SLATE,
+            color=color,
             fontcolor=RED if broken else CODE,
             penwidth="2.5" if attributes["on_counterexample"] else "1",
         )
-    return drawing
 
 
 def _is_compact(graph: Graph) -> bool:
@@ -174,7 +189,7 @@ def _fill(node: Attributes) -> str:
     return {0: WHITE, 1: _LEADS}.get(len(node.get("leads", ())), AMBER)
 
 
-def _entries(graph: Graph) -> dict[int, tuple[int, int, int]]:
+def _entries(graph: Graph) -> Entries:
     """The edge that first reaches each state."""
     return {n: min(graph.in_edges(n, keys=True)) for n in graph if not graph.nodes[n]["initial"]}
 

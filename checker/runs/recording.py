@@ -36,12 +36,12 @@ from splitbrain.spec.protocol import Envelope, Protocol
 from splitbrain.spec.stored_values import restored, stored_value
 from splitbrain.spec.subject import subject_of
 from splitbrain.traces import trace as plain_trace
+from splitbrain.traces.actions import envelope_text
 from splitbrain.traces.changes import STILL_ON_DISK
 from splitbrain.traces.matching import IN_FLIGHT
 from splitbrain.traces.plain import MODEL_ERROR, NOTHING, plain
 from splitbrain.traces.replay import Replay, replay, same_action, same_event
 from splitbrain.traces.schedule import choices, differences, event_line
-from splitbrain.traces.story import envelope_text
 from splitbrain.traces.titles import titled
 from splitbrain.traces.trace import Claim, Ending, Trace, Trap
 

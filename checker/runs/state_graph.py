@@ -16,7 +16,7 @@ from splitbrain.semantics.state import Action as Label
 from splitbrain.semantics.state import ClusterState, Move
 from splitbrain.spec.properties import Property
 from splitbrain.spec.refinement import Refinement
-from splitbrain.traces.story import action_text
+from splitbrain.traces.actions import action_text
 from splitbrain.traces.titles import titled
 from splitbrain.traces.trace import Action, Envelope, State
 

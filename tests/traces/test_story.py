@@ -9,10 +9,11 @@ from attrs import evolve
 from hypothesis import example, given, settings
 from hypothesis import strategies as st
 
+from splitbrain.traces.cells import Sent
 from splitbrain.traces.changes import changes
 from splitbrain.traces.messages import Flight, flights
 from splitbrain.traces.partitions import label, order_lanes, walls_of
-from splitbrain.traces.story import Sent, story
+from splitbrain.traces.story import story
 from splitbrain.traces.summary import step_lines
 from splitbrain.traces.trace import (
     Action,
