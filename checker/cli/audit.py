@@ -141,10 +141,7 @@ def audit(
     Terraform. The closest splitbrain.toml applies. Nothing is fetched, and without --render nothing
     is executed. The exit code is that of the worst verdict.
     """
-    if options["list_only"] and (out or baseline or form != "text"):
-        raise UsageError("--list gives no verdicts: omit --format, --out and --baseline")
-    if options["values"] and not options["render"]:
-        raise UsageError("--values is for Helm, which runs only with --render")
+    _check_options(form, out, baseline, options)
     entries = read_baseline(baseline) if baseline else ()
     folder = OutputFolder(out) if out else None
     secrets = Secrets(os.environ)
@@ -179,6 +176,16 @@ def audit(
     for message in (message for project, own in concluded for message in project.unused(own)):
         click.echo(message, err=True)
     return code
+
+
+def _check_options(
+    form: str, out: Path | None, baseline: Path | None, options: dict[str, Any]
+) -> None:
+    """Raise UsageError for an option that the others leave without an effect."""
+    if options["list_only"] and (out or baseline or form != "text"):
+        raise UsageError("--list gives no verdicts: omit --format, --out and --baseline")
+    if options["values"] and not options["render"]:
+        raise UsageError("--values is for Helm, which runs only with --render")
 
 
 def _urgency(judgement: Judgement) -> tuple[object, ...]:

@@ -229,19 +229,24 @@ def _print_unread(audit: Audit, rows: Sequence[Judgement], printer: TablePrinter
     omissions = audit.omissions(None) if printer.verbose else audit.omissions()
     for sentence in omissions:
         printer.line((sentence, "dim"), indent=0)
-    for label, reasons in (("skipped", audit.skipped), ("no row", audit.without_row)):
-        if printer.verbose:
-            for reason in reasons:
-                printer.line((f"{label}: {reason}", "dim"), indent=0)
-    hints = [problem for problem in audit.skipped if problem.cause is Cause.OTHER_CHECK]
-    if not printer.verbose:
-        for hint in hints[:_FEW]:
-            printer.line(f"not audited: {hint}", indent=0, wrap=False)
-    if (skipped := [p for p in audit.skipped if p not in hints[:_FEW]]) and not printer.verbose:
-        count = counted(len({problem.location.file for problem in skipped}), "unrelated files")
-        printer.line((f"skipped {count}; --verbose lists them", "dim"), indent=0)
+    _print_skipped(audit, printer)
     if audit.settings:
         printer.line((f"settings: {', '.join(audit.settings)}", "dim"), indent=0)
+
+
+def _print_skipped(audit: Audit, printer: TablePrinter) -> None:
+    """List the skipped files if verbose. Otherwise name a few for other checks, and count the rest."""
+    if printer.verbose:
+        for label, reasons in (("skipped", audit.skipped), ("no row", audit.without_row)):
+            for reason in reasons:
+                printer.line((f"{label}: {reason}", "dim"), indent=0)
+        return
+    hints = [problem for problem in audit.skipped if problem.cause is Cause.OTHER_CHECK][:_FEW]
+    for hint in hints:
+        printer.line(f"not audited: {hint}", indent=0, wrap=False)
+    if files := {problem.location.file for problem in audit.skipped if problem not in hints}:
+        count = counted(len(files), "unrelated files")
+        printer.line((f"skipped {count}; --verbose lists them", "dim"), indent=0)
 
 
 def _print_problem(judgement: Judgement, printer: TablePrinter) -> None:

@@ -1,7 +1,7 @@
 """Selects catalogued bugs and rules by a system, a release, a symptom, words or a line of a log."""
 
 import re
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 
 from attrs import evolve, field, frozen
 
@@ -71,6 +71,19 @@ class Answer:
 
 
 @frozen
+class _Matches:
+    """The rows, rules and known messages that a query has matched so far."""
+
+    rows: list[Row]
+    rules: dict[str, str]
+    messages: list[tuple[Guide, Message]]
+
+    def extended(self, rows: Iterable[Row], rules: dict[str, str]) -> "_Matches":
+        new_rows = [row for row in rows if row not in self.rows]
+        return _Matches(self.rows + new_rows, self.rules | rules, self.messages)
+
+
+@frozen
 class Query:
     """The terms of a search. Empty fields match everything. line: all terms as they were given."""
 
@@ -90,15 +103,9 @@ class Query:
         names = [*words[:1], *(t.lower() for t in terms if len(terms) <= 3)] if is_log else words
         system = next((name for name in names if models_of(name, catalogues)), "")
         candidates = [word for word in words[1:2] if system and "." in word] if is_log else words
-        numbers = [*filter(_RELEASE.fullmatch, candidates)]
-        if numbers[1:] or (numbers and not (system or len(catalogues) == 1)):
-            if any("." in number for number in numbers):
-                raise UsageError(
-                    "give one release and its system, as in: splitbrain bugs etcd 3.5.2"
-                )
-            numbers = []
-        release = release_of(numbers[0].removeprefix("v").removesuffix(".x")) if numbers else ()
-        rest = tuple(word for word in words if word not in (system, *numbers))
+        number = _release_number(candidates, has_system=bool(system) or len(catalogues) == 1)
+        release = release_of(number.removeprefix("v").removesuffix(".x")) if number else ()
+        rest = tuple(word for word in words if word not in (system, number))
         return cls(system, _FORKS.get(system, release) if release else (), rest, line)
 
     def answer(self, catalogues: Sequence[Catalogue], guides: Sequence[Guide]) -> Answer:
@@ -144,32 +151,50 @@ class Query:
     ) -> Answer:
         """Look for the known messages in the terms, or else for the texts that have every word."""
         guides = [guide for guide in guides if models_of(guide.name, own)]
-        known = [(guide, message) for guide in guides for message in guide.messages]
-        quoted = quoted_messages(self.line, guides)
+        found = self._quoted_in_line(rows, guides)
+        if not (found.messages or found.rows):
+            found = self._having_words(rows, guides)
+        found = self._with_symptoms(found, rows, guides)
+        found = _with_causes(found, own, rows)
+        if not (found.rows or found.rules or found.messages):
+            return self._suggestions(own, rows, guides)
+        messages = [message for _, message in found.messages]
+        helpful = [*dict.fromkeys(guide for guide, _ in found.messages)]
+        return Answer(found.rows, found.rules, messages, helpful=helpful)
+
+    def _quoted_in_line(self, rows: Sequence[Row], guides: Sequence[Guide]) -> _Matches:
+        """Read the query as a line of a log, which contains whole messages."""
+        messages = quoted_messages(self.line, guides)
         found = [row for row in rows if any(has_phrase(self.line, t) for t in row[1].messages)]
-        rules = {}
-        if not (quoted or found):
-            quoted = [(g, m) for g, m in known if self._is_part_of(m)]
-            found = [row for row in rows if self._has_words(*row)]
-            rules = {id: g.rules[id] for g in guides for id in g.rules if self._names_rule(g, id)}
+        return _Matches(found, {}, messages)
+
+    def _having_words(self, rows: Sequence[Row], guides: Sequence[Guide]) -> _Matches:
+        """Read the query as words that a message, a row or a rule must have."""
+        messages = [(g, m) for g in guides for m in g.messages if self._is_part_of(m)]
+        found = [row for row in rows if self._has_words(*row)]
+        rules = {id: g.rules[id] for g in guides for id in g.rules if self._names_rule(g, id)}
+        return _Matches(found, rules, messages)
+
+    def _with_symptoms(
+        self, found: _Matches, rows: Sequence[Row], guides: Sequence[Guide]
+    ) -> _Matches:
+        """Add the rows and rules of the query's symptoms, if they have its other words."""
         symptoms, others = split_query(" ".join(self.words))
-        if symptoms:
-            narrowed = evolve(self, words=tuple(others))
-            showing = [row for row in rows if symptoms & symptoms_of_row(*row)]
-            matches = any(narrowed._has_words(*row) for row in showing)
-            if self.system and not (matches or found or quoted):
-                # The other words are the user's circumstances, and the symptom still applies.
-                narrowed = evolve(self, words=())
-            found += [row for row in showing if row not in found and narrowed._has_words(*row)]
-            rules |= narrowed._rules_with(symptoms, guides)
-        for guide, message in quoted:
-            models = models_of(guide.name, own)
-            causes = (r for r in rows if message.texts[0] in r[1].messages and r[0] in models)
-            found += [row for row in causes if row not in found]
-            rules |= {id: guide.rules[id] for id in message.rules}
-        if found or rules or quoted:
-            helpful = [*dict.fromkeys(guide for guide, _ in quoted)]
-            return Answer(found, rules, [message for _, message in quoted], helpful=helpful)
+        if not symptoms:
+            return found
+        narrowed = evolve(self, words=tuple(others))
+        showing = [row for row in rows if symptoms & symptoms_of_row(*row)]
+        matching = [row for row in showing if narrowed._has_words(*row)]
+        if self.system and not (matching or found.rows or found.messages):
+            # The other words are the user's circumstances, and the symptom still applies.
+            narrowed = evolve(self, words=())
+            matching = showing
+        return found.extended(matching, narrowed._rules_with(symptoms, guides))
+
+    def _suggestions(
+        self, own: Sequence[Catalogue], rows: Sequence[Row], guides: Sequence[Guide]
+    ) -> Answer:
+        """The answer if nothing matches: the outages of the systems that the query mentions."""
         if not self.system and len(own) > 1:
             guides = [guide for guide in guides if guide.system.mentioned(self.line)]
             own = [catalogue for guide in guides for catalogue in models_of(guide.name, own)]
@@ -206,6 +231,25 @@ class Query:
     def _has_words(self, catalogue: Catalogue, bug: Bug) -> bool:
         text = _text(catalogue, bug)
         return all(has_term(text, word) for word in self.words)
+
+
+def _release_number(words: Sequence[str], *, has_system: bool) -> str | None:
+    """The one word that is a release. Raises UsageError if a number with a dot cannot be that."""
+    numbers = [*filter(_RELEASE.fullmatch, words)]
+    if len(numbers) == 1 and has_system:
+        return numbers[0]
+    if any("." in number for number in numbers):
+        raise UsageError("give one release and its system, as in: splitbrain bugs etcd 3.5.2")
+    return None
+
+
+def _with_causes(found: _Matches, own: Sequence[Catalogue], rows: Sequence[Row]) -> _Matches:
+    """Add the rows and rules that explain each matched message."""
+    for guide, message in found.messages:
+        models = models_of(guide.name, own)
+        causes = [(c, bug) for c, bug in rows if message.texts[0] in bug.messages and c in models]
+        found = found.extended(causes, {id: guide.rules[id] for id in message.rules})
+    return found
 
 
 def _text(catalogue: Catalogue, bug: Bug) -> str:

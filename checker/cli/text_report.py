@@ -135,12 +135,28 @@ def _print_verdicts(console: Console, report: Report, names: Mapping[str, str]) 
     # After a violation, only name the undecided properties, so that it stands out.
     ended = stopped is not None and stopped.kind == "violated"
     still_open = [r for r in report.results if ended and r.reason == str(stopped)]
-    table = Table.grid(padding=(0, 2, 0, 0))
-    for _ in range(3):
-        table.add_column(overflow="fold")
     results = [result for result in report.results if result not in still_open]
     if report.exploration.hunt.groups:
         results = [*report.decisive, *(each for each in results if each not in report.decisive)]
+    console.print(_verdict_table(report, results, names))
+    if report.exploration.interrupted:
+        console.print("[bold yellow]interrupted[/]: results are partial")
+        if stopped and stopped.during:
+            console.print(escape(stopped.during))
+    elif still_open:
+        console.print(
+            f"[yellow]undetermined[/]  {', '.join(r.property.name for r in still_open)}:"
+            f" {stopped}; --continue searches until every property is decided"
+        )
+    elif stopped and _undetermined(report):
+        console.print(f"[yellow]ended early[/]: {stopped}")
+
+
+def _verdict_table(report: Report, results: list[Result], names: Mapping[str, str]) -> Table:
+    stopped = report.exploration.stopped
+    table = Table.grid(padding=(0, 2, 0, 0))
+    for _ in range(3):
+        table.add_column(overflow="fold")
     similar = _similar_findings(report)
     for result in results:
         name = result.property.name
@@ -160,18 +176,7 @@ def _print_verdicts(console: Console, report: Report, names: Mapping[str, str]) 
                 "",
                 f"[{COLOURS[result.verdict]}]{escape(rename_text(_parts(result)[0], names))}[/]",
             )
-    console.print(table)
-    if report.exploration.interrupted:
-        console.print("[bold yellow]interrupted[/]: results are partial")
-        if stopped and stopped.during:
-            console.print(escape(stopped.during))
-    elif still_open:
-        console.print(
-            f"[yellow]undetermined[/]  {', '.join(r.property.name for r in still_open)}:"
-            f" {stopped}; --continue searches until every property is decided"
-        )
-    elif stopped and _undetermined(report):
-        console.print(f"[yellow]ended early[/]: {stopped}")
+    return table
 
 
 def _print_runs(
