@@ -12,14 +12,21 @@ from splitbrain.spec.subject import subject_of
 
 def without_effect(environment: Environment, handlers: Collection[Handler]) -> dict[str, str]:
     """Map each option without an effect to the reason. Budgets of 0 are not reported."""
-    return dict(_idle(environment, {handler.kind for handler in handlers}))
+    kinds: set[str] = {handler.kind for handler in handlers}
+    reasons = dict(_for_crashes(environment, kinds))
+    reasons.update(_for_absent_faults(environment.budget))
+    # If an option has two reasons, the missing handler is reported.
+    reasons.update(_for_absent_handlers(environment, kinds))
+    return reasons
 
 
-def _idle(environment: Environment, kinds: set[str]) -> Iterator[tuple[str, str]]:
+def _for_crashes(environment: Environment, kinds: set[str]) -> Iterator[tuple[str, str]]:
+    """The options for restarts and disks that have no effect."""
     budget = environment.budget
     # Without a handler, a node stops when its disk fails.
     stops = budget.failed_disks and "disk-failed" not in kinds
-    if not budget.crashes and not stops:
+    can_crash = budget.crashes or stops
+    if not can_crash:
         if budget.restarts:
             yield "restarts", "only a crashed node can restart, and crashes is 0"
         if environment.storage == "write-back":
@@ -28,12 +35,17 @@ def _idle(environment: Environment, kinds: set[str]) -> Iterator[tuple[str, str]
         for name in budget.restarts:
             if not any(_overlap(name, crashing) for crashing in budget.crashes):
                 yield "restarts", f"only a crashed node can restart, and no {name} crashes"
-    if not (((budget.crashes or stops) and budget.restarts) or budget.rollouts):
+    can_restart = (can_crash and budget.restarts) or budget.rollouts
+    if not can_restart:
         for name in ("lost_disks", "damaged_disks"):
             if getattr(budget, name):
                 yield name, "it needs a crash and a restart, and crashes or restarts is 0"
     if budget.damaged_disks and "disk-damaged" not in kinds:
         yield "damaged_disks", "the model has no handler of DiskDamaged to define the damage"
+
+
+def _for_absent_faults(budget: Budget) -> Iterator[tuple[str, str]]:
+    """The options that describe a fault whose budget is 0."""
     if not budget.partitions:
         yield "cuts", "these are shapes of partitions, and partitions is 0"
         yield "heal", "it applies only to partitions, and partitions is 0"
@@ -41,6 +53,11 @@ def _idle(environment: Environment, kinds: set[str]) -> Iterator[tuple[str, str]
         yield "links", "it applies only to crashes and partitions, and both are 0"
     if not budget.rollouts:
         yield "gate", "it applies only to rollouts, and rollouts is 0"
+
+
+def _for_absent_handlers(environment: Environment, kinds: set[str]) -> Iterator[tuple[str, str]]:
+    """The options for events that the model does not handle."""
+    budget = environment.budget
     if budget.requests and "request" not in kinds:
         yield "requests", "the model has no handler with @request"
     if environment.detector != "none" and not kinds & {"suspect", "trust"}:

@@ -85,6 +85,26 @@ def _values(view: Any) -> tuple[Any, ...]:
     return tuple(getattr(view, name) for name in attrs.fields_dict(view.__class__))
 
 
+def _declared_fields(prop: Property, views: Sequence[Any]) -> set[str]:
+    """The fields that a property and its histories declare, and that some view has."""
+    return {
+        name
+        for fields in (prop.fields, *(fold.fields for fold in prop.folds))
+        for name in fields or ()
+        if any(_has_field(view, name) for view in views)
+    }
+
+
+def _table_fields(read: set[str], views: Sequence[Any]) -> list[str]:
+    """The read fields that a table shows: in the order of the views, with computed ones last."""
+    declared = [name for view in views for name in attrs.fields_dict(type(view))]
+    return [
+        name
+        for name in dict.fromkeys([*declared, *sorted(read)])
+        if name in read and name not in ("id", "panic_details")
+    ]
+
+
 class Conflict:
     """The part of a run's views that violates a property, or reaches a goal."""
 
@@ -105,25 +125,15 @@ class Conflict:
         self._named = [named[word] for word in prop.words]
         self._function = Monitor(system, (), system.folds).function_of(prop)
         # A declared field belongs in the table even if an earlier one has decided the result.
-        self._read = {
-            name
-            for fields in (prop.fields, *(fold.fields for fold in prop.folds))
-            for name in fields or ()
-            if any(_has_field(view, name) for view in self.views[-1])
-        }
+        self._read = _declared_fields(prop, self.views[-1])
         #: The changes that `needed_changes` has found to give the result by themselves.
         self._sufficient: list[Change] = []
         self._final_histories = [state.history[system.folds.index(fold)] for fold in prop.folds]
         watchers = {id(v): watched(v, self._read) for views in self.views for v in views}
         self._result = self._evaluate([[watchers[id(v)] for v in views] for views in self.views])
         self.reason = self._result if isinstance(self._result, str) else ""
-        declared = [name for view in self.views[-1] for name in attrs.fields_dict(type(view))]
         #: The fields that the property and its histories read, in the order of their declaration.
-        self.fields = [
-            name
-            for name in dict.fromkeys([*declared, *sorted(self._read)])
-            if name in self._read and name not in ("id", "panic_details")
-        ]
+        self.fields = _table_fields(self._read, self.views[-1])
         self.cells = [
             (index, name)
             for name in self.fields

@@ -199,19 +199,38 @@ def wrong_type(name: str, values: Sequence[Any], data: Any, ids: Sequence[Id] = 
     if _json_kinds(data)[0] not in kinds:
         given = f"{json.dumps(data, ensure_ascii=False)} is {_json_kinds(data)[0]}"
         return f"{name} has the wrong type: {given}, but the model has {' or '.join(kinds)}"
+    if problem := _unknown_member(name, values, data, ids):
+        return problem
+    for part_name, part_values, part_data in _parts(name, values, data):
+        if problem := wrong_type(part_name, part_values, part_data, ids):
+            return problem
+    return ""
+
+
+def _unknown_member(name: str, values: Sequence[Any], data: Any, ids: Sequence[Id]) -> str:
+    """The error if a field holds only nodes or enum members, and the data names none; else ""."""
     classes: dict[Any, None] = dict.fromkeys(map(type, values))
-    if all(cls is Id or (issubclass(cls, Enum) and not issubclass(cls, Flag)) for cls in classes):
-        members = [member for cls in classes for member in (ids if cls is Id else cls)]
-        if not any(matches(member, data) for member in (*members, *values)):
-            names = [str(m) if isinstance(m, Id) else m.name.lower() for m in members]
-            return _unknown(str(data), names, f"{name} has no value")
-    parts: list[tuple[str, list[Any], Any]] = []
+    if not all(map(_has_fixed_members, classes)):
+        return ""
+    members = [member for cls in classes for member in (ids if cls is Id else cls)]
+    if any(matches(member, data) for member in (*members, *values)):
+        return ""
+    names = [str(m) if isinstance(m, Id) else m.name.lower() for m in members]
+    return _unknown(str(data), names, f"{name} has no value")
+
+
+def _has_fixed_members(cls: type) -> bool:
+    return cls is Id or (issubclass(cls, Enum) and not issubclass(cls, Flag))
+
+
+def _parts(name: str, values: Sequence[Any], data: Any) -> list[tuple[str, list[Any], Any]]:
+    """The name, the known values and the data of each field of an object or item of an array."""
     if isinstance(data, dict):
-        parts = [(f"{name}.{n}", [getattr(v, n, None) for v in values], d) for n, d in data.items()]
-    elif isinstance(data, list):
+        return [(f"{name}.{n}", [getattr(v, n, None) for v in values], d) for n, d in data.items()]
+    if isinstance(data, list):
         items = [item for value in values if isinstance(value, tuple | frozenset) for item in value]
-        parts = [(f"{name}[{at}]", items, item) for at, item in enumerate(data)]
-    return next(filter(None, (wrong_type(*part, ids) for part in parts)), "")
+        return [(f"{name}[{at}]", items, item) for at, item in enumerate(data)]
+    return []
 
 
 def _json_kinds(value: Any) -> tuple[str, ...]:
