@@ -9,6 +9,8 @@
   the control, taking over, still averts the violation.
 - `handler_calls.py` repeats one call under a tracer, which gives the lines that a step ran and the
   condition that refused it.
-- `simulation.py` steps through a model, and `continuation.py` searches from the end of a run.
+- `simulation.py` steps through a model. `step_selection.py` finds the step that a caller describes,
+  `schedulers.py` chooses one itself, and `run_monitor.py` evaluates the properties.
+- `continuation.py` searches from the end of a run.
 - `saved_findings.py` reads and writes the folder of `--findings`.
 """

@@ -2,6 +2,7 @@
 
 from collections.abc import Iterable, Iterator, Sequence
 from functools import cached_property, partial
+from itertools import chain
 from typing import Any
 
 import attrs
@@ -94,7 +95,7 @@ class Position:
         self.last = last
         self.start = start
         self.length: int = last.origin.length + 1 if last else 0
-        #: The results of the properties, which `Simulation` fills in.
+        #: The results of the properties, which `RunMonitor` fills in.
         self.decided: dict[str, str] | None = None
         self._steps_by_line: dict[str, tuple[Step, ...]] = {}
 
@@ -122,6 +123,10 @@ class Position:
     def steps(self) -> tuple[Step, ...]:
         """The enabled steps except partitions, of which there can be millions."""
         return self._distinct(self.recorder.system.successors(self.state, ()))
+
+    def all_steps(self) -> Iterator[Step]:
+        """The `steps`, followed by the partitions."""
+        return chain(self.steps, self.cuts())
 
     def steps_where(self, is_wanted: EventTest) -> tuple[Step, ...]:
         """The `steps` of some events. The model is not called for any other."""

@@ -3,7 +3,7 @@
 import os
 from collections.abc import Hashable, Iterable, Iterator, Sequence
 from copy import copy
-from itertools import chain, islice, product
+from itertools import islice, product
 from random import Random
 from typing import Any
 
@@ -19,12 +19,12 @@ from splitbrain.errors import StepError, UsageError, did_you_mean
 from splitbrain.loading.ignored_settings import check_settings
 from splitbrain.loading.registry import Model, find_named_by_trace, model_of
 from splitbrain.runs.annotations import annotated
-from splitbrain.runs.claims import supported_claim
 from splitbrain.runs.positions import Position, Step, retrace
-from splitbrain.runs.recording import Recorder, trace_of, trace_with, upgraded
-from splitbrain.runs.stored import impossible, named_steps, plan_of, with_alternatives
-from splitbrain.search.fair_lassos import owed_since
-from splitbrain.search.monitor import Monitor
+from splitbrain.runs.recording import Recorder, trace_with, upgraded
+from splitbrain.runs.run_monitor import RunMonitor
+from splitbrain.runs.schedulers import OldestFirst, choose_at_random
+from splitbrain.runs.step_selection import equal_steps, is_message, only_step, selection_text
+from splitbrain.runs.stored import matching_runs, named_steps, plan_of
 from splitbrain.search.runs import Run
 from splitbrain.semantics.environment import Environment
 from splitbrain.semantics.reductions import Observes, observed_by
@@ -35,26 +35,17 @@ from splitbrain.spec.components import parted
 from splitbrain.spec.properties import Property, folds_of
 from splitbrain.spec.protocol import Envelope, Protocol
 from splitbrain.spec.shorthands import Named, name_of
-from splitbrain.spec.values import Id, same
+from splitbrain.spec.values import Id
 from splitbrain.traces import schedule as schedules
-from splitbrain.traces.matching import is_start
 from splitbrain.traces.notebook import trace_html
-from splitbrain.traces.plain import MODEL_ERROR
 from splitbrain.traces.replay import differences
 from splitbrain.traces.schedule import Schedule
-from splitbrain.traces.trace import Claim, Trace, Trap
+from splitbrain.traces.trace import Trace
 
 #: A process, or its name in traces.
 Process = Id | str
 #: Turns every state-space reduction off.
 UNREDUCED = Observes.MESSAGES | Observes.STUTTERING | Observes.PROGRESS
-#: Maximum number of runs followed at once if reworded lines match several outcomes.
-MOST_RUNS = 1_000
-#: Maximum number of steps that an error lists.
-MOST_LISTED = 40
-#: A random run prefers deliveries to each other kind of step by this factor.
-DELIVERY_WEIGHT = 8
-_TIMERS = ("timeout", "poll", "meet")
 
 
 class Simulation:
@@ -124,7 +115,7 @@ class Simulation:
     def _open(self, plan: Plan, system: System | None = None) -> None:
         self.plan = plan
         self.system = system or _system(plan, UNREDUCED)
-        self._monitor = Monitor(self.system, plan.properties, self.system.folds)
+        self._monitor = RunMonitor(plan, self.system)
         self._starts = tuple(Position.initial(Recorder(self.system, self.system.folds)))
         self._position = self._starts[0]
 
@@ -194,20 +185,8 @@ class Simulation:
 
     def follow(self, schedule: Schedule) -> tuple[list["Simulation"], str]:
         """The longest runs that match a schedule, and why its next step is impossible, if it is."""
-        runs = [p for p in self._starts if p.start == schedule.start] or [
-            p for p in self._starts if is_start(schedule.start, p.recorded.state)
-        ]
-        if not runs:
-            starts = with_alternatives(schedule.start, (p.start for p in self._starts))
-            return [], f"the system does not start with {starts}"
-        # The last line of a model error is the event that fails.
-        completed = schedule.steps[:-1] if schedule.property == MODEL_ERROR else schedule.steps
-        for line in completed:
-            longer = {(p.state, s): p.after(s) for p in runs for s in named_steps(p, line)}
-            if not longer:
-                return [*map(self._at, runs)], impossible(runs[0], line)
-            runs = list(islice(longer.values(), MOST_RUNS))
-        return [*map(self._at, runs)], ""
+        runs, why = matching_runs(self._starts, schedule)
+        return [*map(self._at, runs)], why
 
     def retrace(self, run: Run) -> "Simulation | None":
         """A copy at the end of a run that a search found; None if this system has no such run."""
@@ -312,12 +291,13 @@ class Simulation:
     def violations(self) -> dict[str, str]:
         """The properties that the current state or the last step violates, with the reasons."""
         reached = self.reached
-        return {n: why for n, why in self._decided(self._position).items() if n not in reached}
+        decided = self._monitor.decided(self._position)
+        return {name: why for name, why in decided.items() if name not in reached}
 
     @property
     def reached(self) -> tuple[str, ...]:
         """The reachability properties that the current state satisfies."""
-        decided = self._decided(self._position)
+        decided = self._monitor.decided(self._position)
         kept = (p for p in self.plan.properties if p.kind == "reachable")
         return tuple(p.name for p in kept if p.name in decided)
 
@@ -325,23 +305,9 @@ class Simulation:
         """Return, for each property that the run violates or reaches, the first step that does so."""
         first: dict[str, int] = {}
         for position in self._position.path():
-            for name in self._decided(position):
+            for name in self._monitor.decided(position):
                 first.setdefault(name, position.length)
         return first
-
-    def _decided(self, position: Position) -> dict[str, str]:
-        if position.decided is None:
-            # A monitor reports each property once, so each state gets its own.
-            monitor = Monitor(self.system, self.plan.properties, self.system.folds)
-            monitor.values = self._monitor.values
-            if position.last:
-                monitor.on_step(position.last.origin.state, position.state, position.last.action)
-            else:
-                monitor.on_start(position.state)
-            monitor.on_state(position.state)
-            names = (p.name for p in self.plan.properties if p.name in monitor.decided)
-            position.decided = {name: monitor.decided[name] for name in names}
-        return position.decided
 
     def assert_holds(self) -> None:
         """Assert that the run so far violates no property.
@@ -356,24 +322,8 @@ class Simulation:
         for simulation in map(self._at, self._position.path()):
             if simulation.violations:
                 raise AssertionError(trace_text(simulation.trace()))
-        states = [state for _, state in self.run]
-        for prop in self.plan.properties:
-            if prop.kind != "recovery":
-                continue
-            if isinstance(claim := supported_claim(self.system, prop, None, states), Claim):
-                raise AssertionError(
-                    trace_text(trace_of(self.plan, self.system, prop, claim.reason, self.run))
-                )
-        for prop in self.plan.properties:
-            if not prop.is_liveness:
-                continue
-            first = owed_since(self._monitor, prop, states)
-            if first is None or not self.system.is_within(self.state):
-                continue
-            claim = supported_claim(self.system, prop, Trap(first, fair=True), states)
-            if isinstance(claim, Claim):
-                trace = trace_of(self.plan, self.system, prop, claim.reason, self.run, claim.trap)
-                raise AssertionError(trace_text(trace))
+        if trace := self._monitor.stuck_trace(self.run):
+            raise AssertionError(trace_text(trace))
 
     def trace(self, property: str | Property | None = None) -> Trace:
         """Record the run so far.
@@ -389,7 +339,7 @@ class Simulation:
             UsageError: The end of the run neither violates nor reaches that property.
         """
         name = next(iter(self.violations), "") if property is None else name_of(property)
-        decided = self._decided(self._position) if name else {}
+        decided = self._monitor.decided(self._position) if name else {}
         if name and name not in decided:
             raise UsageError(f"the end of the run neither violates nor reaches {name}")
         prop = next((p for p in self.plan.properties if p.name == name), None)
@@ -438,7 +388,7 @@ class Simulation:
             step
             for step in steps
             if all(getattr(step, name) == value for name, value in wanted.items())
-            and _is_message(step.message, message, fields)
+            and is_message(step.message, message, fields)
             and (outcome is None or outcome in step.label)
         )
 
@@ -446,7 +396,7 @@ class Simulation:
         """Return an iterator over all enabled steps. Partitions come last, as there can be
         millions.
         """
-        return chain(self._position.steps, self._position.cuts())
+        return self._position.all_steps()
 
     def step(self, which: Step | str | None = None, /, **selection: Any) -> Step:
         """Take one step. A step that changes the state is preferred to one that does not.
@@ -459,32 +409,18 @@ class Simulation:
             The step that was taken.
         """
         if which is None:
-            given = (f"{n}={_text(value)}" for n, value in selection.items() if value is not None)
-            return self._take_one(self.enabled(**selection), ", ".join(given) or "any step")
+            return self._take_one(self.enabled(**selection), selection_text(selection))
         if selection:
             raise TypeError("step() takes a step, a label or keywords, but not several of these")
         if isinstance(which, str):
             return self._take_one(named_steps(self._position, which), repr(which))
         if which.origin is not self._position:
-            steps: Iterable[Step]
-            if which.kind == "cut":
-                steps = self._position.cuts_within(which.state.world.blocked)
-            else:
-                steps = self._position.steps
-            return self._take_one([step for step in steps if step == which], repr(which.label))
+            return self._take_one(equal_steps(self._position, which), repr(which.label))
         self._position = self._position.after(which)
         return which
 
     def _take_one(self, steps: Sequence[Step], wanted: str) -> Step:
-        steps = [step for step in steps if step.changes_state] or steps
-        if len(steps) == 1:
-            return self.step(steps[0])
-        where = f"after step {self.length}" if self.length else "in the initial state"
-        if steps:
-            raise StepError(f"{where}, {len(steps)} steps match {wanted}:{_listing(steps)}")
-        listing = _listing(self.iter_enabled())
-        enabled = f"the enabled steps are:{listing}" if listing else "no step is enabled"
-        raise StepError(f"{where}, no enabled step matches {wanted}; {enabled}")
+        return self.step(only_step(self._position, steps, wanted))
 
     def deliver(self, message: Any = None, to: Process | None = None, **selection: Any) -> Step:
         """Deliver a message, as in `deliver(Vote, to="n1", sender="n2", term=2)`.
@@ -604,22 +540,10 @@ class Simulation:
             StepError: The run enters a cycle or reaches `max_steps`. The steps taken are kept.
         """
         taken: list[Step] = []
-        visited = {self.state}
-        since: dict[Hashable, int] = {}
-        while True:
-            steps = [s for s in self._position.steps if s.changes_state and not s.is_external]
-            steps = [s for s in steps if timers or s.kind not in _TIMERS]
-            if not steps:
-                return taken
-            since = {_event(step): since.get(_event(step), len(taken)) for step in steps}
-            steps.sort(key=lambda step: (step.kind != "deliver", since[_event(step)]))
-            step = next((step for step in steps if step.state not in visited), None)
-            if step is None or len(taken) >= max_steps:
-                why = "every next step repeats an earlier state" if step is None else "it continues"
-                raise StepError(f"the run is not quiescent after {len(taken)} more steps: {why}")
-            del since[_event(step)]
-            visited.add(step.state)
+        scheduler = OldestFirst(self.state, timers=timers, max_steps=max_steps)
+        while step := scheduler.next_step(self._position):
             taken.append(self.step(step))
+        return taken
 
     def random_step(self, random: Random) -> Step | None:
         """Take a random step that changes the state. It may be a fault.
@@ -630,18 +554,8 @@ class Simulation:
         Returns:
             The step that was taken, or `None` if no step changes the state.
         """
-        kinds: dict[str, Sequence[Any]] = {}
-        for step in self._position.steps:
-            if step.changes_state:
-                kinds[step.kind] = [*kinds.get(step.kind, ()), step]
-        if self.system.is_within(self.state) and len(cuts := self.system.cuts(self.state.world)):
-            kinds["cut"] = cuts
-        if not kinds:
-            return None
-        weights = [DELIVERY_WEIGHT if kind == "deliver" else 1 for kind in kinds]
-        kind = random.choices([*kinds], weights)[0]
-        chosen = random.choice(kinds[kind])
-        return self.step(next(self._position.cuts(chosen)) if kind == "cut" else chosen)
+        step = choose_at_random(self._position, random)
+        return self.step(step) if step else None
 
     def __repr__(self) -> str:
         return f"<Simulation of {self.plan.model.name} after {self.length} steps>"
@@ -659,35 +573,3 @@ def _selected(model: Protocol, properties: Iterable[str | Property] | None) -> t
         return select_properties(model, ())
     given = [properties] if isinstance(properties, str) else properties
     return tuple(p if isinstance(p, Property) else select_properties(model, [p])[0] for p in given)
-
-
-def _is_message(message: Any, wanted: Any, fields: dict[str, Any]) -> bool:
-    if isinstance(wanted, type):
-        matches = isinstance(message, wanted)
-    elif isinstance(wanted, str):
-        matches = type(message).__name__ == wanted
-    else:
-        matches = wanted is None or same(message, wanted)
-    return matches and all(_has_value(message, name, value) for name, value in fields.items())
-
-
-def _has_value(message: Any, name: str, wanted: Any) -> bool:
-    value = getattr(message, name, attrs.NOTHING)
-    return bool(value == wanted) or (isinstance(value, Id) and str(value) == wanted)
-
-
-def _event(step: Step) -> Hashable:
-    return step.kind, step.handler, step.process, step.peer, step.action.envelope
-
-
-def _text(value: Any) -> str:
-    return value.__name__ if isinstance(value, type) else repr(value)
-
-
-def _listing(steps: Iterator[Step] | Sequence[Step]) -> str:
-    """The labels, one on each line, with self-loops last."""
-    listed = sorted(islice(steps, 1_000), key=lambda step: not step.changes_state)
-    lines = [s.label + ("" if s.changes_state else "  (no effect)") for s in listed[:MOST_LISTED]]
-    if len(listed) > MOST_LISTED:
-        lines.append("...")
-    return "".join(f"\n  {line}" for line in lines)

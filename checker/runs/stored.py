@@ -1,7 +1,7 @@
 """Interprets a `.trace` file: its plan, and the steps that its lines name."""
 
 import re
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from itertools import islice
 
 import attrs
@@ -18,7 +18,7 @@ from splitbrain.spec.properties import Property
 from splitbrain.spec.protocol import Protocol
 from splitbrain.spec.stored_values import restored
 from splitbrain.spec.subject import subject_of
-from splitbrain.traces.matching import is_event, is_outcome
+from splitbrain.traces.matching import is_event, is_outcome, is_start
 from splitbrain.traces.partitions import pairs_in_label
 from splitbrain.traces.plain import MODEL_ERROR
 from splitbrain.traces.schedule import CUT, Schedule
@@ -27,6 +27,8 @@ from splitbrain.traces.schedule import CUT, Schedule
 MAX_COMPARED_STEPS = 1_000
 #: The partitions that it compares in a large cluster, where each has a costly label.
 MAX_EXAMPLE_CUTS = 3
+#: Maximum number of runs followed at once if reworded lines match several outcomes.
+MOST_RUNS = 1_000
 
 
 def plan_of(schedule: Schedule, model: Model) -> Plan:
@@ -53,6 +55,24 @@ def _claimed(protocol: Protocol, schedule: Schedule) -> tuple[Property, ...]:
         if prop.name in words or any(fold.name in words for fold in prop.folds):
             return (prop,)
     return ()
+
+
+def matching_runs(starts: Sequence[Position], schedule: Schedule) -> tuple[list[Position], str]:
+    """The longest runs that match a schedule, and why its next step is impossible, if it is."""
+    runs = [p for p in starts if p.start == schedule.start] or [
+        p for p in starts if is_start(schedule.start, p.recorded.state)
+    ]
+    if not runs:
+        wanted = with_alternatives(schedule.start, (p.start for p in starts))
+        return [], f"the system does not start with {wanted}"
+    # The last line of a model error is the event that fails.
+    completed = schedule.steps[:-1] if schedule.property == MODEL_ERROR else schedule.steps
+    for line in completed:
+        longer = {(p.state, s): p.after(s) for p in runs for s in named_steps(p, line)}
+        if not longer:
+            return runs, impossible(runs[0], line)
+        runs = list(islice(longer.values(), MOST_RUNS))
+    return runs, ""
 
 
 def named_steps(position: Position, line: str) -> list[Step]:
