@@ -4,7 +4,7 @@ from splitbrain.locks.holding import Holding
 from splitbrain.locks.listener import Listener, announce
 from splitbrain.locks.program import Program
 from splitbrain.locks.rules import RIVAL_THREADS
-from splitbrain.locks.runtime.calls import Input, SessionId
+from splitbrain.locks.runtime.calls import Input, Observation, SessionId, Uncaught
 from splitbrain.locks.runtime.sites import Site
 from splitbrain.locks.serving import Serving
 from splitbrain.locks.state import (
@@ -50,16 +50,36 @@ class Running:
         contender.timer_ms = observation.next_timer_ms
         if RIVAL_THREADS.is_in(self._program.rules):
             contender.doubly_holds_until_ms = observation.doubly_holds_until_ms
-        # Much later, a newcomer has no reason to skip the work.
-        is_due = state.later_start_ms and contender.released_ms < 0
-        may_skip = self._habits.skipping_turns and not is_due
-        if may_skip and turn(contender.history) in self._habits.skipping_turns:
+        if self._skips_work(state, contender):
             contender.skips_work = True
             contender.is_waiting = False
         for session, site in observation.pooled:
             self._check_pooled(state, contender, session, site)
         if contender.holds or observation.holds_until_ms:
             self._holding.update(state, contender)
+        self._update_flights(state, index, observation)
+        for uncaught in observation.uncaught:
+            self._note_uncaught(state, contender, uncaught)
+        if observation.outlives_main:
+            contender.skips_work = True
+            contender.is_waiting = False
+            announce(self._listener, state, contender, "main ends, but its process goes on")
+        if observation.has_ended:
+            self._exit(state, index)
+        self._serving.close_sessions(state, index)
+
+    def _skips_work(self, state: LockState, contender: Contender) -> bool:
+        """Whether the last step is one with which the code is known to skip its work."""
+        assert contender.history
+        # Much later, a newcomer has no reason to skip the work.
+        is_due = state.later_start_ms and contender.released_ms < 0
+        if is_due or not self._habits.skipping_turns:
+            return False
+        return turn(contender.history) in self._habits.skipping_turns
+
+    def _update_flights(self, state: LockState, index: int, observation: Observation) -> None:
+        """Apply the calls that a step has sent or abandoned."""
+        contender = state.contenders[index]
         for call in observation.sent:
             state.flights.append(Flight(index, call))
             if not contender.holds and state.now_ms > contender.released_ms:
@@ -68,25 +88,25 @@ class Running:
             for flight in tuple(state.flights):
                 if flight.sender == index and flight.call.number == number:
                     state.abandon(flight)
-        for uncaught in observation.uncaught:
-            if not state.error and (uncaught.is_defect or not state.has_fault):
-                state.error = f"{contender.identity.name} raises {uncaught.text}"
-            elif uncaught.library:
-                self._program.escaped.setdefault(uncaught.library, uncaught.text)
-            announce(self._listener, state, contender, f"raises {uncaught.text}")
-        if observation.outlives_main:
-            contender.skips_work = True
-            contender.is_waiting = False
-            announce(self._listener, state, contender, "main ends, but its process goes on")
-        if observation.has_ended:
-            self.stop(state, index, ENDED)
-            announce(self._listener, state, contender, "exits")
-            is_used = any(each.holds for each in state.contenders)
-            if index == state.newcomer and not (is_used or contender.skips_work):
-                self._holding.refuse_newcomer(state)
-            elif contender.is_waiting:
-                self._holding.note_giving_up(state)
-        self._serving.close_sessions(state, index)
+
+    def _note_uncaught(self, state: LockState, contender: Contender, uncaught: Uncaught) -> None:
+        """An exception is an error of the run, unless a fault can justify it."""
+        if not state.error and (uncaught.is_defect or not state.has_fault):
+            state.error = f"{contender.identity.name} raises {uncaught.text}"
+        elif uncaught.library:
+            self._program.escaped.setdefault(uncaught.library, uncaught.text)
+        announce(self._listener, state, contender, f"raises {uncaught.text}")
+
+    def _exit(self, state: LockState, index: int) -> None:
+        """End a process whose code has finished, perhaps without getting the lock."""
+        contender = state.contenders[index]
+        self.stop(state, index, ENDED)
+        announce(self._listener, state, contender, "exits")
+        is_used = any(each.holds for each in state.contenders)
+        if index == state.newcomer and not (is_used or contender.skips_work):
+            self._holding.refuse_newcomer(state)
+        elif contender.is_waiting:
+            self._holding.note_giving_up(state)
 
     def _check_pooled(
         self, state: LockState, contender: Contender, session: SessionId, site: Site

@@ -11,8 +11,10 @@ from greenlet import GreenletExit
 from splitbrain.host.undo import UndoScope, catch_warnings
 from splitbrain.implementation.isolation import current
 from splitbrain.locks.runtime import guards, sockets
+from splitbrain.locks.runtime.exceptions import DEFECTS
 from splitbrain.locks.runtime.hashing import with_repeatable_hash
-from splitbrain.locks.runtime.process import DEFECTS, MAX_UNWINDS, Process
+from splitbrain.locks.runtime.process import Process
+from splitbrain.locks.runtime.strands import MAX_UNWINDS
 
 _READ_BYTES = 1 << 20
 

@@ -23,9 +23,10 @@ from splitbrain.host.undo import (
     set_profile,
 )
 from splitbrain.implementation.isolation import current
-from splitbrain.locks.runtime.process import Process, RunEndedError, Strand
+from splitbrain.locks.runtime.process import Process, RunEndedError
 from splitbrain.locks.runtime.routes import STORE_DOMAIN, routed_ports
 from splitbrain.locks.runtime.sockets import USE_A_STORE
+from splitbrain.locks.runtime.strands import Strand
 
 #: The CPU time after which one step counts as an endless loop.
 STEP_SECONDS = 5.0

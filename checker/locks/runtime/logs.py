@@ -5,7 +5,8 @@ import sys
 from typing import Any
 
 from splitbrain.locks.rules import RECORDED_LOGS
-from splitbrain.locks.runtime.process import Process, first_line, summary
+from splitbrain.locks.runtime.exceptions import first_line, summary
+from splitbrain.locks.runtime.process import Process
 
 
 def is_enabled_for(process: Process, logger: logging.Logger, level: int) -> bool:

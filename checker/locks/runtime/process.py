@@ -2,20 +2,15 @@
 
 import asyncio
 import itertools
-import re
-import sys
-import threading
-from collections.abc import Callable, Hashable, Mapping
-from contextlib import suppress
+from collections.abc import Callable, Mapping
 from traceback import walk_tb
 from types import FrameType
 from typing import Any, NamedTuple, NoReturn
 
-from attrs import define
-from greenlet import GreenletExit, getcurrent, greenlet
+from greenlet import GreenletExit, getcurrent
 
 from splitbrain.errors import ModelError, UsageError
-from splitbrain.host.undo import UndoScope, catch_warnings, on_exit, restoring, set_profile
+from splitbrain.host.undo import catch_warnings, restoring
 from splitbrain.implementation.isolation import START_SECONDS, Isolation, set_current
 from splitbrain.locks.rules import (
     FRACTIONAL_CLOCK,
@@ -24,25 +19,21 @@ from splitbrain.locks.rules import (
     WORK_OUTLASTS_MAIN,
 )
 from splitbrain.locks.runtime import missing_names
-from splitbrain.locks.runtime.calls import Call, Input, Observation, Reply, SessionId, Uncaught
+from splitbrain.locks.runtime.calls import Input, Observation, SessionId, Uncaught
 from splitbrain.locks.runtime.claims import Claims
+from splitbrain.locks.runtime.exceptions import DEFECTS, summary
 from splitbrain.locks.runtime.modules import Modules
 from splitbrain.locks.runtime.overrides import Overrides
 from splitbrain.locks.runtime.packages import library_of
 from splitbrain.locks.runtime.routes import Routes
 from splitbrain.locks.runtime.sessions import Sessions
 from splitbrain.locks.runtime.sites import Site, Sites, stable_hash
+from splitbrain.locks.runtime.step_output import OpenCall, StepOutput
+from splitbrain.locks.runtime.strands import Strand, never
 from splitbrain.locks.units import NEVER, UNIX_START_SECONDS, to_ms
 
 #: More switches between threads in one step count as an endless loop.
 MAX_SWITCHES = 10_000
-#: How often a discarded thread or task may catch the exception that ends it.
-MAX_UNWINDS = 20
-#: The exceptions that show a mistake in the code, even after a fault.
-DEFECTS = (AssertionError, AttributeError, ImportError, NameError, TypeError)
-
-# The greenlets that refuse to end. Freeing one would resume it outside the sandbox.
-_unfinished: list["Strand"] = []
 
 
 class RunEndedError(Exception):
@@ -56,41 +47,6 @@ class Identity(NamedTuple):
     restarts: int = 0
     #: The error of its wall clock.
     skew_ms: int = 0
-
-
-@define
-class OpenCall:
-    """A call without a reply."""
-
-    store: str
-    request: Hashable
-    site: Site
-    #: Returns the seconds, which a socket may set after sending.
-    timeout: Callable[[], float | None]
-    on_reply: Callable[[Reply], None]
-
-
-def never() -> bool:
-    """The condition of a wait that only time ends."""
-    return False
-
-
-class Strand(greenlet):
-    """One thread of the checked code."""
-
-    def __init__(self, run: Callable[[], None], origin: Site, ident: int, is_daemon: bool) -> None:
-        super().__init__(run)
-        self.origin = origin
-        self.ident = ident
-        self.is_daemon = is_daemon
-        self.thread: threading.Thread | None = None
-        #: It continues at this time, or once the condition is true.
-        self.deadline_ms = 0
-        self.condition: Callable[[], object] = never
-        # asyncio keeps these for each real thread.
-        self.running_loop: Any = None
-        self.default_loop: Any = None
-        self.generator_hooks: tuple[Any, ...] = (None, None)
 
 
 class Process(Isolation):
@@ -136,15 +92,7 @@ class Process(Isolation):
         #: The error in which the current step will end.
         self.refusal: Exception | None = None
         self._failed_lookups: list[tuple[AttributeError, ModelError]] = []
-        # The output of the current step.
-        self._sent: list[tuple[int, OpenCall]] = []
-        self._abandoned: list[int] = []
-        self._uncaught: list[Uncaught] = []
-        self._path: list[int] = []
-        self._logged: list[str] = []
-        self._pooled: list[tuple[SessionId, Site]] = []
-        self._piece_ms = 0
-        self._outlives_main = False
+        self._output = StepOutput()
 
     # The search calls the following methods.
 
@@ -175,23 +123,11 @@ class Process(Isolation):
         self.enter()
         try:
             for strand in list(self._strands):
-                self._unwind(strand)
+                strand.unwind()
             for loop in self.loops:
-                self._unwind(self.spawn(loop.discard_tasks, is_daemon=True), starts=True)
+                self.spawn(loop.discard_tasks, is_daemon=True).unwind(starts=True)
         finally:
             self.sessions.close_relays()
-
-    def _unwind(self, strand: Strand, starts: bool = False) -> None:
-        if starts:
-            # A library's greenlet raises its last exception here if its own thread has ended.
-            with suppress(Exception):
-                self._switch(strand, strand.switch)
-        for _ in range(MAX_UNWINDS):
-            if strand.dead:
-                return
-            with suppress(Exception):
-                self._switch(strand, strand.throw)
-        _unfinished.append(strand)
 
     def enter(self) -> None:
         """Let the following code run as this process, until the enclosing `UndoScope` ends."""
@@ -210,7 +146,7 @@ class Process(Isolation):
                     break
             else:
                 return
-            self._switch(strand, strand.switch)
+            strand.resume()
             self._check_lookups()
             if self.refusal:
                 raise self.refusal
@@ -223,22 +159,9 @@ class Process(Isolation):
             if self._has_exited:
                 return
         raise ModelError(
-            f"{self.sites.of_stack(_suspended_stack(strand), strand.origin).prefix}"
+            f"{self.sites.of_stack(strand.suspended_stack(), strand.origin).prefix}"
             f" {self.identity.name} is in an endless loop in which no time passes: let it sleep"
         )
-
-    def _switch(self, strand: Strand, resume: Callable[[], object]) -> None:
-        strand.parent = getcurrent()
-        with UndoScope():
-            on_exit(asyncio._set_running_loop, asyncio._get_running_loop())
-            on_exit(sys.set_asyncgen_hooks, *sys.get_asyncgen_hooks())
-            asyncio._set_running_loop(strand.running_loop)
-            sys.set_asyncgen_hooks(*strand.generator_hooks)
-            try:
-                resume()
-            finally:
-                strand.running_loop = asyncio._get_running_loop()
-                strand.generator_hooks = sys.get_asyncgen_hooks()
 
     def _observe(self) -> Observation:
         sessions = self.sessions.open_ids()
@@ -246,38 +169,16 @@ class Process(Isolation):
             loop.report_failed_tasks(self._has_exited)
         if self.refusal:
             raise self.refusal
-        next_timer_ms = NEVER
-        holds_until_ms = 0
-        doubly_holds_until_ms = 0
-        if not self._has_exited:
-            next_timer_ms = min([strand.deadline_ms for strand in self._strands])
-            holds_until_ms = self.claims.holds_until_ms()
-            doubly_holds_until_ms = self.claims.doubly_holds_until_ms()
-        sent = [
-            Call(number, call.store, call.request, to_ms(call.timeout() or None), call.site)
-            for number, call in self._sent
-        ]
-        observation = Observation(
-            tuple(sent),
-            tuple(self._abandoned),
-            next_timer_ms,
-            holds_until_ms,
-            self._has_exited,
-            tuple(self._uncaught),
-            hash(tuple(self._path)),
-            doubly_holds_until_ms,
-            tuple(self._logged),
-            sessions,
-            self._piece_ms,
-            self._outlives_main,
-            tuple(self._pooled),
-        )
-        self._pooled.clear()
-        self._piece_ms = 0
-        self._outlives_main = False
-        for output in (self._sent, self._abandoned, self._uncaught, self._path, self._logged):
-            output.clear()
-        return observation
+        if self._has_exited:
+            status = Observation(has_ended=True, sessions=sessions)
+        else:
+            status = Observation(
+                next_timer_ms=min([strand.deadline_ms for strand in self._strands]),
+                holds_until_ms=self.claims.holds_until_ms(),
+                doubly_holds_until_ms=self.claims.doubly_holds_until_ms(),
+                sessions=sessions,
+            )
+        return self._output.take(status)
 
     # The checked code calls the following methods, through the sandbox's substitutes.
 
@@ -316,7 +217,7 @@ class Process(Isolation):
 
     def mark_path(self) -> None:
         """Record the current site, to distinguish this step from those at other places."""
-        self._path.append(self.site().number)
+        self._output.path.append(self.site().number)
 
     def wait(self, condition: Callable[[], object], seconds: float | None = None) -> bool:
         """Suspend the thread until a condition is true or a time has passed. Returns the condition."""
@@ -327,21 +228,7 @@ class Process(Isolation):
         strand.condition = condition
         strand.deadline_ms = min(NEVER, self.now_ms + to_ms(seconds))
         end_piece = self.begin_piece()
-        assert strand.parent is not None
-        # From Python 3.14, the current task belongs to the real thread, which all greenlets share.
-        loop = asyncio._get_running_loop()
-        task = asyncio.current_task(loop) if loop else None
-        if task:
-            asyncio._leave_task(task.get_loop(), task)
-        try:
-            strand.parent.switch()
-        finally:
-            if task:
-                asyncio._enter_task(task.get_loop(), task)
-        # A greenlet ignores a profile function that was set while it was suspended, until it is reset.
-        if callable(sys.getprofile()):
-            with UndoScope():
-                set_profile(None)
+        strand.suspend()
         is_met = bool(condition())
         if end_piece and not is_met:
             end_piece()
@@ -356,7 +243,7 @@ class Process(Isolation):
 
         def end_piece() -> None:
             if self._reply_count > reply_count:
-                self._piece_ms = max(self._piece_ms, self.now_ms - start_ms)
+                self._output.piece_ms = max(self._output.piece_ms, self.now_ms - start_ms)
 
         return end_piece
 
@@ -393,7 +280,7 @@ class Process(Isolation):
             self.reject(f"raises {summary(error)}. {missing_names.ADVICE}", site)
             return
         text = f"{summary(error)} ({site})"
-        self._uncaught.append(Uncaught(text, isinstance(error, DEFECTS), library_of(error)))
+        self._output.uncaught.append(Uncaught(text, isinstance(error, DEFECTS), library_of(error)))
 
     def lacks_name(self, error: BaseException, *, has_called: bool) -> bool:
         """See `is_missing_name`."""
@@ -404,24 +291,24 @@ class Process(Isolation):
     def note_pooled(self, session: SessionId) -> None:
         """Record that a pool has taken a connection back."""
         if POOLED_LOCKS.is_in(self.rules) and session in self.sessions.open_ids():
-            self._pooled.append((session, self.site()))
+            self._output.pooled.append((session, self.site()))
 
     def log(self, text: str) -> None:
         """Record a warning or an error of the code's log."""
-        self._logged.append(f"{text} ({self.site()})")
+        self._output.logged.append(f"{text} ({self.site()})")
 
     def send(self, call: OpenCall) -> int:
         """Begin a call, and return its number."""
         self.call_count += 1
         self._open_calls[self.call_count] = call
-        self._sent.append((self.call_count, call))
-        self._path.append(call.site.number)
+        self._output.sent.append((self.call_count, call))
+        self._output.path.append(call.site.number)
         return self.call_count
 
     def abandon(self, number: int) -> None:
         """Stop waiting for a reply. The request may still take effect."""
         if self._open_calls.pop(number, None):
-            self._abandoned.append(number)
+            self._output.abandoned.append(number)
 
     def override(self, owner: object, name: str, value: Any) -> None:
         """Set an attribute of a shared object for this process only."""
@@ -431,8 +318,8 @@ class Process(Isolation):
         """Decide whether the process continues after `main`, as a service does after a request."""
         # Otherwise nothing that is left of it could keep a session's lock, or go on working.
         matters = (self._has_sessions and self.sessions.open_ids()) or self.claims.holds_until_ms()
-        self._outlives_main = bool(self.cancelled_frame and matters)
-        return self._outlives_main
+        self._output.outlives_main = bool(self.cancelled_frame and matters)
+        return self._output.outlives_main
 
     def exit(self, status: int = 0) -> None:
         """End all threads at once."""
@@ -468,25 +355,3 @@ class Process(Isolation):
         if isinstance(getcurrent(), Strand):
             self.wait(never)
         raise error
-
-
-def first_line(text: str) -> str:
-    """The start of a message, without the addresses that differ between runs."""
-    return re.sub(r" at 0x[0-9a-fA-F]+", "", text.strip().partition("\n")[0])[:160]
-
-
-def summary(error: BaseException) -> str:
-    """An exception in one line."""
-    return f"{type(error).__name__}: {first_line(str(error))}".removesuffix(": ")
-
-
-def _suspended_stack(strand: Strand) -> list[Any]:
-    """The frames of a waiting thread, after those of the tasks that it is about to continue."""
-    frames = []
-    if strand.running_loop:
-        frames += strand.running_loop.runnable_frames()
-    frame = strand.gr_frame
-    while frame is not None:
-        frames.append(frame)
-        frame = frame.f_back
-    return [(frame, frame.f_lineno) for frame in frames]

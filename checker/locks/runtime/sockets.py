@@ -10,9 +10,10 @@ from typing import Any, Self
 from splitbrain.implementation.isolation import current
 from splitbrain.locks.rules import SEPARATE_MACHINES
 from splitbrain.locks.runtime.calls import Failure, Reply, Session, SessionId, UnsupportedError
-from splitbrain.locks.runtime.process import OpenCall, Process
+from splitbrain.locks.runtime.process import Process
 from splitbrain.locks.runtime.routes import host_of
 from splitbrain.locks.runtime.sites import Site
+from splitbrain.locks.runtime.step_output import OpenCall
 
 _PEEK = int(socket.MSG_PEEK)
 USE_A_STORE = "checked code must not reach a real server; use a client of one of its `stores`"

@@ -11,7 +11,9 @@ from splitbrain.errors import ModelError
 from splitbrain.implementation.isolation import current
 from splitbrain.locks.runtime import missing_names
 from splitbrain.locks.runtime.calls import Failure, Reply, UnsupportedError
-from splitbrain.locks.runtime.process import DEFECTS, OpenCall, Process, summary
+from splitbrain.locks.runtime.exceptions import DEFECTS, summary
+from splitbrain.locks.runtime.process import Process
+from splitbrain.locks.runtime.step_output import OpenCall
 from splitbrain.locks.stores.base import Served, Store, abbreviated
 from splitbrain.locks.stores.stand_in import StandIn, refusing_process
 
