@@ -33,7 +33,7 @@ MIN_GROWTH = 16
 #: It then takes one step for this many states, which costs a small part of its time.
 STATES_PER_STEP = 400
 #: Beyond this many steps, they grow only with the square root of the states. Of the catalogued bugs
-#: that 60,000 steps find in five nodes, about nine in ten need fewer than these.
+#: that 60,000 steps find in five nodes, at least four in five need fewer than these.
 FULL_SHARE_STEPS = 10_000
 #: With this many processes of one role an unreduced search rarely completes. It hunts after
 #: EARLY_STATES states, with one step for each state, up to EARLY_STEPS.
