@@ -154,6 +154,7 @@ def test_lazy_names_are_listed_before_their_use_and_without_extras():
         "assert {*splitbrain.__all__, 'tolerates', 'deep_check'} <= {*dir(splitbrain)}\n"
         "splitbrain.errors.ModelError, splitbrain.semantics.shares.Shares, splitbrain.Id\n"
         "splitbrain.spec.properties.Situation; assert not hasattr(splitbrain.spec, 'absent')\n"
+        "assert 'Send' in vars(splitbrain), 'a proof looks there'\n"
         "inspect.getmembers(splitbrain)"
     )
     assert subprocess.run([sys.executable, "-c", program], check=False).returncode == 0
