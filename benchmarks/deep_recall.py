@@ -17,12 +17,12 @@ from typing import Any, NamedTuple
 from splitbrain import deep_check
 from splitbrain.catalogue.catalogue import Bug, model_of_bug, plan_of_bug, read
 from splitbrain.checks.planner import requested_plan
-from splitbrain.deep.claim import Claim
+from splitbrain.deep.claim import FaultClaim
 from splitbrain.deep.excuses import excusing
-from splitbrain.deep.findings import Finding
-from splitbrain.deep.ledger import BASE_ACTIVITY, Effort, Listener
+from splitbrain.deep.findings import DeepFinding
+from splitbrain.deep.ledger import BASE_ACTIVITY, DeepListener, Effort
 from splitbrain.deep.schedule import deep_table
-from splitbrain.deep.space import Scope, Space
+from splitbrain.deep.space import Space, TrialScope
 from splitbrain.deep.trials import Resources, Trial, run_trial
 from splitbrain.deep.wording import failure_text
 from splitbrain.errors import SplitbrainError
@@ -95,8 +95,8 @@ def is_claimed(model: Model, bug: Bug) -> bool:
     except SplitbrainError:
         # The settings need the bounds of the row.
         return False
-    claim = Claim(space)
-    names = {prop.name for prop in claim.properties(space.plan(Scope()))}
+    claim = FaultClaim(space)
+    names = {prop.name for prop in claim.properties(space.plan(TrialScope()))}
     return bug.property in names and not claim.limit(plan_of_bug(model, bug), bug.property)
 
 
@@ -109,7 +109,7 @@ def claimed_rows() -> Iterator[str]:
                 yield catalogue.full_name(bug)
 
 
-def control_has(control: Space, finding: Finding) -> bool:
+def control_has(control: Space, finding: DeepFinding) -> bool:
     """Whether the control fails on the run of a finding, or in a short search of its scope."""
     parameters = {
         key: value for key, value in finding.scope.parameters if key not in control.values
@@ -142,12 +142,12 @@ class _Measurement:
         if activity != BASE_ACTIVITY and self._base_ended is None:
             self._base_ended = process_time()
 
-    def announce(self, finding: Finding) -> None:
+    def announce(self, finding: DeepFinding) -> None:
         self.judge(finding)
         if self.score.is_found:
             raise_signal(SIGINT)
 
-    def judge(self, finding: Finding) -> None:
+    def judge(self, finding: DeepFinding) -> None:
         seconds = None if self._base_ended is None else process_time() - self._base_ended
         text = failure_text(self.space, finding)
         if control_has(self._control, finding):
@@ -160,7 +160,7 @@ class _Measurement:
 def measure(name: str) -> Score:
     """Run the deep check on a variant."""
     measurement = _Measurement(name)
-    listener = Listener(measurement.show, measurement.announce)
+    listener = DeepListener(measurement.show, measurement.announce)
     table = deep_table(measurement.space, Effort(Resources(), workers=1), listener)
     # A second cause for one property is not announced.
     for finding in table.failures:

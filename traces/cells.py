@@ -8,7 +8,7 @@ from attrs import evolve, frozen
 from splitbrain.traces.actions import abstract_text, action_title, delivery_text
 from splitbrain.traces.changes import value_text
 from splitbrain.traces.comparison_text import fixed_text
-from splitbrain.traces.messages import Fate, Flight
+from splitbrain.traces.messages import Fate, MessageFlight
 from splitbrain.traces.plain import order
 from splitbrain.traces.trace import Action, Explanation, State, Trace
 
@@ -27,7 +27,7 @@ MARKS: Mapping[Mark | None, str] = {
 
 
 @frozen
-class Sent:
+class SentMessage:
     """One message to one or more processes, with the same fate."""
 
     text: str
@@ -35,7 +35,7 @@ class Sent:
 
 
 @frozen
-class Cell:
+class LaneCell:
     """The content of one row of one lane."""
 
     lane: str
@@ -52,7 +52,7 @@ class Cell:
     leads: str = ""
     #: All of them.
     changes: tuple[str, ...] = ()
-    sent: tuple[Sent, ...] = ()
+    sent: tuple[SentMessage, ...] = ()
     #: The changes that a diagram has room for.
     shown: tuple[str, ...] = ()
     #: A summary of the messages that are left out of `sent`.
@@ -65,12 +65,12 @@ class Cell:
     location: str = ""
 
 
-def received(cell: Cell) -> str:
+def received(cell: LaneCell) -> str:
     """A cell's received message, for text output, which has no arrow from the sending step."""
     return cell.received + (f", sent in step {cell.told}" if cell.told else "")
 
 
-def is_folded(trace: Trace, way: Flight) -> bool:
+def is_folded(trace: Trace, way: MessageFlight) -> bool:
     """Whether a message never arrives, and is the subject of no step and no property."""
     if trace.ending == "open" or trace.explanation.reads_messages:
         return False
@@ -81,15 +81,15 @@ def is_folded(trace: Trace, way: Flight) -> bool:
 
 
 def cells_of(
-    trace: Trace, lanes: tuple[str, ...], ways: tuple[Flight, ...], fold: bool
-) -> tuple[Cell, ...]:
+    trace: Trace, lanes: tuple[str, ...], ways: tuple[MessageFlight, ...], fold: bool
+) -> tuple[LaneCell, ...]:
     """The cells that have any content, in the order of their rows.
 
     Args:
         fold: Only name the messages that never arrive.
     """
-    leaving: dict[tuple[str, int], list[Flight]] = {}
-    arrived: dict[tuple[str, int | None], Flight] = {}
+    leaving: dict[tuple[str, int], list[MessageFlight]] = {}
+    arrived: dict[tuple[str, int | None], MessageFlight] = {}
     for way in ways:
         leaving.setdefault((way.envelope.src, way.sent), []).append(way)
         if way.fate == "delivered":
@@ -103,8 +103,13 @@ def cells_of(
 
 
 def _cell(
-    trace: Trace, lane: str, row: int, ways: list[Flight], arrived: Flight | None, fold: bool
-) -> Cell | None:
+    trace: Trace,
+    lane: str,
+    row: int,
+    ways: list[MessageFlight],
+    arrived: MessageFlight | None,
+    fold: bool,
+) -> LaneCell | None:
     """The cell of one lane in one step.
 
     Args:
@@ -121,7 +126,7 @@ def _cell(
     fixed = _outcome_with_fix(trace.explanation, lane, row)
     if not (mark or leads or changes or sent or folded or fixed):
         return None
-    cell = Cell(
+    cell = LaneCell(
         lane=lane,
         row=row,
         mark=mark,
@@ -140,7 +145,9 @@ def _cell(
     return _with_action(cell, trace, action, arrived)
 
 
-def _with_action(cell: Cell, trace: Trace, action: Action, arrived: Flight | None) -> Cell:
+def _with_action(
+    cell: LaneCell, trace: Trace, action: Action, arrived: MessageFlight | None
+) -> LaneCell:
     """Add the event and its message to the cell of the process that takes the step."""
     if arrived:
         action = evolve(action, envelope=arrived.envelope)
@@ -211,7 +218,9 @@ def _shown(every: tuple[str, ...], unseen: list[str]) -> tuple[str, ...]:
     return (*kept, f"+ {omitted} {noun}") if omitted > 1 else every
 
 
-def _outgoing(trace: Trace, ways: list[Flight], *, fold: bool) -> tuple[tuple[Sent, ...], str]:
+def _outgoing(
+    trace: Trace, ways: list[MessageFlight], *, fold: bool
+) -> tuple[tuple[SentMessage, ...], str]:
     """The lines of the messages that are drawn, and a summary of the others."""
     if not ways:
         return (), ""
@@ -221,7 +230,7 @@ def _outgoing(trace: Trace, ways: list[Flight], *, fold: bool) -> tuple[tuple[Se
     return lines, summary
 
 
-def _sent(ways: list[Flight]) -> tuple[Sent, ...]:
+def _sent(ways: list[MessageFlight]) -> tuple[SentMessage, ...]:
     """The messages that a lane sends in a row: one line for each message and fate."""
     remarks: dict[Fate, str] = {
         "delivered": "",
@@ -238,13 +247,13 @@ def _sent(ways: list[Flight]) -> tuple[Sent, ...]:
         if way.envelope.dst not in receivers:
             receivers.append(way.envelope.dst)
     return tuple(
-        Sent(f"→ {' '.join(receivers)} {text}{remark}", lost=remark == " (lost)")
+        SentMessage(f"→ {' '.join(receivers)} {text}{remark}", lost=remark == " (lost)")
         for (text, remark), receivers in groups.items()
     )
 
 
-def _folded(folded: list[Flight], ways: list[Flight], continues: bool) -> str:
-    def kind(way: Flight) -> tuple[str, str]:
+def _folded(folded: list[MessageFlight], ways: list[MessageFlight], continues: bool) -> str:
+    def kind(way: MessageFlight) -> tuple[str, str]:
         return way.envelope.text.partition("(")[0], way.envelope.dst
 
     drawn = {kind(way) for way in ways if way not in folded}

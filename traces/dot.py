@@ -10,7 +10,7 @@ import graphviz
 from splitbrain.traces import summary
 from splitbrain.traces.characters import printable
 from splitbrain.traces.comparison_text import condition, heading
-from splitbrain.traces.events import Edge, Event, event_graph
+from splitbrain.traces.events import Edge, LaneEvent, event_graph
 from splitbrain.traces.lines import broken
 from splitbrain.traces.naming import with_roles
 from splitbrain.traces.picture import (
@@ -76,7 +76,7 @@ def quoted(text: str) -> str:
     return str(graphviz.escape(text.replace("&", "&amp;")))
 
 
-def _event_attributes(event: Event) -> dict[str, str]:
+def _event_attributes(event: LaneEvent) -> dict[str, str]:
     process = _value(event.lanes[0] if event.lanes else "")
     frame = _frame(event)
     return {
@@ -90,7 +90,7 @@ def _event_attributes(event: Event) -> dict[str, str]:
     }
 
 
-def _background(event: Event) -> str:
+def _background(event: LaneEvent) -> str:
     if event.differs:
         return PALE_MAGENTA
     if event.is_violation:
@@ -100,7 +100,7 @@ def _background(event: Event) -> str:
     return WHITE if event.number else PALE
 
 
-def _frame(event: Event) -> str:
+def _frame(event: LaneEvent) -> str:
     if event.is_violation:
         return RED
     if event.differs:
@@ -123,7 +123,7 @@ def _edge_attributes(edge: Edge) -> dict[str, str]:
     }
 
 
-def _header(content: Story, events: Iterable[Event], trace: Trace) -> list[str]:
+def _header(content: Story, events: Iterable[LaneEvent], trace: Trace) -> list[str]:
     lines = summary.titles(content)
     if summary.headline(content):
         lines += summary.outcome(content)[: 2 if content.trap else 1]

@@ -24,7 +24,7 @@ from splitbrain.traces.layout import (
     tag_height,
     tag_width,
 )
-from splitbrain.traces.messages import LOSSES, Flight
+from splitbrain.traces.messages import LOSSES, MessageFlight
 from splitbrain.traces.naming import with_roles
 from splitbrain.traces.picture import (
     BLUE,
@@ -308,7 +308,7 @@ class _Artist(Canvas):
         side, up = (6.5, 11.0) if ringed else (3.5, 5.5)
         return target + (side if x > target else -side), dot - up
 
-    def _flight(self, number: int, flight: Flight) -> None:
+    def _flight(self, number: int, flight: MessageFlight) -> None:
         if flight.fate == "again":
             return
         start = (self.layout.columns[flight.envelope.src].x, self.layout.rows[flight.sent].bottom)
@@ -325,7 +325,7 @@ class _Artist(Canvas):
                 self.lines.append(Line("arrow", (start, end), BLUE, 1.3, "dotted"))
                 self.cross(*end)
 
-    def _stub_end(self, flight: Flight, start: Point) -> Point:
+    def _stub_end(self, flight: MessageFlight, start: Point) -> Point:
         """A short way towards the receiver, still inside the gap. A message that is lost at once ends
         earlier, so that its cross covers no other message."""
         reach = self.layout.columns[flight.envelope.dst].x - start[0]
@@ -335,7 +335,7 @@ class _Artist(Canvas):
         step = min(length, abs(reach) / 2)
         return start[0] + (step if reach > 0 else -step), start[1] + _STUB_DROP
 
-    def _waiting_flight(self, number: int, flight: Flight, start: Point) -> None:
+    def _waiting_flight(self, number: int, flight: MessageFlight, start: Point) -> None:
         assert flight.ended is not None
         rows = self.layout.rows
         x = self.layout.channel_x(number, flight)
@@ -352,7 +352,7 @@ class _Artist(Canvas):
             y = rows[flight.copied].dot
             self.shapes.append(Shape("copy", "ellipse", x, y, 8, 8, WHITE, BLUE, 1.6))
 
-    def _cross_y(self, flight: Flight) -> float:
+    def _cross_y(self, flight: MessageFlight) -> float:
         assert flight.ended is not None
         return self.layout.rows[flight.ended].dot
 

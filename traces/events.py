@@ -5,7 +5,7 @@ from typing import Literal
 
 from attrs import evolve, frozen
 
-from splitbrain.traces.cells import Cell
+from splitbrain.traces.cells import LaneCell
 from splitbrain.traces.messages import flights
 from splitbrain.traces.story import Story
 from splitbrain.traces.summary import trap_border
@@ -17,7 +17,7 @@ NETWORK = "(network)"
 
 
 @frozen
-class Event:
+class LaneEvent:
     """A step, or the start of a lane, whose number is 0."""
 
     number: int
@@ -39,14 +39,14 @@ class Event:
 class Edge:
     """`before` happens before `after`."""
 
-    before: Event
-    after: Event
+    before: LaneEvent
+    after: LaneEvent
     kind: Literal["process", "message", "read"]
     #: The message, or the lane that connects them.
     subject: str
 
 
-def event_graph(trace: Trace, story: Story) -> tuple[list[Event], list[Edge]]:
+def event_graph(trace: Trace, story: Story) -> tuple[list[LaneEvent], list[Edge]]:
     """The events in the order of the run, and their edges. Both arguments name the lanes alike."""
     if trace.timeline:
         events = _with_violation(_timeline_events(trace.timeline), story)
@@ -56,22 +56,22 @@ def event_graph(trace: Trace, story: Story) -> tuple[list[Event], list[Edge]]:
     return events, edges
 
 
-def _with_violation(events: list[Event], story: Story) -> list[Event]:
+def _with_violation(events: list[LaneEvent], story: Story) -> list[LaneEvent]:
     *earlier, last = events
     if story.ends != "violated" or not story.property or not last.number:
         return events
     return [*earlier, evolve(last, is_violation=True)]
 
 
-def _step_events(trace: Trace, story: Story) -> list[Event]:
-    cells: dict[int, list[Cell]] = {row: [] for row in range(story.rows)}
+def _step_events(trace: Trace, story: Story) -> list[LaneEvent]:
+    cells: dict[int, list[LaneCell]] = {row: [] for row in range(story.rows)}
     for cell in story.cells:
         cells[cell.row].append(cell)
     starts = []
     for lane in story.lanes:
         lines = [line for cell in cells[0] if cell.lane == lane for line in _details(cell)]
         leads = lane in trace.steps[0].state.leads
-        starts.append(Event(0, "start", (lane,), (lane, *lines), leads))
+        starts.append(LaneEvent(0, "start", (lane,), (lane, *lines), leads))
     decisive = story.deciding()
     steps = []
     for row, step in enumerate(trace.steps):
@@ -87,10 +87,12 @@ def _step_events(trace: Trace, story: Story) -> list[Event]:
         text = (f"{row}. {title}", *details, *borders)
         leads = action.process in step.state.leads
         differs = any(cell.fixed for cell in cells[row])
-        steps.append(Event(row, action.kind, lanes, text, leads, row in decisive, differs=differs))
+        steps.append(
+            LaneEvent(row, action.kind, lanes, text, leads, row in decisive, differs=differs)
+        )
     has_unsent = any(each.src not in trace.lanes for each in trace.steps[0].state.network)
     if has_unsent or _banners(story, 0) or any(NETWORK in event.lanes for event in steps):
-        starts.append(Event(0, "start", (NETWORK,), (NETWORK, *_banners(story, 0))))
+        starts.append(LaneEvent(0, "start", (NETWORK,), (NETWORK, *_banners(story, 0))))
     return [*starts, *steps]
 
 
@@ -113,18 +115,18 @@ def _banners(story: Story, row: int) -> list[str]:
     return [banner.text for banner in story.banners if banner.row == row]
 
 
-def _details(cell: Cell) -> Iterator[str]:
+def _details(cell: LaneCell) -> Iterator[str]:
     sent = (each.text for each in cell.sent)
     event = (cell.location, cell.received, cell.abstract, cell.note)
     return filter(None, (*event, *cell.shown, cell.leads, *sent, cell.fixed))
 
 
-def _timeline_events(timeline: Timeline) -> list[Event]:
+def _timeline_events(timeline: Timeline) -> list[LaneEvent]:
     """A call is a joint event of its contender and the store that answers it."""
     events = []
     for number, entry in enumerate(timeline.entries, 1):
         lines = (f"{entry.lane} at {entry.time}", entry.text, entry.repetition, entry.fault)
-        event = Event(
+        event = LaneEvent(
             number,
             kind="call" if entry.source else "event",
             lanes=(entry.lane, entry.store) if entry.store else (entry.lane,),
@@ -134,11 +136,11 @@ def _timeline_events(timeline: Timeline) -> list[Event]:
         )
         events.append(event)
     lanes = dict.fromkeys([*timeline.lanes, *(lane for event in events for lane in event.lanes)])
-    return [*(Event(0, "start", (lane,), (lane,)) for lane in lanes), *events]
+    return [*(LaneEvent(0, "start", (lane,), (lane,)) for lane in lanes), *events]
 
 
-def _process_edges(events: Sequence[Event]) -> Iterator[Edge]:
-    latest: dict[str, Event] = {}
+def _process_edges(events: Sequence[LaneEvent]) -> Iterator[Edge]:
+    latest: dict[str, LaneEvent] = {}
     for event in events:
         for lane in event.lanes:
             if lane in latest:
@@ -146,7 +148,7 @@ def _process_edges(events: Sequence[Event]) -> Iterator[Edge]:
             latest[lane] = event
 
 
-def _message_edges(events: Sequence[Event], trace: Trace) -> Iterator[Edge]:
+def _message_edges(events: Sequence[LaneEvent], trace: Trace) -> Iterator[Edge]:
     starts = {event.lanes[0]: event for event in events if not event.number}
     steps = {event.number: event for event in events if event.number}
     for flight in flights(trace.steps):
@@ -159,8 +161,8 @@ def _message_edges(events: Sequence[Event], trace: Trace) -> Iterator[Edge]:
             yield Edge(source, steps[flight.ended], "message", flight.envelope.text)
 
 
-def _read_edges(events: Sequence[Event], trace: Trace) -> Iterator[Edge]:
-    latest: dict[str, Event] = {}
+def _read_edges(events: Sequence[LaneEvent], trace: Trace) -> Iterator[Edge]:
+    latest: dict[str, LaneEvent] = {}
     for event in events:
         if action := trace.steps[event.number].action:
             for lane in dict.fromkeys(action.reads):

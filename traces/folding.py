@@ -6,7 +6,7 @@ from itertools import groupby
 
 from attrs import evolve
 
-from splitbrain.traces.cells import Cell
+from splitbrain.traces.cells import LaneCell
 from splitbrain.traces.story import Banner, Story
 
 #: A shorter stretch keeps its details.
@@ -32,7 +32,7 @@ def folded(told: Story) -> Story:
 
 def _repetitions(told: Story) -> Iterator[int]:
     """The rows of each round that has the same events, changes and messages as the one before."""
-    contents: dict[int, list[Cell | Banner]] = defaultdict(list)
+    contents: dict[int, list[LaneCell | Banner]] = defaultdict(list)
     for cell in told.cells:
         contents[cell.row].append(evolve(cell, row=0, told=None))
     for banner in told.banners:
@@ -51,8 +51,8 @@ def _in_stretches(rows: set[int], least: int) -> Iterator[int]:
             yield from stretch
 
 
-def _outline(cell: Cell) -> Cell:
-    return Cell(
+def _outline(cell: LaneCell) -> LaneCell:
+    return LaneCell(
         cell.lane,
         cell.row,
         cell.mark,
@@ -98,7 +98,7 @@ def _without_lane(told: Story, lane: str) -> Story:
     for partition in told.partitions:
         walls = (evolve(w, gap=w.gap - 1) if w.gap >= index else w for w in partition.walls)
         partitions.append(evolve(partition, walls=tuple(walls)))
-    start = next((cell for cell in told.cells if cell.lane == lane), Cell(lane, 0))
+    start = next((cell for cell in told.cells if cell.lane == lane), LaneCell(lane, 0))
     return evolve(
         told,
         lanes=tuple(other for other in told.lanes if other != lane),

@@ -14,7 +14,7 @@ from attrs import asdict
 
 from splitbrain.traces.errors import TraceError
 from splitbrain.traces.files import LARGEST, read_text, too_large
-from splitbrain.traces.itf_reader import Node, read_harness, read_trap
+from splitbrain.traces.itf_reader import ItfNode, read_harness, read_trap
 from splitbrain.traces.plain import plain
 from splitbrain.traces.trace import (
     Action,
@@ -85,7 +85,7 @@ def load(text: str, name: str = "the trace") -> Trace:
         raise _too_deep(name) from None
     if _deeper(document, DEEPEST):
         raise _too_deep(name)
-    return _trace(Node(name, "", document))
+    return _trace(ItfNode(name, "", document))
 
 
 def read(path: Path | str) -> Trace:
@@ -202,7 +202,7 @@ def _envelope(envelope: Envelope) -> dict[str, Any]:
 # -- reading ----------------------------------------------------------------------------------
 
 
-def _trace(document: Node) -> Trace:
+def _trace(document: ItfNode) -> Trace:
     if not isinstance(document.value, dict) or "states" not in document.value:
         raise document.wrong('not a trace in the Informal Trace Format (no "states")')
     meta = document.at("#meta").at("splitbrain")
@@ -242,14 +242,14 @@ def _trace(document: Node) -> Trace:
     )
 
 
-def _read_operation(node: Node, last: int) -> ClientOperation:
+def _read_operation(node: ItfNode, last: int) -> ClientOperation:
     called = node.at("called").step(0, last)
     returned = node.maybe("returned")
     end = None if returned is None else returned.step(called, last)
     return ClientOperation(node.at("node").string(), node.at("text").string(), called, end)
 
 
-def _read_recovery(node: Node) -> RecoveryPhase:
+def _read_recovery(node: ItfNode) -> RecoveryPhase:
     return RecoveryPhase(
         core=node.at("core").strings(),
         rounds=node.at("rounds").count(),
@@ -262,7 +262,7 @@ def _read_recovery(node: Node) -> RecoveryPhase:
     )
 
 
-def _read_step(node: Node, index: int, lanes: tuple[str, ...]) -> Step:
+def _read_step(node: ItfNode, index: int, lanes: tuple[str, ...]) -> Step:
     meta = node.at("#meta")
     if meta.at("index").value != index:
         raise meta.at("index").wrong(f"must be {index}")
@@ -293,14 +293,14 @@ def _read_step(node: Node, index: int, lanes: tuple[str, ...]) -> Step:
     )
 
 
-def _read_field(node: Node, lanes: tuple[str, ...]) -> tuple[str, str]:
+def _read_field(node: ItfNode, lanes: tuple[str, ...]) -> tuple[str, str]:
     parts = node.items()
     if len(parts) != 2:
         raise node.wrong("must be a pair of a process and a field")
     return parts[0].name(lanes), parts[1].string()
 
 
-def _read_action(node: Node, lanes: tuple[str, ...]) -> Action:
+def _read_action(node: ItfNode, lanes: tuple[str, ...]) -> Action:
     def optional_name(key: str) -> str | None:
         child = node.maybe(key)
         return None if child is None else child.name(lanes)
@@ -325,5 +325,5 @@ def _read_action(node: Node, lanes: tuple[str, ...]) -> Action:
     )
 
 
-def _read_envelope(node: Node) -> Envelope:
+def _read_envelope(node: ItfNode) -> Envelope:
     return Envelope(node.at("src").string(), node.at("dst").string(), node.at("message").record())

@@ -23,7 +23,7 @@ HARNESS_VALUES: dict[str, tuple[Any, ...]] = {
 
 
 @frozen
-class Node:
+class ItfNode:
     """A value in a file, with its path."""
 
     file: str
@@ -35,20 +35,20 @@ class Node:
         place = f"{self.where}: " if self.where else ""
         return TraceError(f"{self.file}: {place}{what}")
 
-    def at(self, key: str) -> "Node":
+    def at(self, key: str) -> "ItfNode":
         """A field that must be there."""
         child = self.maybe(key)
         if child is None:
             raise self.wrong(f'has no "{key}"')
         return child
 
-    def maybe(self, key: str) -> "Node | None":
+    def maybe(self, key: str) -> "ItfNode | None":
         """A field that may be missing."""
         if not isinstance(self.value, dict):
             raise self.wrong("must be an object")
         if key not in self.value:
             return None
-        return Node(self.file, f"{self.where}.{key}".lstrip("."), self.value[key])
+        return ItfNode(self.file, f"{self.where}.{key}".lstrip("."), self.value[key])
 
     def check_version(self, newest: int) -> None:
         """Reject an object whose `version` field names a format that this release cannot read."""
@@ -56,12 +56,13 @@ class Node:
         if version and (problem := version_problem(version.value, newest)):
             raise self.wrong(problem)
 
-    def items(self) -> tuple["Node", ...]:
+    def items(self) -> tuple["ItfNode", ...]:
         """The items of a list."""
         if not isinstance(self.value, list):
             raise self.wrong("must be a list")
         return tuple(
-            Node(self.file, f"{self.where}[{index}]", item) for index, item in enumerate(self.value)
+            ItfNode(self.file, f"{self.where}[{index}]", item)
+            for index, item in enumerate(self.value)
         )
 
     def string(self) -> str:
@@ -111,19 +112,19 @@ class Node:
             raise self.wrong("must be an integer of at least 0")
         return self.value
 
-    def inside_set(self) -> "Node":
+    def inside_set(self) -> "ItfNode":
         """The list inside a set."""
         return self.at("#set")
 
-    def inside_tuple(self) -> "Node":
+    def inside_tuple(self) -> "ItfNode":
         """The list inside a tuple."""
         return self.at("#tup")
 
-    def mapping(self, lanes: Sequence[str]) -> list[tuple[str, "Node"]]:
+    def mapping(self, lanes: Sequence[str]) -> list[tuple[str, "ItfNode"]]:
         """The pairs of a map whose keys are processes."""
         return self.at("#map").entries(lanes)
 
-    def entries(self, lanes: Sequence[str] = ()) -> list[tuple[str, "Node"]]:
+    def entries(self, lanes: Sequence[str] = ()) -> list[tuple[str, "ItfNode"]]:
         """A list of pairs whose keys are strings; with `lanes`, names of processes."""
         pairs = []
         for item in self.items():
@@ -138,7 +139,7 @@ class Node:
         if not isinstance(self.value, dict):
             raise self.wrong("must be an object")
         for key in self.value:
-            Node(self.file, f"a name in {self.where}", key).check()
+            ItfNode(self.file, f"a name in {self.where}", key).check()
             if key.startswith("#"):
                 raise self.wrong(f'must be a record, not a "{key}"')
             self.at(key).check()
@@ -184,7 +185,7 @@ class Node:
                 raise item.wrong("must be a pair of a key and a value")
 
 
-def read_harness(harness: Node | None) -> dict[str, Any]:
+def read_harness(harness: ItfNode | None) -> dict[str, Any]:
     """The rules under which real code ran. A replay under other rules could have another result."""
     if harness is None:
         return {}
@@ -201,7 +202,11 @@ def read_harness(harness: Node | None) -> dict[str, Any]:
 
 
 def read_trap(
-    first: Node | None, loop: Node | None, bounds: Node | None, last: int, shift: Node | None = None
+    first: ItfNode | None,
+    loop: ItfNode | None,
+    bounds: ItfNode | None,
+    last: int,
+    shift: ItfNode | None = None,
 ) -> Trap | None:
     """The trap in which a run of `last` steps ends, if it does. Only a fair lasso has a shift."""
     if first is None:

@@ -12,9 +12,9 @@ from itertools import accumulate
 from attrs import evolve, frozen
 
 from splitbrain.traces import lettering
-from splitbrain.traces.cells import Cell
+from splitbrain.traces.cells import LaneCell
 from splitbrain.traces.characters import printable
-from splitbrain.traces.messages import Flight
+from splitbrain.traces.messages import MessageFlight
 from splitbrain.traces.picture import BLUE, BROWN, CODE, INK, MAGENTA, PURPLE, RED, SLATE, WHITE
 from splitbrain.traces.story import Banner, Story
 from splitbrain.traces.summary import trap_border
@@ -68,7 +68,7 @@ class Column:
 
 
 @frozen
-class Row:
+class LayoutRow:
     """A step: banners from `top`, then dots at `dot` and text from `text` down to `bottom`."""
 
     top: float
@@ -91,7 +91,7 @@ class Layout:
     """Positions in points."""
 
     columns: dict[str, Column]
-    rows: tuple[Row, ...]
+    rows: tuple[LayoutRow, ...]
     blocks: dict[tuple[str, int], tuple[TextLine, ...]]
     tags: dict[int, tuple[tuple[Banner, tuple[str, ...]], ...]]
     #: For each waiting flight (by its number) the number of its channel.
@@ -110,7 +110,7 @@ class Layout:
     #: The end of the lifelines.
     foot: float
 
-    def channel_x(self, number: int, flight: Flight) -> float:
+    def channel_x(self, number: int, flight: MessageFlight) -> float:
         """Where flight `number` waits."""
         column = self.columns[flight.envelope.src]
         offset = CHANNEL * (self.channels[number] + 0.5)
@@ -120,7 +120,7 @@ class Layout:
 
 
 @lru_cache(maxsize=4096)
-def text_block(cell: Cell) -> tuple[TextLine, ...]:
+def text_block(cell: LaneCell) -> tuple[TextLine, ...]:
     """The lines of a cell, top to bottom."""
     lines: list[TextLine] = []
 
@@ -262,7 +262,7 @@ def _columns(
     return columns, walls, max(x, _LEAST_PAGE - MARGIN)
 
 
-def waits(flight: Flight) -> bool:
+def waits(flight: MessageFlight) -> bool:
     """Whether a flight needs a channel: its end is not in the gap into which it was sent."""
     if flight.ended is None or flight.fate == "again":
         return False
@@ -271,11 +271,11 @@ def waits(flight: Flight) -> bool:
     )
 
 
-def _to_itself(flight: Flight) -> bool:
+def _to_itself(flight: MessageFlight) -> bool:
     return flight.envelope.src == flight.envelope.dst
 
 
-def _channels(flights: tuple[Flight, ...], right: list[bool]) -> dict[int, int]:
+def _channels(flights: tuple[MessageFlight, ...], right: list[bool]) -> dict[int, int]:
     """For each waiting flight the lowest channel on its side that is free all the while."""
     spans = {
         number: ((flight.envelope.src, right[number]), flight.sent, flight.ended)
@@ -299,7 +299,7 @@ def _slots(spans: Iterable[tuple[Hashable, int, int]]) -> list[int]:
 def _used(
     lane: str,
     side: bool,
-    flights: tuple[Flight, ...],
+    flights: tuple[MessageFlight, ...],
     right: list[bool],
     channels: dict[int, int],
 ) -> int:
@@ -318,7 +318,7 @@ def _rows(
     tags: dict[int, tuple[tuple[Banner, tuple[str, ...]], ...]],
     labels: list[tuple[str, ...]],
     y: float,
-) -> tuple[tuple[Row, ...], list[float]]:
+) -> tuple[tuple[LayoutRow, ...], list[float]]:
     """The rows, and the height of each cut link.
 
     Args:
@@ -352,7 +352,7 @@ def _rows(
             dot = y + 5
             y += max(heights[row], 12.0)
         y = max(y, dot + 2)
-        rows.append(Row(start, dot, text, y))
+        rows.append(LayoutRow(start, dot, text, y))
         y += _GAP if row in busy else _QUIET_GAP
     return tuple(rows), links
 

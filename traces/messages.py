@@ -20,7 +20,7 @@ LOSSES = ("drop", MESSAGE_LOST)
 
 
 @frozen
-class Flight:
+class MessageFlight:
     """The way of one message."""
 
     envelope: Envelope
@@ -40,11 +40,11 @@ class _Waiting:
     """A message in flight; `number` counts the sends of a run."""
 
     number: int
-    flight: Flight
+    flight: MessageFlight
     delivered_before: bool = False
 
 
-def flights(steps: tuple[Step, ...]) -> tuple[Flight, ...]:
+def flights(steps: tuple[Step, ...]) -> tuple[MessageFlight, ...]:
     """The ways of all messages of a run, in the order in which they were sent."""
     network = _Network()
     for row, step in enumerate(steps):
@@ -69,7 +69,7 @@ class _Network:
         self.done: list[_Waiting] = []
         self._numbers = count()
 
-    def _add(self, flight: Flight, key: str) -> None:
+    def _add(self, flight: MessageFlight, key: str) -> None:
         self.waiting.setdefault(key, []).append(_Waiting(next(self._numbers), flight))
         self.copies[key] = len(self.waiting[key])
 
@@ -81,7 +81,7 @@ class _Network:
 
     def _end(self, way: _Waiting, row: int, fate: Fate) -> None:
         flight = way.flight
-        ended = Flight(flight.envelope, flight.sent, row, fate, flight.copied)
+        ended = MessageFlight(flight.envelope, flight.sent, row, fate, flight.copied)
         self.done.append(_Waiting(way.number, ended))
 
     def act(self, row: int, step: Step) -> None:
@@ -103,7 +103,7 @@ class _Network:
                 self._remove(oldest, key)
         for envelope in action.sends:
             named = envelope if envelope.src else evolve(envelope, src=action.process or "")
-            self._add(Flight(named, row), envelope.key)
+            self._add(MessageFlight(named, row), envelope.key)
 
     def reconcile(self, row: int, step: Step) -> None:
         """Adjust the messages in flight to those after the step."""
@@ -116,7 +116,7 @@ class _Network:
             return
         for envelope in state.network:
             if self.copies.get(envelope.key, 0) < held[envelope.key]:
-                self._add(Flight(envelope, row), envelope.key)
+                self._add(MessageFlight(envelope, row), envelope.key)
         for key, copies in self.copies.items() - held.items():
             for _ in range(copies - held.get(key, 0)):
                 # Of equal messages one delivered before goes first, then the newest: it was merged.

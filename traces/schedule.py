@@ -33,7 +33,7 @@ from splitbrain.traces import itf
 from splitbrain.traces.actions import action_text
 from splitbrain.traces.errors import TraceError
 from splitbrain.traces.files import read_text
-from splitbrain.traces.itf_reader import Node, read_harness, read_trap
+from splitbrain.traces.itf_reader import ItfNode, read_harness, read_trap
 from splitbrain.traces.plain import MODEL_ERROR, NOTHING, short
 from splitbrain.traces.trace import Action, State, Trace, Trap
 
@@ -219,7 +219,7 @@ def load(text: str, name: str = "the trace") -> Schedule:
     """The schedule in the text of a `.trace` file; errors refer to the file by `name`."""
     head, _, body = text.replace("\r\n", "\n").partition("\n\n")
     try:
-        document = Node(name, "", tomllib.loads(head))
+        document = ItfNode(name, "", tomllib.loads(head))
     except tomllib.TOMLDecodeError as error:
         raise TraceError(f"{name}: not a trace: its header is not TOML: {error}") from None
     except (ValueError, RecursionError):

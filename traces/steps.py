@@ -6,7 +6,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from attrs import frozen
 from rich.text import Text
 
-from splitbrain.traces.cells import MARKS, Cell, received
+from splitbrain.traces.cells import MARKS, LaneCell, received
 from splitbrain.traces.changes import value_text
 from splitbrain.traces.lines import broken
 from splitbrain.traces.story import Story, in_row
@@ -107,7 +107,7 @@ def _step(told: Story, row: int) -> Iterator[_Line]:
         yield from _details(cell)
 
 
-def _title(cell: Cell) -> _Line:
+def _title(cell: LaneCell) -> _Line:
     """The process, its event and the reason: `n1 Join ← n3 (round 1): votes 3 >= 2`."""
     title = f"{cell.lane} {cell.title}"
     note = f": {cell.note}" if cell.note else ""
@@ -115,7 +115,7 @@ def _title(cell: Cell) -> _Line:
     return _Line(f"{title} {received(cell)}".rstrip() + note + location, bold=len(title))
 
 
-def _details(cell: Cell) -> Iterator[_Line]:
+def _details(cell: LaneCell) -> Iterator[_Line]:
     name = "" if cell.title else f"{cell.lane} "
     if cell.abstract:
         yield _Line(cell.abstract, "magenta")

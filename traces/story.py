@@ -13,11 +13,11 @@ from typing import TypeVar
 from attrs import evolve, frozen
 
 from splitbrain.traces.actions import abstract_text, world_text
-from splitbrain.traces.cells import Cell, cells_of, is_folded
+from splitbrain.traces.cells import LaneCell, cells_of, is_folded
 from splitbrain.traces.changes import value_text
 from splitbrain.traces.characters import printable
 from splitbrain.traces.comparison_text import condition
-from splitbrain.traces.messages import MESSAGE_LOST, Flight, flights
+from splitbrain.traces.messages import MESSAGE_LOST, MessageFlight, flights
 from splitbrain.traces.naming import with_roles, without_folder
 from splitbrain.traces.partitions import Link, Pair, Partition, cut_links, order_lanes, partitions
 from splitbrain.traces.partitions import label as cut_label
@@ -76,9 +76,9 @@ class Story:
     settings: tuple[str, ...]
     lanes: tuple[str, ...]
     rows: int
-    cells: tuple[Cell, ...]
+    cells: tuple[LaneCell, ...]
     banners: tuple[Banner, ...]
-    flights: tuple[Flight, ...]
+    flights: tuple[MessageFlight, ...]
     partitions: tuple[Partition, ...]
     links: tuple[Link, ...]
     bands: tuple[Span, ...]
@@ -97,7 +97,7 @@ class Story:
     folded_rows: frozenset[int] = frozenset()
     bug: KnownBug | None = None
     #: The initial cells of the lanes that are not drawn.
-    idle: tuple[Cell, ...] = ()
+    idle: tuple[LaneCell, ...] = ()
 
     def marks(self) -> dict[str, set[int]]:
         """The marked rows, by what is known about them. None need hold the wrong rule."""
@@ -205,7 +205,7 @@ def story(trace: Trace, fold: bool = False) -> Story:
     )
 
 
-_InRow = TypeVar("_InRow", Cell, Banner)
+_InRow = TypeVar("_InRow", LaneCell, Banner)
 
 
 def in_row(items: tuple[_InRow, ...], row: int) -> tuple[_InRow, ...]:

@@ -6,7 +6,7 @@ from textwrap import shorten
 
 from attrs import evolve, frozen
 
-from splitbrain.traces.cells import Cell
+from splitbrain.traces.cells import LaneCell
 from splitbrain.traces.comparison_text import both_outcomes
 from splitbrain.traces.plain import MODEL_ERROR
 from splitbrain.traces.scope import amount, listed
@@ -132,7 +132,7 @@ def step_lines(
         yield row, " — ".join(filter(None, (event, "; ".join(details))))
 
 
-def _event_text(story: Story, actor: Cell) -> str:
+def _event_text(story: Story, actor: LaneCell) -> str:
     """The event of a process: `n1 receives Vote from n2, sent in step 3`."""
     event = f"{actor.lane} {actor.title}"
     for way in story.flights:
@@ -147,7 +147,7 @@ def _event_text(story: Story, actor: Cell) -> str:
     return event
 
 
-def _effects(story: Story, row: int, actor: Cell | None, *, is_compared: bool) -> list[str]:
+def _effects(story: Story, row: int, actor: LaneCell | None, *, is_compared: bool) -> list[str]:
     """What a step changes, and why it is marked. A comparison states the changes itself."""
     effects = [
         text if actor and lane == actor.lane else f"{lane} {text}"

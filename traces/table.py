@@ -4,7 +4,7 @@ from rich import box
 from rich.table import Table
 from rich.text import Text
 
-from splitbrain.traces.cells import MARKS, Cell, received
+from splitbrain.traces.cells import MARKS, LaneCell, received
 from splitbrain.traces.changes import value_text
 from splitbrain.traces.story import Story, in_row
 from splitbrain.traces.trace import Trace
@@ -46,7 +46,7 @@ def _action(told: Story, trace: Trace, row: int) -> Text:
     return Text("\n").join(lines)
 
 
-def _column(trace: Trace, lane: str, row: int, cell: Cell | None) -> Text:
+def _column(trace: Trace, lane: str, row: int, cell: LaneCell | None) -> Text:
     lines = []
     if row == 0:
         fields = trace.steps[0].state.processes[lane].items()

@@ -21,7 +21,7 @@ _LINE = 18
 
 
 @frozen
-class Point:
+class GridPoint:
     """The result for one combination. It is `invalid` if the model rejects the combination."""
 
     values: Mapping[str, str]
@@ -40,7 +40,7 @@ class Grid:
 
     model: str
     axes: Mapping[str, Sequence[str]]
-    points: Sequence[Point]
+    points: Sequence[GridPoint]
 
     def matrix(self) -> list[list[str]]:
         """Return headings and rows. With several axes, the last one forms the columns."""

@@ -13,7 +13,7 @@ _ILLEGAL = re.compile("[\x00-\x08\x0b\x0c\x0e-\x1f\ud800-\udfff\ufffe\uffff]")
 
 
 @frozen(kw_only=True)
-class Case:
+class JunitCase:
     """One test case. `message` and `details` are written unless it passed."""
 
     classname: str
@@ -26,7 +26,7 @@ class Case:
     line: int | None = None
 
 
-def junit_xml(name: str, cases: Sequence[Case]) -> str:
+def junit_xml(name: str, cases: Sequence[JunitCase]) -> str:
     """A document with one test suite, to be stored as UTF-8."""
     counts = Counter(case.status for case in cases)
     times = [case.seconds for case in cases if case.seconds is not None]

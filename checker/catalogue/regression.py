@@ -6,7 +6,14 @@ from typing import Any
 
 import attrs
 
-from splitbrain.catalogue.catalogue import Bug, Catalogue, Scope, plan_of_bug, plan_of_scope, read
+from splitbrain.catalogue.catalogue import (
+    Bug,
+    Catalogue,
+    Scope,
+    plan_of_bug,
+    plan_of_scope,
+    read,
+)
 from splitbrain.catalogue.fixes import fix_of
 from splitbrain.catalogue.pool import result_of, submit_all, worker_pool
 from splitbrain.checks.check import Report, check

@@ -14,7 +14,7 @@ from splitbrain.checks.earlier_form import compared_with_earlier_form
 from splitbrain.checks.engines import SearchResult
 from splitbrain.checks.field_inference import FieldInference, review_guess
 from splitbrain.checks.plan import Plan
-from splitbrain.checks.planner import PlannedSearch, Schedule, kind_of, plan_searches
+from splitbrain.checks.planner import PlannedSearch, SearchSchedule, kind_of, plan_searches
 from splitbrain.checks.refining import with_refinements
 from splitbrain.checks.report import (
     EXIT,
@@ -88,7 +88,12 @@ class _Searches:
     """Runs the searches of a check, and plans the rest again if one must change its reductions."""
 
     def __init__(
-        self, plan: Plan, schedule: Schedule, scout: Scout, progress: Progress | None, begun: float
+        self,
+        plan: Plan,
+        schedule: SearchSchedule,
+        scout: Scout,
+        progress: Progress | None,
+        begun: float,
     ) -> None:
         self._plan = plan
         self._scout = scout

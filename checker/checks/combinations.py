@@ -32,7 +32,7 @@ ACTIONS = "a property that reads actions"
 SEVERAL = "properties that need several searches"
 
 
-class Effect(StrEnum):
+class RuleEffect(StrEnum):
     """The effect of a rule on its subject."""
 
     REFUSED = "refused"
@@ -48,13 +48,13 @@ class Rule(NamedTuple):
 
     subjects: tuple[str, ...]
     conditions: tuple[str, ...]
-    effect: Effect
+    effect: RuleEffect
     reason: str
     #: Of a refusal.
     error: type[SplitbrainError] = UnsoundError
 
 
-REFUSED, DROPPED, APART, UNDETERMINED, AT_RISK = Effect
+REFUSED, DROPPED, APART, UNDETERMINED, AT_RISK = RuleEffect
 _IN_PASSES = DEAD_MESSAGES, DEFERRED_REPLIES
 _UNCOMPILED = "--engine reference", DFS, RANDOM
 

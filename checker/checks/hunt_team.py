@@ -9,7 +9,7 @@ from splitbrain.checks.hunt_queue import FindingQueue
 from splitbrain.checks.hunt_workers import (
     REPORT_INTERVAL_SECONDS,
     SILENT_SECONDS,
-    Job,
+    HuntJob,
     Worker,
 )
 from splitbrain.loading.transfer import TransferError
@@ -64,7 +64,7 @@ class HuntTeam:
         self._own_walks[self._own_walks.index(number)] += self._stride
         return True
 
-    def start_workers(self, stack: ExitStack, job: Job, processes: int) -> None:
+    def start_workers(self, stack: ExitStack, job: HuntJob, processes: int) -> None:
         """This process is one of them, and takes the walks of any worker that cannot be started."""
         (next_walk,) = self._own_walks
         self._stride = processes

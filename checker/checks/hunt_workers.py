@@ -54,7 +54,7 @@ SILENT_SECONDS = 5.0
 OTHER_PROCESS = "its walk took other steps in another process"
 
 
-class Job(NamedTuple):
+class HuntJob(NamedTuple):
     """The input of a worker."""
 
     protocol: Protocol
@@ -110,7 +110,7 @@ class JobProcess:
     def __init__(self, stack: ExitStack, module: str, job: Any, *numbers: int) -> None:
         """Run `serve` of a module, until the stack ends. Raises TransferError or OSError.
 
-        job: a record such as `Job`, whose `protocol` is the model.
+        job: a record such as `HuntJob`, whose `protocol` is the model.
         """
         model = type(job.protocol)
         modules = [cls.__module__ for cls in model.__mro__]
@@ -152,7 +152,7 @@ def read_job() -> tuple[Any, tuple[int, ...], TextIO]:
 class Worker(JobProcess):
     """The handle of a process that takes every `stride`-th walk, from `first_walk` on."""
 
-    def __init__(self, stack: ExitStack, job: Job, first_walk: int, stride: int) -> None:
+    def __init__(self, stack: ExitStack, job: HuntJob, first_walk: int, stride: int) -> None:
         super().__init__(stack, __name__, job, first_walk, stride)
         self._runs_real_code = not subject_of(job.protocol).is_pure
         self._first_walk = first_walk
@@ -192,7 +192,7 @@ def serve() -> None:
     exit_quickly(0)
 
 
-def _take_walks(job: Job, first_walk: int, stride: int, output: TextIO) -> None:
+def _take_walks(job: HuntJob, first_walk: int, stride: int, output: TextIO) -> None:
     hunter = hunter_for(job)
     names = {*job.wanted, NO_FAILURE.name}
     times_reported = Counter[str]()
@@ -229,7 +229,7 @@ def _take_walks(job: Job, first_walk: int, stride: int, output: TextIO) -> None:
             reported_at = monotonic()
 
 
-def hunter_for(job: Job) -> Hunter:
+def hunter_for(job: HuntJob) -> Hunter:
     """In a `JobProcess`: the hunter that takes the same walks as that of the main process."""
     protocol = subject_of(job.protocol).with_harness(job.harness)
 

@@ -21,7 +21,7 @@ from splitbrain.checks.hunt_queue import FindingQueue
 from splitbrain.checks.hunt_replays import SavedRunReplays
 from splitbrain.checks.hunt_summary import NO_FAILOVER, HuntSummary
 from splitbrain.checks.hunt_team import HuntTeam
-from splitbrain.checks.hunt_workers import Job
+from splitbrain.checks.hunt_workers import HuntJob
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.task import Task
 from splitbrain.checks.unevaluated import unevaluated
@@ -223,10 +223,10 @@ class _Coordinator:
         new_system = partial(self._new_system, **testbed.settings)
         self._self_test.examine_walk(testbed.system, run, new_system)
 
-    def _job(self) -> Job:
+    def _job(self) -> HuntJob:
         """What a worker needs to take the same walks."""
         plan = self._plan
-        return Job(
+        return HuntJob(
             # A copy has no driver and no caches, which cannot be sent.
             protocol=attrs.evolve(plan.protocol),
             harness=plan.subject.harness,

@@ -96,7 +96,7 @@ def kind_of(plan: Plan) -> SearchKind:
     return BreadthFirst() if plan.request.search == "bfs" else Exhaustive()
 
 
-class Schedule(NamedTuple):
+class SearchSchedule(NamedTuple):
     """The searches, the most reduced first, and why a reduction or a property is left out."""
 
     searches: list[PlannedSearch]
@@ -111,7 +111,7 @@ class Schedule(NamedTuple):
 
 def plan_searches(
     plan: Plan, options: Collection[str] = (), unusable: Mapping[str, str] | None = None
-) -> Schedule:
+) -> SearchSchedule:
     """Apply the rules of `splitbrain.checks.combinations`. Raises the error of a refusal.
 
     Args:
@@ -151,7 +151,7 @@ def plan_searches(
         PlannedSearch(tuple(groups[names, is_apart]), "bfs" if is_apart else request.search, names)
         for names, is_apart in sorted(groups, key=lambda key: (-len(key[0] & asked), key[1]))
     ] or [PlannedSearch((), request.search, frozenset([SYMMETRY] if request.symmetry else []))]
-    schedule = Schedule(searches, {}, undecidable)
+    schedule = SearchSchedule(searches, {}, undecidable)
     return schedule._replace(
         dropped={n: dropped[n] for n in sorted(dropped.keys() - schedule.applied)}
     )
@@ -238,7 +238,7 @@ def _kind(prop: Property) -> str:
     return c.LIVENESS if prop.is_liveness else kinds.get(prop.kind, "")
 
 
-def _reason(effect: c.Effect, subject: str, present: set[str]) -> str:
+def _reason(effect: c.RuleEffect, subject: str, present: set[str]) -> str:
     """The reason of the first rule that has this effect on a subject; "" if none has."""
     rules = (rule for rule in c.RULES if rule.effect is effect and subject in rule.subjects)
     return next((rule.reason for rule in rules if not present.isdisjoint(rule.conditions)), "")

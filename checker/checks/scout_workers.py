@@ -10,7 +10,7 @@ import attrs
 from splitbrain.checks.hunt_workers import (
     REPORT_INTERVAL_SECONDS,
     SILENT_SECONDS,
-    Job,
+    HuntJob,
     JobProcess,
     hunter_for,
     read_job,
@@ -41,7 +41,7 @@ class ScoutWorkers:
 
     def __init__(self, stack: ExitStack, plan: Plan) -> None:
         """The processes end with the stack."""
-        job = Job(
+        job = HuntJob(
             protocol=attrs.evolve(plan.protocol),
             harness=plan.subject.harness,
             environment=plan.environment,

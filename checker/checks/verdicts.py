@@ -9,7 +9,7 @@ from splitbrain.checks.vacuity import NO_STEP, is_idle, why_infallible
 from splitbrain.search.api import Exploration
 from splitbrain.search.failure import NO_FAILURE
 from splitbrain.search.fair_lassos import starved_message
-from splitbrain.search.lasso import Recovery
+from splitbrain.search.lasso import ProgressResult
 from splitbrain.search.monitor import Monitor, Verdict
 from splitbrain.search.runs import Run
 from splitbrain.semantics.links import undeclared_polls
@@ -118,7 +118,7 @@ def _result(prop: Property, confirmed: Confirmed, monitor: Monitor) -> Result:
 def _recovery_result(
     plan: Plan, prop: Property, exploration: Exploration, monitor: Monitor
 ) -> Result:
-    found = monitor.recoveries.get(prop.name, Recovery())
+    found = monitor.recoveries.get(prop.name, ProgressResult())
     verdict = monitor.verdict(prop, exploration.complete)
     match verdict:
         case Verdict.VIOLATED:

@@ -19,12 +19,12 @@ from splitbrain.audit.projects import Project, Request, read_projects, summary
 from splitbrain.cli.audit_messages import with_known_messages
 from splitbrain.cli.audit_report import REPORTS, print_audit, print_list
 from splitbrain.cli.commands import Command
-from splitbrain.cli.failure import Failure
+from splitbrain.cli.failure import CommandFailure
 from splitbrain.cli.options import table_options
 from splitbrain.cli.output import mask_errors
-from splitbrain.cli.search_options import SHARE, Seconds
+from splitbrain.cli.search_options import SHARE, SecondsType
 from splitbrain.cli.selection import split_assignments
-from splitbrain.cli.status import Status
+from splitbrain.cli.status import StatusLine
 from splitbrain.cli.table_report import TablePrinter
 from splitbrain.configuration.limits import READ_SECONDS, ReadLimits
 from splitbrain.configuration.secrets import Secrets
@@ -123,7 +123,7 @@ FAIL_ON = {
 )
 @click.option(
     "--time-limit",
-    type=Seconds(),
+    type=SecondsType(),
     help=f"For the searches of each cluster [default: {SECONDS:g}; with --deep {DEEP_SECONDS:g}],"
     f" and for reading each deployment [default: {READ_SECONDS:g}].",
 )
@@ -200,7 +200,7 @@ def _read(
     paths: Sequence[str], options: dict[str, Any], accepted: set[str], secrets: Secrets
 ) -> list[Project]:
     # A plug-in's output is not part of the report.
-    with redirect_stdout(sys.stderr), Status() as status:
+    with redirect_stdout(sys.stderr), StatusLine() as status:
         request = Request(
             installed_systems(),
             secrets,
@@ -220,7 +220,7 @@ def _search(clusters: Sequence[Prepared], options: dict[str, Any]) -> list[Judge
     limits = Limits(seconds=options["time_limit"], memory=resident() + int(obtainable() * SHARE))
     request = SearchRequest(limits=limits, cache=not options["no_cache"])
     total = counted(len(clusters), "clusters")
-    with redirect_stdout(sys.stderr), Status() as status:
+    with redirect_stdout(sys.stderr), StatusLine() as status:
         return judge_all(
             clusters,
             Searcher(request, options["jobs"] or cores(), status.refresh),
@@ -239,7 +239,7 @@ def _write(folder: OutputFolder, result: Audit, code: int) -> tuple[Audit, int]:
         index = folder.unused_stem("index", [".html"])
         folder.write(f"{index}.html", to_html(result, folder.pages, folder.stageable))
     except (TraceError, OSError) as error:
-        Failure(UsageError.exit_code, str(error)).tell()
+        CommandFailure(UsageError.exit_code, str(error)).tell()
         return result, code or UsageError.exit_code
     return result, code
 

@@ -10,7 +10,7 @@ from splitbrain.catalogue.chinese import in_english
 from splitbrain.catalogue.ranking import Document, score
 from splitbrain.catalogue.symptoms import causes_in, split_query, symptoms_of
 from splitbrain.catalogue.words import has_phrase, has_term, words_of
-from splitbrain.cli.guides import Guide, Message, quoted_messages
+from splitbrain.cli.guides import Guide, ServerMessage, quoted_messages
 from splitbrain.errors import UsageError
 from splitbrain.loading.products import is_model_of
 from splitbrain.spec.releases import EVER, Release, release_of
@@ -53,7 +53,7 @@ Row = tuple[Catalogue, Bug]
 
 
 @frozen
-class Answer:
+class BugAnswer:
     """The result of a search. rules: each id with its meaning.
 
     closest: the best of the other rows. missing: the terms that each of them lacks, by full name.
@@ -63,7 +63,7 @@ class Answer:
 
     rows: Sequence[Row] = ()
     rules: Mapping[str, str] = field(factory=dict)
-    messages: Sequence[Message] = ()
+    messages: Sequence[ServerMessage] = ()
     suggestions: Sequence[Row] = ()
     helpful: Sequence[Guide] = ()
     closest: Sequence[Row] = ()
@@ -76,7 +76,7 @@ class _Matches:
 
     rows: list[Row]
     rules: dict[str, str]
-    messages: list[tuple[Guide, Message]]
+    messages: list[tuple[Guide, ServerMessage]]
 
     def extended(self, rows: Iterable[Row], rules: dict[str, str]) -> "_Matches":
         new_rows = [row for row in rows if row not in self.rows]
@@ -84,7 +84,7 @@ class _Matches:
 
 
 @frozen
-class Query:
+class BugQuery:
     """The terms of a search. Empty fields match everything. line: all terms as they were given."""
 
     system: str = ""
@@ -93,7 +93,7 @@ class Query:
     line: str = ""
 
     @classmethod
-    def parse(cls, terms: Sequence[str], catalogues: Sequence[Catalogue]) -> "Query":
+    def parse(cls, terms: Sequence[str], catalogues: Sequence[Catalogue]) -> "BugQuery":
         """The first name of a system and a version number are not words. Raises UsageError."""
         line = " ".join(terms)
         words = in_english(line).lower().split()
@@ -108,7 +108,7 @@ class Query:
         rest = tuple(word for word in words if word not in (system, number))
         return cls(system, _FORKS.get(system, release) if release else (), rest, line)
 
-    def answer(self, catalogues: Sequence[Catalogue], guides: Sequence[Guide]) -> Answer:
+    def answer(self, catalogues: Sequence[Catalogue], guides: Sequence[Guide]) -> BugAnswer:
         """Find what matches every term, best first, and then the rows that match most of them."""
         own = models_of(self.system, catalogues) if self.system else catalogues
         rows = [(c, bug) for c in own for bug in c.bugs if self._may_occur(c, bug)]
@@ -117,7 +117,7 @@ class Query:
             return answer
         return self._ranked(answer, rows)
 
-    def _ranked(self, answer: Answer, rows: Sequence[Row]) -> Answer:
+    def _ranked(self, answer: BugAnswer, rows: Sequence[Row]) -> BugAnswer:
         symptoms, words = split_query(" ".join(self.words))
         documents = [
             Document(
@@ -148,7 +148,7 @@ class Query:
 
     def _exact(
         self, own: Sequence[Catalogue], rows: Sequence[Row], guides: Sequence[Guide]
-    ) -> Answer:
+    ) -> BugAnswer:
         """Look for the known messages in the terms, or else for the texts that have every word."""
         guides = [guide for guide in guides if models_of(guide.name, own)]
         found = self._quoted_in_line(rows, guides)
@@ -160,7 +160,7 @@ class Query:
             return self._suggestions(own, rows, guides)
         messages = [message for _, message in found.messages]
         helpful = [*dict.fromkeys(guide for guide, _ in found.messages)]
-        return Answer(found.rows, found.rules, messages, helpful=helpful)
+        return BugAnswer(found.rows, found.rules, messages, helpful=helpful)
 
     def _quoted_in_line(self, rows: Sequence[Row], guides: Sequence[Guide]) -> _Matches:
         """Read the query as a line of a log, which contains whole messages."""
@@ -193,13 +193,13 @@ class Query:
 
     def _suggestions(
         self, own: Sequence[Catalogue], rows: Sequence[Row], guides: Sequence[Guide]
-    ) -> Answer:
+    ) -> BugAnswer:
         """The answer if nothing matches: the outages of the systems that the query mentions."""
         if not self.system and len(own) > 1:
             guides = [guide for guide in guides if guide.system.mentioned(self.line)]
             own = [catalogue for guide in guides for catalogue in models_of(guide.name, own)]
         outages = [row for row in rows if row[0] in own and _concerns_availability(*row)]
-        return Answer(suggestions=outages, helpful=guides)
+        return BugAnswer(suggestions=outages, helpful=guides)
 
     def _rules_with(self, symptoms: set[str], guides: Sequence[Guide]) -> dict[str, str]:
         """Return the rules that find a cause of these symptoms, and have the words."""
@@ -211,7 +211,7 @@ class Query:
             if not self.words or self._names_rule(guide, id)
         }
 
-    def _is_part_of(self, message: Message) -> bool:
+    def _is_part_of(self, message: ServerMessage) -> bool:
         """One plain word, such as "leader", is part of too many messages."""
         part = " ".join(self.words)
         return len(words_of(part)) > 1 and any(has_phrase(text, part) for text in message.texts)

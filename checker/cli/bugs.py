@@ -13,7 +13,7 @@ from rich.padding import Padding
 from rich.table import Table
 
 from splitbrain.catalogue.catalogue import KINDS, Bug, Catalogue, find_row, model_of_bug, read
-from splitbrain.cli.bug_search import Answer, Query, models_of
+from splitbrain.cli.bug_search import BugAnswer, BugQuery, models_of
 from splitbrain.cli.commands import LazyGroup
 from splitbrain.cli.guides import installed_guides
 from splitbrain.cli.output import json_option, print_json
@@ -114,7 +114,7 @@ def search(inherited: tuple[str | None, bool], terms: tuple[str, ...], as_json: 
         terms = (model, *terms)
         model = None
     known = catalogues(model)
-    query = Query.parse(terms, known)
+    query = BugQuery.parse(terms, known)
     answer = query.answer(known, installed_guides() if query.words else ())
     matched = answer.rows or answer.rules or answer.messages
     # After a misspelt `show` comes one name, whose own row is then the closest.
@@ -134,7 +134,7 @@ def search(inherited: tuple[str | None, bool], terms: tuple[str, ...], as_json: 
     return 0
 
 
-def _print_answer(answer: Answer, query: Query) -> None:
+def _print_answer(answer: BugAnswer, query: BugQuery) -> None:
     for message in answer.messages:
         click.echo(f'"{message.texts[0]}": {message.meaning}')
     for catalogue, bug in (*answer.rows, *answer.closest):

@@ -31,7 +31,7 @@ from splitbrain.cli.options import GROUPS, choose, model_options, single_plan, t
 from splitbrain.cli.output import json_option
 from splitbrain.cli.pictures import write_pictures
 from splitbrain.cli.progress import Ticker
-from splitbrain.cli.search_options import Seconds, leaves_search_open, search_options
+from splitbrain.cli.search_options import SecondsType, leaves_search_open, search_options
 from splitbrain.cli.selection import Selection
 from splitbrain.errors import ModelError, UsageError
 from splitbrain.loading.registry import find_with_settings
@@ -71,7 +71,7 @@ Search = Callable[..., Report]
 )
 @click.option(
     "--checkpoint-every",
-    type=Seconds(),
+    type=SecondsType(),
     help=f"Interval between checkpoints.  [default: {DEFAULT_INTERVAL_SECONDS:g}]",
 )
 @click.option(

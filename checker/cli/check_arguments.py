@@ -16,7 +16,7 @@ from splitbrain.cli.search_options import take_request
 from splitbrain.search.request import SearchRequest
 
 
-class Storage(NamedTuple):
+class StorageOptions(NamedTuple):
     """The options of a long search, in the order of the arguments of `with_storage`."""
 
     spill: Path | None
@@ -45,7 +45,7 @@ class CheckArguments:
     request: SearchRequest
     #: The given options that the planner cannot see in the request.
     named: set[str]
-    storage: Storage
+    storage: StorageOptions
     hunting: HuntOptions
     #: The `time.monotonic` value at which the command began, from which the time limit counts.
     begun: float | None
@@ -108,7 +108,7 @@ def parse_arguments(
     request, named = take_request(options)
     _refuse_unwritable(out)
     refuse_other_parameters(options["model"], options["config"], start)
-    storage = Storage(*map(options.pop, Storage._fields))
+    storage = StorageOptions(*map(options.pop, StorageOptions._fields))
     hunting = HuntOptions(*map(options.pop, HuntOptions._fields))
     hunting.refuse_conflicts(request, start, options["config"])
     named |= storage.options

@@ -21,7 +21,7 @@ from splitbrain.cli.output import print_json
 from splitbrain.cli.pictures import Pictures, has_diagram
 from splitbrain.cli.search_options import is_given, single_search_options
 from splitbrain.cli.selection import Selection
-from splitbrain.cli.status import Status
+from splitbrain.cli.status import StatusLine
 from splitbrain.cli.table_parts import (
     CELLS,
     NamedTrace,
@@ -30,17 +30,17 @@ from splitbrain.cli.table_parts import (
     print_written,
     write_traces,
 )
-from splitbrain.deep.findings import Finding
-from splitbrain.deep.ledger import Effort, Listener
+from splitbrain.deep.findings import DeepFinding
+from splitbrain.deep.ledger import DeepListener, Effort
 from splitbrain.deep.next_steps import next_steps
-from splitbrain.deep.rows import Row
+from splitbrain.deep.rows import DeepRow
 from splitbrain.deep.schedule import (
     MAX_MEMORY_BYTES,
     deep_table,
     effort_of,
     refuse_unsuitable,
 )
-from splitbrain.deep.space import Scope, Space
+from splitbrain.deep.space import Space, TrialScope
 from splitbrain.deep.table import Table
 from splitbrain.deep.wording import failure_text, row_detail
 from splitbrain.errors import UsageError
@@ -63,8 +63,8 @@ def check_deeply(arguments: CheckArguments, selected: Selection) -> int:
     """Fill and print the table, and return the exit code."""
     refuse_unsuitable(selected.plan)
     space = space_of(arguments, selected)
-    with redirect_stdout(sys.stderr), Status() as status:
-        listener = Listener(
+    with redirect_stdout(sys.stderr), StatusLine() as status:
+        listener = DeepListener(
             status.show, partial(_announce, status, space), partial(_show_row, status, space)
         )
         table = deep_table(space, effort_for(arguments), listener)
@@ -84,13 +84,13 @@ def check_deeply(arguments: CheckArguments, selected: Selection) -> int:
     return code
 
 
-def _announce(status: Status, space: Space, finding: Finding) -> None:
+def _announce(status: StatusLine, space: Space, finding: DeepFinding) -> None:
     """Name a violation at once, because shrinking it and searching for others takes a while."""
     status.clear()
     click.echo(printable(f"found: {failure_text(space, finding)}"), err=True)
 
 
-def _show_row(status: Status, space: Space, row: Row) -> None:
+def _show_row(status: StatusLine, space: Space, row: DeepRow) -> None:
     """A larger scope may still change a row, so the table at the end repeats it."""
     status.clear()
     line = f"so far: {row.title}: {_CELLS[row.grade]} ({row_detail(space, row)})"
@@ -130,13 +130,13 @@ def effort_for(arguments: CheckArguments) -> Effort:
     return effort_of(request, arguments.begun or monotonic(), reductions)
 
 
-def _key(table: Table, finding: Finding) -> str:
+def _key(table: Table, finding: DeepFinding) -> str:
     """Names a finding by its first row and its property."""
     row = next(row for row in table.rows if finding in row.findings)
     return f"{row.name.replace('=', '-').replace('/', '-')}.{finding.name}"
 
 
-def _write(table: Table, traces: dict[Finding, Trace], out: tuple[str, ...]) -> Pictures:
+def _write(table: Table, traces: dict[DeepFinding, Trace], out: tuple[str, ...]) -> Pictures:
     named = [NamedTrace(_key(table, each), _key(table, each), traces[each]) for each in traces]
     return write_traces(named, out)
 
@@ -145,7 +145,7 @@ def _write(table: Table, traces: dict[Finding, Trace], out: tuple[str, ...]) -> 
 
 
 def _print_text(
-    table: Table, traces: dict[Finding, Trace], pictures: Pictures, *, verbose: bool
+    table: Table, traces: dict[DeepFinding, Trace], pictures: Pictures, *, verbose: bool
 ) -> None:
     console = open_console()
     plan = table.base.plan
@@ -196,14 +196,14 @@ def _goal_advice(table: Table) -> list[str]:
     return [*ways_to_decide(suspects[0] if suspects else table.base), *lines]
 
 
-def _detail(table: Table, row: Row) -> str:
+def _detail(table: Table, row: DeepRow) -> str:
     detail = table.detail(row)
     if not row.is_claimed and row.grade not in (Grade.LIMIT, Grade.BUG):
         detail += "; not claimed"
     return printable(detail)
 
 
-def _print_finding(console: Console, table: Table, finding: Finding) -> None:
+def _print_finding(console: Console, table: Table, finding: DeepFinding) -> None:
     label = ("\nlimit: ", "bold yellow") if finding.limit else ("\nviolated: ", "bold red")
     if finding.doubt:
         label = ("\nunknown: ", "bold yellow")
@@ -238,7 +238,7 @@ def _notes(table: Table) -> list[str]:
 # -- JSON ----------------------------------------------------------------------------------
 
 
-def _facts(table: Table, pictures: Pictures, traces: dict[Finding, Trace]) -> dict[str, Any]:
+def _facts(table: Table, pictures: Pictures, traces: dict[DeepFinding, Trace]) -> dict[str, Any]:
     findings = table.findings
     return {
         "command": "check",
@@ -247,7 +247,7 @@ def _facts(table: Table, pictures: Pictures, traces: dict[Finding, Trace]) -> di
         "verdict": table.verdict,
         "conclusion": table.conclusion(),
         "interrupted": table.is_interrupted,
-        "base": _scope_facts(table.space, Scope()),
+        "base": _scope_facts(table.space, TrialScope()),
         "checked": table.properties,
         "rows": [_row_facts(table, row, findings) for row in table.rows],
         "findings": [_finding_facts(table, each, pictures, traces.get(each)) for each in findings],
@@ -256,12 +256,12 @@ def _facts(table: Table, pictures: Pictures, traces: dict[Finding, Trace]) -> di
     }
 
 
-def _scope_facts(space: Space, scope: Scope) -> dict[str, Any]:
+def _scope_facts(space: Space, scope: TrialScope) -> dict[str, Any]:
     plan = space.plan(scope)
     return {"knobs": plan.knobs(), "scope": plan.scope()}
 
 
-def _row_facts(table: Table, row: Row, findings: list[Finding]) -> dict[str, Any]:
+def _row_facts(table: Table, row: DeepRow, findings: list[DeepFinding]) -> dict[str, Any]:
     holds = row.grade is Grade.HOLDS and row.held is not None
     return {
         "name": row.name,
@@ -269,7 +269,7 @@ def _row_facts(table: Table, row: Row, findings: list[Finding]) -> dict[str, Any
         "grade": row.grade,
         "claimed": row.is_claimed,
         "detail": table.detail(row),
-        "holds_in": _scope_facts(table.space, row.held or Scope()) if holds else None,
+        "holds_in": _scope_facts(table.space, row.held or TrialScope()) if holds else None,
         "sampled_states": row.states,
         "sampled_walks": row.walks,
         "findings": [findings.index(finding) for finding in dict.fromkeys(row.findings)],
@@ -277,7 +277,7 @@ def _row_facts(table: Table, row: Row, findings: list[Finding]) -> dict[str, Any
 
 
 def _finding_facts(
-    table: Table, finding: Finding, pictures: Pictures, trace: Trace | None
+    table: Table, finding: DeepFinding, pictures: Pictures, trace: Trace | None
 ) -> dict[str, Any]:
     facts = {
         "property": finding.name,

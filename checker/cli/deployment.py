@@ -21,7 +21,7 @@ from splitbrain.cli.json_report import summary
 from splitbrain.cli.output import mask_errors, print_json
 from splitbrain.cli.pictures import Pictures, has_diagram, write_pictures
 from splitbrain.cli.selection import Selection, split_assignments
-from splitbrain.cli.status import Status
+from splitbrain.cli.status import StatusLine
 from splitbrain.cli.table_report import TablePrinter
 from splitbrain.configuration.secrets import Secrets
 from splitbrain.errors import ConfigurationError, UsageError
@@ -112,7 +112,7 @@ def check_deployment(
     compilation: Compilation | None,
 ) -> int:
     """Print the failure table of the named files, and return the exit code."""
-    with redirect_stdout(sys.stderr), Status("filling the failure table") as status:
+    with redirect_stdout(sys.stderr), StatusLine("filling the failure table") as status:
         model, settings = find_with_settings(options["model"], options["settings"])
         prepared, secrets = _prepare(model, options["config"], options["nodes"], settings)
         with Searcher(request, request.workers, status.refresh, compilation) as searcher:
@@ -155,7 +155,7 @@ def check_deployment(
     return code
 
 
-def _show_early(status: Status, secrets: Secrets, error: EarlyError) -> None:
+def _show_early(status: StatusLine, secrets: Secrets, error: EarlyError) -> None:
     """Name a violation without its fix, which is not yet verified or put into a safe order."""
     error = secrets.mask(error)
     condition = f", if {' and '.join(error.conditions)}" if error.conditions else ""

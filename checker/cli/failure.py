@@ -35,7 +35,7 @@ KINDS = {
 _PLACE = re.compile(r"(?P<file>[^\n]+?)(?::(?P<line>[0-9]+)(?::[0-9]+)?)?: ")
 
 
-class Failure(NamedTuple):
+class CommandFailure(NamedTuple):
     """An error to report. hint: advice, which --json omits."""
 
     exit_code: int
@@ -88,32 +88,32 @@ def _installation() -> str:
     return f"splitbrain {release}, {python}, {platform.platform()}"
 
 
-def failure_of(error: BaseException) -> Failure:
+def failure_of(error: BaseException) -> CommandFailure:
     if isinstance(error, ModelError) and error.exit_code == ModelError.exit_code:
         # Needed only after an error.
         from splitbrain.loading.blame import located_message
 
-        return Failure(error.exit_code, located_message(error))
+        return CommandFailure(error.exit_code, located_message(error))
     if isinstance(error, SplitbrainError):
-        return Failure(error.exit_code, str(error))
+        return CommandFailure(error.exit_code, str(error))
     if isinstance(error, TraceError):
-        return Failure(UsageError.exit_code, str(error))
+        return CommandFailure(UsageError.exit_code, str(error))
     if isinstance(error, click.ClickException):
         context = error.ctx if isinstance(error, click.UsageError) else None
         hint = f"see {context.command_path} --help" if context else ""
-        return Failure(UsageError.exit_code, error.format_message(), hint)
+        return CommandFailure(UsageError.exit_code, error.format_message(), hint)
     if isinstance(error, KeyboardInterrupt | click.Abort):
-        return Failure(INTERRUPTED, "interrupted")
+        return CommandFailure(INTERRUPTED, "interrupted")
     if isinstance(error, MemoryError) or getattr(error, "errno", None) == errno.ENOMEM:
         message = "out of memory: the search has no result"
-        return Failure(OUT_OF_MEMORY, message, "check ulimit -v and other running processes")
+        return CommandFailure(OUT_OF_MEMORY, message, "check ulimit -v and other running processes")
     what = ": ".join(filter(None, [type(error).__name__, str(error)]))
     if place := blamed(error):
-        return Failure(
+        return CommandFailure(
             ModelError.exit_code, f"{place}: the model raised {what}{import_advice(error)}"
         )
     hint = "run the command again with --debug, and report the output"
-    return Failure(SplitbrainError.exit_code, what, hint)
+    return CommandFailure(SplitbrainError.exit_code, what, hint)
 
 
 def listing_all_errors(command: Callable[..., int]) -> Callable[..., int]:
@@ -129,7 +129,7 @@ def listing_all_errors(command: Callable[..., int]) -> Callable[..., int]:
             raise ModelError("\n".join(_all_errors(options["model"], error))) from error
         # The report has shown the run to the first error.
         if code == ModelError.exit_code and (errors := _all_errors(options["model"])):
-            Failure(code, "\n".join(errors)).tell()
+            CommandFailure(code, "\n".join(errors)).tell()
         return code
 
     return run

@@ -15,7 +15,7 @@ from rich.text import Text
 from splitbrain.cli.output import print_json
 from splitbrain.cli.pictures import Pictures
 from splitbrain.cli.selection import Selection
-from splitbrain.cli.status import Status
+from splitbrain.cli.status import StatusLine
 from splitbrain.cli.table_parts import (
     CELLS,
     NamedTrace,
@@ -47,7 +47,7 @@ def check_each_fault(
 ) -> int:
     """Fill and print the table, and return the exit code."""
     plan = selected.plan
-    with Status() as status:
+    with StatusLine() as status:
         if not (as_json or with_traces):
             status.announce("running the code to learn its lease, and then under each fault")
         on_first_bug = partial(_print_first_bug, status, selected)
@@ -73,7 +73,7 @@ def check_each_fault(
     return code
 
 
-def _print_first_bug(status: Status, selected: Selection, fault: str, cell: Cell) -> None:
+def _print_first_bug(status: StatusLine, selected: Selection, fault: str, cell: Cell) -> None:
     """Print to stderr, so that stdout stays one report or one JSON document."""
     status.clear()
     lines = (

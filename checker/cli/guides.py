@@ -14,7 +14,7 @@ if TYPE_CHECKING:
 
 
 @frozen
-class Message:
+class ServerMessage:
     """An error of a server or its clients, and the rules that find its possible causes.
 
     texts: its wordings. Catalogue rows have the first one in their `messages`.
@@ -37,12 +37,12 @@ class Guide:
     name: str
     system: "SystemSpec"
     rules: Mapping[str, str]
-    messages: Sequence[Message]
+    messages: Sequence[ServerMessage]
     settings: Mapping[str, Sequence[str]]
     symptoms: Mapping[str, Sequence[str]]
 
 
-def quoted_messages(text: str, guides: Sequence[Guide]) -> list[tuple[Guide, Message]]:
+def quoted_messages(text: str, guides: Sequence[Guide]) -> list[tuple[Guide, ServerMessage]]:
     """Return the known messages that a text contains."""
     return [
         (guide, message)
@@ -52,12 +52,12 @@ def quoted_messages(text: str, guides: Sequence[Guide]) -> list[tuple[Guide, Mes
     ]
 
 
-def _message(table: Mapping[str, Any], symptoms: Mapping[str, Sequence[str]]) -> Message:
+def _message(table: Mapping[str, Any], symptoms: Mapping[str, Sequence[str]]) -> ServerMessage:
     """A message leads to its own rules first, and then to every cause of the symptoms that it shows."""
     rules = [*table.get("rules", ())]
     for symptom in table.get("shows", ()):
         rules.extend(symptoms[symptom])
-    return Message(table["texts"], table["meaning"], [*dict.fromkeys(rules)])
+    return ServerMessage(table["texts"], table["meaning"], [*dict.fromkeys(rules)])
 
 
 def installed_guides() -> list[Guide]:

@@ -9,7 +9,7 @@ import attrs
 import click
 
 from splitbrain.checks.check import Report, Result
-from splitbrain.cli.failure import Failure, failure_of
+from splitbrain.cli.failure import CommandFailure, failure_of
 from splitbrain.search.livelock import COMING_TO_REST
 from splitbrain.search.monitor import Verdict
 from splitbrain.traces.errors import TraceError
@@ -28,7 +28,7 @@ class Pictures:
 
     files: dict[str, list[str]] = attrs.field(factory=dict)
     documents: dict[str, Any] = attrs.field(factory=dict)
-    failures: list[Failure] = attrs.field(factory=list)
+    failures: list[CommandFailure] = attrs.field(factory=list)
     notes: list[str] = attrs.field(factory=list)
 
     def report(self) -> None:

@@ -32,7 +32,7 @@ SEARCH_PHASES = ("searching", "filling tables")
 SPINNER_WIDTH = 2
 
 
-class Moment(NamedTuple):
+class CountsSample(NamedTuple):
     """A sample of the counts."""
 
     time: float
@@ -67,7 +67,7 @@ class Ticker:
         self._counts = Counts()
         self._phase = SEARCH_PHASES[0]
         self._depth = 0
-        self._moments: deque[Moment] = deque()
+        self._moments: deque[CountsSample] = deque()
 
     def __enter__(self) -> "Ticker":
         if self._console and self._console.is_terminal:
@@ -143,7 +143,7 @@ class Ticker:
         if moments and counts.transitions < moments[-1].transitions:
             moments.clear()
         if not moments or now - moments[-1].time >= RATE_SAMPLE_SECONDS:
-            moments.append(Moment(now, counts.distinct, counts.transitions))
+            moments.append(CountsSample(now, counts.distinct, counts.transitions))
         while len(moments) > 1 and now - moments[1].time >= RATE_WINDOW_SECONDS:
             moments.popleft()
 

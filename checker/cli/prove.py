@@ -13,8 +13,8 @@ from splitbrain.cli.commands import Command
 from splitbrain.cli.completion import complete_model
 from splitbrain.cli.options import BUDGETS, Times, given_knobs, given_rules, writable_place
 from splitbrain.cli.output import json_option, print_json
-from splitbrain.cli.search_options import Seconds
-from splitbrain.cli.status import Status
+from splitbrain.cli.search_options import SecondsType
+from splitbrain.cli.status import StatusLine
 from splitbrain.errors import UsageError
 from splitbrain.loading.registry import find_with_settings
 from splitbrain.proofs import Counterexample, ProofReport, Scope, Verdict, prove
@@ -63,7 +63,7 @@ def _budget_options(function: F) -> F:
 @click.option("--proof", metavar="FILE", help="Check this proof file instead of inferring lemmas.")
 @click.option("--infer", is_flag=True, help="Infer lemmas even if a shipped proof fits.")
 @click.option("--seed", type=int, default=0, metavar="N", help="Seed of the random runs.")
-@click.option("--time-limit", "seconds", type=Seconds(), help="Stop after this time.")
+@click.option("--time-limit", "seconds", type=SecondsType(), help="Stop after this time.")
 @click.option(
     "--out",
     metavar="FILE.proof",
@@ -89,7 +89,7 @@ def prove_command(
             raise UsageError(f"--out {out}: the name of a proof file ends in .proof")
         writable_place(out)
     # Keep the model's own output out of the result.
-    with redirect_stdout(sys.stderr), Status() as status:
+    with redirect_stdout(sys.stderr), StatusLine() as status:
         found, remaining = find_with_settings(model, settings)
         values = {knob: value for knob, (value, _) in given_knobs(found, remaining, None).items()}
         if "nodes" in values:

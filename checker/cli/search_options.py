@@ -19,7 +19,7 @@ F = TypeVar("F", bound=Callable[..., Any])
 SHARE = 0.8
 
 
-class Size(click.ParamType):  # type: ignore[type-arg]
+class SizeType(click.ParamType):  # type: ignore[type-arg]
     """A number of bytes, such as 800M or 4G."""
 
     name = "SIZE"
@@ -32,7 +32,7 @@ class Size(click.ParamType):  # type: ignore[type-arg]
         return size
 
 
-class Seconds(click.ParamType):  # type: ignore[type-arg]
+class SecondsType(click.ParamType):  # type: ignore[type-arg]
     """A duration in seconds. Unlike `float`, it rejects "nan" and "inf"."""
 
     name = "SECONDS"
@@ -160,13 +160,13 @@ _OPTIONS = [
     click.option(
         "--time-limit",
         "seconds",
-        type=Seconds(),
+        type=SecondsType(),
         help=f"Stop after this time.  [default: no limit; {HUNT_SECONDS:g} for a hunt]",
     ),
     click.option(
         "--max-memory",
         "memory",
-        type=Size(),
+        type=SizeType(),
         help="Stop at this memory use, such as 4G.  [default: 80 % of available memory]",
     ),
 ]

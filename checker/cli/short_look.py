@@ -9,8 +9,8 @@ from splitbrain.checks.report import Report
 from splitbrain.cli.check_arguments import CheckArguments
 from splitbrain.cli.deep_check import effort_for, space_of
 from splitbrain.cli.selection import Selection
-from splitbrain.cli.status import Status
-from splitbrain.deep.ledger import Listener
+from splitbrain.cli.status import StatusLine
+from splitbrain.deep.ledger import DeepListener
 from splitbrain.deep.schedule import deep_table
 from splitbrain.deep.wording import causes_of, has_faults
 from splitbrain.traces.characters import printable
@@ -34,8 +34,8 @@ def short_look(arguments: CheckArguments, selected: Selection, report: Report) -
     effort = effort._replace(workers=1, deadline=deadline, is_short=True)
     try:
         space = space_of(arguments, selected)
-        with redirect_stdout(sys.stderr), Status() as status:
-            table = deep_table(space, effort, Listener(status.show), report)
+        with redirect_stdout(sys.stderr), StatusLine() as status:
+            table = deep_table(space, effort, DeepListener(status.show), report)
     except Exception as error:
         return Look("", f"Other faults were not tried: {printable(str(error))}")
     if table.failures:

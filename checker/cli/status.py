@@ -13,14 +13,14 @@ from splitbrain.traces.characters import printable
 
 
 @define
-class Status:
+class StatusLine:
     """Use as a context manager, which clears the line at the end."""
 
     text: str = ""
     _begun: float = field(factory=monotonic, init=False)
     _last: float = field(factory=monotonic, init=False)
 
-    def __enter__(self) -> "Status":
+    def __enter__(self) -> "StatusLine":
         return self
 
     def __exit__(self, *error: object) -> None:

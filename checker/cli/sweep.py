@@ -14,7 +14,7 @@ from typing import Any
 import click
 from attrs import evolve
 
-from splitbrain.catalogue.grid import Grid, Point
+from splitbrain.catalogue.grid import Grid, GridPoint
 from splitbrain.checks.check import EXIT, Report, check
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.planner import further_reductions, named_reductions
@@ -33,7 +33,7 @@ from splitbrain.cli.options import (
 from splitbrain.cli.output import json_option, json_text
 from splitbrain.cli.search_options import search_options, take_request
 from splitbrain.cli.selection import split_assignments
-from splitbrain.cli.status import Status
+from splitbrain.cli.status import StatusLine
 from splitbrain.cli.table_report import TablePrinter
 from splitbrain.errors import AssumptionError, ConfigurationError, ModelError, UsageError
 from splitbrain.failures.jobs import Job
@@ -163,17 +163,19 @@ def _run(
         raise errors[0]
     if unlisted := unlisted_text(next(plan for plan in plans if isinstance(plan, Plan))):
         click.echo(f"warning: {unlisted}", err=True)
-    points: list[Point] = []
+    points: list[GridPoint] = []
     try:
-        with Status() as status:
+        with StatusLine() as status:
             for values, plan in zip(combinations, plans, strict=True):
                 status.show(f"{len(points)} of {counted(len(plans), 'points')} checked")
                 if isinstance(plan, Plan):
                     points.append(_point(values, evolve(plan, request=request), status, may_reduce))
                 else:
-                    points.append(Point(values, "invalid", reason=str(plan)))
+                    points.append(GridPoint(values, "invalid", reason=str(plan)))
     except KeyboardInterrupt:
-        rest = (Point(v, "undetermined", reason="interrupted") for v in combinations[len(points) :])
+        rest = (
+            GridPoint(v, "undetermined", reason="interrupted") for v in combinations[len(points) :]
+        )
         return Grid(options["model"], axes, [*points, *rest]), INTERRUPTED
     undecided = any(point.verdict == "undetermined" for point in points)
     return Grid(options["model"], axes, points), EXIT[Verdict.UNDETERMINED] if undecided else 0
@@ -200,7 +202,9 @@ def _checked(plan: Plan, progress: Progress, may_reduce: bool) -> tuple[Plan, Re
     return reduced, check(reduced, progress, begun)
 
 
-def _point(values: Mapping[str, str], plan: Plan, status: Status, may_reduce: bool) -> Point:
+def _point(
+    values: Mapping[str, str], plan: Plan, status: StatusLine, may_reduce: bool
+) -> GridPoint:
     plan, report = _checked(plan, lambda counts: status.refresh(), may_reduce)
     exploration = report.exploration
     if exploration.interrupted:
@@ -209,7 +213,7 @@ def _point(values: Mapping[str, str], plan: Plan, status: Status, may_reduce: bo
         raise ModelError(exploration.failure.message)
     command = Job.of(plan.model, plan, plan.request.symmetry, bool(plan.request.reduce)).command
     scope = " ".join([f"{searched_scope(report)}.", *caveats(report)])
-    point = Point(
+    point = GridPoint(
         values,
         str(report.verdict),
         distinct=exploration.counts.distinct,
@@ -226,7 +230,7 @@ def _point(values: Mapping[str, str], plan: Plan, status: Status, may_reduce: bo
 def _print(grid: Grid) -> None:
     printer = TablePrinter()
     printer.grid(grid.matrix(), indent=0)
-    causes: dict[str, list[Point]] = {}
+    causes: dict[str, list[GridPoint]] = {}
     for point in (point for point in grid.points if point.verdict != "holds"):
         cause = point.property if point.verdict in ("violated", "vacuous") else point.reason
         causes.setdefault(f"{point.verdict}: {cause}", []).append(point)

@@ -14,7 +14,7 @@ from splitbrain.cli.commands import Command
 from splitbrain.cli.failure import attempt
 from splitbrain.cli.options import GROUPS, choose, model_options, writable_place
 from splitbrain.cli.output import json_option, print_json
-from splitbrain.cli.search_options import SHARE, Seconds, Size
+from splitbrain.cli.search_options import SHARE, SecondsType, SizeType
 from splitbrain.errors import UsageError
 from splitbrain.host.memory import obtainable, resident
 from splitbrain.runs.simulation import Simulation
@@ -49,11 +49,11 @@ _UNUSED: dict[str, Any] = {"config": (), "properties": (), "all_properties": Fal
     metavar="N",
     help="Stop after N distinct states.",
 )
-@click.option("--time-limit", "seconds", type=Seconds(), help="Stop after this time.")
+@click.option("--time-limit", "seconds", type=SecondsType(), help="Stop after this time.")
 @click.option(
     "--max-memory",
     "memory",
-    type=Size(),
+    type=SizeType(),
     help="Stop at this memory use, such as 4G.  [default: 80 % of available memory]",
 )
 @click.option(

@@ -9,14 +9,15 @@ from pathlib import Path
 from types import ModuleType
 from typing import Any
 
+# This import also binds the other lazy names of `splitbrain`, which `_lookup` reads from its namespace.
+from splitbrain import Protocol
 from splitbrain.compat.knobs import with_old_knobs
 from splitbrain.compat.removed import KNOBS
 from splitbrain.compat.variants import shipped_bases
-from splitbrain.spec.protocol import Protocol
 
 _TRACES = (
     "dot drawing errors files itf itf_reader layout lettering messages partitions picture plain"
-    " render replay story svg table trace"
+    " render replay svg table trace"
 )
 #: Old module -> the modules under `splitbrain` that now hold its names, in search order.
 MODULES = {
@@ -54,12 +55,18 @@ MODULES = {
     "properties.views": ".compat.view",
     "traces": "",
     **{f"traces.{name}": f".traces.{name}" for name in _TRACES.split()},
+    "traces.story": ".traces.story .traces.cells .traces.actions",
 }
-#: Old function -> its current module and name.
+#: Old function or class -> its current module and name.
 RENAMED = {
     "checker.checking.Plan": (".compat.plan", "plan_with_options"),
     "checker.checking.chosen": (".checks.plan", "select_properties"),
     "checker.checking.world": (".checks.plan", "change_environment"),
+    "traces.itf_reader.Node": (".traces.itf_reader", "ItfNode"),
+    "traces.layout.Row": (".traces.layout", "LayoutRow"),
+    "traces.messages.Flight": (".traces.messages", "MessageFlight"),
+    "traces.story.Cell": (".traces.cells", "LaneCell"),
+    "traces.story.Sent": (".traces.cells", "SentMessage"),
     "traces.table.render_table": (".traces.text", "whole_trace"),
     "traces.table.table_text": (".traces.text", "trace_text"),
 }

@@ -4,14 +4,14 @@ In reading order:
 
 1. `faults.py` lists the kinds of faults, and `claim.py` decides under which the model must hold.
    `excuses.py` exempts progress without a majority.
-2. `space.py` builds the plan of each `Scope` around the one that the user has given. `variations.py`
+2. `space.py` builds the plan of each `TrialScope` around the user's own. `variations.py`
    lists the faults and bounds by which a scope can differ, which are the rows of the table.
 3. A `Trial` (`trials.py`) is one ordinary check with a limit on its work. `workers.py` runs it, and
    `ledger.py` keeps its result. `suspects.py` examines a goal that it has left undecided.
 4. `schedule.py` searches the base scope, and divides the remaining work. `exhaustive.py` searches the
    small scopes of `lattice.py` completely, in the order of `ranking.py`, and `axes.py` relates them to
    the rows. `walks.py` hunts in the wide scopes of `walk_scopes.py`.
-5. `shrinking.py` finds the minimal scope of a `Finding`. `rows.py` grades a row, and `table.py` the
+5. `shrinking.py` finds the minimal scope of a `DeepFinding`. `rows.py` grades a row, and `table.py` the
    check. `coverage.py` words a pass, and `next_steps.py` the advice after a failure.
 
 To add a kind of fault, add a row to `faults.py`. A pass rests on `claim.py`, `excuses.py`,

@@ -9,7 +9,7 @@ import attrs
 from splitbrain.checks.diagnosis.met_goals import warn_of_met_goals
 from splitbrain.checks.grades import Grade
 from splitbrain.checks.planner import requested_plan
-from splitbrain.deep.ledger import Listener
+from splitbrain.deep.ledger import DeepListener
 from splitbrain.deep.next_steps import next_steps
 from splitbrain.deep.schedule import deep_table, effort_of, refuse_unsuitable
 from splitbrain.deep.space import Space
@@ -161,7 +161,7 @@ def deep_check(
     space = Space.around(plan, _chosen(model), world, names, all_properties=all_properties)
     effort = effort_of(request, begun, frozenset(REDUCTIONS))
     with deferring_termination():
-        return DeepReport(deep_table(space, effort, Listener()))
+        return DeepReport(deep_table(space, effort, DeepListener()))
 
 
 def _chosen(model: Protocol) -> list[str]:

@@ -2,11 +2,11 @@
 
 from functools import cache
 
-from splitbrain.deep.findings import Finding
+from splitbrain.deep.findings import DeepFinding
 from splitbrain.deep.lattice import Point
 from splitbrain.deep.ledger import Ledger
-from splitbrain.deep.rows import Row, Shortfall
-from splitbrain.deep.space import Scope, Space
+from splitbrain.deep.rows import DeepRow, Shortfall
+from splitbrain.deep.space import Space, TrialScope
 from splitbrain.deep.trials import Trial, TrialResult
 from splitbrain.deep.variations import OPTIONAL, OWN_FAULTS, Variation, scope_with
 from splitbrain.search.work import PART_COST
@@ -36,7 +36,7 @@ class Axes:
         if self.has_own_faults:
             self.variations.insert(0, OWN_FAULTS)
 
-    def _build_scope(self, point: Point) -> Scope:
+    def _build_scope(self, point: Point) -> TrialScope:
         variations = [*point.variations]
         if point.nodes != self._nodes:
             variations.append(self.resizes[point.nodes])
@@ -81,12 +81,12 @@ class Axes:
         lacks_own_faults = self.has_own_faults and not point.has_own_faults
         return Shortfall(missing_nodes, point.lowering, lacks_own_faults)
 
-    def main_row(self, point: Point) -> Row:
+    def main_row(self, point: Point) -> DeepRow:
         """The row for an error in a point."""
         variations = self.row_variations(point)
         return self._ledger.rows[variations[0]] if variations else self._ledger.combinations
 
-    def share_finding(self, point: Point, finding: Finding) -> None:
+    def share_finding(self, point: Point, finding: DeepFinding) -> None:
         """A row whose own scope has a violation shows it, even if that needs less."""
         if point.has_own_faults:
             return

@@ -8,8 +8,8 @@ from typing import Any, NamedTuple
 import attrs
 
 from splitbrain.checks.plan import Plan
-from splitbrain.deep.faults import FAULTS, UNFLUSHED_WRITES, Fault
-from splitbrain.deep.space import Scope, Space, spent_budgets
+from splitbrain.deep.faults import FAULTS, UNFLUSHED_WRITES, FaultKind
+from splitbrain.deep.space import Space, TrialScope, spent_budgets
 from splitbrain.errors import ModelError, SplitbrainError, did_you_mean
 from splitbrain.search.runs import RunFilter
 from splitbrain.semantics.environment import Budget
@@ -31,7 +31,7 @@ class _Condition(NamedTuple):
     name: str
     comparison: str
     value: Any
-    fault: Fault | None = None
+    fault: FaultKind | None = None
 
     def is_met(self, plan: Plan) -> bool:
         if self.fault:
@@ -63,12 +63,12 @@ def _process_names(protocol: Protocol) -> list[str]:
     return [*dict.fromkeys([*roles_of(protocol), *map(str, protocol.processes())])]
 
 
-class Claim:
+class FaultClaim:
     """The faults under which each property must hold. Raises ModelError for an invalid declaration."""
 
     def __init__(self, space: Space) -> None:
         self._space = space
-        self._base = space.plan(Scope())
+        self._base = space.plan(TrialScope())
         self._owner, tolerance = declared_tolerance(space.model.protocol)
         protocol = space.protocol
         self._known_properties = {p.name for p in (*protocol.properties, *protocol.promises())}
@@ -106,7 +106,7 @@ class Claim:
                 return limit.reason
         return ""
 
-    def limit_of_run(self, scope: Scope, name: str, left: Budget) -> str:
+    def limit_of_run(self, scope: TrialScope, name: str, left: Budget) -> str:
         """Like `limit`, for a run that ends with these budgets.
 
         Every scope has the faults of the user's options, so only the run shows whether it needs them.
@@ -120,7 +120,7 @@ class Claim:
         environment = attrs.evolve(plan.environment, budget=attrs.evolve(budget, **fixed))
         return self.limit(attrs.evolve(plan, environment=environment), name)
 
-    def run_filter(self, scope: Scope) -> RunFilter:
+    def run_filter(self, scope: TrialScope) -> RunFilter:
         """Applies the claim to the faults that a run has spent, and not to all of its scope."""
 
         @cache
@@ -142,7 +142,7 @@ class Claim:
         naming = [limit for limit in self._limits if prop.name in limit.properties]
         return any(limit.applies(self._base, prop.name) for limit in naming)
 
-    def _tolerates(self, fault: Fault, plan: Plan) -> bool:
+    def _tolerates(self, fault: FaultKind, plan: Plan) -> bool:
         base = self._base.environment
         if fault.name in self._faults or fault.is_claimed_in(base):
             return True

@@ -7,8 +7,8 @@ from splitbrain.checks.grades import Grade
 from splitbrain.checks.plan import Plan
 from splitbrain.deep.excuses import can_be_excused
 from splitbrain.deep.faults import FAULTS
-from splitbrain.deep.rows import BASE, COMBINATIONS, Row
-from splitbrain.deep.space import Scope, Space
+from splitbrain.deep.rows import BASE, COMBINATIONS, DeepRow
+from splitbrain.deep.space import Space, TrialScope
 from splitbrain.deep.variations import OWN_FAULTS, is_lowered
 from splitbrain.deep.wording import changes_in, cluster_text, has_faults
 from splitbrain.spec.knobs import value_text
@@ -28,7 +28,7 @@ _CLAUSES = {
 }
 
 
-def coverage_text(space: Space, rows: Sequence[Row]) -> str:
+def coverage_text(space: Space, rows: Sequence[DeepRow]) -> str:
     """The faults and sizes of these rows by their results. The base scope must hold."""
     rows = [row for row in rows if row.name != BASE]
     # An unclaimed fault without a failure has no part in the verdict.
@@ -57,12 +57,12 @@ def caveats(plan: Plan, properties: Sequence[Property], limited: Collection[str]
         yield f"{text}."
 
 
-def _opening(space: Space, held: Sequence[Row]) -> str:
+def _opening(space: Space, held: Sequence[DeepRow]) -> str:
     faults = [row for row in held if row.name in _FAULT_NAMES]
     # A set network loses messages in every scope, which says nothing about a failing node.
-    implied = [row.title for row in faults if row.held == Scope()]
-    added = [row for row in faults if row.held != Scope()]
-    has_base_faults = has_faults(space.plan(Scope())) and not _lacks_detector(space)
+    implied = [row.title for row in faults if row.held == TrialScope()]
+    added = [row for row in faults if row.held != TrialScope()]
+    has_base_faults = has_faults(space.plan(TrialScope())) and not _lacks_detector(space)
     if has_base_faults or any(row.is_exhausted for row in added):
         return "The"
     subject = f"No fault other than {listed(implied)}" if implied else "No fault"
@@ -73,10 +73,10 @@ def _opening(space: Space, held: Sequence[Row]) -> str:
 def _lacks_detector(space: Space) -> bool:
     """Whether the base scope has faults that only the other scopes report to the model."""
     is_implied = "detector" in space.implied_rules and "detector" not in space.rules
-    return is_implied and has_faults(space.plan(Scope()))
+    return is_implied and has_faults(space.plan(TrialScope()))
 
 
-def _complete_scopes(space: Space, held: Sequence[Row]) -> Iterator[str]:
+def _complete_scopes(space: Space, held: Sequence[DeepRow]) -> Iterator[str]:
     """As in "of 3 nodes (no faults, crash, pause)", once for each size."""
     titles = defaultdict(list)
     suffix = " without a failure detector" if _lacks_detector(space) else ""
@@ -94,10 +94,10 @@ def _complete_scopes(space: Space, held: Sequence[Row]) -> Iterator[str]:
 
 
 def _base_faults(space: Space) -> str:
-    return changes_in(space, Scope()).replace(", ", " and ")
+    return changes_in(space, TrialScope()).replace(", ", " and ")
 
 
-def _size_text(space: Space, scope: Scope) -> str:
+def _size_text(space: Space, scope: TrialScope) -> str:
     plan = space.plan(scope)
     lower = [
         f"{name}={value_text(value)}"
@@ -111,6 +111,6 @@ def _size_text(space: Space, scope: Scope) -> str:
     return f"{cluster} at {listed(lower)}" if lower else cluster
 
 
-def _title(row: Row) -> str:
+def _title(row: DeepRow) -> str:
     titles = {COMBINATIONS: "combined faults and sizes", OWN_FAULTS.name: "lossy links"}
     return titles.get(row.name, row.title)

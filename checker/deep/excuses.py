@@ -7,7 +7,7 @@ import attrs
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.report import Report, Result
 from splitbrain.deep.faults import total
-from splitbrain.deep.space import Scope, Space
+from splitbrain.deep.space import Space, TrialScope
 from splitbrain.search.monitor import Monitor
 from splitbrain.semantics.excuses import with_majority
 from splitbrain.spec.majority import SUFFIX, Quorum, VoterGroup, asks_for_progress, declared_name
@@ -15,7 +15,7 @@ from splitbrain.spec.properties import Property
 
 
 def excusing(
-    space: Space, scope: Scope, names: Sequence[str], *, for_any_voters: bool = False
+    space: Space, scope: TrialScope, names: Sequence[str], *, for_any_voters: bool = False
 ) -> Plan:
     """The plan of a scope, in which these properties need a majority if that can be lost.
 
@@ -24,7 +24,7 @@ def excusing(
     plan = space.plan(scope, names)
     protocol = plan.protocol
     quorum = Quorum.of_any_voters(protocol) if for_any_voters else Quorum.of(protocol)
-    if scope == Scope() or not any(_may_be_lost(group, plan) for group in quorum.groups):
+    if scope == TrialScope() or not any(_may_be_lost(group, plan) for group in quorum.groups):
         return plan
     properties = [
         with_majority(prop, protocol, quorum) if can_be_excused(plan, prop) else prop
@@ -33,7 +33,7 @@ def excusing(
     return attrs.evolve(plan, properties=tuple(properties))
 
 
-def depends_on_voters(space: Space, scope: Scope, report: Report, result: Result) -> bool:
+def depends_on_voters(space: Space, scope: TrialScope, report: Report, result: Result) -> bool:
     """Whether the run of a result would be excused if other roles were the voters."""
     if not (result.run and asks_for_progress(result.property)):
         return False

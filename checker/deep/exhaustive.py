@@ -4,11 +4,11 @@ from collections.abc import Iterator
 from typing import NamedTuple
 
 from splitbrain.deep.axes import Axes
-from splitbrain.deep.findings import Finding
+from splitbrain.deep.findings import DeepFinding
 from splitbrain.deep.lattice import Lattice, Point, Size
 from splitbrain.deep.ledger import Ledger, Names
 from splitbrain.deep.ranking import Ranking
-from splitbrain.deep.space import Scope, Space
+from splitbrain.deep.space import Space, TrialScope
 from splitbrain.deep.trials import Trial, TrialResult
 from splitbrain.deep.variations import Variation, scope_with
 from splitbrain.spec.protocol import handlers
@@ -53,7 +53,7 @@ class ExhaustiveSearches:
 
     def _lowerings(self, base: Size) -> list[int]:
         most = sum(base.work > work for work in WORK_FOR_LOWERING)
-        distinct: dict[Scope, int] = {}
+        distinct: dict[TrialScope, int] = {}
         for lowering in range(most + 1):
             distinct.setdefault(scope_with(self._space, [], lowering), lowering)
         return sorted(distinct.values(), reverse=True)
@@ -82,7 +82,7 @@ class ExhaustiveSearches:
                 return
             self._search_point(points[0], self._trials(points[1:]))
 
-    def _known_findings(self, point: Point) -> list[Finding]:
+    def _known_findings(self, point: Point) -> list[DeepFinding]:
         scope = self._axes.scope_of(point)
         if not any(self._ledger.split(scope)):
             return []
@@ -155,6 +155,6 @@ class ExhaustiveSearches:
         return None
 
 
-def _without(names: Names, findings: list[Finding]) -> Names:
+def _without(names: Names, findings: list[DeepFinding]) -> Names:
     violated = {finding.name for finding in findings}
     return tuple(name for name in names if name not in violated)

@@ -35,7 +35,7 @@ def total(times: Times) -> int:
 
 
 @attrs.frozen
-class Fault:
+class FaultKind:
     """A kind of fault."""
 
     #: Its name in `tolerates`.
@@ -77,7 +77,7 @@ _writes_back = _rule("storage", "write-back")
 _is_partial = _shapes("intersecting", "star")
 _is_one_way = _shapes("one-way", "into", "out-of")
 
-UNFLUSHED_WRITES = Fault(
+UNFLUSHED_WRITES = FaultKind(
     "unflushed_writes",
     "loss of unflushed writes",
     {**_RESTART, "storage": "write-back"},
@@ -89,39 +89,39 @@ UNFLUSHED_WRITES = Fault(
 )
 
 FAULTS = (
-    Fault("crashes", "crash", {"crashes": 1}, "crashes", is_claimed_in=_always),
-    Fault("restarts", "crash and restart", _RESTART, "restarts", is_claimed_in=_always, weight=3),
+    FaultKind("crashes", "crash", {"crashes": 1}, "crashes", is_claimed_in=_always),
+    FaultKind("restarts", "crash and restart", _RESTART, "restarts", is_claimed_in=_always, weight=3),
     UNFLUSHED_WRITES,
-    Fault("lost_disks", "lost disk", {**_RESTART, "lost_disks": 1}, "lost_disks",
-          needs_handler=("disk-lost",), affects_disk=True),
-    Fault("damaged_disks", "damaged disk", {**_RESTART, "damaged_disks": 1}, "damaged_disks",
-          needs_handler=("disk-damaged",)),
-    Fault("failed_disks", "failed disk", {**_RESTART, "failed_disks": 1}, "failed_disks",
-          needs_handler=("disk-failed",)),
-    Fault("rollouts", "rolling restart", {"rollouts": 1}, "rollouts",
-          needs_handler=("terminate", "ready")),
-    Fault("partitions", "partition", {"partitions": 1}, "partitions", is_claimed_in=_always,
-          weight=2),
-    Fault("partial_partitions", "partial partition", {"partitions": 1, "cuts": ("intersecting",)},
-          "partitions", _is_partial, is_claimed_in=_is_partial, rule_text="partial cuts"),
-    Fault("one_way_partitions", "one-way partition",
-          {"partitions": 1, "cuts": ("one-way", "into", "out-of")}, "partitions", _is_one_way,
-          is_claimed_in=_is_one_way, rule_text="one-way cuts"),
-    Fault("pauses", "pause", {"pauses": 1}, "pauses", is_claimed_in=_always),
-    Fault("drops", "lost message", {"drops": 1}, "drops", needs_handler=("deliver", "poll"),
-          is_claimed_in=lambda environment: bool(environment.budget.drops),
-          is_implied_by=_has_set_network),
-    Fault("duplicates", "duplicated message", {"duplicates": 1}, "duplicates",
-          needs_handler=("deliver",),
-          is_claimed_in=lambda environment: bool(environment.budget.duplicates),
-          is_implied_by=_has_set_network),
-    Fault("reordering", "reordered messages", {"network": "bag"}, "", _rule("network", "bag", "set"),
-          needs_handler=("deliver",)),
-    Fault("early_timeouts", "early timeouts", {"timing": "asynchronous"}, "",
-          _rule("timing", "asynchronous"), needs_handler=("timeout", "poll", "meet")),
-    Fault("suspicions", "false suspicion", {"detector": "eventually-perfect", "suspicions": 1},
-          "suspicions", needs_handler=("suspect",),
-          is_claimed_in=_rule("detector", "eventually-perfect"), weight=3),
-    Fault("expiries", "session expiry", {"expiries": 1}, "expiries", needs_handler=("expire",)),
-    Fault("drifts", "clock drift", {"drifts": 1}, "drifts", needs_handler=("drift",)),
+    FaultKind("lost_disks", "lost disk", {**_RESTART, "lost_disks": 1}, "lost_disks",
+              needs_handler=("disk-lost",), affects_disk=True),
+    FaultKind("damaged_disks", "damaged disk", {**_RESTART, "damaged_disks": 1}, "damaged_disks",
+              needs_handler=("disk-damaged",)),
+    FaultKind("failed_disks", "failed disk", {**_RESTART, "failed_disks": 1}, "failed_disks",
+              needs_handler=("disk-failed",)),
+    FaultKind("rollouts", "rolling restart", {"rollouts": 1}, "rollouts",
+              needs_handler=("terminate", "ready")),
+    FaultKind("partitions", "partition", {"partitions": 1}, "partitions", is_claimed_in=_always,
+              weight=2),
+    FaultKind("partial_partitions", "partial partition", {"partitions": 1, "cuts": ("intersecting",)},
+              "partitions", _is_partial, is_claimed_in=_is_partial, rule_text="partial cuts"),
+    FaultKind("one_way_partitions", "one-way partition",
+              {"partitions": 1, "cuts": ("one-way", "into", "out-of")}, "partitions", _is_one_way,
+              is_claimed_in=_is_one_way, rule_text="one-way cuts"),
+    FaultKind("pauses", "pause", {"pauses": 1}, "pauses", is_claimed_in=_always),
+    FaultKind("drops", "lost message", {"drops": 1}, "drops", needs_handler=("deliver", "poll"),
+              is_claimed_in=lambda environment: bool(environment.budget.drops),
+              is_implied_by=_has_set_network),
+    FaultKind("duplicates", "duplicated message", {"duplicates": 1}, "duplicates",
+              needs_handler=("deliver",),
+              is_claimed_in=lambda environment: bool(environment.budget.duplicates),
+              is_implied_by=_has_set_network),
+    FaultKind("reordering", "reordered messages", {"network": "bag"}, "",
+              _rule("network", "bag", "set"), needs_handler=("deliver",)),
+    FaultKind("early_timeouts", "early timeouts", {"timing": "asynchronous"}, "",
+              _rule("timing", "asynchronous"), needs_handler=("timeout", "poll", "meet")),
+    FaultKind("suspicions", "false suspicion", {"detector": "eventually-perfect", "suspicions": 1},
+              "suspicions", needs_handler=("suspect",),
+              is_claimed_in=_rule("detector", "eventually-perfect"), weight=3),
+    FaultKind("expiries", "session expiry", {"expiries": 1}, "expiries", needs_handler=("expire",)),
+    FaultKind("drifts", "clock drift", {"drifts": 1}, "drifts", needs_handler=("drift",)),
 )  # fmt: skip

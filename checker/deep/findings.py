@@ -4,7 +4,7 @@ import attrs
 
 from splitbrain.checks.report import Report, Result
 from splitbrain.deep.faults import FAULTS, total
-from splitbrain.deep.space import BUDGETS, Changes, Scope, Space
+from splitbrain.deep.space import BUDGETS, Changes, Space, TrialScope
 from splitbrain.deep.trials import Trial
 from splitbrain.deep.variations import is_lowered
 from splitbrain.search.failure import NO_FAILURE
@@ -14,14 +14,14 @@ from splitbrain.traces.scope import listed
 
 
 @attrs.define(eq=False)
-class Finding:
+class DeepFinding:
     """A violation, with the search that has found it."""
 
     trial: Trial
     report: Report
     result: Result
     #: The scope that its run needs. That of the trial is wider if only walks there have found it.
-    scope: Scope
+    scope: TrialScope
     #: Why it does not fail the check; "" if it does.
     limit: str = ""
     #: Whether a bound of its scope is below that of the base scope, and may be the cause.
@@ -88,7 +88,7 @@ class Finding:
             if self.needs_lower_bounds or not is_lowered(space, name, value)
         )
 
-    def recurs_in(self, space: Space, scope: Scope) -> bool:
+    def recurs_in(self, space: Space, scope: TrialScope) -> bool:
         """Whether a scope has the same sizes, and at least the faults and rules, of this one."""
         needed = dict(self.scope.parameters)
         given = dict(scope.parameters)

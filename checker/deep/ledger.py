@@ -7,11 +7,11 @@ from typing import NamedTuple
 
 from splitbrain.checks.grades import Grade
 from splitbrain.checks.report import Report
-from splitbrain.deep.claim import Claim
-from splitbrain.deep.findings import Finding
-from splitbrain.deep.rows import BASE, COMBINATIONS, Row
+from splitbrain.deep.claim import FaultClaim
+from splitbrain.deep.findings import DeepFinding
+from splitbrain.deep.rows import BASE, COMBINATIONS, DeepRow
 from splitbrain.deep.shrinking import Shrinker
-from splitbrain.deep.space import Scope, Space
+from splitbrain.deep.space import Space, TrialScope
 from splitbrain.deep.suspects import suspect_in
 from splitbrain.deep.trials import Resources, Trial, TrialResult, Undecided, result_of, violation_in
 from splitbrain.deep.variations import (
@@ -23,7 +23,7 @@ from splitbrain.deep.variations import (
     variations_of,
 )
 from splitbrain.deep.work_budget import WorkBudget
-from splitbrain.deep.workers import Runner
+from splitbrain.deep.workers import TrialRunner
 from splitbrain.host.signals import on_interrupt
 from splitbrain.search.failure import NO_FAILURE
 from splitbrain.search.monitor import Verdict
@@ -46,13 +46,13 @@ class Effort(NamedTuple):
     is_short: bool = False
 
 
-class Listener(NamedTuple):
+class DeepListener(NamedTuple):
     """Receives the current activity, each property's first violation before it is shrunk, and each
     row when it is decided."""
 
     show: Callable[[str], None] = lambda activity: None
-    announce: Callable[[Finding], None] = lambda finding: None
-    show_row: Callable[[Row], None] = lambda row: None
+    announce: Callable[[DeepFinding], None] = lambda finding: None
+    show_row: Callable[[DeepRow], None] = lambda row: None
 
 
 class Split(NamedTuple):
@@ -67,31 +67,33 @@ class Split(NamedTuple):
 class Ledger:
     """Runs trials, and keeps what they have shown."""
 
-    def __init__(self, stack: ExitStack, space: Space, effort: Effort, listener: Listener) -> None:
+    def __init__(
+        self, stack: ExitStack, space: Space, effort: Effort, listener: DeepListener
+    ) -> None:
         """Workers and the handler of signals end with the stack."""
         self._space = space
         self._listener = listener
         self.is_short = effort.is_short
         self.activity = BASE_ACTIVITY
-        self.claim = Claim(space)
+        self.claim = FaultClaim(space)
         self.split = cache(self._split)
         self.is_ever_claimed = cache(self._is_ever_claimed)
         self.row_scope = cache(self._row_scope)
         #: Those of all properties that can be violated.
-        self.names = tuple(prop.name for prop in self.claim.properties(space.plan(Scope())))
-        self.runner = Runner(
+        self.names = tuple(prop.name for prop in self.claim.properties(space.plan(TrialScope())))
+        self.runner = TrialRunner(
             stack, space, effort.resources, effort.workers, effort.deadline, self.tick
         )
         self._shrinker = Shrinker(space, self.claim, self.runner)
         stack.enter_context(on_interrupt(lambda frame: self._interrupt()))
-        self.base_row = Row(BASE, "base scope")
-        self.rows: dict[Variation, Row] = {}
+        self.base_row = DeepRow(BASE, "base scope")
+        self.rows: dict[Variation, DeepRow] = {}
         #: All of them in their order, with those of the faults that no scope can have.
-        self._listed_rows: list[Row] = []
-        self._shown_grades: dict[Row, Grade] = {}
-        self.combinations = Row(COMBINATIONS, "combinations")
-        self.findings: list[Finding] = []
-        self._complete: dict[tuple[Scope, Names], TrialResult] = {}
+        self._listed_rows: list[DeepRow] = []
+        self._shown_grades: dict[DeepRow, Grade] = {}
+        self.combinations = DeepRow(COMBINATIONS, "combinations")
+        self.findings: list[DeepFinding] = []
+        self._complete: dict[tuple[TrialScope, Names], TrialResult] = {}
         #: The handlers that have run in any search.
         self.fired: set[str] = set()
         #: Those whose `limit` has cut a run short.
@@ -139,7 +141,7 @@ class Ledger:
         """The properties that have not failed within the claim."""
         return tuple(name for name in self.names if not self.is_violated(name))
 
-    def _split(self, scope: Scope) -> Split:
+    def _split(self, scope: TrialScope) -> Split:
         """It is empty if the model refuses the scope."""
         if self._space.refusal(scope):
             return Split()
@@ -150,10 +152,10 @@ class Ledger:
         required = tuple(prop.name for prop in plan.properties if prop.kind != "reachable")
         return Split(claimed, unclaimed, required)
 
-    def _row_scope(self, variation: Variation) -> Scope:
+    def _row_scope(self, variation: Variation) -> TrialScope:
         """The scope with this variation alone, unless the model needs its own faults too."""
         if variation is OPTIONAL or variation.is_implied:
-            return Scope()
+            return TrialScope()
         alone = scope_with(self._space, [variation])
         if any(self.split(alone)):
             return alone
@@ -174,11 +176,11 @@ class Ledger:
     def add_rows(self) -> None:
         """Add a row for each variation, after the base scope has been searched."""
         variations = variations_of(self._space)
-        if len(self.names) > len(self.split(Scope()).required):
+        if len(self.names) > len(self.split(TrialScope()).required):
             variations.insert(0, OPTIONAL)
         for variation in variations:
             budget = variation.fault.budget if variation.fault and variation.rules else ""
-            row = Row(variation.name, variation.title, budget)
+            row = DeepRow(variation.name, variation.title, budget)
             self._listed_rows.append(row)
             if variation.obstacle:
                 row.refuse(variation.obstacle)
@@ -189,7 +191,7 @@ class Ledger:
             elif variation.is_implied and self.base_row.held is not None:
                 row.hold_in_base()
 
-    def final_rows(self) -> list[Row]:
+    def final_rows(self) -> list[DeepRow]:
         """The rows of the table. If the base scope fails, only those with a finding follow it."""
         for variation, row in self.rows.items():
             split = self.row_split(variation)
@@ -206,12 +208,12 @@ class Ledger:
         result = result_of(base)
         self.runner.is_interrupted |= result.is_interrupted
         names = tuple(prop.name for prop in base.plan.properties if prop.kind != "reachable")
-        trial = Trial(Scope(), names, result.work)
+        trial = Trial(TrialScope(), names, result.work)
         undecided = tuple(each for each in result.undecided if each.name in names)
         self._record(trial, result._replace(undecided=undecided))
         row = self.base_row
         if violation := violation_in(base):
-            finding = Finding(trial, base, violation, Scope())
+            finding = DeepFinding(trial, base, violation, TrialScope())
             self._listener.announce(finding)
             self.findings.append(finding)
             row.findings.append(finding)
@@ -223,7 +225,7 @@ class Ledger:
             row.problem = Grade(str(base.verdict))
             row.reason = f"{worst.property.name}: {worst.reason}"
             if suspect := suspect_in(base):
-                self.findings.append(Finding(trial, base, suspect, Scope()))
+                self.findings.append(DeepFinding(trial, base, suspect, TrialScope()))
                 row.findings.append(self.findings[-1])
         return result
 
@@ -232,7 +234,7 @@ class Ledger:
         return (trial.scope, trial.properties) in self._complete
 
     def run(self, trial: Trial, upcoming: Iterable[Trial] = ()) -> TrialResult | None:
-        """Run a trial, and charge its work; see `Runner.run`."""
+        """Run a trial, and charge its work; see `TrialRunner.run`."""
         self._show_decided_rows()
         result = self._run(trial, upcoming)
         if result is None or not self._add_doubt(trial, result):
@@ -306,7 +308,7 @@ class Ledger:
             self._add_evidence(self.combinations, trial, result, name)
         return True
 
-    def add_failure(self, row: Row, trial: Trial, result: TrialResult) -> Finding | None:
+    def add_failure(self, row: DeepRow, trial: Trial, result: TrialResult) -> DeepFinding | None:
         """Record the violation or the error of a trial, if it has one.
 
         row: that for an error without a run. A finding goes to the row whose variation it needs.
@@ -316,8 +318,8 @@ class Ledger:
         return self._add_evidence(row, trial, result, result.violated)
 
     def _add_evidence(
-        self, row: Row, trial: Trial, result: TrialResult, name: str
-    ) -> Finding | None:
+        self, row: DeepRow, trial: Trial, result: TrialResult, name: str
+    ) -> DeepFinding | None:
         """name: the property for which the trial has a run, or ""."""
         error = result.error
         finding = self._shrinker.finding_of(trial) if name else None
@@ -349,7 +351,7 @@ class Ledger:
                 if not self._add_doubt(trial, result):
                     self.add_failure(self.combinations, trial, result)
 
-    def _add_finding(self, finding: Finding) -> Finding:
+    def _add_finding(self, finding: DeepFinding) -> DeepFinding:
         activity = self.activity
         self.activity = f"shrinking a violation of {finding.name}"
         work_before = self._shrinker.work
@@ -367,7 +369,7 @@ class Ledger:
         self.activity = activity
         return finding
 
-    def _known(self, finding: Finding) -> Finding | None:
+    def _known(self, finding: DeepFinding) -> DeepFinding | None:
         """An earlier finding that needs no more than this one, and is as bad."""
         for other in self.findings:
             is_alike = other.name == finding.name and bool(other.limit) == bool(finding.limit)
@@ -379,12 +381,12 @@ class Ledger:
                 return other
         return None
 
-    def _keep(self, finding: Finding) -> Finding:
+    def _keep(self, finding: DeepFinding) -> DeepFinding:
         self.findings.append(finding)
         variation = needed_variation(self._space, finding.scope, [*self.rows])
         row = self.rows[variation] if variation else self.combinations
-        if finding.recurs_in(self._space, Scope()):
-            if finding.name not in self.split(Scope()).required:
+        if finding.recurs_in(self._space, TrialScope()):
+            if finding.name not in self.split(TrialScope()).required:
                 row = self.rows.get(OPTIONAL, row)
             elif self.base_row.held is None:
                 # The plain check has ended at another violation, or at a limit.
@@ -396,7 +398,7 @@ class Ledger:
                 self.show_in_row(other, finding)
         return finding
 
-    def show_in_row(self, variation: Variation, finding: Finding) -> None:
+    def show_in_row(self, variation: Variation, finding: DeepFinding) -> None:
         """Repeat a finding in the row of a variation whose scope has it too."""
         row = self.rows[variation]
         if self.base_row.has_violation or finding in row.findings:

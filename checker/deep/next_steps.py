@@ -3,7 +3,7 @@
 from collections.abc import Iterator
 
 from splitbrain.deep.faults import FAULTS
-from splitbrain.deep.findings import Finding
+from splitbrain.deep.findings import DeepFinding
 from splitbrain.deep.space import Space
 from splitbrain.deep.table import Table
 from splitbrain.search.sources import is_shipped
@@ -58,7 +58,7 @@ def _braced(entries: list[str]) -> str:
     return "{" + ", ".join(entries) + "}"
 
 
-def _limit_key(space: Space, finding: Finding) -> str:
+def _limit_key(space: Space, finding: DeepFinding) -> str:
     """The conditions of a limit that covers a finding, but not the base scope; "" if there are none."""
     environment = space.plan(finding.scope).environment
     added = [each for each in FAULTS if each.amount(environment) > each.amount(space.environment)]

@@ -8,7 +8,7 @@ fault with a size or a bound, and rarely two kinds of faults.
 from splitbrain.deep.axes import Axes
 from splitbrain.deep.lattice import Lattice, Point
 from splitbrain.deep.ledger import Ledger
-from splitbrain.deep.space import BUDGETS, Scope, Space
+from splitbrain.deep.space import BUDGETS, Space, TrialScope
 from splitbrain.deep.trials import SETUP_WORK
 from splitbrain.deep.variations import Variation
 from splitbrain.spec.majority import asks_for_progress
@@ -51,7 +51,7 @@ class Ranking:
         self._axes = axes
         self._lattice = lattice
         self._nodes = space.protocol.nodes
-        properties = ledger.claim.properties(space.plan(Scope()))
+        properties = ledger.claim.properties(space.plan(TrialScope()))
         #: Whether a fault that only delays messages can violate a property.
         self.needs_progress = any(map(asks_for_progress, properties))
         #: By how much a time limit has raised the work of the check.

@@ -6,8 +6,8 @@ import attrs
 
 from splitbrain.checks.grades import Grade
 from splitbrain.checks.verdicts import ENDLESS_REPORTS
-from splitbrain.deep.findings import Finding
-from splitbrain.deep.space import Scope
+from splitbrain.deep.findings import DeepFinding
+from splitbrain.deep.space import TrialScope
 from splitbrain.deep.trials import Trial, TrialResult, Undecided
 from splitbrain.semantics.environment import Budget
 
@@ -33,7 +33,7 @@ FULL_SCOPE = Shortfall()
 
 
 @attrs.define(eq=False)
-class Row:
+class DeepRow:
     """The results for one kind of fault, or one value of a bound."""
 
     name: str
@@ -42,17 +42,17 @@ class Row:
     budget: str = ""
     #: Whether the model claims that some property holds here.
     is_claimed: bool = True
-    findings: list[Finding] = attrs.field(factory=list)
+    findings: list[DeepFinding] = attrs.field(factory=list)
     #: How the model has broken the rules for models, if no run shows that, and whether it counts.
     error: str = ""
     is_error_claimed: bool = False
     #: The largest scope in which the properties hold, and those of them that it does not decide.
-    held: Scope | None = None
+    held: TrialScope | None = None
     undecided: tuple[str, ...] = ()
     #: Whether the model has kept an outage from losing messages in some search.
     lacks_losses: bool = False
     #: The scopes that were searched only in part, and the sums of those searches.
-    sampled: list[Scope] = attrs.field(factory=list)
+    sampled: list[TrialScope] = attrs.field(factory=list)
     states: int = 0
     walks: int = 0
     #: Why the latest other scope has shown nothing.
@@ -132,7 +132,7 @@ class Row:
 
     def hold_in_base(self) -> None:
         """Record that the plain check has shown it."""
-        self.held = Scope()
+        self.held = TrialScope()
         self._shortfall = FULL_SCOPE
 
     @property
@@ -153,7 +153,7 @@ class Row:
         return any(not each.doubt for each in self.findings)
 
     @property
-    def finding(self) -> Finding | None:
+    def finding(self) -> DeepFinding | None:
         """The worst one."""
         return min(self.findings, key=lambda finding: finding.order, default=None)
 

@@ -9,8 +9,8 @@ from splitbrain.checks.link_caveats import spared_messages
 from splitbrain.checks.plan import Plan
 from splitbrain.deep.coverage import caveats
 from splitbrain.deep.exhaustive import ExhaustiveSearches
-from splitbrain.deep.ledger import Effort, Ledger, Listener
-from splitbrain.deep.space import Scope, Space
+from splitbrain.deep.ledger import DeepListener, Effort, Ledger
+from splitbrain.deep.space import Space, TrialScope
 from splitbrain.deep.table import Table
 from splitbrain.deep.trials import Resources, TrialResult
 from splitbrain.deep.variations import unvaried_bounds
@@ -38,7 +38,7 @@ MAX_MEMORY_BYTES = 2 << 30
 
 @restoring
 def deep_table(
-    space: Space, effort: Effort, listener: Listener, base: Report | None = None
+    space: Space, effort: Effort, listener: DeepListener, base: Report | None = None
 ) -> Table:
     """Run a deep check.
 
@@ -79,7 +79,9 @@ def effort_of(request: SearchRequest, begun: float, reductions: frozenset[str]) 
 
 
 class _Schedule:
-    def __init__(self, stack: ExitStack, space: Space, effort: Effort, listener: Listener) -> None:
+    def __init__(
+        self, stack: ExitStack, space: Space, effort: Effort, listener: DeepListener
+    ) -> None:
         self._space = space
         self._effort = effort
         self._ledger = Ledger(stack, space, effort, listener)
@@ -90,7 +92,7 @@ class _Schedule:
             raise UsageError(
                 "a deep check looks for violations, and a reachable property has none: add an invariant"
             )
-        base = base or self._search_base(self._space.plan(Scope()))
+        base = base or self._search_base(self._space.plan(TrialScope()))
         result = ledger.add_base(base)
         try:
             if ledger.open_names and not base.exploration.failure:

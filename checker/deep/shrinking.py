@@ -10,14 +10,14 @@ from typing import Any
 
 import attrs
 
-from splitbrain.deep.claim import Claim
+from splitbrain.deep.claim import FaultClaim
 from splitbrain.deep.excuses import depends_on_voters, excusing
-from splitbrain.deep.findings import Finding
-from splitbrain.deep.space import BUDGETS, Scope, Space
+from splitbrain.deep.findings import DeepFinding
+from splitbrain.deep.space import BUDGETS, Space, TrialScope
 from splitbrain.deep.suspects import suspect_in
 from splitbrain.deep.trials import Trial, TrialResult, violation_in
 from splitbrain.deep.variations import is_lowered
-from splitbrain.deep.workers import Runner
+from splitbrain.deep.workers import TrialRunner
 from splitbrain.errors import CallError
 from splitbrain.search.failure import NO_FAILURE
 from splitbrain.search.hunt.progress import symptom_of
@@ -41,12 +41,12 @@ EVIDENCE_HUNTS = 3
 class Shrinker:
     """Repeats and shrinks the violations of one check, in this process."""
 
-    def __init__(self, space: Space, claim: Claim, runner: Runner) -> None:
+    def __init__(self, space: Space, claim: FaultClaim, runner: TrialRunner) -> None:
         self._space = space
         self._claim = claim
         self._runner = runner
-        self._results: dict[Trial, Finding | None] = {}
-        self._complete: set[tuple[Scope, str]] = set()
+        self._results: dict[Trial, DeepFinding | None] = {}
+        self._complete: set[tuple[TrialScope, str]] = set()
         #: That of its searches so far.
         self.work = 0
         #: The errors of the model that it has met on the way, for the caller to report.
@@ -56,22 +56,22 @@ class Shrinker:
         """Record a search that has visited every state without a violation."""
         self._complete |= {(trial.scope, name) for name in trial.properties}
 
-    def limit_in(self, scope: Scope, finding: Finding) -> str:
+    def limit_in(self, scope: TrialScope, finding: DeepFinding) -> str:
         """Why such a violation in a scope does not fail the check; "" if it does."""
-        if scope == Scope():
+        if scope == TrialScope():
             return ""
         if not finding.result.run:
             return self._claim.limit(self._space.plan(scope), finding.name)
         _, last = finding.result.run[-1]
         return self._claim.limit_of_run(scope, finding.name, last.world.budget)
 
-    def finding_of(self, trial: Trial) -> Finding | None:
+    def finding_of(self, trial: Trial) -> DeepFinding | None:
         """The violation that a trial has had or suspected; None if it does not repeat."""
         report = self._runner.report_of(trial)
         result = violation_in(report) or suspect_in(report) if report else None
         if report is None or result is None:
             return None
-        finding = Finding(trial, report, result, trial.scope)
+        finding = DeepFinding(trial, report, result, trial.scope)
         if result.run and (trial.applies_claim or finding.is_suspected):
             _, last = result.run[-1]
             finding.scope = self._space.spent_scope(trial.scope, last.world.budget, result.property)
@@ -80,7 +80,7 @@ class Shrinker:
         finding.needs_lower_bounds = self._needs_lower_bounds(finding)
         return finding
 
-    def _needs_lower_bounds(self, finding: Finding) -> bool:
+    def _needs_lower_bounds(self, finding: DeepFinding) -> bool:
         """Fewer terms only end runs earlier, but a smaller buffer may overflow."""
         space = self._space
         parameters = dict(finding.scope.parameters)
@@ -91,7 +91,7 @@ class Shrinker:
             return False
         return not self._fits(finding, space.scope(usual, dict(finding.scope.rules)))
 
-    def fitted(self, finding: Finding) -> Finding:
+    def fitted(self, finding: DeepFinding) -> DeepFinding:
         """The finding with a minimal scope that still has the steps of its run."""
         while True:
             fitting = (each for each in self._smaller_scopes(finding) if self._fits(finding, each))
@@ -100,7 +100,7 @@ class Shrinker:
                 return finding
             finding = attrs.evolve(finding, scope=scope, limit=self.limit_in(scope, finding))
 
-    def shrink(self, finding: Finding) -> Finding:
+    def shrink(self, finding: DeepFinding) -> DeepFinding:
         """Find a `fitted` violation again in a minimal scope."""
         last_work = self.work + (LIMIT_WORK if finding.limit else BUG_WORK)
         while not self._runner.must_stop():
@@ -118,13 +118,13 @@ class Shrinker:
             finding = self.fitted(smaller)
         return finding
 
-    def _smaller_scopes(self, finding: Finding) -> Iterator[Scope]:
+    def _smaller_scopes(self, finding: DeepFinding) -> Iterator[TrialScope]:
         """A bug never shrinks to a limit."""
         for scope in self._candidates(finding):
             if finding.limit or not self.limit_in(scope, finding):
                 yield scope
 
-    def _fits(self, finding: Finding, scope: Scope) -> bool:
+    def _fits(self, finding: DeepFinding, scope: TrialScope) -> bool:
         """Whether the steps of a finding also violate its property in another scope."""
         if finding.is_error or not finding.result.run or (scope, finding.name) in self._complete:
             return False
@@ -141,14 +141,14 @@ class Shrinker:
             self.errors.append((Trial(scope, (finding.name,), 0), TrialResult(error=str(error))))
             return False
 
-    def _has_property(self, scope: Scope, finding: Finding) -> bool:
+    def _has_property(self, scope: TrialScope, finding: DeepFinding) -> bool:
         """Whether the model accepts a scope, and offers the properties of a finding there."""
         if self._space.refusal(scope):
             return False
         properties = self._claim.properties(self._space.plan(scope))
         return {*_names(finding)} <= {prop.name for prop in properties}
 
-    def _candidates(self, finding: Finding) -> Iterator[Scope]:
+    def _candidates(self, finding: DeepFinding) -> Iterator[TrialScope]:
         """The scopes with one variation less that the model accepts."""
         space = self._space
         scope = finding.scope
@@ -167,7 +167,7 @@ class Shrinker:
             if candidate != scope and self._has_property(candidate, finding):
                 yield candidate
 
-    def _smaller_rules(self, finding: Finding) -> Iterator[dict[str, Any]]:
+    def _smaller_rules(self, finding: DeepFinding) -> Iterator[dict[str, Any]]:
         scope = finding.scope
         rules = dict(scope.rules)
         budget = self._space.plan(scope).environment.budget
@@ -193,7 +193,7 @@ class Shrinker:
         if rules.get("detector") == "eventually-perfect" and not budget.suspicions:
             yield rules | {"detector": "perfect"}
 
-    def _sure_trials(self, finding: Finding) -> Iterator[Trial]:
+    def _sure_trials(self, finding: DeepFinding) -> Iterator[Trial]:
         """The searches of the scope that a finding needs. A bug deserves a shortest run."""
         trial = Trial(finding.scope, _names(finding), EVIDENCE_WORK)
         if not finding.trial.takes_walks:
@@ -209,7 +209,7 @@ class Shrinker:
             yield trial._replace(search="hunt", seed=_seed(finding, index))
         yield trial._replace(is_reduced=True)
 
-    def _guesses(self, finding: Finding) -> Iterator[Trial]:
+    def _guesses(self, finding: DeepFinding) -> Iterator[Trial]:
         """The searches of the smaller scopes, in which another run may have the violation."""
         for scope in self._smaller_scopes(finding):
             trial = Trial(scope, _names(finding), GUESS_WORK)
@@ -217,7 +217,7 @@ class Shrinker:
             if not finding.limit:
                 yield trial._replace(search="hunt", seed=_seed(finding, 0))
 
-    def _find(self, finding: Finding, trials: Iterator[Trial]) -> Finding | None:
+    def _find(self, finding: DeepFinding, trials: Iterator[Trial]) -> DeepFinding | None:
         """The first violation of the same property in these trials."""
         for trial in trials:
             if self._runner.must_stop():
@@ -233,7 +233,7 @@ class Shrinker:
                 return found
         return None
 
-    def _search(self, trial: Trial, finding: Finding) -> Finding | None:
+    def _search(self, trial: Trial, finding: DeepFinding) -> DeepFinding | None:
         result = self._runner.run_here(trial, self._runner.resources())
         self.work += result.work
         has_new_error = result.error or (
@@ -249,12 +249,12 @@ class Shrinker:
         return None
 
 
-def _seed(finding: Finding, index: int) -> int:
+def _seed(finding: DeepFinding, index: int) -> int:
     """The kind of walks that has found a violation is the likeliest to find it again."""
     trial = finding.trial
     return hunt_seed(index, restarts_first=has_restarts(trial.seed, 0) or not trial.takes_walks)
 
 
-def _names(finding: Finding) -> tuple[str, ...]:
+def _names(finding: DeepFinding) -> tuple[str, ...]:
     """An error may lie in any property of its search."""
     return finding.trial.properties if finding.is_error else (finding.name,)

@@ -25,7 +25,7 @@ BUDGETS = tuple(field.name for field in attrs.fields(Budget))
 _OPTIONS = (*BUDGETS, *attrs.fields_dict(Environment))
 
 
-class Scope(NamedTuple):
+class TrialScope(NamedTuple):
     """The parameters, and the rules and budgets of the fault model, that differ from the user's.
 
     `Space.scope` builds one, so that equal scopes compare equal. `Scope()` is the base scope.
@@ -101,7 +101,7 @@ class Space:
         fields = attrs.fields_dict(self.model.protocol)
         return self.model.protocol(**{str(fields[name].alias): values[name] for name in values})
 
-    def scope(self, parameters: Mapping[str, Any], rules: Mapping[str, Any]) -> Scope:
+    def scope(self, parameters: Mapping[str, Any], rules: Mapping[str, Any]) -> TrialScope:
         """The scope with these changes, except those that the user has fixed or that do nothing."""
         parameters = {
             name: value
@@ -113,9 +113,9 @@ class Space:
             rules = self._effective(self.build(parameters), rules)
         except Exception:
             # `refusal` reports it.
-            return Scope(tuple(parameters.items()), tuple(rules.items()))
+            return TrialScope(tuple(parameters.items()), tuple(rules.items()))
         ordered = [(name, rules[name]) for name in _OPTIONS if name in rules]
-        return Scope(tuple(parameters.items()), tuple(ordered))
+        return TrialScope(tuple(parameters.items()), tuple(ordered))
 
     def _effective(self, protocol: Protocol, rules: dict[str, Any]) -> dict[str, Any]:
         usual = self.environment_of(protocol)
@@ -143,7 +143,7 @@ class Space:
         properties = (*plan.properties, *self.optional_properties(plan))
         return attrs.evolve(plan, properties=properties).depends_on_links
 
-    def plan(self, scope: Scope, names: Sequence[str] = ()) -> Plan:
+    def plan(self, scope: TrialScope, names: Sequence[str] = ()) -> Plan:
         """The plan of a scope with these properties, or with those of a plain check."""
         return self._plan_of(self.build(dict(scope.parameters)), dict(scope.rules), names)
 
@@ -163,7 +163,7 @@ class Space:
         offered = [prop for prop in plan.protocol.properties if prop not in plan.properties]
         return [prop for prop in offered if prop.name in tolerance.properties]
 
-    def refusal(self, scope: Scope) -> str:
+    def refusal(self, scope: TrialScope) -> str:
         """Why the model does not accept a scope or cannot start in it; "" if it can."""
         try:
             plan = self.plan(scope)
@@ -179,7 +179,7 @@ class Space:
             return str(error).partition("\n")[0] or type(error).__name__
         return ""
 
-    def spent_scope(self, scope: Scope, left: Budget, prop: Property) -> Scope:
+    def spent_scope(self, scope: TrialScope, left: Budget, prop: Property) -> TrialScope:
         """A scope with only the faults that a run in it has spent.
 
         Args:
@@ -197,7 +197,7 @@ class Space:
         smaller = self.scope(dict(scope.parameters), dict(scope.rules) | spent)
         return scope if self.refusal(smaller) else smaller
 
-    def command(self, scope: Scope, options: Sequence[str]) -> str:
+    def command(self, scope: TrialScope, options: Sequence[str]) -> str:
         """The plain command that checks a scope, with further options."""
         words = ["splitbrain", "check", self.model.name]
         for name, value in {**self.values, **dict(scope.parameters)}.items():

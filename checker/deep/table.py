@@ -8,9 +8,9 @@ from splitbrain.checks.grades import Grade
 from splitbrain.checks.report import EXIT, STUCK, Report
 from splitbrain.checks.verdicts import ENDLESS_REPORTS
 from splitbrain.deep.coverage import coverage_text
-from splitbrain.deep.findings import Finding
-from splitbrain.deep.rows import COMBINATIONS, Row
-from splitbrain.deep.space import Scope, Space
+from splitbrain.deep.findings import DeepFinding
+from splitbrain.deep.rows import COMBINATIONS, DeepRow
+from splitbrain.deep.space import Space, TrialScope
 from splitbrain.deep.wording import failure_text, row_detail
 from splitbrain.errors import ModelError
 from splitbrain.search.monitor import Verdict
@@ -27,7 +27,7 @@ class Table:
 
     space: Space
     base: Report
-    rows: list[Row]
+    rows: list[DeepRow]
     #: The names of the properties that can be violated, including optional ones.
     properties: list[str]
     notes: list[str] = attrs.field(factory=list)
@@ -35,31 +35,31 @@ class Table:
     caveats: list[str] = attrs.field(factory=list)
     is_interrupted: bool = False
     #: The scopes in which some runs never become quiescent.
-    livelock_scopes: set[Scope] = attrs.field(factory=set)
+    livelock_scopes: set[TrialScope] = attrs.field(factory=set)
 
     @property
-    def findings(self) -> list[Finding]:
+    def findings(self) -> list[DeepFinding]:
         """Each finding once, with the worst first."""
         distinct = dict.fromkeys(finding for row in self.rows for finding in row.findings)
         return sorted(distinct, key=lambda finding: finding.order)
 
     @property
-    def failures(self) -> list[Finding]:
+    def failures(self) -> list[DeepFinding]:
         """The confirmed findings within the claim of the model."""
         return [finding for finding in self.findings if finding.is_failure]
 
     @property
-    def doubts(self) -> list[Finding]:
+    def doubts(self) -> list[DeepFinding]:
         """The unconfirmed ones."""
         return [finding for finding in self.findings if finding.doubt]
 
     @property
-    def blocking_doubts(self) -> list[Finding]:
+    def blocking_doubts(self) -> list[DeepFinding]:
         """Those that prevent a pass."""
         return [finding for finding in self.doubts if finding.prevents_pass]
 
     @property
-    def unsearched(self) -> list[Row]:
+    def unsearched(self) -> list[DeepRow]:
         """The claimed rows for which there was no time."""
         rows = [row for row in self.rows if row.is_claimed and row.name != COMBINATIONS]
         return [row for row in rows if row.is_unsearched]
@@ -100,11 +100,11 @@ class Table:
                 return STUCK if is_stuck else EXIT[Verdict.VIOLATED]
         return EXIT[Verdict(self.verdict)]
 
-    def failure_text(self, finding: Finding) -> str:
+    def failure_text(self, finding: DeepFinding) -> str:
         """A finding as a clause: "one_leader fails with a crash and a restart"."""
         return failure_text(self.space, finding)
 
-    def detail(self, row: Row) -> str:
+    def detail(self, row: DeepRow) -> str:
         """The scope or the reason that goes with the grade of a row."""
         text = row_detail(self.space, row)
         if row.grade is Grade.HOLDS and row.held in self.livelock_scopes:

@@ -8,10 +8,10 @@ import attrs
 from splitbrain.checks.check import check
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.report import Report, Result
-from splitbrain.deep.claim import Claim
+from splitbrain.deep.claim import FaultClaim
 from splitbrain.deep.excuses import depends_on_voters, excusing
 from splitbrain.deep.faults import total
-from splitbrain.deep.space import Scope, Space
+from splitbrain.deep.space import Space, TrialScope
 from splitbrain.deep.suspects import suspect_in
 from splitbrain.errors import ModelError, UnsoundError, UsageError
 from splitbrain.search.api import Limits, Search
@@ -45,7 +45,7 @@ class Resources(NamedTuple):
 class Trial(NamedTuple):
     """A search of some properties in a scope."""
 
-    scope: Scope
+    scope: TrialScope
     properties: tuple[str, ...]
     work: int
     search: Search = "bfs"
@@ -72,7 +72,7 @@ class Trial(NamedTuple):
             walks = 1 if has_restarts(self.seed, 0) else RESTART_PERIOD - 1
             limits = attrs.evolve(limits, seconds=seconds, walks=walks)
             if self.applies_claim:
-                claim = Claim(space)
+                claim = FaultClaim(space)
                 # Otherwise the walks within the claim would have no unflushed writes.
                 claim.has_synced = True
                 plan = attrs.evolve(plan, is_claimed=claim.run_filter(self.scope))

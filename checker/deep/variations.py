@@ -7,8 +7,8 @@ from typing import Any
 import attrs
 
 from splitbrain.checks.plan import Plan, change_environment
-from splitbrain.deep.faults import FAULTS, Fault
-from splitbrain.deep.space import BUDGETS, Scope, Space
+from splitbrain.deep.faults import FAULTS, FaultKind
+from splitbrain.deep.space import BUDGETS, Space, TrialScope
 from splitbrain.loading.scope import has_fixed_processes, without_effect
 from splitbrain.semantics.nested_durability import durable_names
 from splitbrain.semantics.shares import is_unlimited
@@ -33,7 +33,7 @@ class Variation:
     title: str
     parameters: Mapping[str, Any] = attrs.field(factory=dict)
     rules: Mapping[str, Any] = attrs.field(factory=dict)
-    fault: Fault | None = None
+    fault: FaultKind | None = None
     #: Whether a combination may take it several times.
     is_repeatable: bool = False
     #: Why no scope can have this fault, which the model claims by name.
@@ -82,14 +82,14 @@ OPTIONAL = Variation("optional_properties", "optional properties")
 def variations_of(space: Space) -> list[Variation]:
     """All that the model and the options of the user allow, in the order of the rows."""
     variations = [*_fault_variations(space), *_request_variations(space), *_bound_variations(space)]
-    if "links" in space.implied_rules and space.scope({}, {"links": "lossy"}) != Scope():
+    if "links" in space.implied_rules and space.scope({}, {"links": "lossy"}) != TrialScope():
         variations.insert(0, OWN_FAULTS)
     return variations
 
 
 def _fault_variations(space: Space) -> Iterator[Variation]:
     kinds = {handler.kind for handler in handlers(space.model.protocol)}
-    start = next(space.plan(Scope()).system().initial_states(), None)
+    start = next(space.plan(TrialScope()).system().initial_states(), None)
     classes: list[Any] = [type(local) for local in start.locals] if start else []
     has_disk = any(map(durable_names, classes))
     _, tolerance = declared_tolerance(space.model.protocol)
@@ -111,13 +111,13 @@ def _fault_variations(space: Space) -> Iterator[Variation]:
             yield attrs.evolve(added, obstacle="the options of this check rule it out")
 
 
-def _why_idle(space: Space, fault: Fault) -> str:
+def _why_idle(space: Space, fault: FaultKind) -> str:
     """Why a fault can have no effect on the model; "" if it can."""
     environment = change_environment(None, fault.changes)
     return without_effect(environment, handlers(space.model.protocol)).get(fault.option, "")
 
 
-def _can_add(space: Space, fault: Fault) -> bool:
+def _can_add(space: Space, fault: FaultKind) -> bool:
     if fault.option in space.rules:
         return False
     if not fault.budget:
@@ -200,7 +200,7 @@ def _lowered(present: int, lowering: int) -> int:
     return max(present - lowering, min(present - 1, 2))
 
 
-def scope_with(space: Space, variations: Sequence[Variation], lowering: int = 0) -> Scope:
+def scope_with(space: Space, variations: Sequence[Variation], lowering: int = 0) -> TrialScope:
     """The scope with all these variations. A repeated one raises its bound or budget again.
 
     lowering: by how much the other bounds are lower than in the base scope.
@@ -232,7 +232,7 @@ def is_lowered(space: Space, name: str, value: Any) -> bool:
 
 
 def needed_variation(
-    space: Space, scope: Scope, variations: Sequence[Variation]
+    space: Space, scope: TrialScope, variations: Sequence[Variation]
 ) -> Variation | None:
     """The variation in whose row a violation with this minimal scope belongs; None for a combination.
 

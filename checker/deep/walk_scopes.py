@@ -11,7 +11,7 @@ from typing import Any, NamedTuple
 
 from splitbrain.deep.faults import total
 from splitbrain.deep.ledger import Ledger, Names
-from splitbrain.deep.space import BUDGETS, Scope, Space
+from splitbrain.deep.space import BUDGETS, Space, TrialScope
 from splitbrain.deep.variations import FAULT_BUDGETS, Variation, scope_with
 from splitbrain.spec.protocol import handlers
 
@@ -34,7 +34,7 @@ _SEPARATE_RULES = ("storage", "network", "timing")
 class WalkScope(NamedTuple):
     """A scope, with the properties that the model claims for some of its runs."""
 
-    scope: Scope
+    scope: TrialScope
     names: Names
     #: Whether its walks restart from rare states, or are the whole walks of the other strategies.
     has_restarts: bool = True
@@ -133,7 +133,7 @@ class WalkScopes:
                 variations = wider
         return variations
 
-    def _with_all_faults(self, scope: Scope) -> Scope:
+    def _with_all_faults(self, scope: TrialScope) -> TrialScope:
         """Add each claimed fault that the model accepts beside those before it."""
         space = self._space
         parameters = dict(scope.parameters)

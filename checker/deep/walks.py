@@ -5,7 +5,7 @@ from collections.abc import Collection
 from itertools import count
 
 from splitbrain.deep.ledger import Ledger, Names
-from splitbrain.deep.space import Scope, Space
+from splitbrain.deep.space import Space, TrialScope
 from splitbrain.deep.trials import SETUP_WORK, Trial, TrialResult
 from splitbrain.deep.variations import OWN_FAULTS, Variation, scope_with
 from splitbrain.deep.walk_scopes import FAULT_COUNT, WalkScope, WalkScopes
@@ -28,7 +28,7 @@ class Walks:
         #: How often the walks in each scope have come to their own end, as when they show nothing new.
         self._completions = Counter[WalkScope]()
         #: The scopes that cannot be searched any further.
-        self._closed: set[Scope] = set()
+        self._closed: set[TrialScope] = set()
 
     def search(self, scale: int) -> None:
         """Spend the remaining work within the claim, unless the walks show nothing new.
@@ -76,7 +76,9 @@ class Walks:
     def _open(self, names: Names) -> Names:
         return tuple(name for name in names if not self._ledger.is_violated(name))
 
-    def _trial(self, scope: Scope, names: Names, work: int, *, has_restarts: bool = True) -> Trial:
+    def _trial(
+        self, scope: TrialScope, names: Names, work: int, *, has_restarts: bool = True
+    ) -> Trial:
         seed = hunt_seed(next(self._numbers), restarts_first=has_restarts)
         return Trial(scope, names, work, "hunt", seed)
 

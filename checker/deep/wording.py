@@ -8,9 +8,9 @@ from splitbrain.checks.grades import Grade
 from splitbrain.checks.plan import Plan
 from splitbrain.deep.excuses import can_be_excused
 from splitbrain.deep.faults import FAULTS, total
-from splitbrain.deep.findings import Finding
-from splitbrain.deep.rows import BASE, COMBINATIONS, Row
-from splitbrain.deep.space import Scope, Space
+from splitbrain.deep.findings import DeepFinding
+from splitbrain.deep.rows import BASE, COMBINATIONS, DeepRow
+from splitbrain.deep.space import Space, TrialScope
 from splitbrain.deep.variations import is_lowered
 from splitbrain.spec.knobs import value_text
 from splitbrain.spec.majority import Quorum
@@ -19,18 +19,18 @@ from splitbrain.spec.protocol import Protocol
 from splitbrain.traces.scope import amount, budget_words, counted, listed
 
 
-def changes_in(space: Space, scope: Scope) -> str:
+def changes_in(space: Space, scope: TrialScope) -> str:
     """All faults of a scope, and the bounds and rules in which it differs from the base scope."""
     plan = space.plan(scope)
     faults = [*_fault_words(plan), *_rule_words(space, plan)]
-    if not faults and has_faults(space.plan(Scope())):
+    if not faults and has_faults(space.plan(TrialScope())):
         faults = ["no faults"]
     if has_lossy_links(scope):
         faults.append("lossy links")
     return ", ".join([*faults, *_bound_words(space, scope, plan, lower=True)]) or "no faults"
 
 
-def causes_of(space: Space, finding: Finding) -> str:
+def causes_of(space: Space, finding: DeepFinding) -> str:
     """What a shrunk violation needs, as in "a crash and a restart"; "" if nothing."""
     scope = finding.scope
     plan = space.plan(scope)
@@ -40,22 +40,22 @@ def causes_of(space: Space, finding: Finding) -> str:
     return f"{causes} on lossy links" if has_lossy_links(scope) else causes
 
 
-def failure_text(space: Space, finding: Finding) -> str:
+def failure_text(space: Space, finding: DeepFinding) -> str:
     """A finding as a clause: "one_leader fails with a crash and a restart"."""
     verb = "may fail" if finding.doubt else "fails"
     subject = "the model raises an exception" if finding.is_error else f"{finding.name} {verb}"
-    if finding.scope == Scope():
+    if finding.scope == TrialScope():
         return f"{subject} in the base scope"
     causes = causes_of(space, finding)
     return f"{subject} with {causes}" if causes else f"{subject} without any fault"
 
 
-def row_detail(space: Space, row: Row) -> str:
+def row_detail(space: Space, row: DeepRow) -> str:
     """The scope or the reason that goes with the grade of a row."""
     if row.grade is Grade.HOLDS:
         assert row.held is not None
         text = _scope_text(space, row.held)
-        if row.held == Scope() and row.name != BASE:
+        if row.held == TrialScope() and row.name != BASE:
             text = "within the base scope"
         return f"{text}; undecided: {listed(row.undecided)}" if row.undecided else text
     if row.grade is Grade.SAMPLED:
@@ -68,7 +68,7 @@ def row_detail(space: Space, row: Row) -> str:
     return row.reason
 
 
-def _sample_text(space: Space, row: Row) -> str:
+def _sample_text(space: Space, row: DeepRow) -> str:
     counts = [counted(row.states, "states")] if row.states else []
     if row.walks:
         counts.append(counted(row.walks, "walks"))
@@ -78,9 +78,9 @@ def _sample_text(space: Space, row: Row) -> str:
     return f"{where} ({listed(counts)})"
 
 
-def _scope_text(space: Space, scope: Scope) -> str:
+def _scope_text(space: Space, scope: TrialScope) -> str:
     changes = changes_in(space, scope)
-    return f"{changes}, {cluster_text(space.protocol)}" if scope == Scope() else changes
+    return f"{changes}, {cluster_text(space.protocol)}" if scope == TrialScope() else changes
 
 
 def cluster_text(protocol: Protocol) -> str:
@@ -109,7 +109,7 @@ def majority_notes(plan: Plan, properties: Sequence[Property]) -> Iterator[str]:
         yield "these voters are a guess; @tolerates(voters=[...]) names their roles"
 
 
-def has_lossy_links(scope: Scope) -> bool:
+def has_lossy_links(scope: TrialScope) -> bool:
     """Whether the deep check has made the links lossy, and not the model or an option."""
     return ("links", "lossy") in scope.rules
 
@@ -133,7 +133,7 @@ def _rule_words(space: Space, plan: Plan) -> Iterator[str]:
         yield "a perfect failure detector"
 
 
-def _bound_words(space: Space, scope: Scope, plan: Plan, *, lower: bool) -> Iterator[str]:
+def _bound_words(space: Space, scope: TrialScope, plan: Plan, *, lower: bool) -> Iterator[str]:
     """lower: whether to include the bounds that are lower than in the base scope."""
     requests = total(plan.environment.budget.requests)
     usual = total(space.environment.budget.requests)

@@ -18,7 +18,7 @@ from typing import NamedTuple
 
 from splitbrain.checks.hunt_workers import JobProcess, read_job
 from splitbrain.checks.report import Report
-from splitbrain.deep.space import Scope, Space
+from splitbrain.deep.space import Space, TrialScope
 from splitbrain.deep.trials import Resources, Trial, TrialResult, Undecided, as_tuples, run_trial
 from splitbrain.host.exiting import exit_quickly
 from splitbrain.host.memory import resident
@@ -39,7 +39,7 @@ TRIALS_PER_WORKER = 2
 WORK_PER_COLLECTION = 400_000
 
 
-class Job(NamedTuple):
+class DeepJob(NamedTuple):
     """The input of a worker."""
 
     space: Space
@@ -51,7 +51,7 @@ class Job(NamedTuple):
         return self.space.protocol
 
 
-class Runner:
+class TrialRunner:
     """Gives each trial to an idle process. The results do not depend on who has run them."""
 
     def __init__(
@@ -182,7 +182,7 @@ class Runner:
             free = self._resources.memory - resident()
             count = min(count, free // MIN_WORKER_BYTES)
             self._worker_memory = free // max(count, 1)
-        job = Job(self._space, self._fingerprint)
+        job = DeepJob(self._space, self._fingerprint)
         with suppress(TransferError, OSError):
             for _ in range(count):
                 self._idle.append(JobProcess(self._stack, __name__, job))
@@ -206,7 +206,7 @@ def serve() -> None:
     for line in sys.stdin.buffer:
         (scope, *rest), engine, reductions, memory, seconds = as_tuples(json.loads(line))
         resources = Resources(engine, frozenset(reductions), memory, seconds)
-        result = run_trial(space, Trial(Scope(*scope), *rest), resources, lambda: None)[0]
+        result = run_trial(space, Trial(TrialScope(*scope), *rest), resources, lambda: None)[0]
         print(json.dumps(result), file=output, flush=True)
         # The tables of a search are in reference cycles, and count against the limit on memory.
         gc.collect()

@@ -26,7 +26,7 @@ _HEADINGS = {
 _BY_KIND = {kind: heading for heading, kinds in _HEADINGS.items() for kind in kinds}
 
 
-class Choice(NamedTuple):
+class StepChoice(NamedTuple):
     """An enabled step: its index in a path, and its label in three parts."""
 
     number: int
@@ -35,18 +35,18 @@ class Choice(NamedTuple):
     rest: str
 
 
-class Choices(NamedTuple):
+class StepChoices(NamedTuple):
     """The enabled steps of a state."""
 
     #: By heading.
-    groups: dict[str, list[Choice]]
+    groups: dict[str, list[StepChoice]]
     #: The number of self-loops.
     ignored: int = 0
     #: Partitions are missing.
     cut_short: bool = False
 
 
-class Status(NamedTuple):
+class PropertyStatus(NamedTuple):
     """A property's status in a run."""
 
     name: str
@@ -57,13 +57,13 @@ class Status(NamedTuple):
     reason: str = ""
 
 
-def choices(simulation: Simulation, names: Mapping[str, str], self_loops: bool) -> Choices:
+def choices(simulation: Simulation, names: Mapping[str, str], self_loops: bool) -> StepChoices:
     """The enabled steps by heading.
 
     Args:
         self_loops: List those without effect too.
     """
-    groups: dict[str, list[Choice]] = {heading: [] for heading in _HEADINGS}
+    groups: dict[str, list[StepChoice]] = {heading: [] for heading in _HEADINGS}
     ignored = 0
     cut_short = False
     for number, step in enumerate(simulation.iter_enabled()):
@@ -75,7 +75,7 @@ def choices(simulation: Simulation, names: Mapping[str, str], self_loops: bool) 
             ignored += 1
         if heading != NO_EFFECT or self_loops:
             groups[heading].append(_choice(number, step, names))
-    return Choices({name: group for name, group in groups.items() if group}, ignored, cut_short)
+    return StepChoices({name: group for name, group in groups.items() if group}, ignored, cut_short)
 
 
 def _heading(step: Step) -> str:
@@ -87,13 +87,13 @@ def _heading(step: Step) -> str:
     return _BY_KIND.get(step.kind, "Faults")
 
 
-def _choice(number: int, step: Step, names: Mapping[str, str]) -> Choice:
+def _choice(number: int, step: Step, names: Mapping[str, str]) -> StepChoice:
     if step.kind == "heal":
-        return Choice(number, "", "heal", "the network")
+        return StepChoice(number, "", "heal", "the network")
     process = str(step.process or "")
     label = step.label
     name, _, rest = label.removeprefix(f"{process} ").partition(" ")
-    return Choice(number, names.get(process, process), name, rename_text(rest, names))
+    return StepChoice(number, names.get(process, process), name, rename_text(rest, names))
 
 
 def starts(simulations: list[Simulation], names: Mapping[str, str]) -> list[str]:
@@ -102,7 +102,9 @@ def starts(simulations: list[Simulation], names: Mapping[str, str]) -> list[str]
     return [rename_text(each.trace(property="").steps[0].choice, names) for each in offered]
 
 
-def statuses(simulation: Simulation, names: Mapping[str, str], drawn: Story) -> list[Status]:
+def statuses(
+    simulation: Simulation, names: Mapping[str, str], drawn: Story
+) -> list[PropertyStatus]:
     """The status of each property, violations first. One run never shows that a property holds.
 
     drawn: the whole run in the diagram, which may be a lasso that a search has found.
@@ -115,13 +117,13 @@ def statuses(simulation: Simulation, names: Mapping[str, str], drawn: Story) -> 
         if not drawn.trap.bounds and simulation.length < drawn.rows - 1:
             text = "violated by this run"
         reason = drawn.ending().removeprefix("violated: ")
-        found.append(Status(drawn.property, drawn.sentence, look, text, reason))
+        found.append(PropertyStatus(drawn.property, drawn.sentence, look, text, reason))
     for prop in simulation.plan.properties:
         if drawn.trap and prop.name == drawn.property:
             continue
         at = first.get(prop.name)
         if prop.name in violations:
-            status = Status(
+            status = PropertyStatus(
                 prop.name,
                 prop.sentence,
                 "violated",
@@ -130,10 +132,10 @@ def statuses(simulation: Simulation, names: Mapping[str, str], drawn: Story) -> 
             )
         elif at is not None:
             look = "reached" if prop.kind == "reachable" else "violated"
-            status = Status(prop.name, prop.sentence, look, f"{look} at step {at}")
+            status = PropertyStatus(prop.name, prop.sentence, look, f"{look} at step {at}")
         else:
             text = "not reached" if prop.kind == "reachable" else "true so far"
-            status = Status(
+            status = PropertyStatus(
                 prop.name, prop.sentence, "open", "needs a search" if prop.is_progress else text
             )
         found.append(status)

@@ -31,7 +31,7 @@ WALKS = 2_000
 
 
 @attrs.define
-class Search:
+class ExplorerSearch:
     """A search from the end of `run`. It has ended once it has a message.
 
     found, trace: the counterexample, as a run and as a trace.
@@ -104,10 +104,10 @@ class Searches:
     """The queue between the server's threads and the main thread."""
 
     def __init__(self) -> None:
-        self.latest: Search | None = None
-        self._queue: SimpleQueue[Search] = SimpleQueue()
+        self.latest: ExplorerSearch | None = None
+        self._queue: SimpleQueue[ExplorerSearch] = SimpleQueue()
         self._lock = Lock()
-        self._running: Search | None = None
+        self._running: ExplorerSearch | None = None
         #: Whether the next KeyboardInterrupt comes from `cancel`, and not from the user.
         self._cancelling = False
 
@@ -116,7 +116,7 @@ class Searches:
         """Whether a search is queued or running."""
         return self.latest is not None and not self.latest.message
 
-    def start(self, search: Search) -> None:
+    def start(self, search: ExplorerSearch) -> None:
         """Queue a search. Raises UsageError if one has not ended."""
         with self._lock:
             if self.is_busy:
@@ -140,7 +140,7 @@ class Searches:
             with suppress(Empty):
                 self._perform(self._queue.get(timeout=1))
 
-    def _perform(self, search: Search) -> None:
+    def _perform(self, search: ExplorerSearch) -> None:
         try:
             with self._lock:
                 self._running = search

@@ -14,7 +14,7 @@ from flask.typing import ResponseReturnValue
 from splitbrain.errors import CallError, SplitbrainError, StepError, UsageError
 from splitbrain.explore import panels
 from splitbrain.explore.runs import MOST_STEPS, Path, Runs, parse_path, path_text
-from splitbrain.explore.searches import Search, Searches
+from splitbrain.explore.searches import ExplorerSearch, Searches
 from splitbrain.search.api import Limits
 from splitbrain.traces import schedule
 from splitbrain.traces.drawing import draw
@@ -119,7 +119,7 @@ class ExplorerApp:
         at = min(_number("at", len(path)), len(path) - 1)
         trace, diagram = runs.drawn(path)
         simulation = runs.at(path[: at + 1])
-        choices = panels.Choices({})
+        choices = panels.StepChoices({})
         statuses = []
         error = ""
         try:
@@ -196,7 +196,7 @@ class ExplorerApp:
         plan = attrs.evolve(plan.searched(limits=self._limits), properties=tuple(left))
         if not plan.properties:
             raise UsageError("no property is left that a further step could violate")
-        self.searches.start(Search(plan, simulation.run))
+        self.searches.start(ExplorerSearch(plan, simulation.run))
         return {}
 
     def _search_status(self) -> ResponseReturnValue:
@@ -205,7 +205,7 @@ class ExplorerApp:
             return {"running": search is not None, "message": search.progress if search else ""}
         return self._serial(self._search_result)(search=search)  # type: ignore[no-any-return]
 
-    def _search_result(self, search: Search) -> ResponseReturnValue:
+    def _search_result(self, search: ExplorerSearch) -> ResponseReturnValue:
         answer = {"running": False, "message": rename_text(search.message, self._runs.names)}
         if search.found and search.trace:
             simulation = self._runs.starts[0].retrace(search.found)

@@ -34,7 +34,7 @@ class Call(NamedTuple):
     input: Input
 
 
-class Clients:
+class NodeClients:
     """The clients of all nodes.
 
     The same few operations recur in every walk. The caches return the same object for each, which

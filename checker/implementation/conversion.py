@@ -8,7 +8,7 @@ from enum import Enum
 from typing import Any
 
 from splitbrain.errors import ModelError
-from splitbrain.implementation.shapes import AS_GIVEN, UNDECLARED, Shape, field_types
+from splitbrain.implementation.shapes import AS_GIVEN, UNDECLARED, AnnotationShape, field_types
 from splitbrain.implementation.view_values import (
     BytesText,
     Entries,
@@ -38,7 +38,7 @@ class Converter:
         self.ids = {name: NamedId(*id) for name, id in ids.items()}
         self._for_records = self if is_in_record else Converter(ids, is_in_record=True)
 
-    def convert(self, data: Any, shape: Shape, has_ids: bool, depth: int) -> Any:
+    def convert(self, data: Any, shape: AnnotationShape, has_ids: bool, depth: int) -> Any:
         """Convert data to an immutable value of this shape.
 
         Args:
@@ -71,13 +71,13 @@ class Converter:
             return self.ids.get(str(data), data)
         return self._other(data, depth)
 
-    def sequence(self, items: list[Any], shape: Shape) -> Any:
+    def sequence(self, items: list[Any], shape: AnnotationShape) -> Any:
         """The collection of converted items. JSON has only arrays, so the shape chooses it."""
         if shape.kind is Set:
             return self._set(items)
         return Items(items) if shape.kind in (MutableSequence, Any) else tuple(items)
 
-    def _items(self, data: Any, shape: Shape, has_ids: bool, depth: int) -> list[Any]:
+    def _items(self, data: Any, shape: AnnotationShape, has_ids: bool, depth: int) -> list[Any]:
         return [
             self.convert(item, shape.item(index), has_ids, depth + 1)
             for index, item in enumerate(data)
@@ -87,13 +87,13 @@ class Converter:
         has_nodes = any(isinstance(item, str | Id) and str(item) in self.ids for item in items)
         return Members(items) if has_nodes else frozenset(items)
 
-    def _mapping(self, data: Any, shape: Shape, has_ids: bool, depth: int) -> Any:
+    def _mapping(self, data: Any, shape: AnnotationShape, has_ids: bool, depth: int) -> Any:
         # In a record, a mapping has never been turned into pairs, also not in stored traces.
         is_in_record = self is self._for_records
         if shape.kind not in (Mapping, Any) and not is_in_record:
             return Pairs(self._items(data, shape, has_ids, depth))
         if shape.item(1) == UNDECLARED:
-            shape = Shape(Mapping, items=(shape.item(0), AS_GIVEN))
+            shape = AnnotationShape(Mapping, items=(shape.item(0), AS_GIVEN))
         pairs = []
         for key, value in data:
             # JSON has only text as keys.

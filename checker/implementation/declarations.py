@@ -10,7 +10,7 @@ import attrs
 
 from splitbrain.errors import ModelError, did_you_mean
 from splitbrain.implementation.clients import GENERATED_ARGUMENTS, arguments_of
-from splitbrain.implementation.events import Event, Variant, read_event
+from splitbrain.implementation.events import DeclaredEvent, Variant, read_event
 from splitbrain.implementation.locations import definition_site
 from splitbrain.implementation.node import Input
 from splitbrain.implementation.parameters import parameter_types, read_options
@@ -32,7 +32,7 @@ class Declarations:
     location: str
     parameter_types: Mapping[str, Any]
     options: Mapping[str, Option]
-    events: Sequence[Event]
+    events: Sequence[DeclaredEvent]
     recovery: Recovery | None
     clients: SequentialObject | None
     #: A runtime may have another than the present one, to read an earlier release's files.

@@ -21,7 +21,7 @@ from splitbrain.implementation.driver import (
 )
 from splitbrain.implementation.locations import member_folder
 from splitbrain.implementation.log_capture import LogBuffer
-from splitbrain.implementation.node import Input, InputHistory, Node, Observation, PanicError
+from splitbrain.implementation.node import CodeNode, Input, InputHistory, Observation, PanicError
 from splitbrain.implementation.replies import Reply, ReplyDecoder, ReportedPanicError
 from splitbrain.implementation.runtime import Runtime
 from splitbrain.search.hunt.sampling.sampled_walk import MIN_PLAN_TIMEOUT_SECONDS
@@ -98,7 +98,7 @@ class DriverRuntime(Runtime):
 
     def node(
         self, setup: ClusterSetup, id: Id, *, needs_key: bool = True, may_stay_alive: bool = False
-    ) -> Node:
+    ) -> CodeNode:
         return DriverNode(self, setup, id, needs_key, may_stay_alive)
 
     def prepare(self, since: float) -> float:

@@ -13,7 +13,7 @@ from splitbrain.spec.signatures import check_signature
 Argument = Literal["target", "operation", ""]
 
 
-class Event(NamedTuple):
+class DeclaredEvent(NamedTuple):
     """A timeout or request. `when`, `limit` and `times` are the arguments of its decorator."""
 
     kind: Literal["timeout", "request"]
@@ -31,7 +31,7 @@ class Event(NamedTuple):
 class Variant(NamedTuple):
     """An event with one value of its argument. The model has a handler for each."""
 
-    event: Event
+    event: DeclaredEvent
     #: For example `campaign`, `transfer(n2)` or `put(x)`.
     name: str
     #: The name of the target, or the key of the operation.
@@ -40,7 +40,7 @@ class Variant(NamedTuple):
     input: Input | None
 
 
-def read_event(adapter: type, handler: Handler, parameters: Collection[str]) -> Event:
+def read_event(adapter: type, handler: Handler, parameters: Collection[str]) -> DeclaredEvent:
     """Describe a decorated method. Raises ModelError for a mistake in it."""
     method = getattr(adapter, handler.name)
     full_name = f"{adapter.__name__}.{handler.name}"
@@ -71,7 +71,7 @@ def read_event(adapter: type, handler: Handler, parameters: Collection[str]) -> 
     if handler.limit is not None:
         check_signature(handler.limit, f"the limit of {full_name}", "self")
     _check_times(handler.times, parameters, prefix)
-    return Event(
+    return DeclaredEvent(
         kind=kind,
         name=handler.name,
         when=handler.when,

@@ -10,9 +10,9 @@ from splitbrain.implementation.cluster import ClusterSetup
 from splitbrain.implementation.differences import difference
 from splitbrain.implementation.node import (
     START,
+    CodeNode,
     Input,
     InputHistory,
-    Node,
     Observation,
     history_text,
 )
@@ -50,7 +50,7 @@ class HistoryTable(StepTable):
             return ()
         return next(iter(self.reaching[state]))
 
-    def new_node(self, id: Id) -> Node:
+    def new_node(self, id: Id) -> CodeNode:
         """A node that reports its keys."""
         return self.runtime.node(self.setup, id)
 

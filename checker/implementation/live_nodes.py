@@ -6,10 +6,10 @@ from splitbrain.errors import CallError
 from splitbrain.implementation.cluster import ClusterSetup
 from splitbrain.implementation.node import (
     START,
+    CodeNode,
     EventStatus,
     Input,
     InputHistory,
-    Node,
     Observation,
     PanicError,
 )
@@ -80,7 +80,7 @@ class LiveNodes(StepTable):
         self.runtime.live_nodes[state.id] = LiveNode(node, self._owner, next_key)
         return result
 
-    def _take_node(self, state: NodeState) -> tuple[Node, InputHistory]:
+    def _take_node(self, state: NodeState) -> tuple[CodeNode, InputHistory]:
         """A node, and the inputs that bring it into a state. It is used again only if it succeeds."""
         live = self.runtime.live_nodes.pop(state.id, None)
         if live and live.owner is self._owner:

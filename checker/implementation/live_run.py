@@ -8,7 +8,7 @@ from splitbrain.errors import ModelError
 from splitbrain.implementation.differences import difference
 from splitbrain.implementation.inputs import NodeEvent, node_events
 from splitbrain.implementation.live_nodes import LiveNodes
-from splitbrain.implementation.node import InputHistory, Message, Node, PanicError, history_text
+from splitbrain.implementation.node import CodeNode, InputHistory, Message, PanicError, history_text
 from splitbrain.implementation.steps import StepTable
 from splitbrain.search.repeating import step_text
 from splitbrain.search.runs import Run
@@ -23,7 +23,7 @@ class LiveRun:
         """steps: the table in which the search has found the run."""
         self._steps = steps
         self._run = run
-        self._nodes: dict[Id, Node] = {}
+        self._nodes: dict[Id, CodeNode] = {}
         self._histories: dict[Id, InputHistory] = {}
         #: The payloads that these nodes have sent, by sender, destination and message.
         self._payloads: dict[tuple[str, Id, Message], Any] = {}
@@ -46,10 +46,10 @@ class LiveRun:
             self._compare(event, self._nodes[id], (input,))
             self._histories[id] += (input,)
 
-    def _new_node(self, id: Id) -> Node:
+    def _new_node(self, id: Id) -> CodeNode:
         return self._steps.runtime.node(self._steps.setup, id, needs_key=False)
 
-    def _compare(self, event: NodeEvent, node: Node, inputs: InputHistory) -> None:
+    def _compare(self, event: NodeEvent, node: CodeNode, inputs: InputHistory) -> None:
         """Give a node the inputs that end with this event, and compare its result with the search."""
         expected = self._steps.recall(event.state, event.input)
         expected_panic = expected.view.panic if isinstance(expected.view, Panicked) else ""

@@ -3,7 +3,7 @@
 from splitbrain.errors import CallError, ModelError
 from splitbrain.implementation.inputs import NodeEvent, node_events
 from splitbrain.implementation.log_capture import LogBuffer
-from splitbrain.implementation.node import Node, Observation, PanicError
+from splitbrain.implementation.node import CodeNode, Observation, PanicError
 from splitbrain.implementation.steps import StepTable
 from splitbrain.search.runs import Run
 from splitbrain.spec.panics import Panicked
@@ -42,7 +42,7 @@ def _script(steps: StepTable, run: Run) -> list[tuple[NodeEvent, Observation | N
 def _repeat(
     steps: StepTable, script: list[tuple[NodeEvent, Observation | None]]
 ) -> dict[int, list[str]]:
-    nodes: dict[Id, Node] = {}
+    nodes: dict[Id, CodeNode] = {}
     log: dict[int, list[str]] = {}
     size_characters = 0
     for event, expected in script:
@@ -68,7 +68,7 @@ def _repeat(
     return log
 
 
-def _apply(node: Node, event: NodeEvent, expected: Observation | None, log: LogBuffer) -> bool:
+def _apply(node: CodeNode, event: NodeEvent, expected: Observation | None, log: LogBuffer) -> bool:
     """Give a node an input, and return whether it has the view or the failure of the run."""
     try:
         result = node.run_logged(event.input, log)

@@ -12,7 +12,7 @@ from splitbrain.implementation.clients import ClientEvents, client_history, step
 from splitbrain.implementation.cluster import ClusterSetup
 from splitbrain.implementation.declarations import Declarations, read_declarations, variants_of
 from splitbrain.implementation.durability import counting_voters
-from splitbrain.implementation.events import Event
+from splitbrain.implementation.events import DeclaredEvent
 from splitbrain.implementation.histories import HistoryTable
 from splitbrain.implementation.node import START, Input, Message, with_inputs
 from splitbrain.implementation.parameters import check_option_values, model_field
@@ -153,7 +153,9 @@ def _invalid_answer_error(steps: StepTable, local: Local, input: Input, problem:
     return with_inputs(error.copy(f"{error}{request_text}"), local.id, history)
 
 
-def _event_handler(event: Event, name: str, doc: str | None = None) -> Callable[..., Outcome]:
+def _event_handler(
+    event: DeclaredEvent, name: str, doc: str | None = None
+) -> Callable[..., Outcome]:
     """The model's handler for the variant of an event that has this name."""
     times = event.times
 

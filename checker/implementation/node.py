@@ -171,7 +171,7 @@ class PanicError(CallError):
         self.other_lines = "".join(f"\n{line}" for line in lines[1:])
 
 
-class Node(typing.Protocol):
+class CodeNode(typing.Protocol):
     """A node of the real code. It begins with an empty disk, and its first input is `START`."""
 
     def run(self, inputs: Sequence[Input]) -> Observation:

@@ -6,17 +6,17 @@ from typing import Any, NamedTuple
 from splitbrain.errors import CallError, SplitbrainError
 from splitbrain.implementation.both_forms import BothForms
 from splitbrain.implementation.caches import BoundedCache
-from splitbrain.implementation.clients import Clients
+from splitbrain.implementation.clients import NodeClients
 from splitbrain.implementation.cluster import ClusterSetup
 from splitbrain.implementation.declarations import Declarations
-from splitbrain.implementation.node import Input, InputHistory, Node, Observation
+from splitbrain.implementation.node import CodeNode, Input, InputHistory, Observation
 from splitbrain.spec.values import Id
 
 
 class LiveNode(NamedTuple):
     """A node that waits for its next input."""
 
-    node: Node
+    node: CodeNode
     #: Identifies the table of steps that created it.
     owner: object
     #: The key of its current state in that table.
@@ -39,7 +39,7 @@ class Runtime(ABC):
         """varies_draws: whether `Harness.random` is "varied"."""
         self.declarations = declarations
         self.varies_draws = varies_draws
-        self.clients = Clients(declarations.clients)
+        self.clients = NodeClients(declarations.clients)
         self.both_forms = BothForms()
         #: The steps that have failed. The engine repeats a failed call to find its trace, and must
         #: not wait again for a driver that hangs.
@@ -51,7 +51,7 @@ class Runtime(ABC):
     @abstractmethod
     def node(
         self, setup: ClusterSetup, id: Id, *, needs_key: bool = True, may_stay_alive: bool = False
-    ) -> Node:
+    ) -> CodeNode:
         """A new node.
 
         Args:

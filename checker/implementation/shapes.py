@@ -22,16 +22,16 @@ _KINDS = (Id, Enum, bool, int, float, str, bytes, Mapping, Set, MutableSequence,
 _MAX_DEPTH = 6
 
 
-class Shape(NamedTuple):
+class AnnotationShape(NamedTuple):
     """An annotation without `None` and aliases."""
 
     #: One of `_KINDS`, or `object` if the annotation says nothing useful.
     kind: Any = object
     cls: Any = object
     #: The shapes of a mapping's keys and values, of a tuple's positions, or of all items.
-    items: tuple["Shape", ...] = ()
+    items: tuple["AnnotationShape", ...] = ()
 
-    def item(self, index: int) -> "Shape":
+    def item(self, index: int) -> "AnnotationShape":
         """The shape of the part at this position."""
         if self.kind is Any:
             return self
@@ -44,15 +44,15 @@ class Shape(NamedTuple):
         return self.kind is kind or any(item.mentions(kind) for item in self.items)
 
 
-UNDECLARED = Shape()
+UNDECLARED = AnnotationShape()
 #: The undeclared values of a declared mapping, in which lists, floats and mappings stay what they are.
-AS_GIVEN = Shape(Any)
+AS_GIVEN = AnnotationShape(Any)
 
 
 class FieldType(NamedTuple):
     """The facts about a field's annotation that decide its conversion."""
 
-    shape: Shape
+    shape: AnnotationShape
     #: Whether the name of a node becomes its `Id`, anywhere in the field.
     has_ids: bool
     has_converter: bool = False
@@ -97,7 +97,7 @@ def _resolved(annotation: Any, names: Mapping[str, Any]) -> Any:
     return annotation
 
 
-def _shape(annotation: Any, names: Mapping[str, Any], depth: int) -> Shape:
+def _shape(annotation: Any, names: Mapping[str, Any], depth: int) -> AnnotationShape:
     if depth > _MAX_DEPTH:
         return UNDECLARED
     annotation = _resolved(annotation, names)
@@ -111,10 +111,12 @@ def _shape(annotation: Any, names: Mapping[str, Any], depth: int) -> Shape:
         return _shape(arguments[0], names, depth + 1)
     if cls in (Union, UnionType):
         shapes = {_shape(each, names, depth + 1) for each in arguments if each is not NoneType}
-        if Shape(float, float) in shapes:
-            return Shape(float, float)
+        if AnnotationShape(float, float) in shapes:
+            return AnnotationShape(float, float)
         return shapes.pop() if len(shapes) == 1 else UNDECLARED
     for kind in _KINDS:
         if isinstance(cls, type) and issubclass(cls, kind):
-            return Shape(kind, cls, tuple(_shape(each, names, depth + 1) for each in arguments))
+            return AnnotationShape(
+                kind, cls, tuple(_shape(each, names, depth + 1) for each in arguments)
+            )
     return UNDECLARED

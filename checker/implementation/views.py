@@ -12,7 +12,7 @@ from splitbrain.implementation.caches import BoundedCache
 from splitbrain.implementation.conversion import UNCHANGED_TYPES, Converter
 from splitbrain.implementation.earlier_enums import reading_of
 from splitbrain.implementation.log_capture import warn
-from splitbrain.implementation.shapes import UNDECLARED, FieldType, Shape, field_types
+from splitbrain.implementation.shapes import UNDECLARED, AnnotationShape, FieldType, field_types
 from splitbrain.implementation.view_values import Number
 from splitbrain.loading.unlisted import users_modules
 from splitbrain.spec.locations import class_location
@@ -26,7 +26,7 @@ MARSHAL_VERSION = 2
 NEW_FIELD_ADVICE = "to add a field, declare it in a subclass that has the decorator @attrs.frozen"
 
 _WITHOUT_NODES = Converter({})
-_UNTYPED_SET = Shape(Set)
+_UNTYPED_SET = AnnotationShape(Set)
 
 
 class ViewBuilder:
@@ -76,7 +76,7 @@ class ViewBuilder:
         return view
 
     def _part(
-        self, converter: Converter, data: Any, shape: Shape, has_ids: bool, depth: int
+        self, converter: Converter, data: Any, shape: AnnotationShape, has_ids: bool, depth: int
     ) -> Any:
         """The value of a field (depth 0), or of one of its items (depth 1)."""
         if type(data) is str:
@@ -95,7 +95,7 @@ class ViewBuilder:
         return value
 
     def _new_part(
-        self, converter: Converter, data: Any, shape: Shape, has_ids: bool, depth: int
+        self, converter: Converter, data: Any, shape: AnnotationShape, has_ids: bool, depth: int
     ) -> Any:
         if depth or type(data) is not list or shape.items[1:] or shape.kind is Mapping:
             return converter.convert(data, shape, has_ids, depth)
@@ -132,7 +132,7 @@ def _is_compared_with_text(adapter: type, cls: type, enum_field: str) -> bool:
     return reading.needs_earlier_form
 
 
-def _has_names(value: Any, shape: Shape, ids: Mapping[str, Id]) -> bool:
+def _has_names(value: Any, shape: AnnotationShape, ids: Mapping[str, Id]) -> bool:
     """Whether a field that is declared as text, or as a collection of it, names a node."""
     if shape.kind is str:
         return value in ids

@@ -32,7 +32,7 @@ CAUSES = {
 
 
 @attrs.frozen
-class Event:
+class EventRow:
     """One row of a model's table of events.
 
     cause: the message class or other trigger. guard, limit: source text, or "". about: the first
@@ -50,13 +50,13 @@ class Event:
     shares: tuple[str, ...] = ()
 
 
-def describe_events(protocol: type[Protocol]) -> tuple[Event, ...]:
+def describe_events(protocol: type[Protocol]) -> tuple[EventRow, ...]:
     """Describe each handler of a model, in the order in which they are written."""
     table = handlers(protocol)
     messages = tuple(handler.message for handler in table if handler.message is not None)
     alike = len({role for handler in table for role in handler.roles}) < 2
     return tuple(
-        Event(
+        EventRow(
             name=handler.name,
             kind=handler.kind,
             cause=_cause(handler),

@@ -10,7 +10,7 @@ from splitbrain.locks.rules import HIDDEN_EXPIRIES, LATE_IN_A_SECOND, LEARNED_HA
 from splitbrain.locks.runtime.calls import Failure
 from splitbrain.locks.state import ENDED, Habits, Timing
 from splitbrain.locks.succession import MAX_BISECTION_STEPS, Successions
-from splitbrain.locks.trials import MAX_TRIAL_STEPS, Trial, initial_state
+from splitbrain.locks.trials import MAX_TRIAL_STEPS, LockTrial, initial_state
 from splitbrain.locks.units import NEVER, to_ms
 from splitbrain.locks.wind_down import wind_down_ms
 
@@ -45,12 +45,12 @@ class _Observations(NamedTuple):
     """The trial runs without faults, from which the durations are derived."""
 
     #: For each contender, the run in which it is alone.
-    solos: list[Trial]
+    solos: list[LockTrial]
     #: The indices of the contenders that acquire the lock when they are alone.
     able: list[int]
     is_session_lock: bool
     #: The run in which all start at once.
-    together: Trial
+    together: LockTrial
     #: The longest sleep of a waiting contender in that run.
     longest_sleep_ms: int
 
@@ -65,7 +65,7 @@ def calibrate(
     runs_once: bool | None,
 ) -> Calibration:
     """Derive the durations that are None. The others are in seconds. Call this inside `sandbox`."""
-    solos = [Trial(program, nodes) for _ in range(nodes)]
+    solos = [LockTrial(program, nodes) for _ in range(nodes)]
     able = [index for index, solo in enumerate(solos) if solo.acquires(index)]
     complaints = tuple(dict.fromkeys(text for solo in solos for text in solo.complaints))
     is_session_lock = any(solos[index].state.contenders[index].lock_sessions for index in able)
@@ -129,7 +129,7 @@ def _shows_expiry(program: Program, seen: _Observations) -> bool:
 
 
 def _derived_lease(
-    program: Program, nodes: int, solos: list[Trial], able: list[int], is_session_lock: bool
+    program: Program, nodes: int, solos: list[LockTrial], able: list[int], is_session_lock: bool
 ) -> tuple[int | None, str]:
     """The lease in milliseconds and its origin; None and "" if the lock never expires."""
     seen_ms = {ms for index in able for ms in solos[index].leases_ms}
@@ -216,9 +216,9 @@ def _retry_behaviour(
     )
 
 
-def _run_together(program: Program, nodes: int, lease_ms: int) -> tuple[Trial, int]:
+def _run_together(program: Program, nodes: int, lease_ms: int) -> tuple[LockTrial, int]:
     """The run in which all start at once, and the longest sleep of a waiting contender in it."""
-    trial = Trial(program, nodes)
+    trial = LockTrial(program, nodes)
     for index in reversed(range(nodes)):
         trial.steps.start(trial.state, index)
     longest_sleep_ms = 0
@@ -250,7 +250,7 @@ def _run_together(program: Program, nodes: int, lease_ms: int) -> tuple[Trial, i
 
 def _time_to_fail_open_ms(program: Program, nodes: int, index: int) -> int:
     """When a contender whose calls all fail works without the lock; 0 if it never does."""
-    trial = Trial(program, nodes)
+    trial = LockTrial(program, nodes)
     trial.state.contenders[index].outage_reply = Failure.RESET
     holds = trial.acquires(index, MAX_OUTAGE_STEPS)
     if holds and trial.call_count and trial.state.contenders[index].outage_reply:
@@ -260,7 +260,7 @@ def _time_to_fail_open_ms(program: Program, nodes: int, index: int) -> int:
 
 def _reconnect_delay_ms(program: Program, nodes: int, index: int) -> int:
     """The sleep after the first failure to connect; 0 if no attempt follows."""
-    trial = Trial(program, nodes)
+    trial = LockTrial(program, nodes)
     trial.state.contenders[index].outage_reply = Failure.RESET
     trial.steps.start(trial.state, index)
     for state in trial.run(MAX_OUTAGE_STEPS):

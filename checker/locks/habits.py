@@ -5,7 +5,7 @@ from splitbrain.locks.program import Program
 from splitbrain.locks.rules import EAGER_NEWCOMERS, INTENT_NEEDS_EVIDENCE
 from splitbrain.locks.runtime.calls import Reply
 from splitbrain.locks.state import ENDED, Habits, Timing
-from splitbrain.locks.trials import Trial
+from splitbrain.locks.trials import LockTrial
 from splitbrain.locks.units import MAX_PERIOD_MS
 
 #: A contender that is still active after this many steps of a trial is taken to continue.
@@ -33,7 +33,7 @@ def learn_habits(
     holder = able[0]
     successor = able[-1]
 
-    refused = Trial(program, nodes)
+    refused = LockTrial(program, nodes)
     refused.acquires(holder)
     has_several_calls = refused.call_count > 1
     ends_with_session = bool(refused.state.contenders[holder].lock_sessions)
@@ -87,16 +87,16 @@ def learn_habits(
     return skips._replace(loses_expiry=not is_deliberate, must_run_again=runs_once is False)
 
 
-def _works_after(trial: Trial, index: int, duration_ms: int) -> bool:
+def _works_after(trial: LockTrial, index: int, duration_ms: int) -> bool:
     trial.remove(index)
     trial.skip(duration_ms)
     trial.turns.clear()
     return trial.acquires(index, MAX_STEPS)
 
 
-def _after_the_work(program: Program, nodes: int, holder: int, timing: Timing) -> Trial | None:
+def _after_the_work(program: Program, nodes: int, holder: int, timing: Timing) -> LockTrial | None:
     """A run in which one contender has long finished its work; None if it never does."""
-    trial = Trial(program, nodes)
+    trial = LockTrial(program, nodes)
     trial.acquires(holder)
     state = trial.state
     for _ in trial.run(MAX_STEPS):

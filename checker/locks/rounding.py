@@ -11,7 +11,7 @@ from typing import Any
 
 from splitbrain.locks.state import Habits
 from splitbrain.locks.succession import MAX_BISECTION_STEPS, Successions
-from splitbrain.locks.trials import Trial
+from splitbrain.locks.trials import LockTrial
 from splitbrain.locks.units import NEVER
 
 SECOND_MS = 1000
@@ -55,8 +55,8 @@ def _call_times_ms(successions: Successions) -> list[int]:
     return list(parts_ms)[:MAX_ALIGNED_CALLS]
 
 
-def _started(successions: Successions, starting: list[int]) -> Trial:
-    trial = Trial(successions.program, successions.nodes, successions.begin_ms)
+def _started(successions: Successions, starting: list[int]) -> LockTrial:
+    trial = LockTrial(successions.program, successions.nodes, successions.begin_ms)
     for index in starting:
         trial.steps.start(trial.state, index)
     return trial

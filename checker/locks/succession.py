@@ -4,7 +4,7 @@ from bisect import bisect_left
 from typing import NamedTuple
 
 from splitbrain.locks.program import Program
-from splitbrain.locks.trials import Trial
+from splitbrain.locks.trials import LockTrial
 from splitbrain.locks.units import NEVER
 
 #: The steps of each trial in a bisection. A contender that needs more is tried again later.
@@ -28,7 +28,7 @@ class Successions(NamedTuple):
         """
         holder = self.able[0]
         successor = self.able[-1]
-        trial = Trial(self.program, self.nodes, self.begin_ms)
+        trial = LockTrial(self.program, self.nodes, self.begin_ms)
         trial.acquires(holder)
         crash_ms = trial.state.now_ms
         trial.abandon(holder)

@@ -24,7 +24,7 @@ def initial_state(program: Program, nodes: int) -> LockState:
     return LockState(contenders, data, budgets={}, races=0, never_held=names)
 
 
-class Trial(Listener):
+class LockTrial(Listener):
     """A run without faults or races."""
 
     def __init__(self, program: Program, nodes: int, begin_ms: int = 0) -> None:

@@ -8,7 +8,7 @@ show that the error makes it stop.
 from typing import NamedTuple
 
 from splitbrain.locks.program import Program
-from splitbrain.locks.trials import Trial
+from splitbrain.locks.trials import LockTrial
 from splitbrain.locks.units import NEVER
 
 #: A holder that still works this many steps after its loss is taken to ignore the loss.
@@ -23,7 +23,7 @@ class _Reaction(NamedTuple):
     stop_ms: int
 
 
-class _Tenure(Trial):
+class _Tenure(LockTrial):
     """A run from the moment at which one contender enters `holding`."""
 
     def __init__(self, program: Program, nodes: int, index: int) -> None:
@@ -80,7 +80,7 @@ class _Tenure(Trial):
         self.steps.start(state, rival)
 
 
-def wind_down_ms(program: Program, nodes: int, index: int, together: Trial) -> int | None:
+def wind_down_ms(program: Program, nodes: int, index: int, together: LockTrial) -> int | None:
     """The time from a failed query to the end of `holding`; None if a holder sends no query.
 
     together: the run of all contenders without faults.

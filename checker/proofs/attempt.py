@@ -15,8 +15,8 @@ from splitbrain.checks.vacuity import why_infallible
 from splitbrain.errors import UsageError
 from splitbrain.proofs import counterexamples, evidence, files, scope
 from splitbrain.proofs.inference.learner import Learner
-from splitbrain.proofs.inference.sampling import Sample, Sampler
-from splitbrain.proofs.inference.search import Failure, Search
+from splitbrain.proofs.inference.sampling import ClusterSampler, WalkSample
+from splitbrain.proofs.inference.search import InferenceFailure, InvariantSearch
 from splitbrain.proofs.result import ProofReport, Verdict
 from splitbrain.proofs.trusted.encoding import Encoding, encode
 from splitbrain.proofs.trusted.goal import check_property
@@ -26,7 +26,7 @@ from splitbrain.proofs.trusted.paths import Notes
 from splitbrain.proofs.trusted.refusal import RefusedError
 from splitbrain.proofs.trusted.source import location_of
 from splitbrain.proofs.validation import Validator
-from splitbrain.proofs.walks import Move, Walker
+from splitbrain.proofs.walks import InstanceWalker, Move
 from splitbrain.spec.properties import Property
 from splitbrain.spec.protocol import Protocol
 
@@ -121,15 +121,17 @@ class Attempt:
         if reason := why_infallible(checked.report.plan, self._property):
             raise _FinishedError(self._not_proved(reason))
 
-    def _sample(self, encoding: Encoding, steps: dict[int, int], random: Random) -> list[Sample]:
+    def _sample(
+        self, encoding: Encoding, steps: dict[int, int], random: Random
+    ) -> list[WalkSample]:
         """Take random walks, and finish if one violates the property."""
         samples = []
         models = [model for model in self._instances if model.nodes in steps]
         if not models:
             models = self._instances[:1]
         for model in models:
-            walker = Walker(model, self._write_back, random)
-            sampler = Sampler(encoding, self._property, walker, random)
+            walker = InstanceWalker(model, self._write_back, random)
+            sampler = ClusterSampler(encoding, self._property, walker, random)
             sample = sampler.run(steps.get(model.nodes, min(steps.values())), self._interrupt)
             if sample.violation:
                 self._check(model, _TRACE_STATES)
@@ -144,7 +146,7 @@ class Attempt:
             samples.append(sample)
         return samples
 
-    def _validate(self, encoding: Encoding, sample: Sample, random: Random) -> None:
+    def _validate(self, encoding: Encoding, sample: WalkSample, random: Random) -> None:
         """Raise RefusedError unless some real steps of each kind are steps of the translation."""
         model = sample.walker.model
         validator = Validator(encoding, sample.walker.processes)
@@ -179,8 +181,8 @@ class Attempt:
         samples = self._sample(encoding, SAMPLE_STEPS, random)
         learner = Learner(encoding, [sample.structures for sample in samples])
         obligations = Obligations(encoding)
-        found = Search(obligations, learner, self._report).run()
-        if isinstance(found, Failure):
+        found = InvariantSearch(obligations, learner, self._report).run()
+        if isinstance(found, InferenceFailure):
             self._check(self._model, _TRACE_STATES)
             return self._failed(obligations, found, "no inductive invariant was found")
         return self._conclude(encoding, sorted(found, key=lambda each: len(str(each))), "inferred")
@@ -199,7 +201,9 @@ class Attempt:
                 violation = counterexamples.Finder(obligations).find(verification.failed, claims)
             is_false = violation is not None or verification.answer == "sat"
             reason = "the lemmas are not inductive" if is_false else "the solver gave up"
-            report = self._failed(obligations, Failure(verification.failed, violation), reason)
+            report = self._failed(
+                obligations, InferenceFailure(verification.failed, violation), reason
+            )
             return attrs.evolve(report, lemmas=texts, source=source)
         if not self._is_exercised and source != "inferred":
             self._sample(encoding, SAMPLE_STEPS, Random(0))
@@ -217,7 +221,9 @@ class Attempt:
             notes=() if self._is_exercised else (_UNEXERCISED,),
         )
 
-    def _failed(self, obligations: Obligations, failure: Failure, reason: str) -> ProofReport:
+    def _failed(
+        self, obligations: Obligations, failure: InferenceFailure, reason: str
+    ) -> ProofReport:
         claim = failure.obligation.claim
         step = failure.obligation.step
         violation = failure.violation

@@ -12,8 +12,8 @@ from splitbrain.proofs.result import Counterexample
 from splitbrain.proofs.structures import SolverState
 from splitbrain.proofs.trusted.lemmas import label
 from splitbrain.proofs.trusted.logic import Expr
-from splitbrain.proofs.trusted.obligations import Claim, Obligation, Obligations
-from splitbrain.proofs.trusted.steps import PEER, SELF, Transition
+from splitbrain.proofs.trusted.obligations import InvariantClaim, Obligation, Obligations
+from splitbrain.proofs.trusted.steps import PEER, SELF, SymbolicTransition
 from splitbrain.proofs.trusted.vocabulary import PROCESS
 from splitbrain.spec.values import Id
 
@@ -24,12 +24,12 @@ _EFFORT = 3_000_000
 
 
 @attrs.frozen(eq=False)
-class Violation:
+class ObligationViolation:
     """A state that satisfies the hypotheses of an obligation, and a transition that violates it."""
 
     obligation: Obligation
     state: SolverState
-    transition: Transition | None
+    transition: SymbolicTransition | None
     formula: Expr
 
 
@@ -41,8 +41,8 @@ class Finder:
         self._universe = cache(partial(Universe, obligations.encoding))
 
     def find(
-        self, obligation: Obligation, claims: Sequence[Claim], sizes: Sizes = SIZES
-    ) -> Violation | None:
+        self, obligation: Obligation, claims: Sequence[InvariantClaim], sizes: Sizes = SIZES
+    ) -> ObligationViolation | None:
         """Return a violation in which the claims hold before the step, if one is found."""
         query = self._obligations.query(obligation, claims)
         for size in sizes:
@@ -53,11 +53,11 @@ class Finder:
                 state = SolverState(self._obligations.encoding, solver.model())
                 cases = obligation.cases
                 case = next((case for case in cases[:-1] if state.holds(case[1])), cases[-1])
-                return Violation(obligation, state, *case)
+                return ObligationViolation(obligation, state, *case)
         return None
 
 
-def describe(obligations: Obligations, violation: Violation) -> Counterexample:
+def describe(obligations: Obligations, violation: ObligationViolation) -> Counterexample:
     """Return the event of a violation, and the part of its state that the obligation reads."""
     state = violation.state
     step = violation.obligation.step

@@ -10,8 +10,8 @@ import attrs
 from splitbrain.checks.plan import Plan
 from splitbrain.errors import CallError
 from splitbrain.loading.registry import model_of
-from splitbrain.proofs.inference.sampling import Sample
-from splitbrain.proofs.walks import Move, State
+from splitbrain.proofs.inference.sampling import WalkSample
+from splitbrain.proofs.walks import Move, WalkState
 from splitbrain.runs.recording import Recorder, trace_with
 from splitbrain.semantics.environment import Budget, Environment
 from splitbrain.semantics.invoke import call
@@ -24,7 +24,7 @@ from splitbrain.traces.trace import Step, Trace
 _COMBINATIONS = 300
 
 
-def is_exercised(sample: Sample, prop: Property) -> bool:
+def is_exercised(sample: WalkSample, prop: Property) -> bool:
     """Whether a sampled state satisfies the property's `about`.
 
     Without one, whether a random combination of the sampled values of fields violates the property.
@@ -51,7 +51,7 @@ def is_exercised(sample: Sample, prop: Property) -> bool:
 
 
 def violating_trace(
-    sample: Sample, prop: Property, write_back: bool, interrupt: Callable[[], None]
+    sample: WalkSample, prop: Property, write_back: bool, interrupt: Callable[[], None]
 ) -> Trace:
     """Return a short run to a sample's violation. It may exceed a `limit` of the model."""
     walker = sample.walker
@@ -81,7 +81,7 @@ def violating_trace(
     plan = Plan(model_of(type(walker.model)), walker.model, environment, (prop,))
     recorder = Recorder(plan.system(), ())
 
-    def step(action: Action | None, state: State) -> Step:
+    def step(action: Action | None, state: WalkState) -> Step:
         cluster = ClusterState(state.locals, state.sent, World(budget, state.down))
         return Step(recorder.action(action) if action else None, recorder.state(cluster))
 

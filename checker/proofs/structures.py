@@ -10,8 +10,8 @@ import z3
 from splitbrain.proofs.trusted import logic
 from splitbrain.proofs.trusted.encoding import Encoding
 from splitbrain.proofs.trusted.logic import NODE, NUMBER, Expr
-from splitbrain.proofs.trusted.steps import Transition
-from splitbrain.proofs.trusted.vocabulary import Shape, Symbol
+from splitbrain.proofs.trusted.steps import SymbolicTransition
+from splitbrain.proofs.trusted.vocabulary import Symbol, ValueShape
 from splitbrain.semantics.storage import Unflushed, memory
 from splitbrain.spec.epochs import Epoch
 from splitbrain.spec.protocol import Envelope
@@ -79,7 +79,7 @@ class SolverState:
         self._numbers = [(each, self._evaluate(logic.rank(each)).as_long()) for each in numbers]
         self._values = {each.get_id(): value for each, value in self._nodes + self._numbers}
 
-    def value(self, shape: Shape, term: Expr) -> Any:
+    def value(self, shape: ValueShape, term: Expr) -> Any:
         """Return the value of a term."""
         element = self._evaluate(term)
         if shape.values:
@@ -102,7 +102,9 @@ class SolverState:
         ]
         return bool(z3.is_true(self._evaluate(formula.update(*children))))
 
-    def structure(self, names: frozenset[str], after: Transition | None = None) -> Structure:
+    def structure(
+        self, names: frozenset[str], after: SymbolicTransition | None = None
+    ) -> Structure:
         """Return the facts about these symbols, in this state or after a transition."""
         facts: list[Fact] = []
         for symbol in self._encoding.vocabulary.symbols.values():
@@ -116,7 +118,7 @@ class SolverState:
         processes = tuple(sorted(id for _, id in self._nodes))
         return Structure(processes, tuple(facts), names, tuple(n for _, n in self._numbers))
 
-    def _facts(self, symbol: Symbol, after: Transition | None) -> Iterable[Fact]:
+    def _facts(self, symbol: Symbol, after: SymbolicTransition | None) -> Iterable[Fact]:
         domains = [self._elements(shape) for shape in symbol.arguments]
         if symbol.kinds:
             domains[0] = [pair for pair in domains[0] if pair[1].kind in symbol.kinds]
@@ -128,7 +130,7 @@ class SolverState:
             elif self.holds(term):
                 yield symbol.name, values, True
 
-    def _elements(self, shape: Shape) -> list[tuple[Expr, Any]]:
+    def _elements(self, shape: ValueShape) -> list[tuple[Expr, Any]]:
         if shape.values:
             return [(shape.element(value), value) for value in shape.values]
         if shape.cls is bool:

@@ -11,21 +11,21 @@ from splitbrain.proofs.trusted.encoding import Encoding
 from splitbrain.proofs.trusted.lemmas import field_symbols
 from splitbrain.proofs.trusted.logic import NODE, Expr
 from splitbrain.proofs.trusted.obligations import EFFORTS
-from splitbrain.proofs.trusted.steps import PEER, SELF, Step, Transition
-from splitbrain.proofs.trusted.vocabulary import Shape, Symbol
-from splitbrain.proofs.walks import Move, State
+from splitbrain.proofs.trusted.steps import PEER, SELF, SymbolicStep, SymbolicTransition
+from splitbrain.proofs.trusted.vocabulary import Symbol, ValueShape
+from splitbrain.proofs.walks import Move, WalkState
 from splitbrain.spec.epochs import Epoch
 from splitbrain.spec.protocol import Envelope
 from splitbrain.spec.values import Id
 
-_UNCHANGED = Transition(logic.TRUE, {}, ())
+_UNCHANGED = SymbolicTransition(logic.TRUE, {}, ())
 
 
 class _MisfitError(Exception):
     """A real value is not of the shape of its field."""
 
 
-def step_of(encoding: Encoding, move: Move) -> Step | None:
+def step_of(encoding: Encoding, move: Move) -> SymbolicStep | None:
     """Return the step of the translation that corresponds to a real one."""
     for step in encoding.steps:
         if (step.kind, step.event) != (move.process.kind, move.event):
@@ -68,11 +68,11 @@ class Validator:
             *(logic.place(self._nodes[id]) == at for at, id in enumerate(self._owners)),
         )
 
-    def allows_initial(self, state: State) -> bool:
+    def allows_initial(self, state: WalkState) -> bool:
         """Whether the translation has this initial state."""
         return self._is_possible(state, lambda: [self._encoding.initial, *self._sent(state.sent)])
 
-    def detects_violation(self, state: State) -> bool:
+    def detects_violation(self, state: WalkState) -> bool:
         """Whether the goal is false in a state."""
         return self._is_possible(state, lambda: [z3.Not(self._encoding.goal)])
 
@@ -81,7 +81,7 @@ class Validator:
         step = step_of(self._encoding, move)
         return step is not None and self._is_possible(move.before, lambda: self._takes(step, move))
 
-    def _takes(self, step: Step, move: Move) -> list[Expr]:
+    def _takes(self, step: SymbolicStep, move: Move) -> list[Expr]:
         """Return the formulas that some transition has the effect of a real step."""
         given = [self._nodes[move.process] == SELF, self._nodes[move.peer or move.process] == PEER]
         delivered = [message_fact(self._encoding, move.envelope)] if move.envelope else []
@@ -100,7 +100,7 @@ class Validator:
             options.append(z3.And(transition.guard, transition.after(effect), *are_majorities))
         return [*given, z3.Or(options)]
 
-    def _is_possible(self, state: State, formulas: Callable[[], list[Expr]]) -> bool:
+    def _is_possible(self, state: WalkState, formulas: Callable[[], list[Expr]]) -> bool:
         """Whether formulas can hold in a state."""
         self._numbers = {}
         try:
@@ -152,7 +152,7 @@ class Validator:
         )
         return z3.ForAll(parameters, symbol(*[owner][:skipped], *parameters) == is_row)
 
-    def _term(self, shape: Shape, value: Any) -> Expr:
+    def _term(self, shape: ValueShape, value: Any) -> Expr:
         if shape.values:
             if (element := shape.element(value)) is not None:
                 return element

@@ -32,7 +32,7 @@ _ATTEMPTS = 80
 _REQUESTS = 2
 
 
-class State(NamedTuple):
+class WalkState(NamedTuple):
     """A state of the cluster. `sent` has every message so far, oldest first."""
 
     locals: tuple[Any, ...]
@@ -49,8 +49,8 @@ class Move(NamedTuple):
     peer: Id | None
     envelope: Envelope | None
     effect: Effect
-    before: State
-    after: State
+    before: WalkState
+    after: WalkState
 
     @property
     def label(self) -> tuple[str, str, str]:
@@ -60,7 +60,7 @@ class Move(NamedTuple):
         return self.event, self.handler.name if self.handler else received, sent
 
 
-class Walker:
+class InstanceWalker:
     """Takes random steps in one instance of a model."""
 
     def __init__(self, model: Protocol, write_back: bool, random: Random) -> None:
@@ -74,36 +74,36 @@ class Walker:
             self._handlers["flush" if handler is FLUSH else handler.kind].append(handler)
         self._events = [e for e in _WEIGHTS if e in self._handlers or e in ("crash", "restart")]
 
-    def initial_state(self) -> State:
+    def initial_state(self) -> WalkState:
         """Return a random initial state."""
         beginnings = self._cache.beginnings
         choice = self._random.choice
         if type(self.model).clusters is Protocol.clusters:
             locals_ = tuple(choice(beginnings.initial(id)) for id in self.processes)
-            return State(locals_, frozenset(), ())
+            return WalkState(locals_, frozenset(), ())
         cluster = choice(beginnings.clusters())
-        return State(cluster.states, frozenset(), cluster.messages)
+        return WalkState(cluster.states, frozenset(), cluster.messages)
 
-    def local(self, state: State, process: Id) -> Any:
+    def local(self, state: WalkState, process: Id) -> Any:
         """Return the local state of a process."""
         return state.locals[self._index[process]]
 
-    def satisfies(self, state: State, prop: Property) -> bool:
+    def satisfies(self, state: WalkState, prop: Property) -> bool:
         """Whether a state satisfies an invariant."""
         return self.evaluate(state, prop) is True
 
-    def evaluate(self, state: State, prop: Property) -> Any:
+    def evaluate(self, state: WalkState, prop: Property) -> Any:
         """Return the result of a property, or the message of its exception."""
         try:
             return call(prop.function, self.views(state))
         except CallError as error:
             return f"{error.place}: {error.what}"
 
-    def views(self, state: State) -> tuple[Any, ...]:
+    def views(self, state: WalkState) -> tuple[Any, ...]:
         """Return the views of all processes. Raises CallError."""
         return tuple(self._cache.view(each, each.id not in state.down) for each in state.locals)
 
-    def repeat(self, state: State, moves: Iterable[Move]) -> Iterator[Move]:
+    def repeat(self, state: WalkState, moves: Iterable[Move]) -> Iterator[Move]:
         """Take the events of earlier steps from another state, except those that are disabled."""
         for old in moves:
             is_sent = old.envelope is None or any(each is old.envelope for each in state.sent)
@@ -112,7 +112,9 @@ class Walker:
                 yield move
                 state = move.after
 
-    def walk(self, state: State, length: int, accepts: Callable[[Move], bool]) -> Iterator[Move]:
+    def walk(
+        self, state: WalkState, length: int, accepts: Callable[[Move], bool]
+    ) -> Iterator[Move]:
         """Yield up to `length` accepted steps that change the state.
 
         Each walk has its own frequencies and avoids some kinds of steps, which reaches more varied
@@ -139,7 +141,7 @@ class Walker:
             yield move
             state = move.after
 
-    def _try(self, state: State, event: str, recent: int) -> Move | None:
+    def _try(self, state: WalkState, event: str, recent: int) -> Move | None:
         """Return a random step of this event, or None if the chosen one changes nothing."""
         random = self._random
         process = random.choice(self.processes)
@@ -157,7 +159,7 @@ class Walker:
 
     def _take(
         self,
-        state: State,
+        state: WalkState,
         event: str,
         handler: Handler | None,
         pair: tuple[Id, Id],
@@ -181,14 +183,14 @@ class Walker:
             return None
         changed = {process: effect.local, **dict(effect.others)}
         locals_ = tuple(map(changed.get, self.processes, state.locals))
-        after = State(
+        after = WalkState(
             locals_, state.down ^ {process} if is_fault else state.down, state.sent + sent
         )
         return Move(event, handler, process, peer, envelope, effect, state, after)
 
     def _effects(
         self,
-        state: State,
+        state: WalkState,
         event: str,
         handler: Handler | None,
         pair: tuple[Id, Id],

@@ -5,7 +5,7 @@ from collections.abc import Iterable, Sequence
 
 from splitbrain.search.failure import NO_FAILURE, Failure, find_failure
 from splitbrain.search.fair_lassos import objection
-from splitbrain.search.graphs import Path, breadth_first
+from splitbrain.search.graphs import StatePath, breadth_first
 from splitbrain.search.hunt.recovery.stalls import described_by, first_stall
 from splitbrain.search.livelock import COMING_TO_REST, may_escape
 from splitbrain.search.monitor import Monitor
@@ -134,7 +134,7 @@ def _not_suspect(goal: Goal, trap: Trap, run: Sequence[ClusterState]) -> str:
 
 
 def _following(goal: Goal, state: ClusterState) -> list[ClusterState]:
-    return [after for _, after in goal.moves(Path(state))]
+    return [after for _, after in goal.moves(StatePath(state))]
 
 
 def _way_out(goal: Goal, state: ClusterState) -> str:

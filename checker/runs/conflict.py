@@ -29,7 +29,7 @@ STATUS_FIELDS = ("up", "member")
 Cell = tuple[int, str]
 
 
-class Change(NamedTuple):
+class CellChange(NamedTuple):
     """A step gives a cell a new value."""
 
     step: int
@@ -127,7 +127,7 @@ class Conflict:
         # A declared field belongs in the table even if an earlier one has decided the result.
         self._read = _declared_fields(prop, self.views[-1])
         #: The changes that `needed_changes` has found to give the result by themselves.
-        self._sufficient: list[Change] = []
+        self._sufficient: list[CellChange] = []
         self._final_histories = [state.history[system.folds.index(fold)] for fold in prop.folds]
         watchers = {id(v): watched(v, self._read) for views in self.views for v in views}
         self._result = self._evaluate([[watchers[id(v)] for v in views] for views in self.views])
@@ -141,7 +141,7 @@ class Conflict:
             if hasattr(view, name)
         ]
         self.changes = [
-            Change(step, cell, self.value(step, cell))
+            CellChange(step, cell, self.value(step, cell))
             for step in range(1, len(run))
             for cell in self.cells
             if not same(self.value(step - 1, cell), self.value(step, cell))
@@ -151,7 +151,7 @@ class Conflict:
         """The value of a cell after a step."""
         return getattr(self.views[step][cell[0]], cell[1], None)
 
-    def needed_changes(self) -> list[Change]:
+    def needed_changes(self) -> list[CellChange]:
         """Changes that suffice for the result, and of which none can be left out."""
         kept = self.changes
         if not self._prop.folds:
@@ -235,14 +235,14 @@ class Conflict:
     def _decides(self, result: bool | str | None) -> bool:
         return result is not None and (result is True) == (self._prop.kind == "reachable")
 
-    def _result_of(self, changes: Sequence[Change]) -> bool | str | None:
+    def _result_of(self, changes: Sequence[CellChange]) -> bool | str | None:
         """The result of a run that makes only these changes; None if it is unknown."""
         if self._left <= 0:
             return None
         self._left -= len(changes) + len(self.views[0])
         values = [self._initial(index) for index in range(len(self.views[0]))]
         states = [[*map(_edited, self.views[0], values)]]
-        by_step: dict[int, list[Change]] = defaultdict(list, {self.last: []})
+        by_step: dict[int, list[CellChange]] = defaultdict(list, {self.last: []})
         for change in changes:
             by_step[change.step].append(change)
         for step in sorted(by_step):

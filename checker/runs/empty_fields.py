@@ -4,7 +4,7 @@ from collections.abc import Iterator
 from copy import copy
 from itertools import pairwise
 
-from splitbrain.runs.handler_calls import Call, call_of
+from splitbrain.runs.handler_calls import MethodCall, call_of
 from splitbrain.search.runs import Run
 from splitbrain.semantics.state import Action, ClusterState
 from splitbrain.semantics.system import System
@@ -40,7 +40,7 @@ def _is_read(system: System, state: ClusterState, action: Action, name: str) -> 
     local, _, *others = call.arguments
     try:
         # The engine's own call would read every field, to detect a mutation.
-        Call(call.method, (local, message, *others)).run()
+        MethodCall(call.method, (local, message, *others)).run()
     except AttributeError:
         return True
     return False

@@ -32,7 +32,7 @@ _ENDS = {"cut": "heal", "pause": "resume"}
 
 
 @attrs.frozen(eq=False)
-class Line:
+class LogLine:
     """One recorded event."""
 
     file: str
@@ -55,10 +55,10 @@ class Line:
 
 def read_logs(
     files: Sequence[str], start: Simulation, watchdog: Watchdog | None = None
-) -> list[list[Line]]:
+) -> list[list[LogLine]]:
     """Parse each file. Raises UsageError for a line that does not fit the model, or Stopped."""
     reader = _Reader(start)
-    logs: list[list[Line]] = []
+    logs: list[list[LogLine]] = []
     owners: dict[Id, int] = {}
     for at, file in enumerate(files):
         logs.append([])
@@ -95,7 +95,7 @@ class _Reader:
         ends = (_ENDS[name] for name in faults if name in _ENDS)
         self._events = [*dict.fromkeys((*map(action_name, handlers), *faults, *ends))]
 
-    def line(self, file: str, number: int, row: bytes) -> Line:
+    def line(self, file: str, number: int, row: bytes) -> LogLine:
         try:
             text = row.decode("utf-8-sig").strip()
             return self._parsed(file, number, text, json.loads(text))
@@ -104,7 +104,7 @@ class _Reader:
         except (ValueError, RecursionError) as error:
             raise UsageError(f"{file}:{number}: {error}") from error
 
-    def _parsed(self, file: str, number: int, text: str, data: Any) -> Line:
+    def _parsed(self, file: str, number: int, text: str, data: Any) -> LogLine:
         if not isinstance(data, dict):
             raise ValueError("not a JSON object")
         for key, value in data.items():
@@ -128,7 +128,7 @@ class _Reader:
             if node is None:
                 raise ValueError(f"a line with {part!r} needs 'node'")
             _require(name, self._fields(node, part), f"the {part} of {node} has no field")
-        return Line(file, number, text, node, event, peer, message, fields, data.get("time"))
+        return LogLine(file, number, text, node, event, peer, message, fields, data.get("time"))
 
     def _process(self, name: str | None) -> Id | None:
         if name is not None:

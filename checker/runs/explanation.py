@@ -11,7 +11,7 @@ from attrs import evolve, frozen
 from splitbrain.host.signals import Timer
 from splitbrain.host.undo import restoring
 from splitbrain.runs.claims import culprits
-from splitbrain.runs.conflict import STATUS_FIELDS, Cell, Change, Conflict
+from splitbrain.runs.conflict import STATUS_FIELDS, Cell, CellChange, Conflict
 from splitbrain.runs.empty_fields import empty_fields
 from splitbrain.runs.needed_faults import fault_steps, try_faults
 from splitbrain.runs.waiting import waiting_cells
@@ -139,7 +139,7 @@ class _Table:
 
     conflict: Conflict
     marked: set[Cell]
-    earlier: list[Change]
+    earlier: list[CellChange]
 
     def is_informative(self, name: str) -> bool:
         """False for a standard field that the model or the run does not use."""
@@ -198,7 +198,7 @@ class _Table:
             total = f" of {size}" if size > MOST_ENTRIES else ""
             yield TableRow(f"{name} entry {at + 1}{total}", tuple(entries), is_entry=True)
 
-    def change_text(self, change: Change) -> str:
+    def change_text(self, change: CellChange) -> str:
         step, cell, _ = change
         return "; ".join(changes(*({cell[1]: self._data(at, cell)} for at in (step - 1, step))))
 

@@ -19,7 +19,7 @@ from splitbrain.spec.signatures import takes_sender
 from splitbrain.spec.values import Id
 
 
-class Call(NamedTuple):
+class MethodCall(NamedTuple):
     """A method of the model with its arguments."""
 
     method: Callable[..., Any]
@@ -46,7 +46,7 @@ def handler_of(system: System, state: ClusterState, action: Action) -> Handler |
     return cache.dispatch.handler_of(event, state.locals[system.ids.index(action.process)])
 
 
-def call_of(system: System, state: ClusterState, action: Action) -> Call | None:
+def call_of(system: System, state: ClusterState, action: Action) -> MethodCall | None:
     """The call with which an event is handled in a state, if there is one."""
     handler = handler_of(system, state, action)
     if handler is None:
@@ -71,7 +71,7 @@ def call_of(system: System, state: ClusterState, action: Action) -> Call | None:
     for share in handler.shares:
         component = Id(share.name, 0)
         arguments.append(memory(locals_[component]) if component in action.reads else None)
-    return Call(method, tuple(arguments))
+    return MethodCall(method, tuple(arguments))
 
 
 def _replies(
@@ -92,7 +92,7 @@ def _replies(
 
 
 @restoring
-def execute(system: System, call: Call, *, with_spans: bool = False) -> Execution:
+def execute(system: System, call: MethodCall, *, with_spans: bool = False) -> Execution:
     """Make a call of a system's model under a tracer."""
     # A user's model may be installed like a library.
     packages = own_packages(type(system.protocol))

@@ -3,7 +3,7 @@
 from collections.abc import Iterator, Sequence
 from typing import Any
 
-from splitbrain.runs.event_log import Line, matches
+from splitbrain.runs.event_log import LogLine, matches
 from splitbrain.runs.positions import Step
 from splitbrain.semantics.state import ClusterState
 from splitbrain.semantics.storage import memory
@@ -18,7 +18,7 @@ class Matcher:
     """A log is assumed to be complete: in a node that has lines, every change of a mentioned
     field and every mentioned event has a line. With `gaps`, any step may be missing."""
 
-    def __init__(self, system: System, logs: Sequence[Sequence[Line]], gaps: bool) -> None:
+    def __init__(self, system: System, logs: Sequence[Sequence[LogLine]], gaps: bool) -> None:
         self._system = system
         self.logs = logs
         self._gaps = gaps
@@ -33,7 +33,7 @@ class Matcher:
     def _event(self, name: str | None, node: Id | None) -> tuple[str | None, bool]:
         return name, node is not None and name in self._shared
 
-    def heads(self, cursor: Cursor) -> Iterator[tuple[Line, Cursor]]:
+    def heads(self, cursor: Cursor) -> Iterator[tuple[LogLine, Cursor]]:
         """The next line of each file, with the cursor after it."""
         for at, (log, count) in enumerate(zip(self.logs, cursor, strict=True)):
             if count < len(log):
@@ -93,7 +93,7 @@ class Matcher:
                 values[part, name] = getattr(holder, name)
         return values
 
-    def _is_true(self, line: Line, state: ClusterState) -> bool:
+    def _is_true(self, line: LogLine, state: ClusterState) -> bool:
         if line.node is None or not line.fields:
             return True
         values = self.values(state, line.node)
@@ -101,7 +101,7 @@ class Matcher:
             field in values and matches(values[field], v) for field, v in line.fields.items()
         )
 
-    def _is_event(self, line: Line, step: Step) -> bool:
+    def _is_event(self, line: LogLine, step: Step) -> bool:
         envelope = step.action.envelope
         return (
             self._event(line.event, line.node) == self._event(step.handler, step.process)

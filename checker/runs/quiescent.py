@@ -15,7 +15,7 @@ from splitbrain.checks.check import Report, Result
 from splitbrain.errors import CallError
 from splitbrain.host.undo import restoring
 from splitbrain.runs.claims import supported_claim
-from splitbrain.search.graphs import Path, breadth_first
+from splitbrain.search.graphs import StatePath, breadth_first
 from splitbrain.search.lasso import Lasso
 from splitbrain.search.monitor import Monitor, Verdict
 from splitbrain.search.runs import Run
@@ -37,11 +37,11 @@ def racing_steps(system: System, states: Sequence[ClusterState]) -> list[int]:
     ]
 
 
-def _follows_input(path: Path) -> bool:
+def _follows_input(path: StatePath) -> bool:
     return path.parent is None or path.parent.state.world != path.state.world
 
 
-def _moves(system: System, path: Path) -> Sequence[Move]:
+def _moves(system: System, path: StatePath) -> Sequence[Move]:
     busy = not _follows_input(path) and system.is_within(path.state)
     return (busy and system.unaided(path.state)) or system.successors(path.state)
 

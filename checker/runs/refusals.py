@@ -8,7 +8,7 @@ from attrs import evolve
 
 from splitbrain.loading.source import tree_of
 from splitbrain.runs.conditions import deciding_condition
-from splitbrain.runs.handler_calls import Call, call_of, execute, handler_of
+from splitbrain.runs.handler_calls import MethodCall, call_of, execute, handler_of
 from splitbrain.semantics.state import Action, ClusterState
 from splitbrain.semantics.storage import FLUSH, memory
 from splitbrain.semantics.system import System
@@ -87,6 +87,6 @@ def _peers(system: System, state: ClusterState, process: Id, handler: Handler) -
 def _false_part(system: System, condition: Callable[..., Any], local: Any, has_model: bool) -> str:
     """has_model: whether the guard or limit takes the model before the local state."""
     arguments = (system.protocol, memory(local)) if has_model else (memory(local),)
-    execution = execute(system, Call(condition, arguments), with_spans=True)
+    execution = execute(system, MethodCall(condition, arguments), with_spans=True)
     name = getattr(condition, "__name__", "it")
     return deciding_condition(execution, tree_of(condition)) or f"{name} is false"

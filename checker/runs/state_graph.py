@@ -9,7 +9,7 @@ import networkx as nx
 
 from splitbrain.checks.plan import Plan
 from splitbrain.runs.recording import Recorder
-from splitbrain.search.graphs import Path, breadth_first
+from splitbrain.search.graphs import StatePath, breadth_first
 from splitbrain.search.monitor import Monitor
 from splitbrain.search.symmetry import Symmetry
 from splitbrain.semantics.state import Action as Label
@@ -70,15 +70,15 @@ class _Builder:
             self._symmetry.verify(self._monitor)
         return self._graph
 
-    def _number(self, path: Path) -> int:
+    def _number(self, path: StatePath) -> int:
         key = self._symmetry.key(path.state) if self._symmetry else path.state
         return self._numbers.setdefault(key, len(self._numbers))
 
-    def _moves(self, path: Path) -> Sequence[Move]:
+    def _moves(self, path: StatePath) -> Sequence[Move]:
         is_expanded = self._graph.nodes[self._number(path)]["expanded"]
         return self._system.successors(path.state) if is_expanded else ()
 
-    def _add_node(self, path: Path) -> None:
+    def _add_node(self, path: StatePath) -> None:
         state = path.state
         depth = len(path.run()) - 1
         resting = self._system.at_rest(path.state)
@@ -94,7 +94,7 @@ class _Builder:
             **_data(self._recorder.state(state)),
         )
 
-    def _add_edge(self, before: Path, after: Path) -> None:
+    def _add_edge(self, before: StatePath, after: StatePath) -> None:
         written = self._recorder.action(after.action)
         fields = _data(written)
         # The label of an edge is the whole action, which includes that of its outcome.

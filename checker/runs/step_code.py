@@ -13,7 +13,7 @@ from attrs import evolve
 
 from splitbrain.host.undo import restoring
 from splitbrain.runs.explanation import time_limit
-from splitbrain.runs.handler_calls import Call, call_of, execute
+from splitbrain.runs.handler_calls import MethodCall, call_of, execute
 from splitbrain.search.runs import Run
 from splitbrain.search.sources import is_shipped
 from splitbrain.semantics.system import System
@@ -36,7 +36,7 @@ def code_of(system: System, run: Run) -> dict[int, tuple[Listing, ...]]:
     return code
 
 
-def _listings(system: System, call: Call) -> tuple[Listing, ...]:
+def _listings(system: System, call: MethodCall) -> tuple[Listing, ...]:
     execution = execute(system, call)
     # A lambda or a comprehension has code of its own, but stands in its function's listing.
     functions = [code for code in execution.modules if code.co_name.isidentifier()]

@@ -17,7 +17,7 @@ import attrs
 
 from splitbrain.errors import CallError, UsageError
 from splitbrain.host.undo import restoring
-from splitbrain.runs.event_log import Line, read_logs, wrong_type
+from splitbrain.runs.event_log import LogLine, read_logs, wrong_type
 from splitbrain.runs.log_matching import Cursor, Matcher
 from splitbrain.runs.positions import Position, Step
 from splitbrain.runs.recording import Recorder
@@ -41,10 +41,10 @@ REQUEST_STATES = 1_000
 
 
 @attrs.frozen
-class Blocked:
+class BlockedLine:
     """A line that the longest runs cannot match."""
 
-    line: Line
+    line: LogLine
     values: tuple[str, ...]
     #: The alternatives of its node.
     steps: tuple[str, ...]
@@ -61,8 +61,8 @@ class Validation:
     matched: int
     states: int
     start: int
-    run: tuple[tuple[Step, tuple[Line, ...]], ...]
-    blocked: tuple[Blocked, ...]
+    run: tuple[tuple[Step, tuple[LogLine, ...]], ...]
+    blocked: tuple[BlockedLine, ...]
     limit: str = ""
     interrupted: bool = False
 
@@ -224,7 +224,7 @@ class _Search:
             self.check_types(ends[:1])
         matched = sum(node.cursor)
         run = []
-        lines: list[Line] = []
+        lines: list[LogLine] = []
         while node.parent:
             for log, first, last in zip(logs, node.parent.cursor, node.cursor, strict=True):
                 lines[:0] = log[first:last]
@@ -244,7 +244,7 @@ class _Search:
             stopped is not None and stopped.kind == "interrupted",
         )
 
-    def _blocked(self, line: Line, ends: Sequence[_Node]) -> Blocked:
+    def _blocked(self, line: LogLine, ends: Sequence[_Node]) -> BlockedLine:
         def text(state: ClusterState) -> str:
             values = self._matcher.values(state, line.node) if line.node else {}
             return ", ".join(f"{name} {short(plain(value))}" for (_, name), value in values.items())
@@ -257,7 +257,7 @@ class _Search:
             ):
                 steps[f"{step.label}  →  {text(step.state)}" if changes else step.label] = None
         values = dict.fromkeys(text(end.position.state) for end in ends)
-        return Blocked(line, tuple(filter(None, values)), tuple(steps))
+        return BlockedLine(line, tuple(filter(None, values)), tuple(steps))
 
     def check_types(self, runs: Sequence[_Node]) -> None:
         """Raise UsageError if a line that blocks these runs has a value that its field cannot take."""
@@ -265,7 +265,7 @@ class _Search:
         for line, _ in self._matcher.heads(runs[0].cursor):
             self._check_line(line, ends)
 
-    def _check_line(self, line: Line, ends: Sequence[_Node]) -> None:
+    def _check_line(self, line: LogLine, ends: Sequence[_Node]) -> None:
         states = [end.position.state for end in ends]
         states += (step.state for end in ends for step in end.position.steps)
         held = [self._matcher.values(state, id) for state in states for id in self._system.ids]

@@ -10,7 +10,7 @@ from typing import Any
 
 from splitbrain.checks.diagnosis.parts import fields_of
 from splitbrain.runs.conflict import watched
-from splitbrain.runs.handler_calls import Call, call_of
+from splitbrain.runs.handler_calls import MethodCall, call_of
 from splitbrain.search.runs import Run
 from splitbrain.semantics.state import Action, ClusterState
 from splitbrain.semantics.storage import memory
@@ -95,7 +95,7 @@ def _read_by_refusals(system: System, state: ClusterState) -> set[str]:
             local, *others = call.arguments
             # The stand-in for the local state does not support every operation.
             with suppress(Exception):
-                Call(call.method, (watched(local, read), *others)).run()
+                MethodCall(call.method, (watched(local, read), *others)).run()
     return read
 
 

@@ -16,7 +16,7 @@ from collections.abc import Iterator, Sequence
 
 from splitbrain.errors import CallError
 from splitbrain.search.fair_lassos import Demand, Edge, fair_lasso, neglected, undecided
-from splitbrain.search.lasso import Recovery
+from splitbrain.search.lasso import ProgressResult
 from splitbrain.search.monitor import Monitor
 from splitbrain.search.recovery import Explored
 from splitbrain.search.runs import Run
@@ -62,7 +62,7 @@ class PlainGraph:
         """Whether a state is in the fair component of the first."""
         return self._components.get(second) == self._components[first]
 
-    def find(self) -> Recovery:
+    def find(self) -> ProgressResult:
         """Decide the property."""
         parents: dict[int, int | None] = dict.fromkeys(self._starts())
         region = list(parents)
@@ -88,7 +88,7 @@ class PlainGraph:
         path = [entry]
         while (parent := parents[path[0]]) is not None:
             path.insert(0, parent)
-        return Recovery(True, True, lasso=fair_lasso(self, self._prop, path))
+        return ProgressResult(True, True, lasso=fair_lasso(self, self._prop, path))
 
     def _can_enter_cycle(self, at: int) -> bool:
         if at not in self._components or not self._lacks[at]:

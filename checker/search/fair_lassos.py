@@ -5,11 +5,11 @@ from itertools import pairwise
 from typing import Any, NamedTuple, Protocol
 
 from splitbrain.errors import CallError, SplitbrainError
-from splitbrain.search.graphs import Path, breadth_first
-from splitbrain.search.lasso import Lasso, Recovery
+from splitbrain.search.graphs import StatePath, breadth_first
+from splitbrain.search.lasso import Lasso, ProgressResult
 from splitbrain.search.monitor import Monitor
 from splitbrain.search.runs import Run
-from splitbrain.semantics.fair_steps import Fairness, Label, fair_steps
+from splitbrain.semantics.fair_steps import Fairness, FairnessLabel, fair_steps
 from splitbrain.semantics.state import ClusterState
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.system import System
@@ -18,7 +18,7 @@ from splitbrain.spec.protocol import Envelope
 
 #: A successor and the label of the step; None for a fault or request. The successor is negative if the
 #: step leaves the graph, or cannot be taken.
-Edge = tuple[int, Label | None]
+Edge = tuple[int, FairnessLabel | None]
 #: How often a cycle that raises the epochs is repeated to test it.
 CYCLE_REPETITIONS = 3
 
@@ -32,7 +32,10 @@ class Demand(NamedTuple):
 
     @classmethod
     def of(
-        cls, fairness: Fairness, enabled: Iterable[Label | None], waiting: Iterable[Label | None]
+        cls,
+        fairness: Fairness,
+        enabled: Iterable[FairnessLabel | None],
+        waiting: Iterable[FairnessLabel | None],
     ) -> "Demand":
         """The demand of a state whose steps have these labels."""
         now, later = ({c for x in xs for c in fairness.conditions(x)} for xs in (enabled, waiting))
@@ -40,7 +43,7 @@ class Demand(NamedTuple):
 
 
 def neglected(
-    fairness: Fairness, demands: Sequence[Demand], taken: Iterable[Label | None]
+    fairness: Fairness, demands: Sequence[Demand], taken: Iterable[FairnessLabel | None]
 ) -> set[int]:
     """The conditions that a cycle violates, given the demands of its states and its steps.
 
@@ -77,19 +80,19 @@ class FairGraph(Protocol):
         """Whether a state is in the fair component of the first."""
 
 
-def undecided(system: System, held: ClusterState | None) -> Recovery:
+def undecided(system: System, held: ClusterState | None) -> ProgressResult:
     """The result if there is no fair cycle.
 
     Args:
         held: A state of the region with unknown successors.
     """
     if held is None:
-        return Recovery(True, True)
+        return ProgressResult(True, True)
     try:
         names = system.exceeded_bounds(held) or system.holding(held)
     except CallError:
         names = ()
-    return Recovery(True, True, stopped=StopReason("held", during=", ".join(names)))
+    return ProgressResult(True, True, stopped=StopReason("held", during=", ".join(names)))
 
 
 def fair_lasso(graph: FairGraph, prop: Property, path: Sequence[int]) -> Lasso:
@@ -147,7 +150,7 @@ def _fair_cycle(graph: FairGraph, start: int) -> list[Edge]:
 def _nearest(graph: FairGraph, start: int, is_end: Callable[[Edge], bool]) -> list[Edge]:
     """The shortest walk within a component whose last edge is an end."""
 
-    def moves(path: Path) -> Iterable[tuple[Edge, int]]:
+    def moves(path: StatePath) -> Iterable[tuple[Edge, int]]:
         edges = graph.edges(path.state)
         return ((e, e[0]) for e in edges if e[0] >= 0 and graph.are_connected(start, e[0]))
 

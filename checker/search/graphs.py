@@ -8,12 +8,12 @@ from typing import Any, NamedTuple
 from splitbrain.search.runs import Run
 
 
-class Path(NamedTuple):
+class StatePath(NamedTuple):
     """A state, and the last step of a path to it."""
 
     state: Any
     action: Any = None
-    parent: "Path | None" = None
+    parent: "StatePath | None" = None
 
     def run(self) -> Run:
         """The run from the start of the path."""
@@ -27,10 +27,10 @@ class Path(NamedTuple):
 
 def breadth_first(
     starts: Iterable[Any],
-    moves: Callable[[Path], Iterable[tuple[Any, Any]]],
-    key: Callable[[Path], Hashable] = lambda path: path.state,
+    moves: Callable[[StatePath], Iterable[tuple[Any, Any]]],
+    key: Callable[[StatePath], Hashable] = lambda path: path.state,
     limit: float = inf,
-) -> Iterator[tuple[Path, bool]]:
+) -> Iterator[tuple[StatePath, bool]]:
     """Yield each start and then each transition, with whether it reaches a new state.
 
     Args:
@@ -38,8 +38,8 @@ def breadth_first(
         limit: No state is expanded once this many are known.
     """
     known: set[Hashable] = set()
-    waiting: deque[Path] = deque()
-    paths: Iterator[Path] = map(Path, starts)
+    waiting: deque[StatePath] = deque()
+    paths: Iterator[StatePath] = map(StatePath, starts)
     while True:
         for path in paths:
             size = len(known)
@@ -50,7 +50,7 @@ def breadth_first(
         if not waiting or len(known) >= limit:
             return
         parent = waiting.popleft()
-        paths = (Path(state, action, parent) for action, state in moves(parent))
+        paths = (StatePath(state, action, parent) for action, state in moves(parent))
 
 
 def leading_to(targets: Iterable[int], before: Mapping[int, Sequence[int]]) -> set[int]:

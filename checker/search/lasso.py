@@ -2,7 +2,7 @@
 
 import attrs
 
-from splitbrain.search.graphs import Path, breadth_first
+from splitbrain.search.graphs import StatePath, breadth_first
 from splitbrain.search.runs import Run
 from splitbrain.semantics.state import ClusterState, Move
 from splitbrain.semantics.stop_reason import StopReason
@@ -30,7 +30,7 @@ class Lasso:
 
 
 @attrs.frozen
-class Recovery:
+class ProgressResult:
     """The result for one recoverable or liveness property."""
 
     #: Whether some state satisfies the goal.
@@ -77,9 +77,9 @@ def close(system: System, run: Run, *, restarts: bool = False) -> Lasso:
 def _near(system: System, start: ClusterState, restarts: bool) -> tuple[Run | None, Run]:
     """The shortest path to a quiescent state, or None, and the shortest cycle through the start, or
     (), within the limit on states."""
-    resting: list[Path] = []
+    resting: list[StatePath] = []
 
-    def moves(path: Path) -> list[Move]:
+    def moves(path: StatePath) -> list[Move]:
         if not (found := system.unaided(path.state, restarts=restarts)):
             resting.append(path)
         return found

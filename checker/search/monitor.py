@@ -8,7 +8,7 @@ from operator import is_not
 from typing import Any, Protocol
 
 from splitbrain.errors import CallError
-from splitbrain.search.lasso import Recovery
+from splitbrain.search.lasso import ProgressResult
 from splitbrain.semantics.invoke import FAULTS, misused, raised
 from splitbrain.semantics.merged_views import IncompleteFieldsError, MergedViews
 from splitbrain.semantics.state import Action
@@ -69,7 +69,7 @@ class Monitor:
         self.properties = tuple(properties)
         self.decided: dict[str, str] = {}
         self.non_vacuous: set[str] = set()
-        self.recoveries: dict[str, Recovery] = {}
+        self.recoveries: dict[str, ProgressResult] = {}
         self.recoverable = [p for p in self.properties if p.is_progress]
         self._open = [p for p in self.properties if p.kind != "step" and not p.is_progress]
         self._steps = [p for p in self.properties if p.kind == "step"]

@@ -31,8 +31,8 @@ from splitbrain.search.effort import (
     SHARE_DENOMINATOR,
     WITHIN_BOUNDS_SHARE,
 )
-from splitbrain.search.graphs import Path, breadth_first, leading_to
-from splitbrain.search.lasso import Recovery, close
+from splitbrain.search.graphs import StatePath, breadth_first, leading_to
+from splitbrain.search.lasso import ProgressResult, close
 from splitbrain.search.monitor import Monitor
 from splitbrain.search.runs import Run
 from splitbrain.search.splitmix import Draws
@@ -80,7 +80,7 @@ class Goal:
         """Whether a process stays down only because the restart budget is spent."""
         return self.restarts and bool(world.dead())
 
-    def moves(self, path: Path) -> list[Move]:
+    def moves(self, path: StatePath) -> list[Move]:
         """The steps that recovery may take after a path."""
         return self.system.unaided(path.state, restarts=self.restarts)
 
@@ -112,7 +112,7 @@ class Explored:
         return self.numbers.get(self.key(state))
 
 
-def find_recovery(goal: Goal, explored: Explored) -> Recovery:
+def find_recovery(goal: Goal, explored: Explored) -> ProgressResult:
     """Decide whether the goal always stays reachable."""
     states = explored.states
     steps = goal.system.unaided
@@ -136,17 +136,17 @@ def find_recovery(goal: Goal, explored: Explored) -> Recovery:
     trapped = [at for at in asked if at not in good and at not in doubtful]
     if trapped:
         lasso = close(goal.system, explored.path(trapped[0]), restarts=goal.restarts)
-        return Recovery(met, True, len(trapped), lasso)
+        return ProgressResult(met, True, len(trapped), lasso)
     if met and explored.expanded == len(states):
         beyond = BeyondBounds(goal)
         # Most steps lead to a state that was discovered later, so go backwards.
         for at in sorted(doubtful, reverse=True):
             if not (any(each in good for each in after[at]) or beyond.reaches(states[at])):
-                return Recovery(
+                return ProgressResult(
                     met, True, suspect=explored.path(at), bounds=beyond.bounds(states[at])
                 )
             good.add(at)
-    return Recovery(met, bool(asked))
+    return ProgressResult(met, bool(asked))
 
 
 class BeyondBounds:
@@ -205,7 +205,7 @@ def is_bounded(system: System, stopped: StopReason | None, counts: Counts) -> bo
 def judge(
     monitor: Monitor,
     stopped: StopReason | None,
-    find: Callable[[Property], Recovery],
+    find: Callable[[Property], ProgressResult],
     bounded: bool,
     depth: int | None,
 ) -> None:
@@ -225,7 +225,7 @@ def judge(
             continue
         # Successors beyond a state constraint were not visited, and may reach the goal.
         unknown = StopReason("bounds") if bounded and not prop.is_liveness else None
-        found = Recovery(stopped=limit or unknown)
+        found = ProgressResult(stopped=limit or unknown)
         if found.stopped is None:
             try:
                 found = find(prop)

@@ -7,7 +7,7 @@ from typing import cast
 
 from splitbrain.search.api import Counts, TransitionSystem
 from splitbrain.search.fair_cycles import PlainGraph
-from splitbrain.search.lasso import Recovery
+from splitbrain.search.lasso import ProgressResult
 from splitbrain.search.livelock import Livelock, Unsought, find_livelock
 from splitbrain.search.monitor import Monitor
 from splitbrain.search.recovery import Explored, Goal, find_recovery, is_bounded, judge
@@ -50,7 +50,7 @@ def judge_progress(
         visited.states, finished_states, visited.indices, visited.key, visited.run_to
     )
 
-    def find(prop: Property) -> Recovery:
+    def find(prop: Property) -> ProgressResult:
         if prop.is_liveness:
             return PlainGraph(cluster, monitor, prop, explored).find()
         return find_recovery(Goal(cluster, monitor, prop), explored)

@@ -16,7 +16,7 @@ from splitbrain.spec.values import Id
 FAIR_KINDS = ("deliver", "timeout", "poll", "meet", "suspect", "trust", "expire")
 
 
-class Label(NamedTuple):
+class FairnessLabel(NamedTuple):
     """The part of a step that decides its fairness conditions."""
 
     name: str
@@ -32,7 +32,7 @@ class Label(NamedTuple):
 
 def label_of(
     system: System, kind: str, name: str, process: Id | None, subject: Any, local: Any
-) -> Label:
+) -> FairnessLabel:
     """The label of a step.
 
     Args:
@@ -42,13 +42,13 @@ def label_of(
     model = system.model_cache
     key = system.event_names.key(kind, name)
     if kind not in FAIR_KINDS:
-        return Label(key, None, process)
+        return FairnessLabel(key, None, process)
     if kind in NAMED:
-        return Label(key, next(h for h in model.of(kind) if h.name == name), process)
+        return FairnessLabel(key, next(h for h in model.of(kind) if h.name == name), process)
     if not isinstance(subject, Envelope):
-        return Label(key, model.dispatch.handler_of(kind, local), process, subject)
+        return FairnessLabel(key, model.dispatch.handler_of(kind, local), process, subject)
     envelope = None if model.shifts.span(subject) else subject
-    return Label(
+    return FairnessLabel(
         key, model.dispatch.handler_of(type(subject.message), local), process, subject.src, envelope
     )
 
@@ -57,11 +57,11 @@ class FairSteps(NamedTuple):
     """The steps of one state, as fairness sees them."""
 
     #: The steps that satisfy their conditions when they are taken.
-    moves: list[tuple[Label, Move]]
+    moves: list[tuple[FairnessLabel, Move]]
     #: The steps that fairness may require here, even beyond a `limit`.
-    enabled: list[Label]
+    enabled: list[FairnessLabel]
     #: Timers that only synchronous timing holds back.
-    waiting: list[Label]
+    waiting: list[FairnessLabel]
     #: Whether a `limit` alone prevents a step.
     is_held: bool
 
@@ -69,7 +69,7 @@ class FairSteps(NamedTuple):
 def fair_steps(system: System, state: ClusterState) -> FairSteps:
     """Classify the steps of a state."""
 
-    def label(action: Action) -> Label:
+    def label(action: Action) -> FairnessLabel:
         kind = action.kind
         name = action.name
         process = action.process
@@ -116,9 +116,9 @@ class Fairness:
         self._declared = self._validated(call(model.protocol.fairness))
         self.is_strong = [condition.is_strong for condition in self._declared]
         self.names = [", ".join(each.handlers) or "any handler" for each in self._declared]
-        self._known: dict[Label, tuple[int, ...]] = {}
+        self._known: dict[FairnessLabel, tuple[int, ...]] = {}
 
-    def conditions(self, label: Label | None) -> tuple[int, ...]:
+    def conditions(self, label: FairnessLabel | None) -> tuple[int, ...]:
         """The conditions that a step with this label satisfies, or enables."""
         if label is None or label.handler is None:
             return ()
@@ -126,7 +126,7 @@ class Fairness:
             self._known[label] = self._find(label, label.handler)
         return self._known[label]
 
-    def _find(self, label: Label, handler: Handler) -> tuple[int, ...]:
+    def _find(self, label: FairnessLabel, handler: Handler) -> tuple[int, ...]:
         declared = tuple(
             at
             for at, each in enumerate(self._declared)

@@ -6,7 +6,7 @@ from typing import Any, Generic, TypeVar
 T = TypeVar("T")
 
 
-class Successors(Sequence[T], Generic[T]):
+class LazySuccessors(Sequence[T], Generic[T]):
     """`first`, then `make` applied to each of `many`, then `last`.
 
     Indexing builds only the requested successor, which suits random walks.

@@ -26,7 +26,7 @@ from splitbrain.semantics.process_views import UNSEEN
 from splitbrain.semantics.reductions import Observes, Reductions, observed_by
 from splitbrain.semantics.state import Action, ClusterState, Move
 from splitbrain.semantics.steps import Steps
-from splitbrain.semantics.successors import Successors
+from splitbrain.semantics.successors import LazySuccessors
 from splitbrain.semantics.watchdog import Watchdog
 from splitbrain.semantics.world import HARMS, Change, Pair, World
 from splitbrain.spec.components import parted
@@ -222,7 +222,9 @@ class System:
         changes = self._world_moves(state)
         if not world.budget.partitions:
             return moves + changes
-        return Successors(moves, self.cuts(world, partitions), partial(self.cut, state), changes)
+        return LazySuccessors(
+            moves, self.cuts(world, partitions), partial(self.cut, state), changes
+        )
 
     def moves_of(
         self,

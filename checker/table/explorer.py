@@ -27,9 +27,9 @@ def kind(search: Search) -> type[TableSearch]:
     """The class for a kind of search, imported lazily to shorten start-up."""
     match search:
         case "bfs":
-            from splitbrain.table.search.bfs import BreadthFirst
+            from splitbrain.table.search.bfs import TableBreadthFirst
 
-            return BreadthFirst
+            return TableBreadthFirst
         case "dfs":
             from splitbrain.table.search.dfs import DepthFirst
 

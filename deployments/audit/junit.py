@@ -1,7 +1,7 @@
 """An audit as JUnit XML."""
 
 from splitbrain.audit.judgement import NO_VERDICT, Audit, Judgement
-from splitbrain.catalogue.junit import Case, junit_xml
+from splitbrain.catalogue.junit import JunitCase, junit_xml
 
 
 def to_junit(audit: Audit) -> str:
@@ -13,12 +13,12 @@ def to_junit(audit: Audit) -> str:
     for name, lines in (("unsearched paths", audit.omissions()), ("declarations", declared)):
         if text := "; ".join(lines):
             cases.append(
-                Case(classname="splitbrain audit", name=name, status="skipped", message=text)
+                JunitCase(classname="splitbrain audit", name=name, status="skipped", message=text)
             )
     return junit_xml("splitbrain audit", cases)
 
 
-def _case(judgement: Judgement) -> Case:
+def _case(judgement: Judgement) -> JunitCase:
     place = judgement.place
     accepted = judgement.accepted
     skipped = accepted or (judgement.verdict == NO_VERDICT and not judgement.required)
@@ -28,7 +28,7 @@ def _case(judgement: Judgement) -> Case:
         lines.append(f"{diagnostic.severity}[{diagnostic.rule}] {diagnostic}")
         lines.extend(finding.instructions)
     lines.extend(judgement.remarks)
-    return Case(
+    return JunitCase(
         classname=place.file,
         name=judgement.title or place.file,
         status="skipped" if skipped else "passed" if judgement.verdict == "holds" else "failure",

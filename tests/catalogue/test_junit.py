@@ -2,13 +2,19 @@
 
 from xml.etree import ElementTree
 
-from splitbrain.catalogue.junit import Case, junit_xml
+from splitbrain.catalogue.junit import JunitCase, junit_xml
 
 
 def test_any_text_gives_well_formed_xml():
     text = '<a b="&">é\x00\x1b\udc80\uffff'
-    failed = Case(classname=text, name=text, status="failure", message=text, details=text, line=3)
-    cases = [failed, Case(classname="a", name="b"), Case(classname="a", name="c", status="skipped")]
+    failed = JunitCase(
+        classname=text, name=text, status="failure", message=text, details=text, line=3
+    )
+    cases = [
+        failed,
+        JunitCase(classname="a", name="b"),
+        JunitCase(classname="a", name="c", status="skipped"),
+    ]
     (suite,) = ElementTree.fromstring(junit_xml(text, cases).encode())
     assert [suite.get(key) for key in ("tests", "failures", "skipped", "errors")] == [*"3110"]
     assert [[child.tag for child in case] for case in suite] == [["failure"], [], ["skipped"]]

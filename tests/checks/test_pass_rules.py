@@ -27,7 +27,7 @@ from splitbrain.search.hunt.modes import HUNT_IN_CODE, HUNT_IN_MODEL
 from splitbrain.search.hunt.self_test import SelfTest
 from splitbrain.search.hunt.statistics import Statistics
 from splitbrain.search.hunt_outcome import HuntOutcome, Unrepeated
-from splitbrain.search.lasso import Recovery
+from splitbrain.search.lasso import ProgressResult
 from splitbrain.search.monitor import Monitor, Verdict
 from splitbrain.search.symmetry import Symmetry
 from splitbrain.semantics.stop_reason import Kind, StopReason
@@ -101,7 +101,7 @@ def test_a_property_that_no_state_has_decided(held, prop, is_complete, verdict):
 )
 def test_a_property_of_progress(held, prop, changes, is_complete, verdict):
     monitor = Monitor(held.system, [prop])
-    monitor.recoveries[prop.name] = evolve(Recovery(met=True, asked=True), **changes)
+    monitor.recoveries[prop.name] = evolve(ProgressResult(met=True, asked=True), **changes)
     assert monitor.verdict(prop, is_complete) is verdict
 
 

@@ -7,7 +7,7 @@ from functools import cache
 import pytest
 
 from splitbrain.catalogue.catalogue import read
-from splitbrain.cli.bug_search import Query, models_of, symptoms_of_row
+from splitbrain.cli.bug_search import BugQuery, models_of, symptoms_of_row
 from splitbrain.cli.bugs import catalogues
 from splitbrain.cli.guides import installed_guides
 from splitbrain.configuration.rules.assumptions import APART, DENIALS
@@ -79,7 +79,7 @@ def test_every_message_in_a_log_line_finds_its_rows_and_rules(guide):
         assert rows or message.rules
         for text in message.texts:
             line = f"Jan 12 10:00:01 raft [WARN] 10.0.0.1: {text.replace('...', '[7]')} after 2.5 s"
-            answer = Query.parse([line], known).answer(known, [guide])
+            answer = BugQuery.parse([line], known).answer(known, [guide])
             assert rows <= {bug.name for _, bug in answer.rows}
             assert {*message.rules} <= {*answer.rules}
 
@@ -139,7 +139,7 @@ def test_every_system_has_causes_of_split_brain_and_data_loss():
     known = catalogues(None)
     for guide in installed_guides():
         for symptom in ("split brain", "data loss"):
-            answer = Query.parse([guide.name, symptom], known).answer(known, [guide])
+            answer = BugQuery.parse([guide.name, symptom], known).answer(known, [guide])
             assert answer.rows, (guide.name, symptom)
             assert answer.rules, (guide.name, symptom)
 
@@ -192,7 +192,7 @@ def listed():
     known = catalogues(None)
 
     def search(line):
-        answer = Query.parse(line.split(), known).answer(known, ())
+        answer = BugQuery.parse(line.split(), known).answer(known, ())
         return [catalogue.full_name(bug) for catalogue, bug in (*answer.rows, *answer.closest)]
 
     return search
@@ -231,5 +231,5 @@ def test_a_partial_match_says_what_it_lacks(command):
     ("line", "words"), [("2 leaders", ("2", "leaders")), ("etcd 2 3", ("2", "3"))]
 )
 def test_an_ambiguous_number_without_a_dot_is_a_word(line, words):
-    query = Query.parse(line.split(), catalogues(None))
+    query = BugQuery.parse(line.split(), catalogues(None))
     assert (query.release, query.words) == ((), words)

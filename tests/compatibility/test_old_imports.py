@@ -6,7 +6,7 @@ import sys
 import pytest
 
 from splitbrain import Id
-from splitbrain.compat.modules import MODULES
+from splitbrain.compat.modules import MODULES, RENAMED
 from splitbrain.compat.view import View, ballots_never_fall
 
 
@@ -27,6 +27,12 @@ def test_a_script_needs_one_import(project):
     (project / "models").mkdir()
     everything = "".join(f"from {name} import *\n" for name in MODULES)
     assert python(f"import splitbrain.compat.imports, script\n{everything}") == "violated"
+
+
+def test_lazy_moved_and_renamed_names_are_found(project):
+    names = ["checker.invariant", "traces.story.action_text", *RENAMED]
+    imports = "".join("from {} import {}\n".format(*name.rsplit(".", 1)) for name in names)
+    assert python(f"import splitbrain.compat.imports\n{imports}print(Cell.__name__)") == "LaneCell"
 
 
 def test_the_users_own_modules_win(project):

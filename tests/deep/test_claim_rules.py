@@ -9,7 +9,7 @@ import splitbrain as sb
 from splitbrain.checks.grades import Grade
 from splitbrain.deep.axes import Axes
 from splitbrain.deep.lattice import Point
-from splitbrain.deep.ledger import Effort, Ledger, Listener
+from splitbrain.deep.ledger import DeepListener, Effort, Ledger
 from splitbrain.deep.space import Space
 from splitbrain.deep.trials import Resources
 from splitbrain.loading.registry import model_of
@@ -101,7 +101,7 @@ def test_a_plain_scope_keeps_the_implied_detector_and_decides_no_row():
 
     space = Space(model_of(Suspicious), Suspicious(), {}, {}, (), all_properties=False)
     with ExitStack() as stack:
-        ledger = Ledger(stack, space, Effort(Resources(), workers=1), Listener())
+        ledger = Ledger(stack, space, Effort(Resources(), workers=1), DeepListener())
         ledger.add_rows()
         partition = next(each for each in ledger.rows if each.name == "partitions")
         axes = Axes(space, ledger)

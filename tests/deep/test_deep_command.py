@@ -8,7 +8,7 @@ import pytest
 from jsonschema import validate
 
 from splitbrain.deep import workers
-from splitbrain.deep.claim import Claim
+from splitbrain.deep.claim import FaultClaim
 from splitbrain.deep.space import Space
 from splitbrain.loading.registry import installed
 from splitbrain.loading.transfer import MARK
@@ -148,7 +148,7 @@ def test_every_shipped_model_has_a_valid_declaration(model):
     owner, _ = declared_tolerance(model.protocol)
     assert "__splitbrain_tolerance__" in vars(model.protocol)
     assert owner is model.protocol
-    Claim(Space(model, model.build({}), {}, {}, (), all_properties=False))
+    FaultClaim(Space(model, model.build({}), {}, {}, (), all_properties=False))
 
 
 @pytest.mark.release(soak=["raft:CountsEarlierTerms"])

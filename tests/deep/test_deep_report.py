@@ -3,7 +3,7 @@
 import pytest
 
 from splitbrain.deep.coverage import coverage_text
-from splitbrain.deep.rows import Row, Shortfall
+from splitbrain.deep.rows import DeepRow, Shortfall
 from splitbrain.deep.trials import Trial, TrialResult
 from tests.support.elections import space_of
 from tests.support.quorums import ALL, RETRIES, WITNESS, write_pings
@@ -35,11 +35,11 @@ def test_the_verdict_names_each_row_with_its_result(tmp_path, nodes, is_complete
     space = space_of(write_pings(tmp_path))
     trial = Trial(space.scope({"nodes": nodes}, {"crashes": 1}), ("goal",), 1)
     result = TrialResult(states=9, is_complete=is_complete)
-    crash = Row("crashes", "crash")
+    crash = DeepRow("crashes", "crash")
     crash.add(trial, result, {"goal"}, {"goal"}, Shortfall(missing_nodes=3 - nodes))
-    larger = Row("nodes=4", "4 nodes")
+    larger = DeepRow("nodes=4", "4 nodes")
     larger.refuse("too many")
-    text = coverage_text(space, [crash, larger, Row("combinations", "combinations")])
+    text = coverage_text(space, [crash, larger, DeepRow("combinations", "combinations")])
     rest = "; it could not try 4 nodes; it did not search combined faults and sizes."
     assert text == expected + rest
 

@@ -4,8 +4,8 @@ import pytest
 
 from splitbrain import deep_check
 from splitbrain.checks.grades import Grade
-from splitbrain.deep.rows import Row, Shortfall
-from splitbrain.deep.space import Scope
+from splitbrain.deep.rows import DeepRow, Shortfall
+from splitbrain.deep.space import TrialScope
 from splitbrain.deep.trials import Trial, TrialResult, Undecided
 from splitbrain.errors import ModelError
 from tests.support.elections import DURABLE, build_variant, write_variant
@@ -25,7 +25,7 @@ def count(self, s, msg, src):
     return Outcome(evolve(s, votes=votes, leads=2 * len(votes) >= self.nodes))"""
 ONLY_SIZES = {**DISKS, "crashes": 0}
 VOLATILE = DURABLE.replace("durable(None)", "None")
-TRIAL = Trial(Scope(rules=(("crashes", 1),)), ("a", "b"), work=1)
+TRIAL = Trial(TrialScope(rules=(("crashes", 1),)), ("a", "b"), work=1)
 
 
 @pytest.mark.parametrize(
@@ -48,19 +48,19 @@ TRIAL = Trial(Scope(rules=(("crashes", 1),)), ("a", "b"), work=1)
     ],
 )
 def test_a_row_holds_only_after_a_complete_search_that_shows_its_properties(outcome, grade):
-    row = Row("crashes", "crash", "crashes")
+    row = DeepRow("crashes", "crash", "crashes")
     row.add(TRIAL, outcome, required={"a"}, checked={"a", "b"})
     assert row.grade is grade
 
 
 def test_a_row_does_not_hold_if_a_default_property_was_left_out():
-    row = Row("crashes", "crash")
+    row = DeepRow("crashes", "crash")
     row.add(TRIAL, TrialResult(is_complete=True), required={"a", "c"}, checked={"a", "b", "c"})
     assert row.grade is not Grade.HOLDS
 
 
 def test_a_row_names_the_optional_properties_that_it_does_not_show():
-    row = Row("crashes", "crash")
+    row = DeepRow("crashes", "crash")
     outcome = TrialResult(is_complete=True, undecided=(Undecided("b", "vacuous", "why"),))
     row.add(TRIAL, outcome, required={"a"}, checked={"a", "b", "c"})
     assert (row.grade, row.undecided) == (Grade.HOLDS, ("b", "c"))
@@ -147,7 +147,7 @@ def test_an_incomplete_base_scope_does_not_pass(tmp_path, monkeypatch):
 
 
 def test_a_claimed_row_that_was_not_searched_does_not_pass(tmp_path, monkeypatch):
-    monkeypatch.setattr("splitbrain.deep.workers.Runner.run", lambda *arguments: None)
+    monkeypatch.setattr("splitbrain.deep.workers.TrialRunner.run", lambda *arguments: None)
     assert deep_check(build_variant(tmp_path), **DISKS).verdict == "undetermined"
 
 
@@ -210,7 +210,7 @@ def take_over(self, s, peer):
 
 
 COMPLETE = TrialResult(is_complete=True)
-SMALLER = TRIAL._replace(scope=Scope((("nodes", 2),), TRIAL.scope.rules))
+SMALLER = TRIAL._replace(scope=TrialScope((("nodes", 2),), TRIAL.scope.rules))
 
 
 @pytest.mark.parametrize("order", [list, reversed])
@@ -223,7 +223,7 @@ SMALLER = TRIAL._replace(scope=Scope((("nodes", 2),), TRIAL.scope.rules))
     ],
 )
 def test_the_largest_complete_search_decides_a_row(order, result, held):
-    row = Row("crashes", "crash")
+    row = DeepRow("crashes", "crash")
     searches = [(SMALLER, COMPLETE, Shortfall(missing_nodes=1)), (TRIAL, result, Shortfall())]
     for trial, each, shortfall in order(searches):
         row.add(trial, each, {"a"}, {"a"}, shortfall)
@@ -231,7 +231,7 @@ def test_the_largest_complete_search_decides_a_row(order, result, held):
 
 
 def test_a_vacuous_smaller_scope_and_walks_without_its_fault_leave_a_row_unsearched():
-    row = Row("crashes", "crash", "crashes")
+    row = DeepRow("crashes", "crash", "crashes")
     row.add(SMALLER, COMPLETE._replace(missing=("crash",)), {"a"}, {"a"}, Shortfall(lowering=1))
     row.add_sample(TRIAL._replace(applies_claim=True), TrialResult(walks=9, missing=("crash",)))
     assert row.is_unsearched

@@ -7,7 +7,7 @@ import pytest
 from splitbrain import deep_check, tolerates
 from splitbrain.checks.grades import Grade
 from splitbrain.deep import workers
-from splitbrain.deep.findings import Finding
+from splitbrain.deep.findings import DeepFinding
 from splitbrain.deep.lattice import Lattice, Point, Size
 from splitbrain.deep.space import Space
 from splitbrain.deep.trials import SETUP_WORK, Resources, Trial, TrialResult, search, violation_in
@@ -29,7 +29,7 @@ def test_the_command_of_each_kind_of_search_repeats_its_run(command, kind, seed)
     space = space_of(TUTORIAL)
     trial = Trial(space.scope({}, RESTART), ("one_leader",), 200_000, kind, seed)
     report = search(space, trial, Resources(), lambda: None)
-    finding = Finding(trial, report, violation_in(report), trial.scope)
+    finding = DeepFinding(trial, report, violation_in(report), trial.scope)
     result = command.json(*shlex.split(finding.command(space))[1:])
     assert result["verdict"] == "violated"
     assert result["properties"][0]["trace_length"] == len(finding.result.run) - 1

@@ -7,7 +7,7 @@ import pytest
 
 from splitbrain import deep_check
 from splitbrain.deep import workers
-from splitbrain.deep.ledger import Effort, Ledger, Listener
+from splitbrain.deep.ledger import DeepListener, Effort, Ledger
 from splitbrain.deep.shrinking import GUESS_WORK
 from splitbrain.deep.trials import Resources, Trial, TrialResult
 from splitbrain.errors import ModelError
@@ -109,7 +109,7 @@ def give_up(self, s, replies):
     space = space_of(write_pings(tmp_path, body))
     trial = Trial(space.scope({}, {"crashes": 2}), ("goal",), 40_000)
     with ExitStack() as stack:
-        ledger = Ledger(stack, space, Effort(Resources(), workers=1), Listener())
+        ledger = Ledger(stack, space, Effort(Resources(), workers=1), DeepListener())
         ledger.add_failure(ledger.combinations, trial, ledger.run(trial))
     assert ledger.has_failure()
 

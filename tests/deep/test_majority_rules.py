@@ -4,7 +4,7 @@ import pytest
 
 import splitbrain as sb
 from splitbrain.deep.excuses import excusing
-from splitbrain.deep.space import Scope, Space
+from splitbrain.deep.space import Space, TrialScope
 from splitbrain.spec.majority import SUFFIX
 from tests.support.counting import variant
 
@@ -33,6 +33,6 @@ def test_progress_assumes_a_majority_only_if_the_faults_can_cost_it(
 ):
     model = variant(properties=(advances,))(nodes=nodes)
     space = Space.around(sb.Simulation(model).plan, ["nodes"], {}, (), all_properties=False)
-    scope = Scope(rules=tuple(faults.items()))
+    scope = TrialScope(rules=tuple(faults.items()))
     (prop,) = excusing(space, scope, ["advances"]).properties
     assert prop.name.endswith(SUFFIX) == may_lose_majority

@@ -10,7 +10,7 @@ from attrs import frozen
 
 from splitbrain import Environment, deep_check
 from splitbrain.deep import workers
-from splitbrain.deep.space import Scope, Space
+from splitbrain.deep.space import Space, TrialScope
 from splitbrain.deep.trials import Resources, Trial, as_tuples
 from splitbrain.loading.fingerprint import fingerprint
 from splitbrain.loading.registry import find, installed, model_of
@@ -33,7 +33,7 @@ class InstantWorker:
 
     def _run(self, line):
         (scope, *rest), *_ = as_tuples(json.loads(line))
-        trial = Trial(Scope(*scope), *rest)
+        trial = Trial(TrialScope(*scope), *rest)
         result, _ = workers.run_trial(self._space, trial, Resources(), lambda: None)
         self._answers = [json.dumps(result)]
 
@@ -60,7 +60,7 @@ def test_an_early_violation_counts_only_with_a_time_limit(monkeypatch, time_limi
 def answer_of_worker(space, trial):
     """The result from a real worker; None if it has declined."""
     with ExitStack() as stack:
-        runner = workers.Runner(stack, space, Resources(), 2, None, lambda: None)
+        runner = workers.TrialRunner(stack, space, Resources(), 2, None, lambda: None)
         runner.run_here = lambda *arguments: None
         return runner.run(trial, [trial])
 
@@ -72,7 +72,7 @@ def test_a_worker_declines_a_model_whose_constant_the_caller_has_patched(
     monkeypatch.delenv(MARK)
     space = space_of(write_pings(tmp_path))
     monkeypatch.setattr(sys.modules[type(space.protocol).__module__], "SLACK", slack)
-    answer = answer_of_worker(space, Trial(Scope(), ("goal",), 1000))
+    answer = answer_of_worker(space, Trial(TrialScope(), ("goal",), 1000))
     assert (answer is None) == bool(slack)
 
 
@@ -80,7 +80,7 @@ def test_a_worker_declines_a_model_whose_constant_the_caller_has_patched(
 @pytest.mark.parametrize("name", [model.name for model in installed()])
 def test_a_worker_accepts_a_shipped_model(monkeypatch, name):
     monkeypatch.delenv(MARK)
-    assert answer_of_worker(space_of(name), Trial(Scope(), (), 100))
+    assert answer_of_worker(space_of(name), Trial(TrialScope(), (), 100))
 
 
 SETTINGS = """
@@ -135,11 +135,11 @@ def test_a_worker_accepts_a_class_that_travels_by_value(monkeypatch):
     monkeypatch.delenv(MARK)
     model = model_of(frozen(variant(environment=Environment(network="fifo"))))
     space = Space(model, model.build({}), {}, {}, (), all_properties=False)
-    assert answer_of_worker(space, Trial(Scope(), (), 100))
+    assert answer_of_worker(space, Trial(TrialScope(), (), 100))
 
 
 def test_a_model_that_cannot_be_examined_gets_no_workers(tmp_path, monkeypatch):
     monkeypatch.delenv(MARK)
     above = "class Locked(dict):\n    items = None"
     space = space_of(write_pings(tmp_path, "settings = Locked()", above))
-    assert answer_of_worker(space, Trial(Scope(), (), 100)) is None
+    assert answer_of_worker(space, Trial(TrialScope(), (), 100)) is None

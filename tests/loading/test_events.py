@@ -6,7 +6,7 @@ from itertools import islice
 import pytest
 from attrs import evolve
 
-from splitbrain.loading.events import Event, describe_events
+from splitbrain.loading.events import EventRow, describe_events
 from splitbrain.loading.registry import Model, find, installed
 from splitbrain.semantics.environment import Budget
 from splitbrain.semantics.system import System
@@ -16,7 +16,7 @@ BACK = "Restart with the durable state"
 
 def test_the_table_of_a_small_model() -> None:
     assert describe_events(find("examples/majority_vote.py").protocol) == (
-        Event(
+        EventRow(
             name="campaign",
             kind="timeout",
             cause="a timer",
@@ -25,7 +25,7 @@ def test_the_table_of_a_small_model() -> None:
             sends=("AskVote",),
             about="Vote for itself and request the other votes",
         ),
-        Event(
+        EventRow(
             "ask_vote",
             "deliver",
             "AskVote",
@@ -34,8 +34,8 @@ def test_the_table_of_a_small_model() -> None:
             ("Vote",),
             "Grant the vote to the first candidate",
         ),
-        Event("vote", "deliver", "Vote", "", "", (), "Lead with the votes of a majority"),
-        Event(
+        EventRow("vote", "deliver", "Vote", "", "", (), "Lead with the votes of a majority"),
+        EventRow(
             "restart",
             "restart",
             "a restart",

@@ -10,7 +10,7 @@ from splitbrain import Envelope
 from splitbrain.proofs import RefusedError
 from splitbrain.proofs.trusted.encoding import encode
 from splitbrain.proofs.validation import Validator
-from splitbrain.proofs.walks import Move, State
+from splitbrain.proofs.walks import Move, WalkState
 from splitbrain.semantics.invoke import Effect
 from tests.proofs.programs import program, property_program
 from tests.proofs.support import load
@@ -49,7 +49,7 @@ def random_move(module, model, random):
     if any(send.dst not in ids for send in outcome.sends):
         return None
     sends = tuple(Envelope(state.id, send.dst, send.message) for send in outcome.sends)
-    before, after = (State((each,), frozenset(), ()) for each in (state, outcome.state))
+    before, after = (WalkState((each,), frozenset(), ()) for each in (state, outcome.state))
     effect = Effect(outcome.state, sends)
     return Move("deliver", None, state.id, envelope.src, envelope, effect, before, after)
 
@@ -111,7 +111,9 @@ def compare_property(folder, seed):
     for _ in range(INPUTS):
         model = module.Subject(nodes=random.randint(2, 3))
         ids = model.processes()
-        state = State(tuple(random_state(module, id, ids, random) for id in ids), frozenset(), ())
+        state = WalkState(
+            tuple(random_state(module, id, ids, random) for id in ids), frozenset(), ()
+        )
         try:
             holds = module.checked.function(tuple(map(model.view, state.locals))) is True
         except (AttributeError, TypeError):

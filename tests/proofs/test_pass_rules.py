@@ -125,7 +125,7 @@ def test_a_solver_that_gives_up_proves_nothing(build, proof, monkeypatch):
 def test_lemmas_from_every_source_are_verified(build, proof, monkeypatch, source):
     shipped = [proof] if source == "shipped" else []
     monkeypatch.setattr(files, "shipped_proofs", lambda *arguments: shipped)
-    monkeypatch.setattr(attempt.Search, "run", lambda search: files.read_lemmas(proof))
+    monkeypatch.setattr(attempt.InvariantSearch, "run", lambda search: files.read_lemmas(proof))
     report = prove(build(FAULTS["request"]), proof=proof if source == "file" else None)
     assert (report.verdict, report.lemma, report.proof) == ("not proved", LEMMA, None)
 

@@ -5,7 +5,7 @@ from textwrap import indent
 
 import pytest
 
-from splitbrain.proofs.walks import State, Walker
+from splitbrain.proofs.walks import InstanceWalker, WalkState
 from tests.proofs.support import EXAMPLE, EXAMPLE_PROOF, core_verdict, edited, load
 
 MAJORITY = "2 * len(votes) > self.nodes"
@@ -116,11 +116,11 @@ def verdict(module):
 
 
 def assert_python_raises(module, leaders):
-    walker = Walker(module.MajorityVote(nodes=9), False, Random(0))
+    walker = InstanceWalker(module.MajorityVote(nodes=9), False, Random(0))
     votes = frozenset(walker.processes)
     log = (module.Checked(False),)
     nodes = [module.Node(id, None, votes, log, leads=id.number <= leaders) for id in sorted(votes)]
-    assert not walker.satisfies(State(tuple(nodes), frozenset(), ()), module.one_leader)
+    assert not walker.satisfies(WalkState(tuple(nodes), frozenset(), ()), module.one_leader)
 
 
 @pytest.mark.release(ci=6)

@@ -13,7 +13,7 @@ from splitbrain.search.request import Until
 from splitbrain.search.sleep_sets import may_sleep
 from splitbrain.table.encoding.capacities import NORMAL, TINY, Capacities
 from splitbrain.table.explorer import TableExplorer
-from splitbrain.table.search.bfs import BreadthFirst
+from splitbrain.table.search.bfs import TableBreadthFirst
 from tests.search.sleeping import SleepingExplorer
 from tests.support.strategies import UNTIL, drawn, drawn_from
 from tests.support.table_samples import (
@@ -65,14 +65,14 @@ def answer(question: Question, *, sleep_sets: bool) -> tuple[dict[str, Any], lis
 
 def slept_in_tables(question: Question, monkeypatch: pytest.MonkeyPatch) -> int:
     """How many steps slept in a search of the table engine."""
-    slept, commit = 0, BreadthFirst._commit
+    slept, commit = 0, TableBreadthFirst._commit
 
     def counting(self: Any, parts: Any, cut: Any) -> None:
         nonlocal slept
         commit(self, parts, cut)
         slept += sum(sum(part.worker.slept.flat) for part in parts)
 
-    monkeypatch.setattr(BreadthFirst, "_commit", counting)
+    monkeypatch.setattr(TableBreadthFirst, "_commit", counting)
     system, monitor, _ = question.begin()
     TableExplorer(system, monitor, question.request, capacities=question.capacities).explore()
     return slept

@@ -9,7 +9,7 @@ import pytest
 
 from splitbrain.semantics.environment import CUTS
 from splitbrain.semantics.partitions import Partitions
-from splitbrain.semantics.successors import Successors
+from splitbrain.semantics.successors import LazySuccessors
 from splitbrain.spec.values import Id
 
 
@@ -62,6 +62,6 @@ def test_one_of_millions_costs_no_more_than_one_of_few() -> None:
 
 def test_there_may_be_more_than_python_counts() -> None:
     partitions = Partitions([Id("n", number) for number in range(1, 71)], CUTS)
-    successors = Successors([1], partitions, len, [2, 3])
+    successors = LazySuccessors([1], partitions, len, [2, 3])
     assert len(partitions) > 1 << 62 and len(successors) == len(partitions) + 3
     assert (successors[0], successors[1]) == (1, 2 * 69)

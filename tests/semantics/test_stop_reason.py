@@ -2,7 +2,7 @@
 
 import pytest
 
-from splitbrain.cli.search_options import Size
+from splitbrain.cli.search_options import SizeType
 from splitbrain.semantics.stop_reason import StopReason
 
 
@@ -29,4 +29,6 @@ def test_each_reason_has_its_text(reason: StopReason, text: str) -> None:
     [("300M", "300 MB"), ("4G", "4 GB"), ("1.5G", "1.5 GB"), ("1000M", "1000 MB"), ("2T", "2 TB")],
 )
 def test_a_memory_limit_reads_as_the_option_takes_it(given: str, shown: str) -> None:
-    assert str(StopReason("memory", Size().convert(given, None, None))) == f"memory limit {shown}"
+    assert (
+        str(StopReason("memory", SizeType().convert(given, None, None))) == f"memory limit {shown}"
+    )

@@ -10,13 +10,13 @@ from splitbrain.search.failure import NO_FAILURE
 from splitbrain.search.hunt import testbeds
 from splitbrain.search.hunt.baseline import Baseline
 from splitbrain.search.hunt.plans import ops
-from splitbrain.search.hunt.plans.interpreter import Interpreter
+from splitbrain.search.hunt.plans.interpreter import PlanInterpreter
 from splitbrain.search.hunt.sampling import examination, sampler
-from splitbrain.search.hunt.sampling.examination import Case, interpreted
+from splitbrain.search.hunt.sampling.examination import SampledCase, interpreted
 from splitbrain.search.hunt.sampling.sampled_walk import NO_LIMIT, SampledWalk, begin_walk
 from splitbrain.search.hunt.scale import Scale
 from splitbrain.search.hunt.statistics import Statistics
-from splitbrain.search.hunt.trial import Trial
+from splitbrain.search.hunt.trial import RunTrial
 from splitbrain.search.hunt.walk import WalkEndedError
 from splitbrain.search.repeating import panic_in
 from splitbrain.semantics.system import System
@@ -94,7 +94,7 @@ def _compare(beds, plan, random):
         walk.run(plan[:10])
         walk.run([*plan[10:], ops.look()])
     assert walk.failure is None
-    repetition = interpreted(beds, Case(walk, roles, {}, seed, 120, None, 0))
+    repetition = interpreted(beds, SampledCase(walk, roles, {}, seed, 120, None, 0))
     assert walk.trail == repetition.interpreter.trail
     assert repetition.agrees_with(walk)
     assert bool(walk.panic) == bool(repetition.trial.found)
@@ -113,9 +113,11 @@ class InterpretedWalk(SampledWalk):
         properties = [prop for prop in model.properties if isinstance(prop, Linearizability)]
         system = System.checking(model, roles.system.environment, properties)
         testbed = testbeds.Testbeds(lambda: system, ()).get({})
-        self._trial = Trial(testbed, (), [NO_FAILURE.name], Random(0), Statistics())
+        self._trial = RunTrial(testbed, (), [NO_FAILURE.name], Random(0), Statistics())
         self._trial.walk.max_steps = NO_LIMIT
-        self._interpreter = Interpreter(self._trial.walk, testbed.table, Scale(), seed, max_steps)
+        self._interpreter = PlanInterpreter(
+            self._trial.walk, testbed.table, Scale(), seed, max_steps
+        )
 
     def run(self, plan):
         self.plan += plan

@@ -11,7 +11,7 @@ from splitbrain.properties.standard import RAFT
 from splitbrain.properties.views.logs import LogView
 from splitbrain.search.hunt.events import EventTable
 from splitbrain.search.hunt.plans.builder import PlanBuilder
-from splitbrain.search.hunt.plans.interpreter import Interpreter
+from splitbrain.search.hunt.plans.interpreter import PlanInterpreter
 from splitbrain.search.hunt.plans.roles import EventRoles
 from splitbrain.search.hunt.scale import Scale
 from splitbrain.search.hunt.scheduler import Scheduler
@@ -172,7 +172,7 @@ def new_scheduler(model, seed=0, **rules):
 def builder_for(scheduler):
     """A plan builder that takes over the messages of a new scheduler's walk."""
     walk = scheduler.walk
-    interpreter = Interpreter(walk, scheduler.table, Scale(), seed=0)
+    interpreter = PlanInterpreter(walk, scheduler.table, Scale(), seed=0)
     return PlanBuilder(interpreter, EventRoles(walk.system, scheduler.table), walk.random)
 
 

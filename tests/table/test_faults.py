@@ -12,7 +12,7 @@ from splitbrain.search.api import Limits
 from splitbrain.table.encoding.capacities import Capacities
 from splitbrain.table.native.buffer import Block
 from splitbrain.table.search import expansion
-from splitbrain.table.search.bfs import BreadthFirst
+from splitbrain.table.search.bfs import TableBreadthFirst
 from tests.support.table_arrays import array_of, clear_local_words, table_of
 from tests.support.table_samples import Question, expected, told
 from tests.support.table_searches import engine_with, run_after, run_before
@@ -30,7 +30,7 @@ def spoilt(
     change: something else that is done to the search before it runs."""
     done = False
 
-    def prepare(search: BreadthFirst) -> None:
+    def prepare(search: TableBreadthFirst) -> None:
         def once() -> None:
             nonlocal done
             if not done and search.workspace.store.size > 100:
@@ -47,11 +47,11 @@ def spoilt(
         return None
 
 
-def nothing(search: BreadthFirst) -> None:
+def nothing(search: TableBreadthFirst) -> None:
     pass
 
 
-def wrong_entry(search: BreadthFirst) -> None:
+def wrong_entry(search: TableBreadthFirst) -> None:
     """A message has the effect of another."""
     table = table_of(search.workspace.tables.storage.arena, "deliveries")
     known = [tuple(at) for at in zip(*(table > 0).nonzero(), strict=True)]
@@ -60,29 +60,29 @@ def wrong_entry(search: BreadthFirst) -> None:
     table[wrong] = table[next(at for at in known if table[at] != table[wrong])]
 
 
-def forgotten_timeout(search: BreadthFirst) -> None:
+def forgotten_timeout(search: TableBreadthFirst) -> None:
     table = table_of(search.workspace.tables.storage.arena, "timed")
     table[0, 0] = 0
 
 
-def lost_state(search: BreadthFirst) -> None:
+def lost_state(search: TableBreadthFirst) -> None:
     """The next state is never expanded."""
     search.head += 1
 
 
-def dropped_inserts(search: BreadthFirst) -> None:
+def dropped_inserts(search: TableBreadthFirst) -> None:
     """Half of the states are not in the visited set."""
     slots = search.workspace.store.slots
     array_of(slots)[: len(slots) // 2] = 0
 
 
-def forgotten_violation(search: BreadthFirst) -> None:
+def forgotten_violation(search: TableBreadthFirst) -> None:
     """Every property is said to hold wherever it has been asked."""
     memo = array_of(search.workspace.tables.storage.combinations.block)
     memo[memo[:, 0] >> 60 == 2, 1] = 0
 
 
-def stale_rename(search: BreadthFirst) -> None:
+def stale_rename(search: TableBreadthFirst) -> None:
     """Every known local state of one process gets the images of the first."""
     table = table_of(search.workspace.tables.storage.arena, "local_images")
     ops = array_of(search.workspace.tables.storage.lists.block)
@@ -98,7 +98,7 @@ def test_unspoilt_it_agrees(question: Question) -> None:
 @pytest.mark.parametrize("room", [1, 2, 7])
 @pytest.mark.parametrize("question", [PLAIN, SYMMETRIC], ids=["plain", "symmetric"])
 def test_it_agrees_where_few_needs_can_be_noted(question: Question, room: int) -> None:
-    def narrow(search: BreadthFirst) -> None:
+    def narrow(search: TableBreadthFirst) -> None:
         for worker in search.workspace.workers:
             worker.scratch = worker.scratch.replace(misses=Block("int64", room, 5))
 
@@ -112,7 +112,7 @@ def test_pending_table_entries_are_written_before_results_take_effect(
     """Also where a chunk ends because the successors have no room."""
     full = 0
 
-    def watch(search: BreadthFirst) -> None:
+    def watch(search: TableBreadthFirst) -> None:
         def count() -> None:
             nonlocal full
             full += 1
@@ -151,7 +151,7 @@ def test_result_bits_that_hide_a_violation_are_caught(local) -> None:
         model, model.environment, (safety if local else invariant()(safety.function),)
     )
 
-    def forget(search: BreadthFirst) -> None:
+    def forget(search: TableBreadthFirst) -> None:
         run_after(search.workspace.misses, "flush", lambda: forgotten_violation(search))
 
     assert told(question.tables()) == expected(question)
@@ -194,7 +194,7 @@ def test_views_are_asked_ahead_but_fail_only_where_the_search_comes_to_them() ->
         """Says nothing."""
         return True
 
-    def number(search: BreadthFirst) -> None:
+    def number(search: TableBreadthFirst) -> None:
         """Local states that no state of the search has, and of which one can show nothing."""
         workspace = search.workspace
         for count in (98, 99):
@@ -203,7 +203,7 @@ def test_views_are_asked_ahead_but_fail_only_where_the_search_comes_to_them() ->
         workspace.tables.fit_axes()
         workspace.tables.set_layout(workspace.tables.layout)
 
-    def look(search: BreadthFirst) -> None:
+    def look(search: TableBreadthFirst) -> None:
         arena = search.workspace.tables.storage.arena
         run_after(
             search,

@@ -9,9 +9,9 @@ from attrs import evolve
 from hypothesis import example, given, settings
 from hypothesis import strategies as st
 
-from splitbrain.traces.cells import Sent
+from splitbrain.traces.cells import SentMessage
 from splitbrain.traces.changes import changes
-from splitbrain.traces.messages import Flight, flights
+from splitbrain.traces.messages import MessageFlight, flights
 from splitbrain.traces.partitions import label, order_lanes, walls_of
 from splitbrain.traces.story import story
 from splitbrain.traces.summary import step_lines
@@ -79,8 +79,8 @@ def test_a_duplicate_is_a_second_way_of_the_same_send() -> None:
     run = Run("n1", "n2").local("n1", "send", PING).duplicate(PING)
     run.deliver(PING, "ping").deliver(PING, "ping")
     assert flights(tuple(run.steps)) == (
-        Flight(PING, 1, 3, "delivered"),
-        Flight(PING, 1, 4, "delivered", copied=2),
+        MessageFlight(PING, 1, 3, "delivered"),
+        MessageFlight(PING, 1, 4, "delivered", copied=2),
     )
 
 
@@ -227,7 +227,9 @@ def test_a_cell_shows_only_changed_fields() -> None:
     assert cells["n1", 4].leads == "leads, version 1"
     assert cells["n1", 4].note == "votes 3 >= minimum_master_nodes 1"
     assert cells["n1", 4].received == "← n3 Join(round 1)"
-    assert cells["n1", 4].sent == (Sent("→ n2 n3 Publish(version 1, nodes {n1, n2, n3})", False),)
+    assert cells["n1", 4].sent == (
+        SentMessage("→ n2 n3 Publish(version 1, nodes {n1, n2, n3})", False),
+    )
     assert cells["n2", 8].title == "suspect n1"
     assert ("n3", 4) not in cells
 

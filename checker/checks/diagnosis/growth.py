@@ -6,7 +6,7 @@ from enum import Enum
 from itertools import islice
 from typing import Any, NamedTuple
 
-from splitbrain.checks.diagnosis.parts import Part, fields_of, parts_of
+from splitbrain.checks.diagnosis.parts import StatePart, fields_of, parts_of
 from splitbrain.checks.diagnosis.remedies import Remedies
 from splitbrain.checks.diagnosis.set_network import SET_NETWORK, suits_set_network
 from splitbrain.checks.diagnosis.walks import STYLE_COUNT, finish, walk
@@ -36,7 +36,7 @@ class Growth(NamedTuple):
 class _GrowingWalk(NamedTuple):
     moves: list[Move]
     #: For each part that grows, the steps that have raised its maximum.
-    causes: dict[Part, list[Action]]
+    causes: dict[StatePart, list[Action]]
 
 
 def growing(system: System, checked: Sequence[Property] = ()) -> tuple[Growth, ...]:
@@ -61,11 +61,11 @@ def find_growth(
 
 def _examine_walk(system: System, number: int) -> Generator[None, None, _GrowingWalk | None]:
     sizes = _Sizes(system)
-    maxima = Counter[Part]()
+    maxima = Counter[StatePart]()
     #: The steps that have raised each maximum.
-    causes: dict[Part, list[Action]] = defaultdict(list)
-    raised = set[Part]()
-    candidates: set[Part] | None = None
+    causes: dict[StatePart, list[Action]] = defaultdict(list)
+    raised = set[StatePart]()
+    candidates: set[StatePart] | None = None
     taken = list[Move]()
     is_greedy = number % 3 == 2
     moves = walk(system, number, sizes.of_locals if is_greedy else None)
@@ -121,7 +121,7 @@ def _describe(
     return found
 
 
-def _has_many_copies(part: Part, state: ClusterState) -> bool:
+def _has_many_copies(part: StatePart, state: ClusterState) -> bool:
     envelopes = [each for each in state.flight if type(each.message).__name__ == part.name]
     return part.kind == "messages" and len(envelopes) > 2 * len({*envelopes})
 
@@ -134,13 +134,13 @@ class _Sizes:
         #: By `id()`: the value, which keeps that id in use, and its size.
         self._known: dict[int, tuple[Any, float]] = {}
 
-    def of_parts(self, state: ClusterState) -> dict[Part, Any]:
-        sizes: dict[Part, Any] = {}
+    def of_parts(self, state: ClusterState) -> dict[StatePart, Any]:
+        sizes: dict[StatePart, Any] = {}
         for part, values in parts_of(state, self._folds).items():
             if part.kind == "messages":
                 sizes[part] = len(values)
                 # Envelopes are sorted by content or by age, so the last one will do.
-                sizes[Part("content", part.name)] = self._of(values[-1].message)
+                sizes[StatePart("content", part.name)] = self._of(values[-1].message)
             else:
                 sizes[part] = sum(map(self._of, values))
         return sizes

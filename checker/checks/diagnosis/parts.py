@@ -19,7 +19,7 @@ _TEXTS = {
 }
 
 
-class Part(NamedTuple):
+class StatePart(NamedTuple):
     """A field of all local states, the messages of one class, what they carry, or a history."""
 
     kind: Literal["field", "messages", "content", "history"]
@@ -29,7 +29,7 @@ class Part(NamedTuple):
         return _TEXTS[self.kind].format(self.name)
 
 
-def parts_of(state: ClusterState, folds: Sequence[Fold]) -> dict[Part, list[Any]]:
+def parts_of(state: ClusterState, folds: Sequence[Fold]) -> dict[StatePart, list[Any]]:
     """The values of each field and history, and the envelopes of each class of messages."""
     fields = defaultdict(list)
     for local in state.locals:
@@ -38,12 +38,12 @@ def parts_of(state: ClusterState, folds: Sequence[Fold]) -> dict[Part, list[Any]
     envelopes = defaultdict(list)
     for envelope in state.flight:
         envelopes[type(envelope.message)].append(envelope)
-    parts = {Part("field", name): values for name, values in fields.items()}
-    parts |= {Part("messages", cls.__name__): values for cls, values in envelopes.items()}
+    parts = {StatePart("field", name): values for name, values in fields.items()}
+    parts |= {StatePart("messages", cls.__name__): values for cls, values in envelopes.items()}
     # A search of some of the properties may have fewer histories.
     if len(folds) == len(state.history):
         for fold, value in zip(folds, state.history, strict=True):
-            parts[Part("history", fold.name)] = [value]
+            parts[StatePart("history", fold.name)] = [value]
     return parts
 
 

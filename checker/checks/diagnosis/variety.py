@@ -3,7 +3,7 @@
 from collections import Counter, defaultdict
 from typing import Any
 
-from splitbrain.checks.diagnosis.parts import Part, parts_of
+from splitbrain.checks.diagnosis.parts import StatePart, parts_of
 from splitbrain.checks.diagnosis.set_network import SET_NETWORK
 from splitbrain.checks.plan import Plan
 from splitbrain.semantics.state import ClusterState
@@ -24,7 +24,7 @@ class Variety:
         self._folds = folds_of(plan.properties)
         self._budgets = {name: n for name, n in plan.environment.budget.plain().items() if n}
         self.states = 0
-        self._values: dict[Part, set[tuple[Any, ...]]] = defaultdict(set)
+        self._values: dict[StatePart, set[tuple[Any, ...]]] = defaultdict(set)
         #: The states that have none of a budget left.
         self._spent = Counter[str]()
         #: The states with several copies of a message.

@@ -21,7 +21,7 @@ from splitbrain.locks.runtime.packages import is_application, is_application_mod
 from splitbrain.locks.runtime.registries import SEPARATORS
 
 
-class Source(NamedTuple):
+class ModuleSource(NamedTuple):
     """A compiled module. A namespace package has no code."""
 
     spec: ModuleSpec
@@ -35,9 +35,9 @@ class Application:
         self._main = main
         self._specs: dict[tuple[str, ...], ModuleSpec | None] = {}
         #: The modules of which some process has a copy.
-        self.sources: dict[str, Source] = {}
+        self.sources: dict[str, ModuleSource] = {}
 
-    def source(self, name: str) -> Source | None:
+    def source(self, name: str) -> ModuleSource | None:
         """The source of a module, or None for a library. Raises ImportError or SyntaxError."""
         key = (name, *sys.path)
         if key not in self._specs:
@@ -49,7 +49,7 @@ class Application:
             if not is_application(spec):
                 return None
             code = SourceLoader(name, spec.origin).get_code(name) if spec.origin else None
-            self.sources[name] = Source(spec, code)
+            self.sources[name] = ModuleSource(spec, code)
         return self.sources[name]
 
     def shared_modules(self) -> list[str]:

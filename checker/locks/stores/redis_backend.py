@@ -45,7 +45,7 @@ class Executed(NamedTuple):
     written: frozenset[bytes]
 
 
-class Backend:
+class RedisBackend:
     """One fakeredis connection, whose database is replaced before each request."""
 
     def __init__(self, protocol: int) -> None:
@@ -151,6 +151,6 @@ def _prepared(command: Command) -> Command:
 
 
 @cache
-def backends() -> dict[int, Backend]:
+def backends() -> dict[int, RedisBackend]:
     """The backend for each version of the protocol. Call it first outside the sandbox."""
-    return {protocol: Backend(protocol) for protocol in (2, 3)}
+    return {protocol: RedisBackend(protocol) for protocol in (2, 3)}

@@ -8,7 +8,7 @@ from splitbrain.proofs.inference.tables import Formula, Template
 from splitbrain.proofs.trusted import logic
 from splitbrain.proofs.trusted.encoding import Encoding
 from splitbrain.proofs.trusted.lemmas import NUMBERS, Atom, field_symbols, label
-from splitbrain.proofs.trusted.vocabulary import PROCESS, Shape
+from splitbrain.proofs.trusted.vocabulary import PROCESS, ValueShape
 from splitbrain.spec.epochs import Epoch
 from splitbrain.spec.values import Id
 
@@ -108,14 +108,14 @@ class _Atoms:
         tallies = [s for tally in self._encoding.tallies.values() for s in (tally.won, tally.by)]
         relations = {s.name: s.arguments for s in (*vocabulary.sent.values(), *tallies)}
         if any(s.result and s.result.cls is Epoch for s in vocabulary.symbols.values()):
-            relations["owns"] = PROCESS, Shape(int)
+            relations["owns"] = PROCESS, ValueShape(int)
         for name, shapes in relations.items():
             for terms in product(*map(self._terms, shapes)):
                 numbers = [term for term in terms if term in self._numbers]
                 if len(set(numbers)) == len(numbers):
                     yield _apply(name, *terms)
 
-    def _terms(self, shape: Shape) -> list[_Term]:
+    def _terms(self, shape: ValueShape) -> list[_Term]:
         """Return the terms that can be an argument of this shape."""
         if shape.values or shape.cls is bool:
             values = enumerate(shape.values or (False, True))

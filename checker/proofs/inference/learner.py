@@ -10,7 +10,7 @@ import numpy as np
 
 from splitbrain.proofs.inference import atoms
 from splitbrain.proofs.inference.hitting import HittingSets, bits_of
-from splitbrain.proofs.inference.tables import Array, Table, Template
+from splitbrain.proofs.inference.tables import Array, StateTable, Template
 from splitbrain.proofs.structures import Structure
 from splitbrain.proofs.trusted.encoding import Encoding
 from splitbrain.proofs.trusted.lemmas import NUMBERS, Lemma
@@ -28,19 +28,19 @@ class Learner:
 
     def __init__(self, encoding: Encoding, samples: Sequence[Sequence[Structure]]) -> None:
         self._encoding = encoding
-        self._tables = [Table(encoding, structures) for structures in samples if structures]
+        self._tables = [StateTable(encoding, structures) for structures in samples if structures]
         self._templates = atoms.templates(encoding)
         self._matrices: dict[Template, _Matrix] = {}
 
     def add_sample(self, structure: Structure) -> None:
         """Require all further lemmas to hold in a state."""
-        self._tables.append(Table(self._encoding, [structure]))
+        self._tables.append(StateTable(self._encoding, [structure]))
 
     def learn(
         self, state: Structure, scope: frozenset[str], banned: Container[Lemma]
     ) -> Lemma | None:
         """Return a lemma over the symbols in `scope` that is false in a state, or None."""
-        table = Table(self._encoding, [state])
+        table = StateTable(self._encoding, [state])
         # A literal costs as much as two variables.
         attempts = product(self._templates, range(1, MAX_LITERALS + 1))
         searches: dict[Template, _Search] = {}
@@ -75,7 +75,7 @@ class _Matrix:
     state does not interpret the atom. Samples that refute a candidate are added on demand.
     """
 
-    def __init__(self, encoding: Encoding, template: Template, tables: list[Table]) -> None:
+    def __init__(self, encoding: Encoding, template: Template, tables: list[StateTable]) -> None:
         self.template = template
         self.candidates = atoms.candidates(encoding, template)
         self._tables = tables
@@ -90,7 +90,7 @@ class _Matrix:
             rows.append(self.rows_at(table, table.grid(template, states)))
         self._rows = _distinct(np.vstack(rows))
 
-    def rows_at(self, table: Table, grid: Sequence[Array]) -> Array:
+    def rows_at(self, table: StateTable, grid: Sequence[Array]) -> Array:
         """Return the distinct rows at some states and values of the variables."""
         evaluate = table.evaluator(grid)
         shape = np.broadcast_shapes(*(each.shape for each in grid))
@@ -155,7 +155,7 @@ class _Matrix:
 class _Search:
     """The cubes that hold in one state, and in no row of a matrix."""
 
-    def __init__(self, matrix: _Matrix, state: Table, scope: frozenset[str]) -> None:
+    def __init__(self, matrix: _Matrix, state: StateTable, scope: frozenset[str]) -> None:
         self._matrix = matrix
         self._searches = []
         template = matrix.template

@@ -11,8 +11,8 @@ from splitbrain.proofs.structures import Fact, message_fact
 from splitbrain.proofs.trusted import logic
 from splitbrain.proofs.trusted.encoding import Encoding
 from splitbrain.proofs.trusted.logic import Expr
-from splitbrain.proofs.trusted.steps import PEER, SELF, Step
-from splitbrain.proofs.trusted.vocabulary import Shape
+from splitbrain.proofs.trusted.steps import PEER, SELF, SymbolicStep
+from splitbrain.proofs.trusted.vocabulary import ValueShape
 from splitbrain.proofs.walks import Move
 from splitbrain.spec.values import Id
 
@@ -48,7 +48,7 @@ class _Case(NamedTuple):
 class MajorityCounter:
     """Matches real steps to the transitions that record a majority. An error only harms samples."""
 
-    def __init__(self, encoding: Encoding, step: Step, processes: Sequence[Id]) -> None:
+    def __init__(self, encoding: Encoding, step: SymbolicStep, processes: Sequence[Id]) -> None:
         self._encoding = encoding
         self._group = [id for id in processes if id.kind == encoding.processes.group]
         fixed = map(encoding.processes.term, encoding.processes.fixed)
@@ -123,6 +123,6 @@ class MajorityCounter:
         return None
 
 
-def _code(shape: Shape | None, value: Any) -> Any:
+def _code(shape: ValueShape | None, value: Any) -> Any:
     """Return a value as compiled formulas have it: a choice is the name of its constant."""
     return str(shape.element(value)) if shape and shape.values else value

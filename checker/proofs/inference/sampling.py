@@ -16,7 +16,7 @@ from splitbrain.proofs.structures import (
 from splitbrain.proofs.trusted import logic
 from splitbrain.proofs.trusted.encoding import Encoding
 from splitbrain.proofs.validation import step_of
-from splitbrain.proofs.walks import Move, State, Walker
+from splitbrain.proofs.walks import InstanceWalker, Move, WalkState
 from splitbrain.spec.epochs import Epoch
 from splitbrain.spec.properties import Property
 from splitbrain.spec.values import Id
@@ -40,32 +40,34 @@ class _Local(NamedTuple):
 class _Position(NamedTuple):
     """A state, with the facts about its messages and the majorities that led to it."""
 
-    state: State
+    state: WalkState
     messages: tuple[Fact, ...]
     numbers: frozenset[Any]
     tallies: dict[tuple[str, tuple[Any, ...]], tuple[Id, ...]]
 
 
 @attrs.define
-class Sample:
+class WalkSample:
     """The result of the walks in one cluster. `violation` is a state that violates the property."""
 
-    walker: Walker
-    initial: State
+    walker: InstanceWalker
+    initial: WalkState
     structures: list[Structure] = attrs.Factory(list)
     moves: list[Move] = attrs.Factory(list)
-    violation: State | None = None
+    violation: WalkState | None = None
 
 
-class Sampler:
+class ClusterSampler:
     """Samples one cluster. Walks often continue from the kinds of states that were rarely seen."""
 
-    def __init__(self, encoding: Encoding, prop: Property, walker: Walker, random: Random) -> None:
+    def __init__(
+        self, encoding: Encoding, prop: Property, walker: InstanceWalker, random: Random
+    ) -> None:
         self._encoding = encoding
         self._property = prop
         self._walker = walker
         self._random = random
-        self._sample = Sample(walker, walker.initial_state())
+        self._sample = WalkSample(walker, walker.initial_state())
         self._locals: dict[tuple[int, bool], _Local] = {}
         self._local_keys: dict[tuple[Fact, ...], int] = {}
         self._seen: set[Any] = set()
@@ -78,7 +80,7 @@ class Sampler:
         }
         self._majorities: dict[Any, tuple[Id, ...] | None] = {}
 
-    def run(self, steps: int, interrupt: Callable[[], None]) -> Sample:
+    def run(self, steps: int, interrupt: Callable[[], None]) -> WalkSample:
         """Take about this many steps, or stop at a violation."""
         while steps > 0 and not self._sample.violation:
             interrupt()
@@ -108,7 +110,7 @@ class Sampler:
     def _numbers(self, position: _Position) -> frozenset[Any]:
         return position.numbers.union(*(local.numbers for local in self._locals_of(position.state)))
 
-    def _locals_of(self, state: State) -> list[_Local]:
+    def _locals_of(self, state: WalkState) -> list[_Local]:
         return [self._local(local, local.id not in state.down) for local in state.locals]
 
     def _start(self) -> _Position:
@@ -118,7 +120,7 @@ class Sampler:
         state = self._walker.initial_state()
         return self._with_messages(_Position(state, (), frozenset(), {}), state)
 
-    def _with_messages(self, position: _Position, state: State, known: int = 0) -> _Position:
+    def _with_messages(self, position: _Position, state: WalkState, known: int = 0) -> _Position:
         """Move to a state, whose first `known` messages already have their facts."""
         handled = self._encoding.vocabulary.sent
         new = [

@@ -10,12 +10,12 @@ from functools import cache
 import attrs
 import z3
 
-from splitbrain.proofs.counterexamples import SIZES, Finder, Violation
+from splitbrain.proofs.counterexamples import SIZES, Finder, ObligationViolation
 from splitbrain.proofs.inference.learner import Learner
 from splitbrain.proofs.trusted import logic
 from splitbrain.proofs.trusted.lemmas import Lemma
-from splitbrain.proofs.trusted.obligations import EFFORTS, Claim, Obligation, Obligations
-from splitbrain.proofs.trusted.steps import Step
+from splitbrain.proofs.trusted.obligations import EFFORTS, InvariantClaim, Obligation, Obligations
+from splitbrain.proofs.trusted.steps import SymbolicStep
 
 #: The number of counterexamples after which the search gives up.
 MAX_COUNTEREXAMPLES = 600
@@ -25,14 +25,14 @@ _STAGES = ((20_000, SIZES[:2]), (100_000, SIZES[2:3]), (EFFORTS[1], SIZES[3:]), 
 
 
 @attrs.frozen(eq=False)
-class Failure:
+class InferenceFailure:
     """The obligation at which the search gave up. `violation` is None if the solver found none."""
 
     obligation: Obligation
-    violation: Violation | None
+    violation: ObligationViolation | None
 
 
-class Search:
+class InvariantSearch:
     """The search for one invariant. `report` receives progress, and can raise an exception."""
 
     def __init__(
@@ -49,11 +49,11 @@ class Search:
         self._claims = [self._goal]
         self._tried: set[Lemma] = set()
         #: For each discharged obligation, the claims that its proof uses.
-        self._support: dict[tuple[Claim, Step | None], list[Claim]] = {}
+        self._support: dict[tuple[InvariantClaim, SymbolicStep | None], list[InvariantClaim]] = {}
         self._switch = cache(self._new_switch)
         self._counterexamples = 0
 
-    def run(self) -> list[Lemma] | Failure:
+    def run(self) -> list[Lemma] | InferenceFailure:
         """Return the lemmas of an inductive invariant, or the reason for giving up."""
         while obligation := self._next_obligation():
             self._report(
@@ -69,7 +69,7 @@ class Search:
         self._minimise()
         return [claim.lemma for claim in self._needed() if claim.lemma]
 
-    def _needed(self) -> list[Claim]:
+    def _needed(self) -> list[InvariantClaim]:
         """Return the claims on which the goal depends so far, nearest first."""
         needed = [self._goal]
         seen = {self._goal}
@@ -89,7 +89,7 @@ class Search:
                     self._support[claim, step] = []
         return None
 
-    def _advance(self, obligation: Obligation) -> Failure | None:
+    def _advance(self, obligation: Obligation) -> InferenceFailure | None:
         """Discharge an obligation, or learn a lemma for it. Returns a failure if neither succeeds."""
         violation = None
         attempts = (False, True) if obligation.step else (False,)
@@ -106,9 +106,9 @@ class Search:
             may_learn = obligation.step and self._counterexamples <= MAX_COUNTEREXAMPLES
             if may_learn and violation and self._learn(violation, is_wide):
                 return None
-        return Failure(obligation, violation)
+        return InferenceFailure(obligation, violation)
 
-    def _learn(self, violation: Violation, is_wide: bool) -> bool:
+    def _learn(self, violation: ObligationViolation, is_wide: bool) -> bool:
         """Add a lemma that excludes a state. Unless `is_wide`, it uses only the step's inputs."""
         scope = self._all_symbols
         if not is_wide:
@@ -123,7 +123,7 @@ class Search:
             self._claims.append(self._obligations.claim(lemma))
         return lemma is not None
 
-    def _drop(self, failure: Failure) -> None:
+    def _drop(self, failure: InferenceFailure) -> None:
         claim = failure.obligation.claim
         violation = failure.violation
         if violation and violation.transition:
@@ -152,8 +152,8 @@ class Search:
                 self._support |= support
 
     def _solve(
-        self, obligation: Obligation, claims: Sequence[Claim]
-    ) -> list[Claim] | Violation | None:
+        self, obligation: Obligation, claims: Sequence[InvariantClaim]
+    ) -> list[InvariantClaim] | ObligationViolation | None:
         """Return the claims that discharge an obligation, a small violation, or None for neither."""
         for seed, (effort, sizes) in enumerate(_STAGES):
             answer, solver = self._check(obligation, claims, effort, seed)
@@ -164,7 +164,7 @@ class Search:
         return None
 
     def _check(
-        self, obligation: Obligation, claims: Sequence[Claim], effort: int, seed: int = 0
+        self, obligation: Obligation, claims: Sequence[InvariantClaim], effort: int, seed: int = 0
     ) -> tuple[z3.CheckSatResult, z3.Solver]:
         claims = claims if obligation.step else ()
         symbols = obligation.symbols.union(*(claim.symbols for claim in claims))
@@ -175,11 +175,11 @@ class Search:
         solver.add(z3.And(*background, obligation.violation, *(guarded for _, guarded in switches)))
         return solver.check(*(switch for switch, _ in switches)), solver
 
-    def _core(self, solver: z3.Solver, claims: Sequence[Claim]) -> list[Claim]:
+    def _core(self, solver: z3.Solver, claims: Sequence[InvariantClaim]) -> list[InvariantClaim]:
         core = {switch.get_id() for switch in solver.unsat_core()}
         return [claim for claim in claims if self._switch(claim)[0].get_id() in core]
 
-    def _new_switch(self, claim: Claim) -> tuple[logic.Expr, logic.Expr]:
+    def _new_switch(self, claim: InvariantClaim) -> tuple[logic.Expr, logic.Expr]:
         """Return an assumption for the solver, and the formula that it implies the claim."""
         switch = logic.constant(f"claim{self._switch.cache_info().currsize}", logic.BOOL)
         return switch, z3.Implies(switch, claim.formula)

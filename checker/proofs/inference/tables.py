@@ -13,7 +13,7 @@ from splitbrain.proofs.structures import Fact, Structure, epoch_parts
 from splitbrain.proofs.trusted import logic
 from splitbrain.proofs.trusted.encoding import Encoding
 from splitbrain.proofs.trusted.lemmas import NUMBERS
-from splitbrain.proofs.trusted.vocabulary import PROCESS, Shape
+from splitbrain.proofs.trusted.vocabulary import PROCESS, ValueShape
 from splitbrain.spec.epochs import Epoch
 from splitbrain.spec.values import Id
 
@@ -32,7 +32,7 @@ class Formula(NamedTuple):
     operands: tuple[Any, ...] = ()
 
 
-class Table:
+class StateTable:
     """States with the same processes. Processes and numbers are coded from 1, and None as 0.
 
     Numbers are coded by their order within their state.
@@ -44,7 +44,7 @@ class Table:
         self.length = len(structures)
         symbols = encoding.vocabulary.symbols
         self._signatures = {name: (s.arguments, s.result) for name, s in symbols.items()}
-        self._signatures["owns"] = (PROCESS, Shape(int)), None
+        self._signatures["owns"] = (PROCESS, ValueShape(int)), None
         self._numbers_of = cache(self._find_numbers)
         orders = [self._order(structure) for structure in structures]
         self._numbers = max(map(len, orders))
@@ -86,12 +86,12 @@ class Table:
         numbers = {0, *structure.numbers}.union(*map(self._numbers_of, structure.facts)) - {Epoch()}
         return tuple(sorted(numbers, key=lambda n: (isinstance(n, Epoch), n)))
 
-    def _extent(self, shape: Shape) -> int:
+    def _extent(self, shape: ValueShape) -> int:
         if shape.values or shape.cls is bool:
             return len(shape.values) or 2
         return 1 + (len(self.processes) if shape.sort == logic.NODE else self._numbers)
 
-    def _code(self, shape: Shape | None, value: Any, order: tuple[Any, ...]) -> int:
+    def _code(self, shape: ValueShape | None, value: Any, order: tuple[Any, ...]) -> int:
         if shape is None or shape.cls is bool:
             return int(value)
         if shape.values:

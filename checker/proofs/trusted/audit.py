@@ -23,7 +23,7 @@ from splitbrain.errors import is_engine
 from splitbrain.proofs.trusted import subset
 from splitbrain.proofs.trusted.classes import check_model_class, check_value_class, own_members
 from splitbrain.proofs.trusted.refusal import RefusedError
-from splitbrain.proofs.trusted.source import Source, location_of, source_of
+from splitbrain.proofs.trusted.source import FunctionSource, location_of, source_of
 from splitbrain.proofs.trusted.subset import outside_subset
 from splitbrain.spec.epochs import Epoch
 from splitbrain.spec.properties import Fold, Property
@@ -51,7 +51,7 @@ class Audit:
         self._model_class = type(model)
         #: The audited objects by `id()` and purity. Keeping them keeps their ids in use.
         self._seen: dict[tuple[int, bool], Any] = {}
-        self._sources: dict[FunctionType, Source] = {}
+        self._sources: dict[FunctionType, FunctionSource] = {}
         #: The names of the properties of records and enums.
         self.computed: set[str] = set()
         check_model_class(type(model))
@@ -77,7 +77,7 @@ class Audit:
                 " number of nodes: list it in `properties`",
             )
 
-    def source(self, function: FunctionType) -> Source:
+    def source(self, function: FunctionType) -> FunctionSource:
         """Return the source of a function that is about to be interpreted."""
         if function not in self._sources:
             source = source_of(function)
@@ -151,7 +151,7 @@ class Audit:
         defaults = [field.default for field in attrs.fields(cls)]
         return parts + [d for d in defaults if d is not attrs.NOTHING and not hasattr(d, "factory")]
 
-    def _check_function(self, source: Source, pure: bool) -> None:
+    def _check_function(self, source: FunctionSource, pure: bool) -> None:
         if pure:
             subset.check_syntax(source)
         for node in source.nodes:
@@ -160,7 +160,7 @@ class Audit:
             if isinstance(node, ast.Name) and isinstance(node.ctx, ast.Load):
                 self._check_name(source, node, pure)
 
-    def _check_name(self, source: Source, name: ast.Name, pure: bool) -> None:
+    def _check_name(self, source: FunctionSource, name: ast.Name, pure: bool) -> None:
         """Check the shared value that a name may refer to, following attributes of modules."""
         if _is_variable(source, name):
             return
@@ -178,7 +178,7 @@ class Audit:
             self.check(value, source.locate(name), pure)
 
 
-def _is_variable(source: Source, name: ast.Name) -> bool:
+def _is_variable(source: FunctionSource, name: ast.Name) -> bool:
     """Whether a name certainly refers to a variable of the function, and not to a shared value."""
     child: ast.AST = name
     in_iterable = False
@@ -228,7 +228,7 @@ def _shared_effect(node: ast.AST) -> str:
     return ""
 
 
-def _mutation(source: Source, node: ast.AST) -> str:
+def _mutation(source: FunctionSource, node: ast.AST) -> str:
     """Describe a node if it could change an argument. Otherwise return ""."""
     if isinstance(node, ast.Attribute) and node.attr in subset.MUTATORS:
         return f"the method {node.attr}"

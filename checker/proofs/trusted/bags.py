@@ -11,11 +11,11 @@ from splitbrain.proofs.trusted.paths import Context, ImpossibleError
 from splitbrain.proofs.trusted.values import (
     Arithmetic,
     Bag,
-    Choice,
     Item,
     Iterator,
-    Members,
-    Record,
+    MemberSet,
+    PlainChoice,
+    RecordValue,
     Replies,
     Term,
     Unknown,
@@ -87,7 +87,7 @@ def check_hashable(cx: Context, *values: Value) -> None:
         if isinstance(value, Unknown):
             cx.unknown(value, raises="by type")
         elif cls in (list, set, dict, object) or (
-            isinstance(value, Record) and not value.comparable
+            isinstance(value, RecordValue) and not value.comparable
         ):
             cx.may_raise()
         check_hashable(cx, *parts_of(value))
@@ -99,11 +99,11 @@ def _equals_only_itself(value: Value) -> bool:
             return cls is not bool
         case Arithmetic(expr):
             return bool(expr.is_int())
-        case Choice(_, values):
+        case PlainChoice(_, values):
             return all(map(_equals_only_itself, values))
-        case bool() | range() | Record(comparable=False):
+        case bool() | range() | RecordValue(comparable=False):
             return False
-        case tuple() | Record():
+        case tuple() | RecordValue():
             return all(map(_equals_only_itself, parts_of(value)))
     return is_plain(value)
 
@@ -204,7 +204,7 @@ def process_term(cx: Context, value: Value) -> Expr | None:
     return None
 
 
-def members_of(cx: Context, bag: Bag) -> Members | None:
+def members_of(cx: Context, bag: Bag) -> MemberSet | None:
     """Return a set of processes that has the size of a collection, if there is one.
 
     For a set, these are its elements.
@@ -215,8 +215,8 @@ def members_of(cx: Context, bag: Bag) -> Members | None:
     if is_set(bag):
         if any(process_term(cx, value) is None for value in parts_of(bag)):
             return None
-        return Members(process, any_item(bag, lambda value: process_term(cx, value) == process))
+        return MemberSet(process, any_item(bag, lambda value: process_term(cx, value) == process))
     if not bag.keyed:
         return None
     conditions = [_with_variables(item, [process]).condition for item in bag.items]
-    return Members(process, logic.disjunction(conditions))
+    return MemberSet(process, logic.disjunction(conditions))

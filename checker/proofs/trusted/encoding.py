@@ -16,16 +16,16 @@ from splitbrain.proofs.trusted.processes import Processes
 from splitbrain.proofs.trusted.refusal import RefusedError
 from splitbrain.proofs.trusted.source import location_of
 from splitbrain.proofs.trusted.steps import (
-    Step,
+    MajorityTally,
     StepEncoder,
-    Tally,
+    SymbolicStep,
     expect,
     kind_of,
     one_of,
     sent_messages,
 )
 from splitbrain.proofs.trusted.values import Term, Value
-from splitbrain.proofs.trusted.vocabulary import Layout, Symbol, Vocabulary
+from splitbrain.proofs.trusted.vocabulary import FieldLayout, Symbol, Vocabulary
 from splitbrain.semantics.handlers import ModelCache
 from splitbrain.spec.properties import Property
 from splitbrain.spec.protocol import NAMED, Cluster, Envelope, Handler, Protocol, handlers
@@ -52,8 +52,8 @@ class Encoding:
     vocabulary: Vocabulary
     numbers: dict[int, Expr]
     initial: Expr
-    steps: tuple[Step, ...]
-    tallies: dict[str, Tally]
+    steps: tuple[SymbolicStep, ...]
+    tallies: dict[str, MajorityTally]
     goal: Expr
     notes: Notes
 
@@ -103,7 +103,7 @@ def encode(
         if not attrs.has(cls) or cls.__module__ == Cluster.__module__:
             raise RefusedError(location_of(cls), f"define {cls.__name__} with attrs.frozen")
         audit.check(cls, location_of(cls), pure=True)
-    layout = Layout()
+    layout = FieldLayout()
     for _ in range(_MAX_PASSES):
         layout.changed = False
         interpreter = Interpreter(Context(processes, interrupt), audit, model)

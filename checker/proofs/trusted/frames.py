@@ -12,11 +12,11 @@ import attrs
 from splitbrain.proofs.trusted import bags, logic, operators, subset
 from splitbrain.proofs.trusted.bags import Elements
 from splitbrain.proofs.trusted.paths import Context, DeadEndError, ImpossibleError
-from splitbrain.proofs.trusted.source import Source
+from splitbrain.proofs.trusted.source import FunctionSource
 from splitbrain.proofs.trusted.values import (
     Bag,
     Iterator,
-    Record,
+    RecordValue,
     Term,
     Unknown,
     Value,
@@ -67,7 +67,7 @@ class _Exit:
 class Frame:
     """The variables of one call. Every subexpression that Python may evaluate is interpreted."""
 
-    def __init__(self, calls: Calls, source: Source, variables: dict[str, Value]) -> None:
+    def __init__(self, calls: Calls, source: FunctionSource, variables: dict[str, Value]) -> None:
         self._calls = calls
         self._cx = calls.cx
         self._source = source
@@ -220,11 +220,11 @@ class Frame:
         """Return a value that includes both. It is `old` itself if that includes `new`."""
         if old is new:
             return old
-        are_records = all(isinstance(each, Record) and each.comparable for each in (old, new))
+        are_records = all(isinstance(each, RecordValue) and each.comparable for each in (old, new))
         if are_records and old.cls is new.cls:
             fields = {name: self._widen(v, new.fields[name]) for name, v in old.fields.items()}
             is_same = all(value is old.fields[name] for name, value in fields.items())
-            return old if is_same else Record(old.cls, fields)
+            return old if is_same else RecordValue(old.cls, fields)
         if old is _UNBOUND:
             return _MaybeUnbound(self._cx.forget(new).origin)
         unknown = self._cx.forget(old, new)

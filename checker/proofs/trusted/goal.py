@@ -12,7 +12,7 @@ from splitbrain.proofs.trusted.logic import NO_NODE, NODE, Expr
 from splitbrain.proofs.trusted.refusal import RefusedError
 from splitbrain.proofs.trusted.source import location_of
 from splitbrain.proofs.trusted.steps import expect, kind_of
-from splitbrain.proofs.trusted.values import Record, Value
+from splitbrain.proofs.trusted.values import RecordValue, Value
 from splitbrain.proofs.trusted.vocabulary import Vocabulary
 from splitbrain.spec.locality import whole_cluster
 from splitbrain.spec.properties import Property
@@ -46,7 +46,7 @@ def encode_goal(interpreter: Interpreter, vocabulary: Vocabulary, prop: Property
         bags.check_hashable(cx, *(each for each in fields.values() if not is_one_of(each, stored)))
         if "up" in fields and not cx.branch(vocabulary.up(process)):
             fields = {**fields, "up": False}
-        return Record(shown.cls, fields, shown.comparable)
+        return RecordValue(shown.cls, fields, shown.comparable)
 
     def views() -> list[Value]:
         if over == "cluster":

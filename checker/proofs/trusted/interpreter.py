@@ -23,8 +23,8 @@ from splitbrain.proofs.trusted.values import (
     Arithmetic,
     Iterator,
     Method,
-    Model,
-    Record,
+    ModelValue,
+    RecordValue,
     Term,
     Unknown,
     Value,
@@ -53,7 +53,7 @@ class Interpreter:
 
     def __init__(self, cx: Context, audit: Audit, model: Protocol) -> None:
         self.cx = cx
-        self.model = Model(model)
+        self.model = ModelValue(model)
         self._audit = audit
         self._depth = 0
 
@@ -89,13 +89,15 @@ class Interpreter:
         self._audit.check(cls, cx.location, pure=True)
         if is_class or isinstance(value, Enum):
             return value
-        return Record(cls, {f.name: self.load(getattr(value, f.name)) for f in attrs.fields(kind)})
+        return RecordValue(
+            cls, {f.name: self.load(getattr(value, f.name)) for f in attrs.fields(kind)}
+        )
 
     def attribute(self, value: Value, name: str, after: type | None = None) -> Value:
         """Return `value.name`. With `after`, return `super(after, value).name`."""
         cx = self.cx
         value = operators.narrow(cx, value)
-        cls = type(value.instance) if isinstance(value, Model) else operators.class_of(value)
+        cls = type(value.instance) if isinstance(value, ModelValue) else operators.class_of(value)
         if after is not None:
             if cls is None or after not in cls.__mro__:
                 raise cx.unsupported("this use of super()")
@@ -104,13 +106,16 @@ class Interpreter:
         match value:
             case None:
                 raise DeadEndError
-            case Model(instance) if name in attrs.fields_dict(type(instance)):
+            case ModelValue(instance) if name in attrs.fields_dict(type(instance)):
                 return self._parameter(name)
-            case Record(fields=fields) if name in fields and (cls, name) != (Outcome, "others"):
+            case RecordValue(fields=fields) if name in fields and (cls, name) != (
+                Outcome,
+                "others",
+            ):
                 return fields[name]
             case Enum() if name in ("name", "value") and name not in vars(type(value)):
                 return self.load(getattr(value, name))
-            case Model() | Record() | Enum() if cls is not None:
+            case ModelValue() | RecordValue() | Enum() if cls is not None:
                 return self._member(cls.__mro__, name, value)
             case EnumType() if name in value.__members__:
                 return value[name]
@@ -237,7 +242,7 @@ class Interpreter:
                 fields[field.name] = given[field.alias]
             else:
                 fields[field.name] = self.load(factory() if factory else field.default)
-        return Record(cls, fields)
+        return RecordValue(cls, fields)
 
     def _bind(
         self,

@@ -20,7 +20,7 @@ import z3
 from splitbrain.proofs.trusted import logic
 from splitbrain.proofs.trusted.encoding import Encoding
 from splitbrain.proofs.trusted.logic import NO_NUMBER, NUMBER, Expr
-from splitbrain.proofs.trusted.vocabulary import PROCESS, TRUTH, Shape, Symbol
+from splitbrain.proofs.trusted.vocabulary import PROCESS, TRUTH, Symbol, ValueShape
 
 NUMBERS = "numbers"
 _MAX_LENGTH = 1000
@@ -179,11 +179,11 @@ class _Compiler:
         self._domains = dict(lemma.variables)
         if not 0 < len(self._domains) == len(lemma.variables) <= _MAX_VARIABLES:
             raise LemmaError(f"a lemma has 1 to {_MAX_VARIABLES} variables with different names")
-        self._variables: dict[str, tuple[Expr, Shape]] = {}
+        self._variables: dict[str, tuple[Expr, ValueShape]] = {}
         for at, (name, domain) in enumerate(lemma.variables):
             if not name.isidentifier() or domain not in (*encoding.processes.kinds, NUMBERS):
                 raise LemmaError(f"`{name} in {domain}` names no kind of process")
-            shape = Shape(int) if domain == NUMBERS else PROCESS
+            shape = ValueShape(int) if domain == NUMBERS else PROCESS
             self._variables[name] = logic.constant(f"v{at}", shape.sort), shape
 
     def formula(self) -> Expr:
@@ -207,7 +207,7 @@ class _Compiler:
                 return symbol(owner, self._term(terms[0], symbol.arguments[1]))
             raise LemmaError(f"{terms[1]} is not a set")
         if relation in ("==", "<"):
-            shapes = [shape for term in terms if (shape := self._shape(term))] or [Shape(int)]
+            shapes = [shape for term in terms if (shape := self._shape(term))] or [ValueShape(int)]
             left, right = (self._term(term, shapes[0]) for term in terms)
             if relation == "==":
                 return left == right
@@ -219,13 +219,13 @@ class _Compiler:
             # None is less than every number.
             return z3.And(right != NO_NUMBER, z3.Or(left == NO_NUMBER, is_less))
         if relation == "owns" and len(terms) == 2:
-            return logic.owns(self._term(terms[0], PROCESS), self._term(terms[1], Shape(int)))
+            return logic.owns(self._term(terms[0], PROCESS), self._term(terms[1], ValueShape(int)))
         named = self._encoding.vocabulary.symbols.get(relation)
         if named is None or named.result is not None or len(terms) != len(named.arguments):
             raise LemmaError(f"the model has no relation {relation} with {len(terms)} arguments")
         return named(*map(self._term, terms, named.arguments))
 
-    def _shape(self, term: str) -> Shape | None:
+    def _shape(self, term: str) -> ValueShape | None:
         """Return the shape of a variable or field, or None for a constant."""
         if term in self._variables:
             return self._variables[term][1]
@@ -239,7 +239,7 @@ class _Compiler:
             raise LemmaError(f"{term} is not a tracked field of a process")
         return fields[name], self._variables[owner][0]
 
-    def _term(self, term: str, expected: Shape) -> Expr:
+    def _term(self, term: str, expected: ValueShape) -> Expr:
         shape = self._shape(term)
         if shape is None:
             return self._constant(term, expected)
@@ -250,7 +250,7 @@ class _Compiler:
         symbol, owner = self._field(term)
         return symbol(owner)
 
-    def _constant(self, term: str, shape: Shape) -> Expr:
+    def _constant(self, term: str, shape: ValueShape) -> Expr:
         constants = {label(value): shape.element(value) for value in shape.values}
         if shape.cls is bool:
             constants = {"True": logic.TRUE, "False": logic.FALSE}

@@ -16,7 +16,7 @@ from splitbrain.proofs.trusted.values import (
     Arithmetic,
     Bag,
     Iterator,
-    Record,
+    RecordValue,
     Replies,
     Term,
     Unknown,
@@ -239,20 +239,20 @@ def _outcome(
         raise cx.unsupported("Outcome(others=...)")
     sends = (sends,) if class_of(sends) is Send else _collect(tuple, cx, sends)
     fields = {"state": state, "sends": sends, "note": note, "sync": sync, "label": label}
-    return Record(Outcome, {**fields, "others": others}, comparable=False)
+    return RecordValue(Outcome, {**fields, "others": others}, comparable=False)
 
 
 def _envelope(cx: Context, src: Value, dst: Value, message: Value) -> Value:
-    return Record(Envelope, {"src": src, "dst": dst, "message": message}, comparable=False)
+    return RecordValue(Envelope, {"src": src, "dst": dst, "message": message}, comparable=False)
 
 
 def _cluster(cx: Context, states: Value, messages: Value = ()) -> Value:
     fields = {"states": _collect(tuple, cx, states), "messages": _collect(tuple, cx, messages)}
-    return Record(Cluster, fields)
+    return RecordValue(Cluster, fields)
 
 
 def _evolve(cx: Context, record: Value, /, **changes: Value) -> Value:
-    if type(record) is not Record:
+    if type(record) is not RecordValue:
         return cx.unknown(record, changes)
     if record.cls is Outcome:
         fields = dict(record.fields)

@@ -11,7 +11,7 @@ from splitbrain.proofs.trusted import logic
 from splitbrain.proofs.trusted.encoding import Encoding
 from splitbrain.proofs.trusted.lemmas import Lemma, formula_of
 from splitbrain.proofs.trusted.logic import NODE, NUMBER, Expr
-from splitbrain.proofs.trusted.steps import SELF, Step, Transition
+from splitbrain.proofs.trusted.steps import SELF, SymbolicStep, SymbolicTransition
 
 Answer = Literal["unsat", "sat", "unknown"]
 #: The solver's resource limit in each attempt. Unlike time, it does not depend on the machine's load.
@@ -19,7 +19,7 @@ EFFORTS = (300_000, 1_000_000, 3_000_000, 10_000_000)
 
 
 @attrs.frozen(eq=False)
-class Claim:
+class InvariantClaim:
     """A formula of the invariant: a lemma, or the goal if `lemma` is None.
 
     negation: the formula that it is violated by the constants `witnesses`.
@@ -36,10 +36,10 @@ class Claim:
 class Obligation:
     """The statement that a step preserves a claim, or that it holds initially if `step` is None."""
 
-    claim: Claim
-    step: Step | None
+    claim: InvariantClaim
+    step: SymbolicStep | None
     #: The ways to violate it, each with its transition. All must be impossible.
-    cases: tuple[tuple[Transition | None, Expr], ...]
+    cases: tuple[tuple[SymbolicTransition | None, Expr], ...]
     #: The formula that some case occurs.
     violation: Expr
     #: The names of its symbols.
@@ -70,16 +70,16 @@ class Obligations:
         """Return the names of the uninterpreted functions in a formula."""
         return logic.symbols_in(formula) & self._names
 
-    def claim(self, lemma: Lemma | None) -> Claim:
+    def claim(self, lemma: Lemma | None) -> InvariantClaim:
         """Return the claim of a lemma, or of the goal. Raises LemmaError."""
         formula = self.encoding.goal if lemma is None else formula_of(lemma, self.encoding)
         witnesses, negation = logic.refute(formula)
         symbols = logic.functions_in(formula) & self._names
-        return Claim(lemma, formula, symbols, tuple(witnesses), negation)
+        return InvariantClaim(lemma, formula, symbols, tuple(witnesses), negation)
 
-    def obligation(self, claim: Claim, step: Step | None) -> Obligation:
+    def obligation(self, claim: InvariantClaim, step: SymbolicStep | None) -> Obligation:
         """Return the obligation for a claim and a step, or the initial state."""
-        cases: list[tuple[Transition | None, Expr]] = []
+        cases: list[tuple[SymbolicTransition | None, Expr]] = []
         if step is None:
             cases.append((None, z3.And(self.encoding.initial, claim.negation)))
         if step:
@@ -96,7 +96,9 @@ class Obligations:
             symbols |= pair if symbols & pair else set()
         return Obligation(claim, step, tuple(cases), violation, symbols)
 
-    def _shared_members(self, claim: Claim, transition: Transition) -> Iterator[Expr]:
+    def _shared_members(
+        self, claim: InvariantClaim, transition: SymbolicTransition
+    ) -> Iterator[Expr]:
         """Yield instances of the fact that a new majority shares a member with each recorded one.
 
         The instances are for the witnesses of the violation. The general fact would make the solver
@@ -118,12 +120,14 @@ class Obligations:
         """Return the axioms about these symbols."""
         return [self._constants, *(axiom for axiom, names in self._axioms if names & symbols)]
 
-    def relevant(self, obligation: Obligation, claims: Sequence[Claim]) -> list[Claim]:
+    def relevant(
+        self, obligation: Obligation, claims: Sequence[InvariantClaim]
+    ) -> list[InvariantClaim]:
         """Return the claims that only mention symbols of an obligation, which often suffice."""
         symbols = obligation.symbols | {"rank"}
         return [claim for claim in claims if claim.symbols <= symbols]
 
-    def query(self, obligation: Obligation, hypotheses: Sequence[Claim]) -> list[Expr]:
+    def query(self, obligation: Obligation, hypotheses: Sequence[InvariantClaim]) -> list[Expr]:
         """Return formulas whose unsatisfiability discharges an obligation."""
         # The invariant is assumed before a step, but never in the initial state.
         hypotheses = hypotheses if obligation.step else ()
@@ -157,7 +161,7 @@ def verify(
 def _discharge(
     obligations: Obligations,
     obligation: Obligation,
-    claims: Sequence[Claim],
+    claims: Sequence[InvariantClaim],
     context: z3.Context,
     interrupt: Callable[[], None],
 ) -> tuple[Answer, list[Expr]]:

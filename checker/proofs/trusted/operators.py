@@ -17,8 +17,8 @@ from splitbrain.proofs.trusted.paths import Context, DeadEndError, Raises
 from splitbrain.proofs.trusted.values import (
     Arithmetic,
     Bag,
-    Choice,
-    Record,
+    PlainChoice,
+    RecordValue,
     Replies,
     Term,
     Unknown,
@@ -48,7 +48,7 @@ def evaluate_plain(cx: Context, function: Callable[..., Any], *arguments: Value)
 
 def narrow(cx: Context, value: Value) -> Value:
     """Fork until the class of a value is known. Booleans and choices become plain."""
-    if isinstance(value, Choice):
+    if isinstance(value, PlainChoice):
         _, elements = logic.finite_sort(len(value.values))
         for element, option in zip(elements[:-1], value.values, strict=False):
             if cx.branch(value.expr == element):
@@ -63,7 +63,7 @@ def narrow(cx: Context, value: Value) -> Value:
 
 def class_of(value: Value) -> type | None:
     """Return the class of a narrowed value, or None if it is unknown."""
-    if isinstance(value, Term | Record | Bag):
+    if isinstance(value, Term | RecordValue | Bag):
         return None if value.cls is object else value.cls
     if isinstance(value, Arithmetic):
         return int if value.expr.is_int() else float
@@ -85,13 +85,13 @@ def truth(cx: Context, value: Value) -> Expr:
                 return expr
             is_nonzero = logic.rank(expr) != 0 if cls is int else TRUE
             return logic.conjunction([logic.negation(_is_none(value)), is_nonzero])
-        case Choice():
+        case PlainChoice():
             return _choice_where(value, bool)
         case Arithmetic():
             return _compare_numbers(cx, operator.ne, value, Arithmetic(z3.IntVal(0)))
         case Bag() | Replies():
             return bags.any_element(cx, bags.elements_of(cx, value), lambda _: TRUE)
-        case Record():
+        case RecordValue():
             return TRUE
         case tuple() | list() | dict():
             return boolean(bool(value))
@@ -107,7 +107,7 @@ def identical(cx: Context, left: Value, right: Value) -> Expr:
     """Return the formula for `left is right`. Only None, booleans and enum members have identity."""
     if _is_singleton(left):
         left, right = right, left
-    if isinstance(left, Choice) and _is_singleton(right):
+    if isinstance(left, PlainChoice) and _is_singleton(right):
         return _choice_where(left, lambda option: option is right)
     if isinstance(left, Term) and right is None:
         return _is_none(left)
@@ -126,7 +126,7 @@ def equal(cx: Context, left: Value, right: Value) -> Expr:
         return boolean(left == right)
     if isinstance(left, Unknown) or isinstance(right, Unknown):
         return _unknown_truth(cx, left, right)
-    if isinstance(left, Choice) and is_plain(right):
+    if isinstance(left, PlainChoice) and is_plain(right):
         return _choice_where(left, lambda option: bool(option == right))
     if isinstance(left, Term):
         if right is None:
@@ -152,7 +152,7 @@ def _equal_narrowed(cx: Context, left: Value, right: Value) -> Expr:
         return _compare_numbers(cx, operator.eq, a, b)
     if is_set(left) and is_set(right):
         return logic.conjunction([_is_subset(cx, left, right), _is_subset(cx, right, left)])
-    if isinstance(left, Record) and left.comparable and right.comparable:
+    if isinstance(left, RecordValue) and left.comparable and right.comparable:
         return logic.conjunction(
             equal(cx, v, right.fields[name]) for name, v in left.fields.items()
         )
@@ -297,7 +297,7 @@ def _is_none(term: Term) -> Expr:
     return term.expr == logic.none_of(term.expr.sort()) if term.optional else FALSE
 
 
-def _choice_where(choice: Choice, test: Callable[[Any], bool]) -> Expr:
+def _choice_where(choice: PlainChoice, test: Callable[[Any], bool]) -> Expr:
     _, elements = logic.finite_sort(len(choice.values))
     pairs = zip(elements, choice.values, strict=True)
     return logic.disjunction(choice.expr == element for element, option in pairs if test(option))

@@ -16,7 +16,7 @@ from splitbrain.proofs.trusted.logic import FALSE, TRUE, Expr, Sort
 from splitbrain.proofs.trusted.processes import Processes
 from splitbrain.proofs.trusted.refusal import RefusedError
 from splitbrain.proofs.trusted.subset import outside_subset
-from splitbrain.proofs.trusted.values import Members, Unknown, Value, is_data, parts_of
+from splitbrain.proofs.trusted.values import MemberSet, Unknown, Value, is_data, parts_of
 
 T = TypeVar("T")
 #: When an operation raises. "by type": only if an operand has an unsuitable type.
@@ -50,7 +50,7 @@ class Notes:
 
 
 @attrs.define(eq=False)
-class Path:
+class SymbolicPath:
     """One path."""
 
     #: Its decisions, new constants and other costly results, in order. A path that forks from it
@@ -63,7 +63,7 @@ class Path:
     #: The constants that stand for arbitrary values.
     variables: list[Expr] = attrs.Factory(list)
     #: The sets that are a majority of the group on this path.
-    majorities: list[Members] = attrs.Factory(list)
+    majorities: list[MemberSet] = attrs.Factory(list)
     #: The conditions alone decide whether Python takes this path.
     exact: bool = True
     #: The number of active callers that continue this path after a DeadEndError. The cases that
@@ -96,7 +96,7 @@ class Context:
         #: The constants that they have introduced, by id.
         self.goal_variables: dict[int, Expr] = {}
         self._interrupt = interrupt
-        self._stack: list[Path] = []
+        self._stack: list[SymbolicPath] = []
         self._serial = count()
         self._paths = 0
         self._solver = z3.SimpleSolver()
@@ -104,17 +104,17 @@ class Context:
         self._solver.add(logic.NODES >= logic.LEAST_NODES, processes.distinctness())
 
     @property
-    def path(self) -> Path:
+    def path(self) -> SymbolicPath:
         """The current path of the innermost exploration."""
         return self._stack[-1]
 
-    def explore(self, run: Callable[[], T]) -> list[tuple[Path, T]]:
+    def explore(self, run: Callable[[], T]) -> list[tuple[SymbolicPath, T]]:
         """Return each path on which `run` returns, with its result."""
         return (
             self._recall("paths", lambda: self._explore(run)) if self._stack else self._explore(run)
         )
 
-    def _explore(self, run: Callable[[], T]) -> list[tuple[Path, T]]:
+    def _explore(self, run: Callable[[], T]) -> list[tuple[SymbolicPath, T]]:
         finished = []
         pending: list[list[Any]] = [[]]
         while pending:
@@ -122,7 +122,7 @@ class Context:
             self._paths += 1
             if self._paths > MAX_PATHS:
                 raise RefusedError(self.location, f"the model has more than {MAX_PATHS:,} paths")
-            path = Path(pending.pop(), pending)
+            path = SymbolicPath(pending.pop(), pending)
             self._stack.append(path)
             self._solver.push()
             try:

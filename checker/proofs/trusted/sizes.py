@@ -11,7 +11,7 @@ import z3
 from splitbrain.proofs.trusted import bags, logic
 from splitbrain.proofs.trusted.logic import NODE, NODES, Expr
 from splitbrain.proofs.trusted.paths import Context
-from splitbrain.proofs.trusted.values import Arithmetic, Bag, Members, Value, is_plain, is_set
+from splitbrain.proofs.trusted.values import Arithmetic, Bag, MemberSet, Value, is_plain, is_set
 
 #: The size of the counted set in an `Arithmetic` value.
 SIZE = z3.Int("size")
@@ -33,7 +33,7 @@ def size_of(cx: Context, bag: Bag) -> Value:
     return Arithmetic(SIZE, members)
 
 
-def decide(cx: Context, test: Expr, members: Members) -> Expr:
+def decide(cx: Context, test: Expr, members: MemberSet) -> Expr:
     """Return the result of a test on `SIZE`, and add its consequences to the path."""
     for least in (1, 2, 3):
         for outcome in (True, False):
@@ -60,7 +60,7 @@ def decide(cx: Context, test: Expr, members: Members) -> Expr:
     return logic.boolean(result)
 
 
-def _are_different_members(processes: list[Expr], members: Members) -> Expr:
+def _are_different_members(processes: list[Expr], members: MemberSet) -> Expr:
     different = [first != second for first, second in combinations(processes, 2)]
     return logic.conjunction([*map(members.contains, processes), *different])
 

@@ -18,7 +18,7 @@ Definition = ast.FunctionDef | ast.Lambda
 
 
 @attrs.frozen(eq=False)
-class Source:
+class FunctionSource:
     """A function with its syntax tree. `nodes` lists the nodes of its body, without annotations."""
 
     function: Any
@@ -73,7 +73,7 @@ def _find_in_source(cls: type) -> str:
         return ""
 
 
-def source_of(function: FunctionType) -> Source:
+def source_of(function: FunctionType) -> FunctionSource:
     """Return the source of a function. Raises RefusedError if it is missing or out of date."""
     code = function.__code__
     linecache.checkcache(code.co_filename)
@@ -91,7 +91,7 @@ def source_of(function: FunctionType) -> Source:
     (definition,) = found
     body = definition.body if isinstance(definition.body, list) else [definition.body]
     parents = dict(pair for node in body for pair in _descend(node, definition))
-    return Source(function, definition, tuple(parents), parents)
+    return FunctionSource(function, definition, tuple(parents), parents)
 
 
 @lru_cache(maxsize=64)

@@ -15,8 +15,8 @@ from splitbrain.proofs.trusted.logic import BOOL, NO_NODE, NODE, Expr
 from splitbrain.proofs.trusted.paths import Context, DeadEndError
 from splitbrain.proofs.trusted.refusal import RefusedError
 from splitbrain.proofs.trusted.source import location_of
-from splitbrain.proofs.trusted.values import Members, Record, Replies, Term, Unknown, Value
-from splitbrain.proofs.trusted.vocabulary import PROCESS, Shape, Symbol, Vocabulary
+from splitbrain.proofs.trusted.values import MemberSet, RecordValue, Replies, Term, Unknown, Value
+from splitbrain.proofs.trusted.vocabulary import PROCESS, Symbol, ValueShape, Vocabulary
 from splitbrain.spec.protocol import Envelope, Handler, Outcome, Send
 from splitbrain.spec.roles import belongs, roles_of
 from splitbrain.spec.signatures import takes_model, takes_sender
@@ -33,12 +33,12 @@ Updates = dict[Symbol, Expr]
 
 
 @attrs.frozen(eq=False)
-class Transition:
+class SymbolicTransition:
     """One path through a step. `majorities` are sets that its guard found to be a majority."""
 
     guard: Expr
     updates: Updates
-    majorities: tuple[Members, ...]
+    majorities: tuple[MemberSet, ...]
 
     def after(self, formula: Expr) -> Expr:
         """Return the formula, over the old state, that `formula` holds in the new state."""
@@ -54,7 +54,7 @@ class Transition:
 
 
 @attrs.frozen(eq=False)
-class Step:
+class SymbolicStep:
     """An event at one kind of process. `payload` has the fields of a delivered message."""
 
     name: str
@@ -62,11 +62,11 @@ class Step:
     kind: str
     handler: Handler | None
     payload: tuple[Expr, ...]
-    transitions: tuple[Transition, ...]
+    transitions: tuple[SymbolicTransition, ...]
 
 
 @attrs.frozen(eq=False)
-class Tally:
+class MajorityTally:
     """A history variable: the last majority that a handler has counted, by process and term.
 
     `won(x, t)` says that there is one, and `by(x, t, y)` that `y` is in it. `term` is the first
@@ -78,9 +78,9 @@ class Tally:
     term: Symbol | None
 
 
-def expect(cx: Context, value: Value, cls: type | None, what: str) -> Record:
+def expect(cx: Context, value: Value, cls: type | None, what: str) -> RecordValue:
     """Return a value if it is a record of this class. Otherwise raise RefusedError."""
-    if isinstance(value, Record) and cls in (None, value.cls):
+    if isinstance(value, RecordValue) and cls in (None, value.cls):
         return value
     if isinstance(value, Unknown):
         raise RefusedError(value.origin or cx.location, f"{what} depends on an untranslated value")
@@ -90,7 +90,7 @@ def expect(cx: Context, value: Value, cls: type | None, what: str) -> Record:
 
 def one_of(cx: Context, choices: Value) -> Value:
     """Return a record itself, or any element of a tuple of choices."""
-    if isinstance(choices, Record):
+    if isinstance(choices, RecordValue):
         return choices
     if choices is None:
         raise DeadEndError
@@ -147,18 +147,18 @@ class StepEncoder:
         self._vocabulary = vocabulary
         self._model = interpreter.model.instance
         #: The history variables, by the name of their step.
-        self.tallies: dict[str, Tally] = {}
+        self.tallies: dict[str, MajorityTally] = {}
 
-    def encode(self, name: str, event: str, kind: str, handler: Handler | None) -> Step:
+    def encode(self, name: str, event: str, kind: str, handler: Handler | None) -> SymbolicStep:
         """Translate one event. Without a handler, it is a crash, a flush or a plain restart."""
         shapes = self._vocabulary.payload[handler.message] if handler and handler.message else {}
         payload = tuple(
             logic.constant(f"field{at}", s.sort) for at, s in enumerate(shapes.values())
         )
-        step = Step(name, event, kind, handler, payload, ())
+        step = SymbolicStep(name, event, kind, handler, payload, ())
         transitions = {}
         for path, updates in self._cx.explore(partial(self._run, step)):
-            transition = Transition(path.condition, updates, tuple(path.majorities))
+            transition = SymbolicTransition(path.condition, updates, tuple(path.majorities))
             key = transition.guard.get_id(), *((s, body.get_id()) for s, body in updates.items())
             # Equal paths are merged only if neither has a majority that the other could lack.
             if updates:
@@ -167,7 +167,7 @@ class StepEncoder:
                 )
         return attrs.evolve(step, transitions=tuple(transitions.values()))
 
-    def _run(self, step: Step) -> Updates:
+    def _run(self, step: SymbolicStep) -> Updates:
         cx = self._cx
         vocabulary = self._vocabulary
         cls = vocabulary.roles[step.kind]
@@ -187,7 +187,7 @@ class StepEncoder:
             self._handle(updates, step, step.handler, old)
         return updates
 
-    def _crashed(self, cls: type) -> Record:
+    def _crashed(self, cls: type) -> RecordValue:
         cx = self._cx
         booted = one_of(cx, self._interpreter.call_hook("boot", Term(SELF, Id)))
         booted = expect(cx, booted, None, "the result of boot")
@@ -201,9 +201,13 @@ class StepEncoder:
         if booted.cls is not cls:
             raise DeadEndError  # A crash only uses the choices of the process's own class.
         volatile = {field.name: booted.fields[field.name] for field in volatile_fields(cls)}
-        return Record(cls, self._vocabulary.state(cx, cls, SELF, from_disk=True).fields | volatile)
+        return RecordValue(
+            cls, self._vocabulary.state(cx, cls, SELF, from_disk=True).fields | volatile
+        )
 
-    def _handle(self, updates: Updates, step: Step, handler: Handler, old: Record) -> None:
+    def _handle(
+        self, updates: Updates, step: SymbolicStep, handler: Handler, old: RecordValue
+    ) -> None:
         cx = self._cx
         interpreter = self._interpreter
         if handler.when is not None:
@@ -221,12 +225,12 @@ class StepEncoder:
             if step.event != "meet" or handler.reply or name != parameters[1]:
                 raise RefusedError(cx.location, f"{handler.name} cannot change {name}")
             if operators.class_of(result) is not Outcome:
-                result = Record(Outcome, {**outcome.fields, "state": result, "sends": ()})
+                result = RecordValue(Outcome, {**outcome.fields, "state": result, "sends": ()})
             self._apply(updates, event[0], result)
         if updates and cx.path.majorities and step.event in ("deliver", "meet"):
             self._record(updates, step, new, cx.path.majorities[0])
 
-    def _event(self, step: Step, handler: Handler, old: Record) -> list[Value]:
+    def _event(self, step: SymbolicStep, handler: Handler, old: RecordValue) -> list[Value]:
         """Assume that the event can occur, and return the handler's arguments after the state."""
         cx = self._cx
         vocabulary = self._vocabulary
@@ -234,7 +238,7 @@ class StepEncoder:
             sent = vocabulary.sent[handler.message]
             arguments = (PEER, SELF, *step.payload)
             cx.assume(sent(*arguments))
-            cx.assume(logic.conjunction(map(Shape.constraint, sent.arguments, arguments)))
+            cx.assume(logic.conjunction(map(ValueShape.constraint, sent.arguments, arguments)))
             message = vocabulary.message(handler.message, step.payload)
             has_sender = takes_sender(getattr(self._model, handler.name))
             return [message, Term(PEER, Id)] if has_sender else [message]
@@ -252,7 +256,7 @@ class StepEncoder:
             return [Replies(replies)]
         return []
 
-    def _selected(self, handler: Handler, old: Record, peer: Term) -> Value:
+    def _selected(self, handler: Handler, old: RecordValue, peer: Term) -> Value:
         """Return a peer's reply as a poll's handler gets it. The path ends if that is omitted."""
         reply = self._reply(handler, peer.expr)
         if handler.select:
@@ -274,7 +278,7 @@ class StepEncoder:
             raise DeadEndError
         return reply
 
-    def _apply(self, updates: Updates, old: Record, outcome: Record) -> Record:
+    def _apply(self, updates: Updates, old: RecordValue, outcome: RecordValue) -> RecordValue:
         """Add the effect of an outcome on one process and the network. Returns the new state."""
         cx = self._cx
         new = expect(cx, outcome.fields["state"], old.cls, "the next state")
@@ -283,14 +287,14 @@ class StepEncoder:
 
         def envelope(send: Value) -> tuple[Value, ...]:
             fields = expect(cx, send, Send, "a sent message").fields
-            return (Record(Envelope, {"src": old.fields["id"], **fields}),)
+            return (RecordValue(Envelope, {"src": old.fields["id"], **fields}),)
 
         envelopes = bags.transform(cx, bags.elements_of(cx, outcome.fields["sends"]), envelope)
         for symbol, added in sent_messages(cx, self._vocabulary, envelopes).items():
             updates[symbol] = z3.Or(updates.get(symbol, symbol(*symbol.parameters)), added)
         return new
 
-    def _write(self, updates: Updates, old: Record, new: Record, sync: bool) -> None:
+    def _write(self, updates: Updates, old: RecordValue, new: RecordValue, sync: bool) -> None:
         """Store a state. Its id is ignored, because the checker rejects a change of id."""
         vocabulary = self._vocabulary
         process = old.fields["id"].expr
@@ -301,18 +305,20 @@ class StepEncoder:
             if sync and name in vocabulary.disk[old.cls]:
                 _put(updates, vocabulary.disk[old.cls][name], process, content)
 
-    def _record(self, updates: Updates, step: Step, new: Record, majority: Members) -> None:
+    def _record(
+        self, updates: Updates, step: SymbolicStep, new: RecordValue, majority: MemberSet
+    ) -> None:
         """Record a majority. Only this method writes a tally, so a tally is always a majority."""
         tally = self.tallies.get(step.name) or self._declare_tally(step, new.cls)
         key = [SELF]
         if tally.term is not None:
-            key.append(Transition(logic.TRUE, updates, ()).value(tally.term, SELF))
+            key.append(SymbolicTransition(logic.TRUE, updates, ()).value(tally.term, SELF))
         is_key = logic.conjunction(a == b for a, b in zip(tally.won.parameters, key, strict=True))
         updates[tally.won] = z3.Or(is_key, tally.won(*tally.won.parameters))
         is_member = majority.contains(tally.by.parameters[-1])
         updates[tally.by] = z3.If(is_key, is_member, tally.by(*tally.by.parameters))
 
-    def _declare_tally(self, step: Step, cls: type) -> Tally:
+    def _declare_tally(self, step: SymbolicStep, cls: type) -> MajorityTally:
         vocabulary = self._vocabulary
         volatile = {field.name for field in volatile_fields(cls)}
         terms = [
@@ -322,7 +328,7 @@ class StepEncoder:
             if shape.sort == logic.NUMBER and not shape.optional
         ][:1]
         key = (PROCESS, *(shape for _, shape in terms))
-        self.tallies[step.name] = Tally(
+        self.tallies[step.name] = MajorityTally(
             vocabulary.declare(f"won.{step.name}", key, None, (step.kind,)),
             vocabulary.declare(f"by.{step.name}", (*key, PROCESS), None, (step.kind,)),
             terms[0][0] if terms else None,

@@ -8,7 +8,7 @@ import ast
 from types import GeneratorType
 
 from splitbrain.proofs.trusted.refusal import RefusedError
-from splitbrain.proofs.trusted.source import Source
+from splitbrain.proofs.trusted.source import FunctionSource
 
 STATEMENTS = (
     ast.Return, ast.If, ast.For, ast.Break, ast.Continue, ast.Pass, ast.Raise, ast.Assert,
@@ -58,7 +58,7 @@ def outside_subset(location: str, construct: str) -> RefusedError:
     )
 
 
-def check_syntax(source: Source) -> None:
+def check_syntax(source: FunctionSource) -> None:
     """Raise RefusedError at the first construct of a function that is outside the subset."""
     if source.definition.args.kwarg:
         raise outside_subset(source.locate(source.definition), "a ** parameter")
@@ -109,7 +109,7 @@ def bound_names(target: ast.AST) -> list[str]:
     return [node.id for node in ast.walk(target) if isinstance(node, ast.Name)]
 
 
-def is_unshared(source: Source, statement: ast.AugAssign) -> bool:
+def is_unshared(source: FunctionSource, statement: ast.AugAssign) -> bool:
     """Whether no other name or container can refer to the target of an augmented assignment.
 
     The variable must only be assigned new objects, and must not be used before the statement has
@@ -136,7 +136,7 @@ def is_unshared(source: Source, statement: ast.AugAssign) -> bool:
     return True
 
 
-def is_read_once(source: Source, name: str, assignment: ast.stmt | None = None) -> bool:
+def is_read_once(source: FunctionSource, name: str, assignment: ast.stmt | None = None) -> bool:
     """Whether a variable is read at most once per call, so that it may hold an iterator.
 
     After an `assignment`, the read must be in the next statement. A generator is evaluated lazily,
@@ -157,7 +157,7 @@ def is_read_once(source: Source, name: str, assignment: ast.stmt | None = None) 
     )
 
 
-def _is_repeated(source: Source, node: ast.AST) -> bool:
+def _is_repeated(source: FunctionSource, node: ast.AST) -> bool:
     """Whether a node is in the part of a loop, comprehension or lambda that runs repeatedly."""
     for parent in source.ancestors(node):
         if isinstance(parent, ast.For | ast.comprehension) and node is not parent.iter:
@@ -170,10 +170,10 @@ def _is_repeated(source: Source, node: ast.AST) -> bool:
     return False
 
 
-def _uses(source: Source, name: str) -> list[ast.Name]:
+def _uses(source: FunctionSource, name: str) -> list[ast.Name]:
     return [node for node in source.nodes if isinstance(node, ast.Name) and node.id == name]
 
 
-def _is_builtin_len(source: Source) -> bool:
+def _is_builtin_len(source: FunctionSource) -> bool:
     is_bound = any(isinstance(use.ctx, ast.Store) for use in _uses(source, "len"))
     return not is_bound and not source.is_local("len") and source.outer_value("len") is len

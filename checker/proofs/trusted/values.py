@@ -36,7 +36,7 @@ class Term:
 
 
 @attrs.frozen(eq=False)
-class Choice:
+class PlainChoice:
     """One of a few plain values, no two of which are equal. `expr` is of a finite sort."""
 
     expr: Expr
@@ -44,7 +44,7 @@ class Choice:
 
 
 @attrs.frozen(eq=False)
-class Members:
+class MemberSet:
     """The set of the processes `variable` that satisfy `formula`."""
 
     variable: Expr
@@ -60,11 +60,11 @@ class Arithmetic:
     """A computed number. With `counted`, the constant `sizes.SIZE` in it is the size of that set."""
 
     expr: Expr
-    counted: Members | None = None
+    counted: MemberSet | None = None
 
 
 @attrs.frozen(eq=False)
-class Record:
+class RecordValue:
     """An instance of a frozen attrs class."""
 
     cls: type
@@ -113,7 +113,7 @@ class Iterator:
 
 
 @attrs.frozen(eq=False)
-class Model:
+class ModelValue:
     """The model, which is `self` in its methods."""
 
     instance: Any
@@ -150,7 +150,7 @@ def parts_of(value: Value) -> list[Value]:
             return list(value)
         case dict():
             return list(value.values())
-        case Record(fields=fields):
+        case RecordValue(fields=fields):
             return list(fields.values())
         case Bag(items=items):
             return [item.value for item in items]
@@ -161,9 +161,9 @@ def parts_of(value: Value) -> list[Value]:
 
 def is_data(value: Value) -> bool:
     """Whether a value holds no function, class, iterator or model."""
-    if is_plain(value) or isinstance(value, Unknown | Term | Choice | Arithmetic):
+    if is_plain(value) or isinstance(value, Unknown | Term | PlainChoice | Arithmetic):
         return True
-    is_container = isinstance(value, tuple | list | dict | Record | Bag | Replies)
+    is_container = isinstance(value, tuple | list | dict | RecordValue | Bag | Replies)
     return is_container and all(map(is_data, parts_of(value)))
 
 
@@ -171,8 +171,8 @@ def is_printable(value: Value) -> bool:
     """Whether `str` and `repr` of a value certainly run no code of the model."""
     if isinstance(value, Enum):
         return not vars(type(value)).keys() & {"__str__", "__repr__"}
-    parts = value.values if isinstance(value, Choice) else parts_of(value)
-    return not isinstance(value, Unknown | Record | dict) and all(map(is_printable, parts))
+    parts = value.values if isinstance(value, PlainChoice) else parts_of(value)
+    return not isinstance(value, Unknown | RecordValue | dict) and all(map(is_printable, parts))
 
 
 def rename(value: Value, pairs: Sequence[tuple[Expr, Expr]]) -> Value:
@@ -180,17 +180,17 @@ def rename(value: Value, pairs: Sequence[tuple[Expr, Expr]]) -> Value:
     if not pairs or is_plain(value):
         return value
     match value:
-        case Term() | Choice():
+        case Term() | PlainChoice():
             return attrs.evolve(value, expr=substitute(value.expr, pairs))
         case Arithmetic(expr, counted):
             return Arithmetic(substitute(expr, pairs), rename(counted, pairs))
-        case Members(variable, formula):
-            return Members(variable, substitute(formula, pairs))
+        case MemberSet(variable, formula):
+            return MemberSet(variable, substitute(formula, pairs))
         case tuple() | list():
             return type(value)(rename(each, pairs) for each in value)
         case dict():
             return {key: rename(each, pairs) for key, each in value.items()}
-        case Record():
+        case RecordValue():
             return attrs.evolve(value, fields=rename(value.fields, pairs))
         case Bag():
             return attrs.evolve(value, items=rename(value.items, pairs))
@@ -200,6 +200,6 @@ def rename(value: Value, pairs: Sequence[tuple[Expr, Expr]]) -> Value:
             return Replies(rename(bag, pairs))
         case Method():
             return attrs.evolve(value, receiver=rename(value.receiver, pairs))
-    if isinstance(value, Unknown | Model) or callable(value):
+    if isinstance(value, Unknown | ModelValue) or callable(value):
         return value
     raise TypeError(f"cannot rename {value!r}")

@@ -24,9 +24,9 @@ from splitbrain.proofs.trusted.values import (
     SORTS,
     Arithmetic,
     Bag,
-    Choice,
     Item,
-    Record,
+    PlainChoice,
+    RecordValue,
     Term,
     Unknown,
     Value,
@@ -38,7 +38,7 @@ Field = tuple[type, str]
 
 
 @attrs.frozen
-class Shape:
+class ValueShape:
     """The values of an argument or result: those of `cls`, or exactly the listed `values`."""
 
     cls: type
@@ -52,7 +52,9 @@ class Shape:
 
     def read(self, expr: Expr) -> Value:
         """Return the interpreter's value for a term."""
-        return Choice(expr, self.values) if self.values else Term(expr, self.cls, self.optional)
+        return (
+            PlainChoice(expr, self.values) if self.values else Term(expr, self.cls, self.optional)
+        )
 
     def element(self, value: Any) -> Expr | None:
         """Return the constant for one of the listed values, or None for another value."""
@@ -66,8 +68,8 @@ class Shape:
         return expr != logic.none_of(self.sort)
 
 
-PROCESS = Shape(Id)
-TRUTH = Shape(bool)
+PROCESS = ValueShape(Id)
+TRUTH = ValueShape(bool)
 
 
 @attrs.frozen(eq=False)
@@ -75,9 +77,9 @@ class Symbol:
     """A function of the global state."""
 
     name: str
-    arguments: tuple[Shape, ...]
+    arguments: tuple[ValueShape, ...]
     #: None for a relation.
-    result: Shape | None
+    result: ValueShape | None
     #: The kinds of process that its first argument can be, if it belongs to a process.
     kinds: tuple[str, ...]
     function: Any
@@ -93,13 +95,13 @@ class Symbol:
         if self.result is not None:
             body = self.result.constraint(applied)
         else:
-            body = logic.conjunction(map(Shape.constraint, self.arguments, self.parameters))
+            body = logic.conjunction(map(ValueShape.constraint, self.arguments, self.parameters))
             body = body if body.eq(logic.TRUE) else z3.Implies(applied, body)
         return body if body.eq(logic.TRUE) else logic.forall(self.parameters, body)
 
 
 @attrs.define
-class Layout:
+class FieldLayout:
     """Facts about the fields from earlier translations. A change requires a new translation."""
 
     #: The fields that hold arbitrary values, each with the location that caused it.
@@ -113,7 +115,11 @@ class Vocabulary:
     """The symbols of one translation."""
 
     def __init__(
-        self, roles: dict[str, type], messages: Iterable[type], layout: Layout, write_back: bool
+        self,
+        roles: dict[str, type],
+        messages: Iterable[type],
+        layout: FieldLayout,
+        write_back: bool,
     ) -> None:
         """roles: the class of the local state for each kind of process."""
         self.roles = roles
@@ -124,7 +130,7 @@ class Vocabulary:
         self.disk: dict[type, dict[str, Symbol]] = {}
         #: The relation of each class of message, and its tracked fields.
         self.sent: dict[type, Symbol] = {}
-        self.payload: dict[type, dict[str, Shape]] = {}
+        self.payload: dict[type, dict[str, ValueShape]] = {}
         self.up = self.declare("process.up", (PROCESS,), TRUTH, tuple(roles))
         for cls in dict.fromkeys(roles.values()):
             self._declare_state(cls, write_back)
@@ -137,8 +143,8 @@ class Vocabulary:
     def declare(
         self,
         name: str,
-        arguments: tuple[Shape, ...],
-        result: Shape | None,
+        arguments: tuple[ValueShape, ...],
+        result: ValueShape | None,
         kinds: tuple[str, ...],
         origin: type | None = None,
     ) -> Symbol:
@@ -167,7 +173,7 @@ class Vocabulary:
                 label = f"{cls.__name__}.disk.{name}"
                 self.disk[cls][name] = self.declare(label, arguments, result, kinds, cls)
 
-    def _shapes(self, cls: type) -> dict[str, tuple[Shape, bool]]:
+    def _shapes(self, cls: type) -> dict[str, tuple[ValueShape, bool]]:
         """Return the shape of each tracked field, and whether the field is a set of such values."""
         try:
             annotations = typing.get_type_hints(cls)
@@ -188,7 +194,7 @@ class Vocabulary:
 
     # -- reading ---------------------------------------------------------------------------
 
-    def state(self, cx: Context, cls: type, process: Expr, from_disk: bool = False) -> Record:
+    def state(self, cx: Context, cls: type, process: Expr, from_disk: bool = False) -> RecordValue:
         """Return the local state of a process.
 
         Args:
@@ -204,13 +210,13 @@ class Vocabulary:
                 element = cx.variable(shape.sort)
                 item = Item((element,), symbol(process, element), shape.read(element))
                 fields[name] = Bag(frozenset, (item,))
-        return Record(cls, fields)
+        return RecordValue(cls, fields)
 
-    def message(self, cls: type, terms: Iterable[Expr]) -> Record:
+    def message(self, cls: type, terms: Iterable[Expr]) -> RecordValue:
         """Return the message whose tracked fields are these terms."""
         pairs = zip(self.payload[cls].items(), terms, strict=True)
         tracked = {name: shape.read(term) for (name, shape), term in pairs}
-        return Record(cls, self._arbitrary_fields(cls) | tracked)
+        return RecordValue(cls, self._arbitrary_fields(cls) | tracked)
 
     def _arbitrary_fields(self, cls: type) -> dict[str, Value]:
         return {
@@ -235,9 +241,9 @@ class Vocabulary:
             self._untrack(cx, field, value)
         return bags.any_item(terms, lambda term: term.expr == element)
 
-    def term(self, cx: Context, field: Field, shape: Shape, value: Value) -> Expr:
+    def term(self, cx: Context, field: Field, shape: ValueShape, value: Value) -> Expr:
         """Return a value as a term. If it does not fit, change the layout and return any term."""
-        if isinstance(value, Choice) and same(value.values, shape.values):
+        if isinstance(value, PlainChoice) and same(value.values, shape.values):
             return value.expr
         has_class = isinstance(value, Term) and value.cls is shape.cls
         if has_class and (shape.optional or not value.optional):
@@ -260,7 +266,7 @@ class Vocabulary:
         self.layout.changed = True
 
 
-def _scalar_term(cx: Context, shape: Shape, value: Value) -> Expr | None:
+def _scalar_term(cx: Context, shape: ValueShape, value: Value) -> Expr | None:
     """Return the term for a narrowed value, or None if it is not of this shape."""
     if value is None:
         return logic.none_of(shape.sort) if shape.optional else None
@@ -279,7 +285,7 @@ def _scalar_term(cx: Context, shape: Shape, value: Value) -> Expr | None:
     return logic.boolean(value) if shape.cls is bool else cx.number(value)
 
 
-def _shape_of(annotation: Any, strings: tuple[str, ...]) -> Shape | None:
+def _shape_of(annotation: Any, strings: tuple[str, ...]) -> ValueShape | None:
     """Return the shape that an annotation suggests, or None if such values are not tracked."""
     options = [annotation]
     if typing.get_origin(annotation) in (UnionType, typing.Union):
@@ -292,14 +298,14 @@ def _shape_of(annotation: Any, strings: tuple[str, ...]) -> Shape | None:
     if typing.get_origin(cls) is Literal:
         values = typing.get_args(cls)
         if all(type(each) is str for each in values) or all(type(each) is int for each in values):
-            return Shape(object, values=(*values, *none))
+            return ValueShape(object, values=(*values, *none))
         return None
     if not isinstance(cls, type):
         return None
     if cls is str:
-        return Shape(str, values=(*strings, *none))
+        return ValueShape(str, values=(*strings, *none))
     if cls is bool and none:
-        return Shape(object, values=(False, True, None))
+        return ValueShape(object, values=(False, True, None))
     if issubclass(cls, Enum) and not issubclass(cls, Flag) and len(cls):
-        return Shape(object, values=(*cls, *none))
-    return Shape(cls, bool(none)) if cls in SORTS else None
+        return ValueShape(object, values=(*cls, *none))
+    return ValueShape(cls, bool(none)) if cls in SORTS else None

@@ -5,7 +5,7 @@ from functools import cache, partial
 from operator import itemgetter
 from typing import Any
 
-from splitbrain.search.deferred.cells import Cells, Leg, Memo, State, as_state, bits
+from splitbrain.search.deferred.cells import Cells, DeferredState, Leg, Memo, as_state, bits
 from splitbrain.search.symmetry import InternedPermutation, Symmetry
 from splitbrain.spec.values import rename
 
@@ -37,7 +37,7 @@ class Canonical:
         self._exchange = cache(self._make_exchange)
         self._tables = Memo[tuple[int, int], tuple[Table, Table, Table]](self._make_tables)
 
-    def __call__(self, state: State) -> tuple[State, Path]:
+    def __call__(self, state: DeferredState) -> tuple[DeferredState, Path]:
         """The least renaming in which each group is sorted by signature, and the path to it."""
         total = self._signed_world[state.world] + self._signed_history[state.history]
         total += sum(map(self._signed_cell.__getitem__, state.cells))
@@ -74,7 +74,7 @@ class Canonical:
         sent = cells[images[cells.number((cells[leg.cell][0], leg.sent))]][1]
         return Leg({a: b, b: a}.get(leg.process, leg.process), images[leg.cell], sent)
 
-    def exchanged(self, state: State, p: int, q: int) -> State:
+    def exchanged(self, state: DeferredState, p: int, q: int) -> DeferredState:
         """A state after two members have exchanged their names."""
         cells, worlds, histories = self._tables[p, q]
         numbers, world, history = state

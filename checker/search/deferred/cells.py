@@ -14,7 +14,7 @@ K = TypeVar("K")
 V = TypeVar("V")
 
 
-class State(NamedTuple):
+class DeferredState(NamedTuple):
     """The numbers of each process's cell, of the world and of the histories."""
 
     cells: tuple[int, ...]
@@ -22,8 +22,10 @@ class State(NamedTuple):
     history: int
 
 
-#: Makes a `State` from a tuple, in a third of the time of its constructor.
-as_state: Callable[[tuple[tuple[int, ...], int, int]], State] = partial(tuple.__new__, State)
+#: Makes a `DeferredState` from a tuple, in a third of the time of its constructor.
+as_state: Callable[[tuple[tuple[int, ...], int, int]], DeferredState] = partial(
+    tuple.__new__, DeferredState
+)
 
 
 class Leg(NamedTuple):
@@ -122,7 +124,7 @@ class Cells:
         parts = [sent & addressed for addressed in self.addressed]
         return [(at, self._receiving[part]) for at, part in enumerate(parts) if part]
 
-    def state(self, cells: list[int], sent: int, world: int, history: int) -> State:
+    def state(self, cells: list[int], sent: int, world: int, history: int) -> DeferredState:
         """The state with these cells, after these messages were sent."""
         for at, receiving in self._arrivals[sent]:
             cells[at] = receiving[cells[at]]
@@ -130,14 +132,14 @@ class Cells:
             cells[at] = self.cell[self.cells[cells[at]][0], 0]
         return as_state((tuple(cells), world, history))
 
-    def encode(self, state: ClusterState) -> State:
+    def encode(self, state: ClusterState) -> DeferredState:
         """The numbers of a state."""
         cells = [self.cell[self.locals.number(local), 0] for local in state.locals]
         world = self.worlds.number(state.world)
         history = self.histories.number(state.history)
         return self.state(cells, self.mask(state.flight), world, history)
 
-    def decode(self, state: State) -> ClusterState:
+    def decode(self, state: DeferredState) -> ClusterState:
         """The inverse of `encode`."""
         contents = [self.cells[cell] for cell in state.cells]
         locals_ = tuple(self.locals[local] for local, _ in contents)

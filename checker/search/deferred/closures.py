@@ -9,7 +9,7 @@ from typing import NamedTuple, TypeVar
 
 from splitbrain.errors import NotApplicableError
 from splitbrain.search.deferred.cells import Cells, Leg, Numbering, bits
-from splitbrain.search.deferred.steps import LOUD, SILENT, Answers, LocalSteps, Step
+from splitbrain.search.deferred.steps import LOUD, SILENT, Answers, LocalStep, LocalSteps
 from splitbrain.search.request import DEFERRED_REPLIES
 from splitbrain.spec.properties import Property
 
@@ -36,13 +36,13 @@ class End(NamedTuple):
     history: int
 
 
-class Reach(NamedTuple):
+class QuietReach(NamedTuple):
     """The result of quiet and then silent steps."""
 
     #: (sent, needed) pairs by local state.
     nodes: dict[int, list[tuple[int, int]]]
     #: The other deliveries and timeouts.
-    exits: list[tuple[Step, int, int]]
+    exits: list[tuple[LocalStep, int, int]]
     #: Violated step properties, with the offers needed.
     broken: dict[Property, int]
 
@@ -69,11 +69,11 @@ class Closures:
         self._quiet_steps_on = cache(self._list_quiet_steps)
         self.reach = cache(self._make_reach)
 
-    def own_steps(self, local: int, inbox: int, history: int) -> list[Step]:
+    def own_steps(self, local: int, inbox: int, history: int) -> list[LocalStep]:
         """The deliveries from an inbox, and the timeouts."""
         return self._steps_on(local, self._steps.effective(local, inbox), history)
 
-    def _list_steps(self, local: int, messages: int, history: int) -> list[Step]:
+    def _list_steps(self, local: int, messages: int, history: int) -> list[LocalStep]:
         """The deliveries of these effective messages, which many inboxes share, and the timeouts."""
         steps = self._steps
         arrivals = [s for m in bits(messages) for s in steps.delivery(local, m, history)]
@@ -142,7 +142,7 @@ class Closures:
             for local, sent in _earliest(nodes, covers)
         ]
 
-    def _make_reach(self, cell: int, history: int, offers: Offers) -> Reach:
+    def _make_reach(self, cell: int, history: int, offers: Offers) -> QuietReach:
         steps = self._steps
         inbox = self._cells.cells[cell][1]
         #: For each message, its offers: the offer, all of its sender, and their maximal sets.
@@ -155,7 +155,9 @@ class Closures:
                 sources[message].append((1 << offer, of_sender, sets))
                 messages |= 1 << message
         closure = self.closure(cell, history)
-        reach = Reach({local: [(s, 0) for s in sent] for local, sent in closure.items()}, [], {})
+        reach = QuietReach(
+            {local: [(s, 0) for s in sent] for local, sent in closure.items()}, [], {}
+        )
         waiting = [(local, sent, 0) for local, outputs in closure.items() for sent in outputs]
         for local, sent, needed in waiting:
             moves = [(step, needed) for step in self.own_steps(local, inbox, history)]
@@ -183,7 +185,7 @@ class Closures:
         """The transitions of a process, the properties that it decides with the offers needed, and the
         number of local states that its deferred steps reach."""
         start, inbox = self._cells.cells[cell]
-        reach = self.reach(cell, history, offers) if up else Reach({start: [(0, 0)]}, [], {})
+        reach = self.reach(cell, history, offers) if up else QuietReach({start: [(0, 0)]}, [], {})
         exits = list(reach.exits)
         decided = dict(reach.broken)
         for local, pairs in reach.nodes.items():
@@ -202,7 +204,7 @@ class Closures:
             end for end in ends if not (end[3:] == here[3:] and self._is_among(reach, here, end))
         ]
         new.sort(key=lambda end: (end.needed.bit_count(), end.local, -end.sent.bit_count()))
-        reaches: dict[End, Reach] = {}
+        reaches: dict[End, QuietReach] = {}
 
         def covers(early: End, late: End) -> bool:
             if early[3:] != late[3:] or early.needed & ~late.needed:
@@ -213,15 +215,15 @@ class Closures:
 
         return _earliest(new, covers), decided, len(reach.nodes)
 
-    def _reach_after(self, end: End, inbox: int, offers: Offers) -> Reach:
+    def _reach_after(self, end: End, inbox: int, offers: Offers) -> QuietReach:
         cells = self._cells
         if not cells.worlds[end.world].steps(cells.locals[end.local].id):
-            return Reach({end.local: [(0, 0)]}, [], {})
+            return QuietReach({end.local: [(0, 0)]}, [], {})
         for offer in bits(end.needed):
             inbox |= 1 << self.offered[offer][1]
         return self.reach(cells.cell[end.local, inbox], end.history, offers)
 
-    def _is_among(self, reach: Reach, start: End, end: End) -> bool:
+    def _is_among(self, reach: QuietReach, start: End, end: End) -> bool:
         """Whether deferred steps lead from one to the other, needing no more and sending no less."""
         return any(
             not self._lacks(start.sent | sent, end.sent) and not needed & ~end.needed

@@ -6,7 +6,7 @@ from functools import cache
 from itertools import combinations, compress, product, repeat
 from typing import Any, NamedTuple
 
-from splitbrain.search.deferred.cells import Cells, Leg, Numbering, State, bits
+from splitbrain.search.deferred.cells import Cells, DeferredState, Leg, Numbering, bits
 from splitbrain.search.deferred.closures import Closures, End, Offers
 from splitbrain.search.deferred.quiescence import Quiescence
 from splitbrain.search.deferred.steps import Answers, LocalSteps, LoudChanges
@@ -46,7 +46,7 @@ class Expansion:
         self._views: dict[int, Any] = {}
         self._examined: set[tuple[Any, ...]] = set()
 
-    def successors(self, state: State) -> Iterator[tuple[State, Sequence[Leg]]]:
+    def successors(self, state: DeferredState) -> Iterator[tuple[DeferredState, Sequence[Leg]]]:
         """Each successor, with the legs that lead there. The last one takes the loud step."""
         cells = self._cells
         closures = self._closures
@@ -99,7 +99,7 @@ class Expansion:
         moves = [(end, Leg(actor, cells.cell[end.local, inbox], end.sent)) for end in ends]
         return moves, decided, reached
 
-    def _supplies(self, state: State, needed: int) -> Iterator[Sequence[Leg]]:
+    def _supplies(self, state: DeferredState, needed: int) -> Iterator[Sequence[Leg]]:
         """The earliest ways in which the senders can make these offers."""
         ways = self._closures.ways
         numbers, _, history = state
@@ -111,7 +111,7 @@ class Expansion:
             messages[sender] |= 1 << message
         return sorted(messages.items())
 
-    def _examine(self, state: State) -> None:
+    def _examine(self, state: DeferredState) -> None:
         """Evaluate joint properties on every combination of the closures, which are independent."""
         ups = self._up(state.world)
         options = map(self._options, state.cells, ups, repeat(state.history))
@@ -129,7 +129,9 @@ class Expansion:
                     self._combine(prop, state, {at: choices[at][index] for at in group})
             self._examined.add((prop, history, column))
 
-    def _combine(self, prop: Property, state: State, options: dict[int, dict[int, int]]) -> None:
+    def _combine(
+        self, prop: Property, state: DeferredState, options: dict[int, dict[int, int]]
+    ) -> None:
         cells = self._cells
         for keys in product(*options.values()):
             if self.steps.decides(prop, state.history, tuple(map(self._views.__getitem__, keys))):
@@ -161,7 +163,7 @@ class Expansion:
         self._views.update((id(view), view) for view in views)
         return list(map(id, views))
 
-    def _examine_step(self, state: State, actor: int, end: End) -> None:
+    def _examine_step(self, state: DeferredState, actor: int, end: End) -> None:
         """Quiet steps change nothing that these properties read, so the stored views stand for all."""
         locals_ = [self._cells.cells[cell][0] for cell in state.cells]
         before = tuple(map(self.steps.view, locals_, self._up(state.world)))

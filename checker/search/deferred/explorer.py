@@ -10,7 +10,7 @@ from typing import Any
 from splitbrain.errors import CallError, NotApplicableError, SplitbrainError
 from splitbrain.search.api import Counts, Enough, Exploration, Progress
 from splitbrain.search.deferred.canonical import Canonical
-from splitbrain.search.deferred.cells import Cells, Leg, Memo, State, bits
+from splitbrain.search.deferred.cells import Cells, DeferredState, Leg, Memo, bits
 from splitbrain.search.deferred.expansion import DecisionPath, Expansion
 from splitbrain.search.deferred.steps import LoudChanges
 from splitbrain.search.graphs import breadth_first
@@ -55,12 +55,14 @@ class DeferringExplorer:
         self._renamings = symmetry.renamings if symmetry else ()
         self._cells = Cells(system)
         orbits = self._orbits = Canonical(self._cells, symmetry) if symmetry else None
-        self._canonical = Memo[State, State](lambda state: orbits(state)[0] if orbits else state)
+        self._canonical = Memo[DeferredState, DeferredState](
+            lambda state: orbits(state)[0] if orbits else state
+        )
         self._expansion = Expansion(self._cells, monitor, loud)
         self.counts = Counts()
-        self._parents: dict[State, State | None] = {}
+        self._parents: dict[DeferredState, DeferredState | None] = {}
         #: For each decided property, the stored state that decides it.
-        self._deciding: dict[Property, State] = {}
+        self._deciding: dict[Property, DeferredState] = {}
         #: Whether the pass has removed a message wrongly, so that it only prepares the next one.
         self._is_refuted = False
         #: Since then, the messages that each local state has had in its inbox.
@@ -99,7 +101,7 @@ class DeferringExplorer:
             parents[canonical[self._cells.encode(initial)]] = None
         level = list(parents)
         while True:
-            following: list[State] = []
+            following: list[DeferredState] = []
             for at, state in enumerate(level):
                 counts.distinct = len(parents)
                 counts.frontier = len(level) - at + len(following)
@@ -131,7 +133,7 @@ class DeferringExplorer:
             if dead and len(parents) > STATES_BEFORE_SURVEY and not self._is_refuted:
                 self._is_refuted = dead.is_refuted()
 
-    def _is_novel(self, state: State) -> bool:
+    def _is_novel(self, state: DeferredState) -> bool:
         """Whether a process meets a message for the first time, and so may make a new transition."""
         is_novel = False
         for cell in state.cells:
@@ -153,7 +155,7 @@ class DeferringExplorer:
             DEFERRED_REPLIES, f"the compiled search is faster with so few {few}"
         )
 
-    def _decide(self, state: State) -> None:
+    def _decide(self, state: DeferredState) -> None:
         for found in self._expansion.decision_paths:
             self._deciding.setdefault(found, state)
         for prop in self._monitor.properties:
@@ -173,7 +175,7 @@ class DeferringExplorer:
         while (parent := self._parents[line[-1]]) is not None:
             line.append(parent)
         start = line[-1]
-        hops = list[tuple[Leg, State]]()
+        hops = list[tuple[Leg, DeferredState]]()
         for state, key in pairwise(reversed(line)):
             moves = self._expansion.successors(state)
             after, legs = next(move for move in moves if self._canonical[move[0]] == key)
@@ -192,8 +194,8 @@ class DeferringExplorer:
     def _walk(
         self,
         prop: Property,
-        start: State,
-        hops: Sequence[tuple[Leg, State]],
+        start: DeferredState,
+        hops: Sequence[tuple[Leg, DeferredState]],
         decision_path: DecisionPath,
     ) -> Run:
         begin = next((s for s in self._system.initial_states() if self._is_start(s, start)), None)
@@ -210,13 +212,15 @@ class DeferringExplorer:
                 return tuple(run[: at + 1])
         raise SplitbrainError(f"the deferred steps do not decide {prop.name}")
 
-    def _is_start(self, state: ClusterState, start: State) -> bool:
+    def _is_start(self, state: ClusterState, start: DeferredState) -> bool:
         contents = [self._cells.cells[cell] for cell in start.cells]
         locals_ = [self._cells.locals[local] for local, _ in contents]
         sent = self._cells.mask(state.flight)
         return same_items(state.locals, locals_) and not any(inbox & ~sent for _, inbox in contents)
 
-    def _ends_leg(self, leg: Leg, end: State, before: ClusterState | None, move: Move) -> bool:
+    def _ends_leg(
+        self, leg: Leg, end: DeferredState, before: ClusterState | None, move: Move
+    ) -> bool:
         cells = self._cells
         state = move[1]
         sent = map(cells.messages.__getitem__, bits(leg.sent))

@@ -6,7 +6,7 @@ from functools import cache, reduce
 from itertools import product
 from operator import or_
 
-from splitbrain.search.deferred.cells import Cells, State, bits
+from splitbrain.search.deferred.cells import Cells, DeferredState, bits
 from splitbrain.search.deferred.closures import Closures, Offers
 from splitbrain.search.deferred.steps import LOUD
 from splitbrain.search.monitor import Monitor
@@ -24,13 +24,13 @@ class Quiescence:
         self._monitor = monitor
         self._endings = cache(self._list_endings)
         self._idle_cells = cache(self._list_idle_cells)
-        self._examined: set[State] = set()
+        self._examined: set[DeferredState] = set()
 
     def confirmed(self) -> set[str]:
         """The properties that apply to some quiescent state so far, and that none violates."""
         return self._monitor.non_vacuous - self._monitor.decided.keys()
 
-    def examine(self, state: State, ups: Sequence[bool], offers: Sequence[Offers]) -> None:
+    def examine(self, state: DeferredState, ups: Sequence[bool], offers: Sequence[Offers]) -> None:
         """Give the monitor each combination of deferred steps after which all processes are idle."""
         cells = self._cells
         processes = [(*each, state.history) for each in zip(state.cells, ups, offers, strict=True)]

@@ -19,7 +19,7 @@ LoudChanges = set[tuple[int, int]]
 Answers = tuple[tuple[int, int], ...]
 
 
-class Step(NamedTuple):
+class LocalStep(NamedTuple):
     """A step to a local state."""
 
     local: int
@@ -104,10 +104,10 @@ class LocalSteps:
             self._tried[local] = tried | messages, effective
         return messages & effective
 
-    def _delivery(self, local: int, message: int, history: int) -> list[Step]:
+    def _delivery(self, local: int, message: int, history: int) -> list[LocalStep]:
         return [self._step(local, effect, history) for effect in self._deliveries[local, message]]
 
-    def _timers(self, local: int, history: int) -> list[Step]:
+    def _timers(self, local: int, history: int) -> list[LocalStep]:
         model = self._model
         state = self._cells.locals[local]
         return [
@@ -124,14 +124,14 @@ class LocalSteps:
         self.coverage[name] += len(changing)
         return changing
 
-    def _step(self, local: int, effect: Effect, history: int) -> Step:
+    def _step(self, local: int, effect: Effect, history: int) -> LocalStep:
         after = self._cells.locals.number(effect.local)
         following, volume, broken = self._classified(local, True, after, True, history)
         if receivers := {envelope.dst for envelope in effect.sends}:
             # A closure does not read the messages that it sends.
             is_reply = len(receivers) == 1 and effect.local.id not in receivers
             volume = min(volume, QUIET if is_reply else LOUD)
-        return Step(after, self._cells.mask(effect.sends), None, following, volume, broken)
+        return LocalStep(after, self._cells.mask(effect.sends), None, following, volume, broken)
 
     def _classify(
         self, before: int, was_up: bool, after: int, up: bool, history: int
@@ -168,7 +168,7 @@ class LocalSteps:
         state = self._cells.locals[local]
         return self._replies.number(tuple(self._model.reply(h, state) for h in self._polls))
 
-    def _events(self, local: int, world: int, history: int, answers: Answers) -> list[Step]:
+    def _events(self, local: int, world: int, history: int, answers: Answers) -> list[LocalStep]:
         """Polls, detector reports, requests, restarts and faults, all of which are loud."""
         cells = self._cells
         found = []
@@ -183,7 +183,7 @@ class LocalSteps:
                     following, _, broken = self._classified(*ends, history)
                     sends = cells.mask(effect.sends)
                     number = cells.worlds.number(later)
-                    found.append(Step(after, sends, number, following, LOUD, broken))
+                    found.append(LocalStep(after, sends, number, following, LOUD, broken))
         return found
 
     def _enabled(

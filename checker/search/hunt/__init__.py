@@ -10,7 +10,7 @@ walk depends only on the seed and its number. `Hunter.walk` takes it in these st
    test the properties of progress (`progress.py`).
 3. The strategy takes steps until it returns, or the `Walk` reaches its length and raises
    WalkEndedError.
-4. After each step, the `Trial` evaluates the properties that the step can affect (`watching.py`).
+4. After each step, the `RunTrial` evaluates the properties that the step can affect (`watching.py`).
 5. If the adapter declares a `Recovery`, the faults end, and the cluster must make progress
    (`recovery/`).
 6. A finding that the user has not accepted (`baseline.py`) is repeated on fresh nodes and shortened

@@ -29,7 +29,7 @@ _FAULT_BUDGETS = {
 
 
 @attrs.frozen(eq=False)
-class Event:
+class HuntEvent:
     """A kind of step other than a delivery. Events are compared by identity."""
 
     #: Such as "timeout", "request" or "crash".
@@ -98,9 +98,9 @@ class EventTable:
         #: The distinct local states that walks have reached, for the progress line.
         self.reached_states: list[Any] = []
         self._reached_ids: set[int] = set()
-        self._enabled_by_state_id: dict[int, list[Event]] = {}
+        self._enabled_by_state_id: dict[int, list[HuntEvent]] = {}
 
-    def faults(self, *kinds: str) -> list[Event]:
+    def faults(self, *kinds: str) -> list[HuntEvent]:
         """The faults of these kinds that the scope allows."""
         return [event for event in self.events if event.is_fault and event.kind in kinds]
 
@@ -109,7 +109,7 @@ class EventTable:
         # The local state of a live node is new after every input.
         return self._model.view(local) if self.is_live else local
 
-    def enabled(self, local: Any) -> list[Event]:
+    def enabled(self, local: Any) -> list[HuntEvent]:
         """The events that no guard or limit rules out in a local state. Budgets are ignored."""
         enabled = self._enabled_by_state_id.get(id(local))
         if enabled is None:
@@ -118,7 +118,7 @@ class EventTable:
             self._count_as_reached(local)
         return enabled
 
-    def _is_enabled(self, event: Event, local: Any) -> bool:
+    def _is_enabled(self, event: HuntEvent, local: Any) -> bool:
         handler = event.handler
         if handler is None:
             return True
@@ -130,7 +130,7 @@ class EventTable:
             self._reached_ids.add(id(identity))
             self.reached_states.append(identity)
 
-    def _find_elections(self) -> list[Event]:
+    def _find_elections(self) -> list[HuntEvent]:
         if self._recovery:
             candidates = [e for e in self.events if e.family in self._recovery.election]
         else:
@@ -139,19 +139,19 @@ class EventTable:
         timeouts = [event for event in candidates if event.kind == "timeout"]
         return timeouts or candidates
 
-    def _find_periodic(self) -> list[Event]:
+    def _find_periodic(self) -> list[HuntEvent]:
         if self._recovery:
             return [event for event in self.events if event.family in self._recovery.periodic]
         timeouts = [event for event in self.events if event.kind == "timeout"]
         return [event for event in timeouts if event not in self.elections]
 
-    def _find_writes(self, system: System) -> list[Event]:
+    def _find_writes(self, system: System) -> list[HuntEvent]:
         if self._recovery and self._recovery.write:
             return [event for event in self.requests if event.family == self._recovery.write]
         reads = system.subject.clients.reads if system.subject.clients else ()
         return [event for event in self.requests if event.family not in reads]
 
-    def _find_admin_events(self) -> list[Event]:
+    def _find_admin_events(self) -> list[HuntEvent]:
         routine = {*self.elections, *self.periodic, *self.writes, *self.operations}
         return [event for event in self.events if event.handler and event not in routine]
 
@@ -161,19 +161,19 @@ def _shows_leader(system: System) -> bool:
     return all(hasattr(view, "leads") for view in system.views(start))
 
 
-def _declared_events(system: System) -> Iterator[Event]:
+def _declared_events(system: System) -> Iterator[HuntEvent]:
     handlers = system.model_cache.table
     for handler in handlers:
         if handler.kind in NAMED:
             budget = "requests" if handler.kind == "request" else ""
-            yield Event(handler.kind, handler.name, handler, budget=budget)
+            yield HuntEvent(handler.kind, handler.name, handler, budget=budget)
     # The true reports of a failure detector. False ones are faults of the same kind.
     for kind in ("suspect", "trust", "expire"):
         if any(handler.kind == kind for handler in handlers):
-            yield Event(kind, kind)
+            yield HuntEvent(kind, kind)
 
 
-def _fault_events(system: System) -> list[Event]:
+def _fault_events(system: System) -> list[HuntEvent]:
     budget = system.environment.budget
     spent = {kind: name for kind, name in _FAULT_BUDGETS.items() if getattr(budget, name)}
     for name, sequels in SEQUELS.items():
@@ -182,10 +182,10 @@ def _fault_events(system: System) -> list[Event]:
             spent.update(dict.fromkeys(sequels, ""))
     if system.outages.lose_messages:
         spent[MESSAGE_LOST] = ""
-    return [Event(kind, kind, is_fault=True, budget=name) for kind, name in spent.items()]
+    return [HuntEvent(kind, kind, is_fault=True, budget=name) for kind, name in spent.items()]
 
 
-def _family_sizes(events: list[Event]) -> dict[Event, int]:
+def _family_sizes(events: list[HuntEvent]) -> dict[HuntEvent, int]:
     keys = {event: (event.kind, event.family, event.is_fault) for event in events}
     sizes = Counter(keys.values())
     return {event: sizes[key] for event, key in keys.items()}

@@ -19,7 +19,7 @@ from splitbrain.search.hunt.statistics import ACCEPTED, Statistics
 from splitbrain.search.hunt.strategies.guided.restarts import Referee
 from splitbrain.search.hunt.strategies.mix import StrategyMix, has_restarts
 from splitbrain.search.hunt.testbeds import Testbed, Testbeds
-from splitbrain.search.hunt.trial import Finding, Trial
+from splitbrain.search.hunt.trial import Finding, RunTrial
 from splitbrain.search.hunt.walk import Walk
 from splitbrain.search.monitor import Monitor
 from splitbrain.search.runs import Run, RunFilter
@@ -107,7 +107,7 @@ class Hunter:
             scale = Scale()
             if self.mode.varies_scope:
                 scale = Scale.draw(random, testbed.table, number)
-            trial = Trial(testbed, self.properties, names, random, statistics, self.is_claimed)
+            trial = RunTrial(testbed, self.properties, names, random, statistics, self.is_claimed)
             found = trial.run(self._driving(testbed, scale), known, self.baseline)
             if counts:
                 self.after_walk(testbed, tuple(trial.walk.run))
@@ -136,7 +136,7 @@ class Hunter:
             return earlier
         testbed = self.testbed({})
         statistics = self.statistics if counts else Statistics()
-        trial = Trial(testbed, self.properties, names, random, statistics, self.is_claimed)
+        trial = RunTrial(testbed, self.properties, names, random, statistics, self.is_claimed)
 
         def is_over() -> bool:
             if trial.found and (self.mode.ends_at_finding or not counts):
@@ -157,7 +157,7 @@ class Hunter:
 
     def replay(self, testbed: Testbed, run: Run, names: Collection[str]) -> dict[str, Finding]:
         """Like `walk`, for a given run of a testbed's system. Accepted findings are included."""
-        return Trial(testbed, self.properties, names, Random(0), Statistics()).replay(run)
+        return RunTrial(testbed, self.properties, names, Random(0), Statistics()).replay(run)
 
     def signature(self, name: str, finding: Finding) -> Signature:
         """The signature of a finding that is confirmed, or from the latest walk."""
@@ -214,7 +214,7 @@ class Hunter:
         self, random: Random, names: Collection[str], testbed: Testbed, scale: Scale
     ) -> dict[str, Finding]:
         """Take an uncounted walk with given settings and scale. Its stalls are unconfirmed."""
-        trial = Trial(testbed, self.properties, names, random, Statistics())
+        trial = RunTrial(testbed, self.properties, names, random, Statistics())
         return trial.run(self._driving(testbed, scale), (), Baseline(), is_brief=True)
 
     def _is_sampled(self, number: int, random: Random) -> bool:

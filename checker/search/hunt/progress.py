@@ -4,7 +4,7 @@ Each answer is a proof: a trap whose states were all visited, or a lasso that is
 """
 
 from splitbrain.search.fair_lassos import lasso_objection, owed_since
-from splitbrain.search.lasso import Lasso, Recovery, close
+from splitbrain.search.lasso import Lasso, ProgressResult, close
 from splitbrain.search.monitor import Monitor
 from splitbrain.search.recovery import Goal
 from splitbrain.search.runs import Run
@@ -39,15 +39,17 @@ class ProgressTest:
                 return False
         return self.violation(run) is not None
 
-    def violation(self, run: Run) -> Recovery | None:
+    def violation(self, run: Run) -> ProgressResult | None:
         """The counterexample that begins with this run, if there is an evident one."""
         if self._prop.is_liveness:
             lasso = self._fair_lasso(run)
-            return Recovery(True, True, lasso=lasso) if lasso else None
+            return ProgressResult(True, True, lasso=lasso) if lasso else None
         size = self._trap_size(run[-1][1])
         if not size:
             return None
-        return Recovery(True, True, size, close(self._system, run, restarts=self._goal.restarts))
+        return ProgressResult(
+            True, True, size, close(self._system, run, restarts=self._goal.restarts)
+        )
 
     def _trap_size(self, start: ClusterState) -> int:
         """The number of states after this one if none has the goal or a bound; otherwise 0."""

@@ -32,7 +32,7 @@ class ReplayOutcome(Enum):
     NOT_FOLLOWED = auto()
 
 
-class Replay(NamedTuple):
+class SavedRunResult(NamedTuple):
     """The result of a saved run. Its findings belong to the hunter's present testbed."""
 
     outcome: ReplayOutcome
@@ -55,7 +55,7 @@ class Replay(NamedTuple):
         return f"the saved run {saved.file} {result}"
 
 
-def replay(hunter: Hunter, saved: SavedRun) -> Replay:
+def replay(hunter: Hunter, saved: SavedRun) -> SavedRunResult:
     """Follow a saved run as far as possible. One that meets an obstacle has not been tested."""
     # Threaded code may diverge now and then.
     for _ in range(FRESH_NODE_TRIES):
@@ -65,7 +65,7 @@ def replay(hunter: Hunter, saved: SavedRun) -> Replay:
     return result
 
 
-def _replay_once(hunter: Hunter, saved: SavedRun) -> Replay:
+def _replay_once(hunter: Hunter, saved: SavedRun) -> SavedRunResult:
     # Two saved runs may end in one state, and a system remembers only one stall for it.
     hunter.renew()
     testbed = hunter.testbed(saved.settings)
@@ -76,14 +76,14 @@ def _replay_once(hunter: Hunter, saved: SavedRun) -> Replay:
     for name, finding in found.items():
         is_same = _is_saved_failure(hunter, saved, name, finding)
         if is_same or _was_saved_in_earlier_form(hunter, saved, name, finding):
-            return Replay(ReplayOutcome.SAME_FAILURE, {name: finding})
+            return SavedRunResult(ReplayOutcome.SAME_FAILURE, {name: finding})
     if found := hunter.replay(testbed, run, [prop.name for prop in hunter.properties]):
-        return Replay(ReplayOutcome.OTHER_FAILURE, found)
+        return SavedRunResult(ReplayOutcome.OTHER_FAILURE, found)
     if not (claimed or is_panic_name(saved.property)):
         obstacle = f"this hunt does not check {saved.property}"
     if obstacle:
-        return Replay(ReplayOutcome.NOT_FOLLOWED, {}, obstacle)
-    return Replay(ReplayOutcome.NO_FAILURE, {})
+        return SavedRunResult(ReplayOutcome.NOT_FOLLOWED, {}, obstacle)
+    return SavedRunResult(ReplayOutcome.NO_FAILURE, {})
 
 
 def _was_saved_in_earlier_form(

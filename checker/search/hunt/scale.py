@@ -8,7 +8,7 @@ from random import Random
 
 import attrs
 
-from splitbrain.search.hunt.events import Event, EventTable
+from splitbrain.search.hunt.events import EventTable, HuntEvent
 from splitbrain.search.hunt.walk import Walk
 from splitbrain.spec.subject import HEADROOM
 
@@ -26,9 +26,9 @@ class Scale:
     """Restrictions on events. `Scale()` has none."""
 
     #: By how much an event may exceed the default bounds; see `Subject.headroom`.
-    max_headroom: dict[Event, int] = attrs.field(factory=dict)
+    max_headroom: dict[HuntEvent, int] = attrs.field(factory=dict)
     #: How often an event may occur in the walk.
-    max_occurrences: dict[Event, int] = attrs.field(factory=dict)
+    max_occurrences: dict[HuntEvent, int] = attrs.field(factory=dict)
     #: The length of the walk, as a fraction of the default.
     length_fraction: float = 1
     #: Whether it also applies to strategies that otherwise use the whole scope.
@@ -58,7 +58,7 @@ class Scale:
                 max_occurrences[event] = sizes[event.family] + 1
         return cls(max_headroom, max_occurrences, min((size + 1) / HEADROOM, 1))
 
-    def allows(self, walk: Walk, event: Event, node: int) -> bool:
+    def allows(self, walk: Walk, event: HuntEvent, node: int) -> bool:
         """Whether an event at a node may be the next step of a walk."""
         if event in self.max_occurrences and walk.count(event.name) >= self.max_occurrences[event]:
             return False

@@ -7,7 +7,7 @@ from typing import Any, NamedTuple
 
 import attrs
 
-from splitbrain.search.hunt.events import Event, EventTable
+from splitbrain.search.hunt.events import EventTable, HuntEvent
 from splitbrain.search.hunt.scale import Scale
 from splitbrain.search.hunt.swarm import Swarm
 from splitbrain.search.hunt.walk import PendingMessage, Walk
@@ -72,17 +72,17 @@ class Scheduler:
         #: The nodes that `settle` runs. A strategy sets it; it begins empty.
         self.group: list[int] = []
         #: The eager events that the current pass over the group has yet to try, with their nodes.
-        self._untried: list[tuple[Event, int]] = []
+        self._untried: list[tuple[HuntEvent, int]] = []
         #: The timeouts that have fired while settling, each with the `id()` of its local state.
-        self._fired: set[tuple[Event, int]] = set()
+        self._fired: set[tuple[HuntEvent, int]] = set()
 
     # -- single events ---------------------------------------------------------------------
 
-    def enabled(self, node: int) -> list[Event]:
+    def enabled(self, node: int) -> list[HuntEvent]:
         """The events that no guard or limit rules out at a node."""
         return self.table.enabled(self.walk.state.locals[node])
 
-    def enables_any(self, events: Collection[Event], node: int) -> bool:
+    def enables_any(self, events: Collection[HuntEvent], node: int) -> bool:
         """Whether one of these events is enabled at a node."""
         return not set(events).isdisjoint(self.enabled(node))
 
@@ -101,7 +101,7 @@ class Scheduler:
         nodes.sort(key=lambda node: not self.enables_any(self.table.elections, node))
         return nodes
 
-    def attempt(self, event: Event, node: int, partners: Collection[int] = ()) -> bool:
+    def attempt(self, event: HuntEvent, node: int, partners: Collection[int] = ()) -> bool:
         """Try an event at a node, and return whether it changed the state.
 
         partners: if given, the only nodes with which it may take a joint step.
@@ -129,7 +129,7 @@ class Scheduler:
             moves = self._detector_reports(event, moves)
         return walk.take_one(moves)
 
-    def attempt_any(self, events: Sequence[Event], node: int) -> bool:
+    def attempt_any(self, events: Sequence[HuntEvent], node: int) -> bool:
         """Try events at a node in random order until one occurs. Returns whether one did."""
         shuffled = self.walk.random.sample(events, len(events))
         return any(self.attempt(event, node) for event in shuffled)
@@ -156,7 +156,7 @@ class Scheduler:
             if not self._lose_message():
                 return
 
-    def _detector_reports(self, event: Event, moves: list[Move]) -> list[Move]:
+    def _detector_reports(self, event: HuntEvent, moves: list[Move]) -> list[Move]:
         """The false reports among the moves if the event is a fault, and otherwise the true ones."""
         # Only a false report spends a budget, and so changes the fault state.
         world = self.walk.state.world
@@ -186,7 +186,7 @@ class Scheduler:
 
     # -- disturbances: the events that do not occur while a group settles ------------------
 
-    def disturb(self, group: list[int]) -> Event | None:
+    def disturb(self, group: list[int]) -> HuntEvent | None:
         """Take a random event at a node of a group. Returns None if none is possible."""
         weights = self._available_weights()
         while weights:
@@ -199,7 +199,7 @@ class Scheduler:
                     return event
         return None
 
-    def _available_weights(self) -> dict[Event, float]:
+    def _available_weights(self) -> dict[HuntEvent, float]:
         swarm = self.swarm
         budget = self.walk.state.world.budget
         return {
@@ -209,7 +209,7 @@ class Scheduler:
             if not event.budget or getattr(budget, event.budget)
         }
 
-    def _nodes_to_try(self, event: Event, group: list[int]) -> list[int]:
+    def _nodes_to_try(self, event: HuntEvent, group: list[int]) -> list[int]:
         nodes = [node for node in group if event in self.enabled(node)]
         self.walk.random.shuffle(nodes)
         if not event.is_fault:

@@ -9,7 +9,7 @@ from typing import Literal
 
 import attrs
 
-from splitbrain.search.hunt.events import Event, EventTable
+from splitbrain.search.hunt.events import EventTable, HuntEvent
 from splitbrain.semantics.storage import FLUSH
 
 #: A quota that is never used up.
@@ -27,11 +27,11 @@ class Swarm:
     """The parameters of one walk."""
 
     #: The relative frequency of each event as a disturbance.
-    weights: dict[Event, float]
+    weights: dict[HuntEvent, float]
     #: How often each event may be a disturbance.
-    quotas: dict[Event, int]
+    quotas: dict[HuntEvent, int]
     #: The events that fire while a group settles. They are never disturbances.
-    eager_events: frozenset[Event]
+    eager_events: frozenset[HuntEvent]
     #: The nodes at which timeouts and requests are tried first.
     preferred_nodes: list[int]
 
@@ -110,14 +110,14 @@ class Swarm:
         )
 
 
-def _draw_weights(random: Random, table: EventTable) -> dict[Event, float]:
+def _draw_weights(random: Random, table: EventTable) -> dict[HuntEvent, float]:
     weights = {event: random.choice(_WEIGHTS) / table.family_size[event] for event in table.events}
     if random.random() < LASTING_FAULTS_PROBABILITY:
         weights.update(dict.fromkeys(table.faults("heal", "resume"), 0))
     return weights
 
 
-def _possible_quotas(event: Event, table: EventTable) -> tuple[int, ...]:
+def _possible_quotas(event: HuntEvent, table: EventTable) -> tuple[int, ...]:
     """A model's scope is chosen to be small. That of real code is wide, so a walk uses less of it."""
     if not table.is_live:
         return (1, 2, *[UNLIMITED] * 8)
@@ -128,7 +128,7 @@ def _possible_quotas(event: Event, table: EventTable) -> tuple[int, ...]:
     return (1, 2, 3, UNLIMITED, UNLIMITED)
 
 
-def _eagerness(event: Event, if_unlimited: float, if_limited: float) -> float:
+def _eagerness(event: HuntEvent, if_unlimited: float, if_limited: float) -> float:
     """The probability that an event is eager."""
     if event.is_fault or event.budget:
         return 0

@@ -8,7 +8,7 @@ from typing import Any, NamedTuple
 from splitbrain.errors import CallError
 from splitbrain.search.hunt.events import EventTable
 from splitbrain.search.hunt.plans.builder import PlanBuilder
-from splitbrain.search.hunt.plans.interpreter import Interpreter
+from splitbrain.search.hunt.plans.interpreter import PlanInterpreter
 from splitbrain.search.hunt.plans.roles import EventRoles
 from splitbrain.search.hunt.scale import Scale
 from splitbrain.search.hunt.settings import Settings
@@ -81,7 +81,7 @@ def _find_follow_ups(testbed: Testbed, roles: EventRoles) -> list[int]:
     if not (table.can_be_steered and table.admin_events):
         return []
     walk = Walk(testbed.system, testbed.starts[0], Random(0), MAX_TRIAL_STEPS, lambda *step: None)
-    plan = PlanBuilder(Interpreter(walk, table, Scale(), seed=0), roles, walk.random)
+    plan = PlanBuilder(PlanInterpreter(walk, table, Scale(), seed=0), roles, walk.random)
     plan.work_promptly()
     plan.elect(0, plan.nodes)
     plan.fire(roles.writes, 0)

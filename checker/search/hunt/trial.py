@@ -27,7 +27,7 @@ from splitbrain.search.hunt.statistics import (
 from splitbrain.search.hunt.testbeds import Testbed
 from splitbrain.search.hunt.view_fields import leads
 from splitbrain.search.hunt.walk import Walk, WalkEndedError
-from splitbrain.search.lasso import Recovery
+from splitbrain.search.lasso import ProgressResult
 from splitbrain.search.runs import Run, RunFilter
 from splitbrain.search.work import ATTEMPTS_PER_EXPANSION, work_of_walks
 from splitbrain.semantics.state import Action, ClusterState
@@ -63,14 +63,14 @@ class Finding(NamedTuple):
     #: In that case, the reason for its `Signature`.
     sampled_reason: str = ""
     #: For a property of progress, the lasso that begins with the run.
-    recovery: Recovery | None = None
+    recovery: ProgressResult | None = None
 
 
 class _NodePanickedError(Exception):
     """Ends a walk."""
 
 
-class Trial:
+class RunTrial:
     """Evaluates the named properties after each step of a walk."""
 
     def __init__(

@@ -10,7 +10,7 @@ class TableLimitError(UsageError):
     """The model exceeds a limit of the tables. The reference engine has no such limit."""
 
 
-class Tally:
+class InternedCount:
     """The total number of items in the interners that share it."""
 
     __slots__ = ("count",)
@@ -22,7 +22,7 @@ class Tally:
 class IdentityInterner:
     """Numbers objects by identity. They must already be interned."""
 
-    def __init__(self, tally: Tally) -> None:
+    def __init__(self, tally: InternedCount) -> None:
         self._tally = tally
         self.items: list[Any] = []
         self._numbers: dict[int, int] = {}
@@ -39,7 +39,9 @@ class IdentityInterner:
 class ValueInterner:
     """Numbers values by equality, or by equality of `key(value)`."""
 
-    def __init__(self, tally: Tally, *first: Any, key: Callable[[Any], Any] | None = None) -> None:
+    def __init__(
+        self, tally: InternedCount, *first: Any, key: Callable[[Any], Any] | None = None
+    ) -> None:
         self._tally = tally
         self._key = key
         self.items: list[Any] = []

@@ -40,7 +40,7 @@ class States(Record):
     units: Int64_2D  #: of each new state, as in `Chunk`
 
 
-class Numbering(Record):
+class StateNumbering(Record):
     """What the visited set needs to know about new states. An empty output is not written."""
 
     keys: Int64_2D  #: of the successors
@@ -139,7 +139,7 @@ def commit_new_states(
     size: int,
     sizes: Int64_1D,
     actions: Int64_1D,
-    numbering: Numbering,
+    numbering: StateNumbering,
 ) -> None:
     """Number the new successors from `size` on, and count actions as `count_actions` does.
 

@@ -41,7 +41,7 @@ DONE, MISSING, CROWDED = range(3)
 COMPONENT, LAST_STATE, ENABLING, TAKEN = range(4)
 
 
-class Graph(Record):
+class EdgeLists(Record):
     """The edges of a state are [begins[at], begins[at + 1])."""
 
     marks: Int8_1D
@@ -128,7 +128,7 @@ def add_edges(
     scratch: Scratch,
     met: Met,
     keys: Keys,
-    graph: Graph,
+    graph: EdgeLists,
     at: int,
     fair: int,
     taken: int,
@@ -166,7 +166,7 @@ def add_edges(
 
 @kernel
 def write_edges(
-    tables: Tables, scratch: Scratch, met: Met, keys: Keys, graph: Graph, begin: int, end: int
+    tables: Tables, scratch: Scratch, met: Met, keys: Keys, graph: EdgeLists, begin: int, end: int
 ) -> int:
     """Write the edges of the states [begin, end). found[0] is the state at which it has stopped."""
     rows = met.rows
@@ -206,7 +206,7 @@ def write_edges(
 
 
 @kernel
-def walk_region(graph: Graph, stacks: Stacks, wanted: int) -> int:
+def walk_region(graph: EdgeLists, stacks: Stacks, wanted: int) -> int:
     """Mark the region breadth first, until a state has all the wanted marks. Returns it, or -1.
 
     With some wanted, column 0 of the frames gets the predecessor of each state, or -1.
@@ -244,7 +244,7 @@ def walk_region(graph: Graph, stacks: Stacks, wanted: int) -> int:
 
 @device
 def count_conditions(
-    graph: Graph, conditions: Conditions, stacks: Stacks, begin: int, end: int, name: int
+    graph: EdgeLists, conditions: Conditions, stacks: Stacks, begin: int, end: int, name: int
 ) -> None:
     """Fill the tally for the component stacks.states[begin:end].
 
@@ -274,7 +274,7 @@ def count_conditions(
 
 @device
 def judge(
-    graph: Graph, conditions: Conditions, stacks: Stacks, begin: int, end: int, name: int
+    graph: EdgeLists, conditions: Conditions, stacks: Stacks, begin: int, end: int, name: int
 ) -> int:
     """Close the states that enable a condition which the component neglects. If there are none, mark
     it as fair. Returns whether some of its states stay open."""
@@ -305,7 +305,7 @@ def judge(
 
 
 @kernel
-def decompose(graph: Graph, conditions: Conditions, stacks: Stacks, pass_: int) -> int:
+def decompose(graph: EdgeLists, conditions: Conditions, stacks: Stacks, pass_: int) -> int:
     """Judge the strongly connected components of the open states, found by Tarjan's algorithm.
     Returns whether some are open still.
 

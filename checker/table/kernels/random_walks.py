@@ -48,7 +48,7 @@ MOST_STATES, MOST_WALKS, MOST_STEPS, TIMES, ALL_DECIDED = range(5)
 HALF_MASK = HALF_WORD_MODULUS - 1
 
 
-class Walk(Record):
+class WalkBuffers(Record):
     """The state of the random walks. Only the keys of visited states are stored."""
 
     starts: Int64_2D  #: the initial states
@@ -102,7 +102,7 @@ def note_views(tables: Tables, scratch: Scratch, shown: Int8_2D) -> None:
 
 
 @inlined
-def begin(walk: Walk, status: Int64_1D) -> int:
+def begin(walk: WalkBuffers, status: Int64_1D) -> int:
     """Begin the next walk in one of the initial states."""
     if status[WALK] == walk.bounds[MOST_WALKS]:
         return EXHAUSTED
@@ -117,7 +117,7 @@ def begin(walk: Walk, status: Int64_1D) -> int:
 
 
 @inlined
-def meet(tables: Tables, scratch: Scratch, walk: Walk) -> int:
+def meet(tables: Tables, scratch: Scratch, walk: WalkBuffers) -> int:
     """Insert the current state into the visited set."""
     status = scratch.status
     if status[SIZE] >= walk.room:
@@ -135,7 +135,7 @@ def meet(tables: Tables, scratch: Scratch, walk: Walk) -> int:
 
 
 @inlined
-def look(tables: Tables, scratch: Scratch, walk: Walk, open_properties: Int64_1D) -> int:
+def look(tables: Tables, scratch: Scratch, walk: WalkBuffers, open_properties: Int64_1D) -> int:
     """Record the views of a new state, and evaluate its properties."""
     unpack_visible(tables, walk.here, 0, scratch.fields)
     world = scratch.fields[tables.n]
@@ -167,7 +167,7 @@ def end(bounds: Int64_1D, status: Int64_1D) -> int:
 
 
 @inlined
-def move(tables: Tables, scratch: Scratch, walk: Walk, open_properties: Int64_1D) -> int:
+def move(tables: Tables, scratch: Scratch, walk: WalkBuffers, open_properties: Int64_1D) -> int:
     """Move to a random successor."""
     status = scratch.status
     successors = scratch.successors
@@ -196,7 +196,7 @@ def move(tables: Tables, scratch: Scratch, walk: Walk, open_properties: Int64_1D
 
 
 @kernel
-def walk(tables: Tables, scratch: Scratch, walks: Walk, open_properties: Int64_1D) -> int:
+def walk(tables: Tables, scratch: Scratch, walks: WalkBuffers, open_properties: Int64_1D) -> int:
     """Walk until Python is needed, and return the reason. UNSEEN_STEP and BREAKS refer to the step to
     successor found[1]. After DECIDES the caller must set status[DOING] to END."""
     status = scratch.status

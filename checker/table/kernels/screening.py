@@ -13,7 +13,7 @@ from splitbrain.table.native.kernel import kernel
 from splitbrain.table.native.record import Int64_1D, Int64_2D, Record
 
 
-class Screening(Record):
+class ScreeningJob(Record):
     """The range [begin, end), of which each worker takes the next block until none is left."""
 
     begin: int
@@ -25,7 +25,7 @@ class Screening(Record):
 
 
 @kernel
-def screen_states(tables: Tables, scratch: Scratch, job: Screening, rows: Int64_2D) -> None:
+def screen_states(tables: Tables, scratch: Scratch, job: ScreeningJob, rows: Int64_2D) -> None:
     """Screen a range of state numbers."""
     forget_passed(scratch)
     number = take(job.taken, 1)
@@ -44,7 +44,7 @@ def screen_states(tables: Tables, scratch: Scratch, job: Screening, rows: Int64_
 def screen_transitions(
     tables: Tables,
     scratch: Scratch,
-    job: Screening,
+    job: ScreeningJob,
     rows: Int64_2D,
     states: Expansions,
     successors: Successors,

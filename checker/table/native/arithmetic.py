@@ -17,7 +17,7 @@ _COMPARISONS: dict[type[ast.cmpop], str] = {
 }  # fmt: skip
 
 
-class Number(NamedTuple):
+class IrNumber(NamedTuple):
     bits: Any
     signed: bool = True
 
@@ -26,7 +26,9 @@ class OperandError(Exception):
     """An operator is unsupported, or unsupported for these operands."""
 
 
-def compute(builder: ir.IRBuilder, operator: ast.operator, left: Number, right: Number) -> Number:
+def compute(
+    builder: ir.IRBuilder, operator: ast.operator, left: IrNumber, right: IrNumber
+) -> IrNumber:
     if left.signed != right.signed:
         raise OperandError("a number with a sign beside one without")
     signed = left.signed
@@ -55,7 +57,7 @@ def compute(builder: ir.IRBuilder, operator: ast.operator, left: Number, right: 
             found = _remainder(builder, a, b) if signed else builder.urem(a, b)
         case _:
             raise OperandError(f"{type(operator).__name__} is not understood")
-    return Number(found, signed)
+    return IrNumber(found, signed)
 
 
 def _divide(builder: ir.IRBuilder, a: Any, b: Any) -> Any:
@@ -71,10 +73,10 @@ def _rounded_up(builder: ir.IRBuilder, a: Any, b: Any) -> Any:
     """Whether truncation rounds up: the remainder is non-zero and its sign differs from b's."""
     rest = builder.srem(a, b)
     differ = builder.icmp_signed("<", builder.xor(rest, b), WORD(0))
-    return builder.and_(is_true(builder, Number(rest)), differ)
+    return builder.and_(is_true(builder, IrNumber(rest)), differ)
 
 
-def compare(builder: ir.IRBuilder, operator: ast.cmpop, left: Number, right: Number) -> Any:
+def compare(builder: ir.IRBuilder, operator: ast.cmpop, left: IrNumber, right: IrNumber) -> Any:
     """A comparison, as an LLVM i1."""
     if left.signed != right.signed:
         raise OperandError("a number with a sign beside one without")
@@ -84,14 +86,14 @@ def compare(builder: ir.IRBuilder, operator: ast.cmpop, left: Number, right: Num
     return compared(_COMPARISONS[type(operator)], left.bits, right.bits)
 
 
-def is_true(builder: ir.IRBuilder, number: Number) -> Any:
+def is_true(builder: ir.IRBuilder, number: IrNumber) -> Any:
     """`number != 0`, as an LLVM i1."""
     return builder.icmp_signed("!=", number.bits, WORD(0))
 
 
-def choose(builder: ir.IRBuilder, sign: str, one: Number, other: Number) -> Number:
+def choose(builder: ir.IRBuilder, sign: str, one: IrNumber, other: IrNumber) -> IrNumber:
     """The lesser ("<") or the greater (">") of two numbers."""
     if not one.signed or not other.signed:
         raise OperandError("min and max are for numbers with a sign")
     found = builder.icmp_signed(sign, other.bits, one.bits)
-    return Number(builder.select(found, other.bits, one.bits))
+    return IrNumber(builder.select(found, other.bits, one.bits))

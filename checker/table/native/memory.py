@@ -9,7 +9,7 @@ from typing import Any, NamedTuple
 
 from llvmlite import ir
 
-from splitbrain.table.native.arithmetic import WORD, Number
+from splitbrain.table.native.arithmetic import WORD, IrNumber
 from splitbrain.table.native.fingerprint import CHECKS_BOUNDS
 from splitbrain.table.native.record import ArrayType, Record
 
@@ -45,19 +45,19 @@ def size(expected: Any) -> int:
     return int(expected.word_count)
 
 
-def tell_sizes(function: ir.Function, given: Sequence[Number | Array | Fields]) -> None:
+def tell_sizes(function: ir.Function, given: Sequence[IrNumber | Array | Fields]) -> None:
     """Mark header arguments as dereferenceable, so that LLVM can hoist loads from them."""
     for arg, value in zip(function.args, given, strict=True):
-        if not isinstance(value, Number):
+        if not isinstance(value, IrNumber):
             arg.attributes.dereferenceable = 8 * size(value.type)
 
 
-def read_field(builder: ir.IRBuilder, record: Fields, name: str) -> Number | Array | Fields:
+def read_field(builder: ir.IRBuilder, record: Fields, name: str) -> IrNumber | Array | Fields:
     """Read a field of a record. Raises KeyError if it does not exist."""
     expected = record.type.types[name]
     at = record.type.field_words[name].start
     if expected is int:
-        return Number(_read(builder, record.head, at))
+        return IrNumber(_read(builder, record.head, at))
     # Emit in the entry block, so that the value dominates all its uses.
     with builder.goto_entry_block():
         head = builder.gep(record.head, [WORD(at)], inbounds=True)

@@ -14,7 +14,14 @@ from typing import Any, NamedTuple
 from llvmlite import ir
 
 from splitbrain.errors import SplitbrainError
-from splitbrain.table.native.arithmetic import WORD, Number, OperandError, compare, compute, is_true
+from splitbrain.table.native.arithmetic import (
+    WORD,
+    IrNumber,
+    OperandError,
+    compare,
+    compute,
+    is_true,
+)
 from splitbrain.table.native.control_flow import ControlFlow
 from splitbrain.table.native.intrinsics import call_intrinsic
 from splitbrain.table.native.kernel import INLINED, LINKED, Kernel
@@ -32,7 +39,7 @@ from splitbrain.table.native.memory import (
 )
 from splitbrain.table.native.source import definition, global_value
 
-Argument = Number | Array | Fields
+Argument = IrNumber | Array | Fields
 
 
 def translate(kernel: Kernel) -> ir.Module:
@@ -45,7 +52,7 @@ def translate(kernel: Kernel) -> ir.Module:
     entry = _declare(module, kernel, ENTRY)
     given: list[Argument] = []
     for expected, arg in zip(types, entry.args, strict=True):
-        given.append(Number(arg) if expected is int else referred(expected, arg))
+        given.append(IrNumber(arg) if expected is int else referred(expected, arg))
     tell_sizes(entry, given)
     builder = ir.IRBuilder(entry.append_basic_block())
     result = _Functions(module, kernel).call(builder, kernel.function, given)
@@ -79,8 +86,8 @@ class _Functions:
         """Emit a call. Returns a Number or a tuple of them."""
         defaults = function.__defaults__ or ()
         left_out = defaults[len(defaults) + len(given) - function.__code__.co_argcount :]
-        given = [*given, *(Number(WORD(value)) for value in left_out)]
-        kinds = tuple(arg.signed if isinstance(arg, Number) else arg.type for arg in given)
+        given = [*given, *(IrNumber(WORD(value)) for value in left_out)]
+        kinds = tuple(arg.signed if isinstance(arg, IrNumber) else arg.type for arg in given)
         if (function, kinds) not in self._translated:
             kernel = LINKED.get(function, self._kernel)
             self._translated[function, kinds] = (
@@ -91,14 +98,15 @@ class _Functions:
         made, returned = self._translated[function, kinds]
         result = builder.call(made, [_passed(arg) for arg in given])
         if len(returned) == 1:
-            return Number(result, returned[0])
+            return IrNumber(result, returned[0])
         return tuple(
-            Number(builder.extract_value(result, at), signed) for at, signed in enumerate(returned)
+            IrNumber(builder.extract_value(result, at), signed)
+            for at, signed in enumerate(returned)
         )
 
 
 def _passed(arg: Argument) -> Any:
-    return arg.bits if isinstance(arg, Number) else arg.head
+    return arg.bits if isinstance(arg, IrNumber) else arg.head
 
 
 class _Variable(NamedTuple):
@@ -122,7 +130,7 @@ class _Body:
         self._returned = [True] * max(counts, default=1)
         words = [WORD] * len(self._returned)
         kind = WORD if len(words) == 1 else ir.LiteralStructType(words)
-        types = [WORD if isinstance(arg, Number) else HEAD for arg in given]
+        types = [WORD if isinstance(arg, IrNumber) else HEAD for arg in given]
         name = functions.module.get_unique_name(function.__name__)
         self._made = ir.Function(functions.module, ir.FunctionType(kind, types), name)
         self._made.linkage = "internal"
@@ -136,8 +144,8 @@ class _Body:
         for parameter, arg, value in zip(
             self._definition.args.args, self._made.args, given, strict=True
         ):
-            if isinstance(value, Number):
-                self._assign(parameter, parameter.arg, Number(arg, value.signed))
+            if isinstance(value, IrNumber):
+                self._assign(parameter, parameter.arg, IrNumber(arg, value.signed))
             else:
                 self._names[parameter.arg] = referred(value.type, arg)
 
@@ -196,13 +204,13 @@ class _Body:
 
     def _store(self, target: ast.expr, value: Any) -> None:
         match target:
-            case ast.Name(name) if isinstance(value, Number):
+            case ast.Name(name) if isinstance(value, IrNumber):
                 self._assign(target, name, value)
             case ast.Name(name) if isinstance(value, (Array, Fields)):
                 if name in self._names:
                     raise self._error(target, f"{name}, which stands for something else already")
                 self._names[name] = value
-            case ast.Subscript() if isinstance(value, Number):
+            case ast.Subscript() if isinstance(value, IrNumber):
                 place, signed = self._place(target)
                 if value.signed != signed:
                     raise self._error(target, "a number with a sign among those without one")
@@ -214,7 +222,7 @@ class _Body:
             case _:
                 raise self._error(target, f"an assignment to {ast.unparse(target)}")
 
-    def _assign(self, node: ast.AST, name: str, value: Number) -> None:
+    def _assign(self, node: ast.AST, name: str, value: IrNumber) -> None:
         variable = self._names.setdefault(name, _Variable(self._flow.new_place(), value.signed))
         if not isinstance(variable, _Variable) or variable.signed != value.signed:
             raise self._error(node, f"values of different kinds in {name}")
@@ -238,15 +246,15 @@ class _Body:
         last = self._number(end).bits
 
         def take(reached: Any) -> None:
-            self._assign(node, name, Number(reached))
+            self._assign(node, name, IrNumber(reached))
             self._translate(body)
 
         self._flow.count(first, last, step, take)
 
     def _return(self, node: ast.AST, value: ast.expr | None) -> None:
-        found: Any = self._value(value) if value else Number(WORD(0))
-        numbers: Any = (found,) if isinstance(found, (Number, Array, Fields)) else found
-        if len(numbers) != len(self._returned) or not all(isinstance(n, Number) for n in numbers):
+        found: Any = self._value(value) if value else IrNumber(WORD(0))
+        numbers: Any = (found,) if isinstance(found, (IrNumber, Array, Fields)) else found
+        if len(numbers) != len(self._returned) or not all(isinstance(n, IrNumber) for n in numbers):
             raise self._error(node, "to return values of different kinds")
         self._returned = [number.signed for number in numbers]
         result = numbers[0].bits
@@ -256,9 +264,9 @@ class _Body:
                 result = self._builder.insert_value(result, number.bits, at)
         self._builder.ret(result)
 
-    def _number(self, node: ast.expr) -> Number:
+    def _number(self, node: ast.expr) -> IrNumber:
         value = self._value(node)
-        if not isinstance(value, Number):
+        if not isinstance(value, IrNumber):
             raise self._error(node, f"{ast.unparse(node)} in place of a number")
         return value
 
@@ -281,11 +289,11 @@ class _Body:
         """The value of an expression: a number, an array, a record, or a tuple of these."""
         match node:
             case ast.Constant(int(number)):
-                return Number(WORD(int(number)))
+                return IrNumber(WORD(int(number)))
             case ast.Name(name) if name in self._names:
                 found = self._names[name]
                 if isinstance(found, _Variable):
-                    return Number(self._builder.load(found.place), found.signed)
+                    return IrNumber(self._builder.load(found.place), found.signed)
                 return found
             case ast.Attribute(owner, name) if isinstance(record := self._record(owner), Fields):
                 if name not in record.type.types:
@@ -297,20 +305,20 @@ class _Body:
             case ast.Tuple(parts):
                 return tuple(self._value(part) for part in parts)
             case ast.Subscript(ast.Attribute(array, "shape"), ast.Constant(int(axis))):
-                return Number(length(self._builder, self._array(array), axis))
+                return IrNumber(length(self._builder, self._array(array), axis))
             case ast.Subscript():
                 place, signed = self._place(node)
                 extended = self._builder.sext if signed else self._builder.zext
                 entry = tell_kind(self._builder.load(place), place.type.pointee)
-                return Number(extended(entry, WORD), signed)
+                return IrNumber(extended(entry, WORD), signed)
             case ast.BinOp(left, operator, right):
                 return self._compute(node, operator, self._number(left), self._number(right))
             case ast.UnaryOp(ast.Not(), operand):
                 return self._flag(self._builder.not_(self._is_true(operand)))
             case ast.UnaryOp(ast.USub(), operand):
-                return Number(self._builder.neg(self._number(operand).bits))
+                return IrNumber(self._builder.neg(self._number(operand).bits))
             case ast.UnaryOp(ast.Invert(), operand):
-                return Number(self._builder.not_(self._number(operand).bits))
+                return IrNumber(self._builder.not_(self._number(operand).bits))
             case ast.Compare(left, operators, others):
                 return self._compare(node, [left, *others], operators)
             case ast.BoolOp(operator, values):
@@ -322,7 +330,7 @@ class _Body:
                     lambda: self._keep(body, place),
                     lambda: self._keep(orelse, place),
                 )
-                return Number(self._builder.load(place))
+                return IrNumber(self._builder.load(place))
             case ast.Call(function, args, []):
                 return self._call(node, self._global(function), [self._value(arg) for arg in args])
             case _:
@@ -334,12 +342,12 @@ class _Body:
             raise self._error(node, f"{ast.unparse(node)}, which stands for nothing")
         return found
 
-    def _constant(self, node: ast.expr) -> Number:
+    def _constant(self, node: ast.expr) -> IrNumber:
         value = self._global(node)
         if not isinstance(value, int):
             raise self._error(node, f"{ast.unparse(node)} in place of a number")
         # LLVM takes constants as signed.
-        return Number(WORD((value + 2**63) % 2**64 - 2**63))
+        return IrNumber(WORD((value + 2**63) % 2**64 - 2**63))
 
     def _place(self, node: ast.Subscript) -> tuple[Any, bool]:
         """The address of an array element, and whether it is signed."""
@@ -350,8 +358,8 @@ class _Body:
         index = [self._number(part).bits for part in parts]
         return place(self._builder, array, index), array.type.kind != "uint64"
 
-    def _flag(self, bit: Any) -> Number:
-        return Number(self._builder.zext(bit, WORD))
+    def _flag(self, bit: Any) -> IrNumber:
+        return IrNumber(self._builder.zext(bit, WORD))
 
     def _keep(self, node: ast.expr, place: Any) -> Any:
         """Evaluate an expression, store it at `place`, and return it."""
@@ -361,7 +369,7 @@ class _Body:
         self._builder.store(number.bits, place)
         return number
 
-    def _decide(self, one_is_enough: bool, values: list[ast.expr]) -> Number:
+    def _decide(self, one_is_enough: bool, values: list[ast.expr]) -> IrNumber:
         """Emit a short-circuit `or` or `and`."""
         place = self._flow.new_place()
         (end,) = self._flow.new_blocks(1)
@@ -374,17 +382,19 @@ class _Body:
         self._keep(values[-1], place)
         self._builder.branch(end)
         self._builder.position_at_end(end)
-        return Number(self._builder.load(place))
+        return IrNumber(self._builder.load(place))
 
     def _compute(
-        self, node: ast.AST, operator: ast.operator, left: Number, right: Number
-    ) -> Number:
+        self, node: ast.AST, operator: ast.operator, left: IrNumber, right: IrNumber
+    ) -> IrNumber:
         try:
             return compute(self._builder, operator, left, right)
         except OperandError as error:
             raise self._error(node, str(error)) from None
 
-    def _compare(self, node: ast.AST, nodes: list[ast.expr], operators: list[ast.cmpop]) -> Number:
+    def _compare(
+        self, node: ast.AST, nodes: list[ast.expr], operators: list[ast.cmpop]
+    ) -> IrNumber:
         values = [self._number(value) for value in nodes]
         try:
             found = [

@@ -31,7 +31,7 @@ PLACE = ("head", "level", "level_end")
 LAST_CHUNK = 512
 
 
-class BreadthFirst:
+class TableBreadthFirst:
     """A breadth-first search and its position.
 
     Attributes:

@@ -22,7 +22,7 @@ from splitbrain.table.encoding import schema as a
 from splitbrain.table.encoding.packing import WIDEST, RowLayout
 from splitbrain.table.native.buffer import CODES, Block
 from splitbrain.table.search.base import Workspace
-from splitbrain.table.search.checkpoint_files import Chain, Part
+from splitbrain.table.search.checkpoint_files import Chain, CheckpointPart
 from splitbrain.table.search.state_store import repacked
 from splitbrain.table.tabulate.tables import INITIAL
 
@@ -58,7 +58,7 @@ class Checkpoint:
         self._workspace = workspace
         self._policy = policy
         self._chain = Chain(policy.directory)
-        self._parts: list[Part] = []
+        self._parts: list[CheckpointPart] = []
         self._moment: Moment | None = None
         self._saved = monotonic()
         #: The numbers of states, log words and events already written.
@@ -201,7 +201,7 @@ class Checkpoint:
         with self._reading():
             return self._restore(self._parts)
 
-    def _restore(self, parts: list[Part]) -> dict[str, int]:
+    def _restore(self, parts: list[CheckpointPart]) -> dict[str, int]:
         workspace = self._workspace
         meta = parts[-1].meta
         tables = workspace.tables
@@ -241,7 +241,7 @@ class Checkpoint:
         self._written = self._size(), len(log), len(workspace.evaluation.events)
         return place
 
-    def _restore_states(self, parts: list[Part], layout: RowLayout) -> None:
+    def _restore_states(self, parts: list[CheckpointPart], layout: RowLayout) -> None:
         if PAGES in parts[-1].meta:
             raise UsageError(
                 f"{self._policy.directory}: this search has moved to disk or to a cluster, and cannot"
@@ -264,7 +264,7 @@ class Checkpoint:
         else:
             evaluation.confirm_transition(at, layout.pack(fields), _whole(action))
 
-    def _states(self, parts: list[Part], layout: RowLayout) -> tuple[Block, Block, int]:
+    def _states(self, parts: list[CheckpointPart], layout: RowLayout) -> tuple[Block, Block, int]:
         """All rows and parents, and how many there are."""
         size = sum(part.length("rows") for part in parts)
         rows = Block("int64", max(size, self._workspace.capacities.states), layout.words)

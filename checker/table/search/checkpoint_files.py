@@ -34,7 +34,7 @@ KINDS = {"rows": "int64", "parents": "int32", "log": "int64"}
 
 
 @attrs.frozen
-class Part:
+class CheckpointPart:
     """One file."""
 
     file: Path
@@ -82,9 +82,9 @@ class Chain:
         """Unlock the directory."""
         self._lock.close()
 
-    def read(self) -> list[Part]:
+    def read(self) -> list[CheckpointPart]:
         """Read and verify all files. Raises AssumptionError if one is damaged."""
-        parts: list[Part] = []
+        parts: list[CheckpointPart] = []
         for number in range(max(numbers(self._directory), default=0) + 1):
             parts.append(_read(CheckpointPolicy.part(self._directory, number)))
             if parts[-1].meta["after"] != (parts[-2].digest if number else ""):
@@ -151,7 +151,7 @@ def _write(stream: IO[bytes], head: bytes, arrays: Mapping[str, Block]) -> str:
     return digest.hexdigest()
 
 
-def _read(file: Path) -> Part:
+def _read(file: Path) -> CheckpointPart:
     """Verify a file and parse its header. Raises AssumptionError if it is damaged."""
     from hashlib import sha256
 
@@ -190,7 +190,7 @@ def _read(file: Path) -> Part:
             raise ValueError("size")
     except (ValueError, LookupError, TypeError, RecursionError) as error:
         raise _damaged(file, "its content is inconsistent") from error
-    return Part(file, digest.hexdigest(), meta, places)
+    return CheckpointPart(file, digest.hexdigest(), meta, places)
 
 
 def _check_version(file: Path, start: bytes) -> None:

@@ -6,7 +6,7 @@ import attrs
 
 from splitbrain.errors import ModelError
 from splitbrain.table.kernels import evaluate
-from splitbrain.table.kernels.screening import Screening, screen_states, screen_transitions
+from splitbrain.table.kernels.screening import ScreeningJob, screen_states, screen_transitions
 from splitbrain.table.native.buffer import Block
 from splitbrain.table.search.base import Workspace
 from splitbrain.table.search.buffers import WorkerBuffers
@@ -48,7 +48,7 @@ class ChunkEvaluation:
         if len(workers) == 1:
             return [(begin, end)]
         begins = range(begin, end, BLOCK)
-        job = Screening(
+        job = ScreeningJob(
             begin=begin, end=end, block=BLOCK, taken=Block("int64", 1),
             stops=Block("int64", len(begins)), open_properties=self._evaluation.open_properties,
         )  # fmt: skip

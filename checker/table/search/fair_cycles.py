@@ -8,8 +8,8 @@ from itertools import accumulate, chain
 
 from splitbrain.errors import CallError
 from splitbrain.search.fair_lassos import Demand, Edge, fair_lasso, undecided
-from splitbrain.search.lasso import Recovery
-from splitbrain.semantics.fair_steps import Fairness, Label
+from splitbrain.search.lasso import ProgressResult
+from splitbrain.semantics.fair_steps import Fairness, FairnessLabel
 from splitbrain.semantics.state import ClusterState
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.spec.properties import Property
@@ -17,7 +17,7 @@ from splitbrain.table.encoding.schema import HALF
 from splitbrain.table.kernels import evaluate as look
 from splitbrain.table.kernels import fair_cycles as k
 from splitbrain.table.native.buffer import Block
-from splitbrain.table.search.bfs import BreadthFirst
+from splitbrain.table.search.bfs import TableBreadthFirst
 from splitbrain.table.search.indexed import SPAN, IndexedStates
 
 #: Edges are numbered in 32 bits.
@@ -29,7 +29,7 @@ MOST_LABELS = 2**15
 class CycleSearch(IndexedStates):
     """Decides one property. See `FairGraph`."""
 
-    def __init__(self, search: BreadthFirst, prop: Property, is_complete: bool) -> None:
+    def __init__(self, search: TableBreadthFirst, prop: Property, is_complete: bool) -> None:
         super().__init__(search)
         workspace = self._workspace
         self._prop = prop
@@ -40,7 +40,7 @@ class CycleSearch(IndexedStates):
         has_limits = any(handler.limit for handler in self.system.model_cache.table)
         # Memory that is never touched costs nothing.
         room = min(workspace.counts.transitions + self._size, MOST_EDGES)
-        self._graph = k.Graph(
+        self._graph = k.EdgeLists(
             marks=self._met.marks,
             begins=Block("int32", self._size + 1),
             targets=Block("int32", room),
@@ -78,17 +78,17 @@ class CycleSearch(IndexedStates):
         return bool(self._stacks.low.flat[first] == self._stacks.low.flat[second])
 
     @property
-    def _labels(self) -> list[Label]:
+    def _labels(self) -> list[FairnessLabel]:
         return self._workspace.tables.interners.names.items
 
-    def find(self) -> Recovery | None:
+    def find(self) -> ProgressResult | None:
         """Decide the property. None if the steps have too many labels."""
         self._mark()
         fits = self._write_edges()
         if len(self._labels) > MOST_LABELS:
             return None
         if not fits:
-            return Recovery(stopped=StopReason("memory"))
+            return ProgressResult(stopped=StopReason("memory"))
         del self._met
         graph = self._graph
         stacks = self._stacks
@@ -105,7 +105,7 @@ class CycleSearch(IndexedStates):
         path = [k.walk_region(graph, stacks, k.FAIR | k.LACKS)]
         while (parent := stacks.frames.flat[3 * path[-1]]) >= 0:
             path.append(parent)
-        return Recovery(True, True, lasso=fair_lasso(self, self._prop, path[::-1]))
+        return ProgressResult(True, True, lasso=fair_lasso(self, self._prop, path[::-1]))
 
     def _unmark_excused(self) -> None:
         """No violation may enter its cycle in an excused state."""

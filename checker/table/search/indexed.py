@@ -15,7 +15,7 @@ from splitbrain.table.kernels import recovery as r
 from splitbrain.table.kernels.records import Keys
 from splitbrain.table.kernels.worklists import FULL
 from splitbrain.table.native.buffer import Block
-from splitbrain.table.search.bfs import BreadthFirst
+from splitbrain.table.search.bfs import TableBreadthFirst
 from splitbrain.table.search.buffers import WorkerBuffers
 from splitbrain.table.search.workers import split
 
@@ -31,7 +31,7 @@ ENTRY_BITS = 31
 class IndexedStates:
     """The base of the analyses that run after a breadth-first search."""
 
-    def __init__(self, search: BreadthFirst) -> None:
+    def __init__(self, search: TableBreadthFirst) -> None:
         workspace = self._workspace = search.workspace
         self._size = workspace.store.size
         self._expanded = search.head

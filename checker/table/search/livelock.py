@@ -12,7 +12,7 @@ from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.table.kernels import escapes
 from splitbrain.table.native.buffer import Block
 from splitbrain.table.search.base import TableSearch, Workspace
-from splitbrain.table.search.bfs import BreadthFirst
+from splitbrain.table.search.bfs import TableBreadthFirst
 
 #: The analysis is skipped beyond these numbers of states and stored edges.
 MOST_STATES = 1_000_000
@@ -21,7 +21,7 @@ MOST_LINKS = 1 << 25
 
 def find_livelock(search: TableSearch) -> Livelock | Unsought | None:
     """After a complete breadth-first search, find the states that cannot reach quiescence."""
-    assert isinstance(search, BreadthFirst)
+    assert isinstance(search, TableBreadthFirst)
     workspace = search.workspace
     expansion = search.expansion
     store = workspace.store

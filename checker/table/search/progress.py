@@ -3,23 +3,23 @@
 from functools import cache
 
 from splitbrain.search.fair_cycles import PlainGraph
-from splitbrain.search.lasso import Recovery
+from splitbrain.search.lasso import ProgressResult
 from splitbrain.search.recovery import Explored, is_bounded, judge
 from splitbrain.semantics.fair_steps import loses_replies_forever
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.spec.properties import Property
 from splitbrain.table.search.base import TableSearch
-from splitbrain.table.search.bfs import BreadthFirst
+from splitbrain.table.search.bfs import TableBreadthFirst
 from splitbrain.table.search.recovery import RecoverySearch
 
 
 def judge_tables(search: TableSearch, stopped: StopReason | None) -> None:
     """Give the results to the monitor: see `judge`."""
-    assert isinstance(search, BreadthFirst)
+    assert isinstance(search, TableBreadthFirst)
     workspace = search.workspace
     recovery = cache(lambda: RecoverySearch(search))
 
-    def find(prop: Property) -> Recovery:
+    def find(prop: Property) -> ProgressResult:
         if not prop.is_liveness:
             return recovery().find(prop)
         from splitbrain.table.search.fair_cycles import CycleSearch
@@ -35,7 +35,7 @@ def judge_tables(search: TableSearch, stopped: StopReason | None) -> None:
     judge(workspace.monitor, stopped, find, bounded, workspace.limits.depth)
 
 
-def _decoded(search: BreadthFirst) -> Explored:
+def _decoded(search: TableBreadthFirst) -> Explored:
     """The stored states as Python objects."""
     workspace = search.workspace
     store = workspace.store

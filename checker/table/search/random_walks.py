@@ -51,7 +51,7 @@ class RandomWalks:
         #: The current state.
         self._here = Block("int64", 1, self._tables.layout.words)
         self._fields: dict[str, Any] = {}
-        self._record: w.Walk
+        self._record: w.WalkBuffers
         self._pack_initial()
         workspace.misses.flush()
 
@@ -148,7 +148,7 @@ class RandomWalks:
         open_ = self._evaluation.open_properties
         return w.walk(tables, self._worker.scratch, self.record(), open_)  # type: ignore[no-any-return]
 
-    def record(self) -> w.Walk:
+    def record(self) -> w.WalkBuffers:
         fields: dict[str, Any] = {
             "starts": self._starts,
             "here": self._here,
@@ -161,7 +161,7 @@ class RandomWalks:
             "coverage": self.workspace.coverage,
         }
         if fields != self._fields:
-            self._record = w.Walk(**fields)
+            self._record = w.WalkBuffers(**fields)
             self._fields = fields
         return self._record
 

@@ -3,7 +3,7 @@
 import attrs
 
 from splitbrain.errors import CallError
-from splitbrain.search.lasso import Recovery, close
+from splitbrain.search.lasso import ProgressResult, close
 from splitbrain.search.recovery import BeyondBounds, Goal
 from splitbrain.spec.properties import Property
 from splitbrain.table.kernels import beyond_bounds as b
@@ -37,7 +37,7 @@ def _without(marks: Block, bit: int) -> bytes:
 class RecoverySearch(IndexedStates):
     """Decides for each property whether its goal always remains reachable."""
 
-    def find(self, prop: Property) -> Recovery:
+    def find(self, prop: Property) -> ProgressResult:
         workspace = self._workspace
         self._fit()
         goal = Goal(workspace.system, workspace.monitor, prop)
@@ -53,7 +53,7 @@ class RecoverySearch(IndexedStates):
         self._mark_held()
         self._spread(r.DOUBTFUL)
         marks = _without(self._met.marks, r.LAST)
-        known = Recovery(is_met, marks.count(r.ASIDE) < self._size)
+        known = ProgressResult(is_met, marks.count(r.ASIDE) < self._size)
         if 0 in marks:
             lasso = close(
                 workspace.system,
@@ -192,7 +192,7 @@ class RecoverySearch(IndexedStates):
         stack = Block("int32", self._size)
         r.follow_links(self._met.marks, mark, links.part(0, end), latest, stack)
 
-    def _decide_doubtful(self, goal: Goal, known: Recovery) -> Recovery:
+    def _decide_doubtful(self, goal: Goal, known: ProgressResult) -> ProgressResult:
         """Walk beyond the bounds from the states in which a bound may block the goal."""
         workspace = self._workspace
         states = Block("int32", self._size)

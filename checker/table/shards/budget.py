@@ -15,7 +15,7 @@ CLUSTER_TASK = 1 << 20
 BYTES_PER_CHUNK_SLOT = 2048
 
 
-class Budget:
+class MemoryBudget:
     """Sizes are in bytes unless they count successors. words: the width of a row."""
 
     def __init__(self, limit: int, threads: int) -> None:

@@ -9,13 +9,13 @@ from splitbrain.search.checkpoint import CheckpointPolicy
 from splitbrain.table.encoding.packing import RowLayout
 from splitbrain.table.native.buffer import Block
 from splitbrain.table.search.checkpoint import PAGES, Checkpoint
-from splitbrain.table.search.checkpoint_files import Part
+from splitbrain.table.search.checkpoint_files import CheckpointPart
 from splitbrain.table.shards.pages import Page, write_pages
 from splitbrain.table.shards.storage import (
     DamagedError,
-    Extent,
     File,
-    Rows,
+    FileExtent,
+    StoredRows,
     layout_of,
     separately,
     spans,
@@ -77,7 +77,7 @@ class PagedCheckpoint(Checkpoint):
         super()._append({**meta, PAGES: list(map(_describe, pages))}, log, 0, 0)
         self._listed = end
 
-    def _restore_states(self, parts: list[Part], layout: RowLayout) -> None:
+    def _restore_states(self, parts: list[CheckpointPart], layout: RowLayout) -> None:
         pages = self._search.pages
         if not self._search.is_detached:
             super()._restore_states(parts, layout)
@@ -102,10 +102,10 @@ class PagedCheckpoint(Checkpoint):
             super()._confirm(0, fields, action)
 
 
-def _extents(page: Page) -> tuple[Extent, Extent]:
+def _extents(page: Page) -> tuple[FileExtent, FileExtent]:
     rows = page.rows.handle
     parents = page.parents
-    assert isinstance(rows, Extent) and isinstance(parents, Extent)
+    assert isinstance(rows, FileExtent) and isinstance(parents, FileExtent)
     return rows, parents
 
 
@@ -123,16 +123,16 @@ def _describe(page: Page) -> dict[str, Any]:
     }
 
 
-def _pages(part: Part) -> list[Page]:
+def _pages(part: CheckpointPart) -> list[Page]:
     file = cache(lambda name: File(part.file.absolute().with_name(name)))
     return [_page(entry, file(entry["file"])) for entry in part.meta.get(PAGES, ())]
 
 
 def _page(entry: Mapping[str, Any], file: File) -> Page:
-    def extent(name: str, kind: str, *width: int) -> Extent:
+    def extent(name: str, kind: str, *width: int) -> FileExtent:
         offset, checksum = entry[name]
-        return Extent(file, offset, kind, (entry["length"], *width), checksum)
+        return FileExtent(file, offset, kind, (entry["length"], *width), checksum)
 
     bits = tuple(bytes.fromhex(entry["bits"]))
-    rows = Rows(bits, extent("rows", "int64", layout_of(bits).words))
+    rows = StoredRows(bits, extent("rows", "int64", layout_of(bits).words))
     return Page(entry["count"], entry["base"], rows, extent("parents", "int32"), skip=entry["skip"])

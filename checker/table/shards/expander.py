@@ -14,7 +14,7 @@ from splitbrain.table.native.buffer import Block
 from splitbrain.table.search.buffers import SuccessorBuffers, WorkerBuffers
 from splitbrain.table.shards.pages import Page, read_rows, read_units
 from splitbrain.table.shards.recycling import recycled
-from splitbrain.table.shards.storage import INLINE, Bits, Held, Rows, joined, layout_of
+from splitbrain.table.shards.storage import INLINE, Bits, Held, StoredRows, joined, layout_of
 from splitbrain.table.tabulate.tables import Miss
 
 #: After this many suspects, all remaining states of a task are suspects.
@@ -26,7 +26,7 @@ RECENT = 1 << 17
 Task = Sequence[Page]
 
 
-class Snapshot(NamedTuple):
+class TablesSnapshot(NamedTuple):
     """The coordinator's knowledge of the model."""
 
     tables: Tables
@@ -53,7 +53,7 @@ class Expanded(NamedTuple):
     #: The transitions by action.
     actions: list[int]
     #: The states whose steps the tables cannot clear.
-    suspects: Rows | None
+    suspects: StoredRows | None
 
 
 class Expander:
@@ -77,7 +77,7 @@ class Expander:
         )
         self._is_new = Block("int8", capacity)
 
-    def expand(self, task: Task, snapshot: Snapshot, capacity: int) -> Blocked | None:
+    def expand(self, task: Task, snapshot: TablesSnapshot, capacity: int) -> Blocked | None:
         """Generate successors, with room for `capacity` at first. A blocked task is continued."""
         span = (task[0].first, task[-1].first + task[-1].count)
         worker = self._worker
@@ -110,7 +110,7 @@ class Expander:
         self._worker.top = 0
         self._worker.slept = Block("int64", 0)
 
-    def _run(self, snapshot: Snapshot) -> None:
+    def _run(self, snapshot: TablesSnapshot) -> None:
         worker = self._worker
         buffers = self._buffers
         worker.clear()
@@ -124,7 +124,7 @@ class Expander:
             worker.top, len(self._rows),
         )  # fmt: skip
 
-    def collect(self, snapshot: Snapshot) -> tuple[Expanded, bfs.States, Block]:
+    def collect(self, snapshot: TablesSnapshot) -> tuple[Expanded, bfs.States, Block]:
         """The summary of the expanded task, its candidates in order, and their keys."""
         buffers = self._buffers
         top = self._worker.top
@@ -138,7 +138,7 @@ class Expander:
         rows = recycled("int64", count, self._words)
         candidates = bfs.States(rows=rows, parents=parents, units=units)
         forms = recycled("int64", count if self._symmetry else 0, self._words)
-        numbering = bfs.Numbering(
+        numbering = bfs.StateNumbering(
             keys=buffers.keys.rows, numbers=Block("int32", 0), canonical_forms=forms
         )
         bfs.commit_new_states(
@@ -149,7 +149,7 @@ class Expander:
         taken = [a + b for a, b in zip(actions.flat, self._worker.slept.flat, strict=True)]
         return Expanded(top, count, taken, self._suspect_steps(snapshot)), candidates, keys
 
-    def keys_of(self, task: Task, snapshot: Snapshot) -> Block:
+    def keys_of(self, task: Task, snapshot: TablesSnapshot) -> Block:
         """The keys of states that have been visited before."""
         rows = read_rows(task, self._bits)
         if not self._symmetry:
@@ -160,7 +160,7 @@ class Expander:
             raise SplitbrainError("internal error: a visited state has no canonical form")
         return keys
 
-    def suspect_states(self, rows: Block, snapshot: Snapshot) -> Rows | None:
+    def suspect_states(self, rows: Block, snapshot: TablesSnapshot) -> StoredRows | None:
         """The states that may decide a property, or for which the tables lack its value."""
         worker = self._worker
         open_ = snapshot.open_properties
@@ -172,7 +172,7 @@ class Expander:
 
         return self._suspects(rows, find) if any(open_.flat) else None
 
-    def _suspect_steps(self, snapshot: Snapshot) -> Rows | None:
+    def _suspect_steps(self, snapshot: TablesSnapshot) -> StoredRows | None:
         worker = self._worker
         open_ = snapshot.open_properties
         states = self._states
@@ -187,7 +187,7 @@ class Expander:
 
         return self._suspects(self._rows, find) if open_.flat[evaluate.STEPS] else None
 
-    def _suspects(self, rows: Block, find: Callable[[int], int]) -> Rows | None:
+    def _suspects(self, rows: Block, find: Callable[[int], int]) -> StoredRows | None:
         """Collect rows.
 
         Args:
@@ -198,4 +198,4 @@ class Expander:
         while (at := find(end)) < len(rows):
             end = at + 1 if len(found) < MAX_SUSPECTS else len(rows)
             found.append(rows.part(at, end))
-        return Rows(self._bits, Held(joined(found))) if found else None
+        return StoredRows(self._bits, Held(joined(found))) if found else None

@@ -3,7 +3,7 @@
 from collections.abc import Callable, Sequence
 from typing import Any, Protocol
 
-from splitbrain.table.shards.expander import Snapshot
+from splitbrain.table.shards.expander import TablesSnapshot
 from splitbrain.table.shards.host import Host, Settings
 from splitbrain.table.shards.storage import Handle, Held
 
@@ -18,7 +18,7 @@ class Fleet(Protocol):
     def start(self) -> list[int]:
         """Replace all hosts by empty ones. Returns the number of threads of each."""
 
-    def call(self, method: str, snapshot: Snapshot, arguments: Sequence[Any]) -> list[Any]:
+    def call(self, method: str, snapshot: TablesSnapshot, arguments: Sequence[Any]) -> list[Any]:
         """Update each host, and call it with its own tuple of arguments. Raises HostLostError.
 
         A host whose arguments are None is not called, and its result is None.
@@ -56,7 +56,7 @@ class LocalFleet:
         ]
         return [self._threads] * len(self._hosts)
 
-    def call(self, method: str, snapshot: Snapshot, arguments: Sequence[Any]) -> list[Any]:
+    def call(self, method: str, snapshot: TablesSnapshot, arguments: Sequence[Any]) -> list[Any]:
         """Update and call each host in turn."""
         for host in self._hosts:
             host.update(snapshot)

@@ -20,17 +20,17 @@ from splitbrain.table.kernels.shards import keep_new_states
 from splitbrain.table.native.buffer import Block
 from splitbrain.table.search.buffers import WorkerBuffers
 from splitbrain.table.shards.compression import compress
-from splitbrain.table.shards.expander import Blocked, Expanded, Expander, Snapshot, Task
+from splitbrain.table.shards.expander import Blocked, Expanded, Expander, TablesSnapshot, Task
 from splitbrain.table.shards.pages import Page, even_size, write_pages
-from splitbrain.table.shards.shard import DiskShard, MemoryShard, Shard, route
+from splitbrain.table.shards.shard import DiskShard, KeyShard, MemoryShard, route
 from splitbrain.table.shards.storage import (
     Bits,
     File,
     Handle,
     Held,
-    Rows,
     ScratchFile,
     Store,
+    StoredRows,
     joined,
     layout_of,
     separately,
@@ -70,7 +70,7 @@ class Settings:
 class Candidates(NamedTuple):
     """The candidates of a task, between `expand` and `commit`."""
 
-    rows: Rows
+    rows: StoredRows
     parents: Handle
     units: Handle
     #: See `route`.
@@ -81,7 +81,7 @@ class Committed(NamedTuple):
     """The new states of a task, and those among them that the tables cannot clear."""
 
     pages: list[Page]
-    suspects: Rows | None
+    suspects: StoredRows | None
 
 
 class Host:
@@ -113,7 +113,7 @@ class Host:
         self._pool = ThreadPoolExecutor(threads)
         self._file: File | None = None
         self._bits: Bits = ()
-        self._shards: list[Shard] = []
+        self._shards: list[KeyShard] = []
         self._candidates: dict[int, Candidates] = {}
         self._flags: list[Parcel] = []
         self._to_self: Parcel = {}
@@ -124,7 +124,7 @@ class Host:
         self._pool.shutdown(cancel_futures=True)
         vars(self).clear()
 
-    def update(self, snapshot: Snapshot) -> None:
+    def update(self, snapshot: TablesSnapshot) -> None:
         """Adopt the coordinator's tables. Required before any phase."""
         self._snapshot = snapshot
         settings = self._settings
@@ -172,13 +172,13 @@ class Host:
         busy = [(e, task) for e, task in zip(self._expanders, tasks, strict=True) if task]
         return dict(self._map(lambda pair: (pair[1][0].first, function(*pair)), busy))
 
-    def _route(self, keys: Block) -> tuple[list[Rows], Block]:
+    def _route(self, keys: Block) -> tuple[list[StoredRows], Block]:
         batches, places = route(keys, self._bits, self._ranges[-1][1])
         own = range(*self._ranges[self._index])
         handles = [self._hold(b) if at in own else compress(b) for at, b in enumerate(batches)]
-        return [Rows(self._bits, handle) for handle in handles], places
+        return [StoredRows(self._bits, handle) for handle in handles], places
 
-    def _parcels(self, batches: dict[int, list[Rows]]) -> list[Handle]:
+    def _parcels(self, batches: dict[int, list[StoredRows]]) -> list[Handle]:
         """One parcel for each host, or none if there are no batches."""
         if not batches:
             return []
@@ -203,7 +203,7 @@ class Host:
         self, tasks: Sequence[Task | None]
     ) -> tuple[dict[int, Blocked | Expanded], list[Handle]]:
         """Expand tasks. Also returns the parcels of keys of those that are not blocked."""
-        batches: dict[int, list[Rows]] = {}
+        batches: dict[int, list[StoredRows]] = {}
 
         def expand(expander: Expander, task: Task) -> Blocked | Expanded:
             if blocked := expander.expand(task, self._snapshot, 2 * self._settings.task_size):
@@ -211,7 +211,7 @@ class Host:
             summary, states, keys = expander.collect(self._snapshot)
             batches[task[0].first], places = self._route(keys)
             rows, *others = map(self._hold, (states.rows, states.parents, states.units, places))
-            self._candidates[task[0].first] = Candidates(Rows(self._bits, rows), *others)
+            self._candidates[task[0].first] = Candidates(StoredRows(self._bits, rows), *others)
             return summary
 
         return self._run(expand, tasks), self._parcels(batches)

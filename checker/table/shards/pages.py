@@ -10,9 +10,9 @@ from splitbrain.table.native.buffer import Block
 from splitbrain.table.shards.storage import (
     Bits,
     Handle,
-    Item,
-    Rows,
+    HandleItem,
     StoreAll,
+    StoredRows,
     joined,
     layout_of,
     spans,
@@ -29,7 +29,7 @@ class Page:
 
     count: int
     base: int
-    rows: Rows
+    rows: StoredRows
     parents: Handle
     units: Handle | None = None
     skip: int = 0
@@ -41,7 +41,7 @@ class Page:
     @property
     def size(self) -> int:
         """The bytes of the stored rows and parents."""
-        if isinstance(rows := self.rows.handle, Item):
+        if isinstance(rows := self.rows.handle, HandleItem):
             return rows.size + 4 * self.count
         return self.count * (8 * layout_of(self.rows.bits).words + 4)
 
@@ -69,7 +69,7 @@ def write_pages(
     pages = []
     for at, end in spans(len(rows), size):
         stored_rows, stored_parents = store((rows.part(at, end), parents.part(at, end)))
-        pages.append(Page(end - at, base, Rows(bits, stored_rows), stored_parents))
+        pages.append(Page(end - at, base, StoredRows(bits, stored_rows), stored_parents))
     return pages
 
 

@@ -19,7 +19,7 @@ from splitbrain.host.memory import obtainable, resident
 from splitbrain.host.pages import LARGE_PAGE
 from splitbrain.table.native.buffer import Block
 from splitbrain.table.search.workers import split
-from splitbrain.table.shards.expander import Snapshot
+from splitbrain.table.shards.expander import TablesSnapshot
 from splitbrain.table.shards.fleet import HostLostError
 from splitbrain.table.shards.host import Host, Settings
 from splitbrain.table.shards.recycling import start_recycling
@@ -192,7 +192,7 @@ class RayFleet:
                     " mounts at the same path"
                 )
 
-    def call(self, method: str, snapshot: Snapshot, arguments: Sequence[Any]) -> list[Any]:
+    def call(self, method: str, snapshot: TablesSnapshot, arguments: Sequence[Any]) -> list[Any]:
         """Update and call the hosts in parallel. Raises HostLostError."""
         if changes := self._replica.changes(snapshot):
             shared = self.share(changes)

@@ -13,7 +13,7 @@ import attrs
 from splitbrain.errors import CallError
 from splitbrain.host.memory import obtainable, resident
 from splitbrain.search.api import Counts, Exploration
-from splitbrain.search.lasso import Recovery
+from splitbrain.search.lasso import ProgressResult
 from splitbrain.search.livelock import Unsought
 from splitbrain.search.runs import Run
 from splitbrain.semantics.stop_reason import StopReason
@@ -22,7 +22,12 @@ from splitbrain.table.search.base import MOST_STATES, SearchContext
 from splitbrain.table.search.bfs import PLACE
 from splitbrain.table.search.rest import find_rest
 from splitbrain.table.search.state_store import NoRoomError
-from splitbrain.table.shards.budget import BYTES_PER_CHUNK_SLOT, CLUSTER_TASK, DISK_TASK, Budget
+from splitbrain.table.shards.budget import (
+    BYTES_PER_CHUNK_SLOT,
+    CLUSTER_TASK,
+    DISK_TASK,
+    MemoryBudget,
+)
 from splitbrain.table.shards.checkpoint import PagedCheckpoint
 from splitbrain.table.shards.coordinator import Coordinator, Place
 from splitbrain.table.shards.fleet import Fleet, HostLostError, LocalFleet
@@ -63,7 +68,7 @@ class ShardedSearch(WindowedSearch):
             ),
         )
         super().__init__(context, counts)
-        self._budget = Budget(limit, request.workers)
+        self._budget = MemoryBudget(limit, request.workers)
         self._sleep_sets = self.workspace.steps_may_sleep
         self._place = Place(0, 0, 0)
         self._coordinator: Coordinator | None = None
@@ -77,7 +82,9 @@ class ShardedSearch(WindowedSearch):
         monitor = self.workspace.monitor
         reason = StopReason("sharded")
         if exploration.complete:
-            monitor.recoveries |= {p.name: Recovery(stopped=reason) for p in monitor.recoverable}
+            monitor.recoveries |= {
+                p.name: ProgressResult(stopped=reason) for p in monitor.recoverable
+            }
         states = sum(page.size for page in self.pages.between(0, self.pages.size))
         return attrs.evolve(
             exploration,

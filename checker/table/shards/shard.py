@@ -15,9 +15,9 @@ from splitbrain.table.shards.recycling import recycled
 from splitbrain.table.shards.storage import (
     INLINE,
     Bits,
-    Extent,
-    Rows,
+    FileExtent,
     ScratchFile,
+    StoredRows,
     joined,
     layout_of,
     spans,
@@ -76,14 +76,14 @@ class KeySet:
         return is_new
 
 
-class Shard(Protocol):
+class KeyShard(Protocol):
     """A part of the visited set. Keys arrive in the layout `bits`, and may be overwritten."""
 
     @property
     def used(self) -> int:
         """The bytes that the keys occupy."""
 
-    def insert(self, batches: Sequence[Rows], bits: Bits) -> list[Block]:
+    def insert(self, batches: Sequence[StoredRows], bits: Bits) -> list[Block]:
         """Insert keys in order. Returns a flag for each: whether it was new."""
 
     def restore(self, keys: Block, bits: Bits) -> object:
@@ -91,7 +91,7 @@ class Shard(Protocol):
 
 
 class MemoryShard:
-    """A `Shard` in a hash table."""
+    """A `KeyShard` in a hash table."""
 
     def __init__(self, bits: Bits, memory: int | None) -> None:
         self._keys = KeySet(bits, memory=memory)
@@ -101,7 +101,7 @@ class MemoryShard:
         """The size of the table in bytes."""
         return self._keys.store.used
 
-    def insert(self, batches: Sequence[Rows], bits: Bits) -> list[Block]:
+    def insert(self, batches: Sequence[StoredRows], bits: Bits) -> list[Block]:
         return [self.restore(batch.read(bits), bits) for batch in batches]
 
     def restore(self, keys: Block, bits: Bits) -> Block:
@@ -113,7 +113,7 @@ class MemoryShard:
 
 
 class DiskShard:
-    """A `Shard` in a file, with delayed duplicate detection.
+    """A `KeyShard` in a file, with delayed duplicate detection.
 
     Each insertion reads the file once. A Bloom filter of the incoming keys selects the stored keys
     that may equal one of them; only these enter the hash table, which compares whole keys. Memory use
@@ -123,14 +123,14 @@ class DiskShard:
     def __init__(self, bits: Bits, directory: Path) -> None:
         self._bits = bits
         self._file = ScratchFile(directory)
-        self._extents: list[Extent] = []
+        self._extents: list[FileExtent] = []
 
     @property
     def used(self) -> int:
         """The size of the file in bytes."""
         return self._file.size
 
-    def insert(self, batches: Sequence[Rows], bits: Bits) -> list[Block]:
+    def insert(self, batches: Sequence[StoredRows], bits: Bits) -> list[Block]:
         """Insert keys in order, in one pass. Returns a flag for each: whether it was new."""
         blocks = [batch.read(bits) for batch in batches]
         keys = joined(blocks)
@@ -177,6 +177,8 @@ class DiskShard:
     def _repack(self, bits: Bits) -> None:
         if bits != self._bits:
             file = ScratchFile(self._file.path)
-            self._extents = [file.append(Rows(self._bits, old).read(bits)) for old in self._extents]
+            self._extents = [
+                file.append(StoredRows(self._bits, old).read(bits)) for old in self._extents
+            ]
             self._bits = bits
             self._file = file

@@ -48,7 +48,7 @@ class Held(NamedTuple):
         return self.value
 
 
-class Item(NamedTuple):
+class HandleItem(NamedTuple):
     """One of several handles that are stored as one value."""
 
     whole: Handle
@@ -79,12 +79,12 @@ def together(share: Callable[[Any], Handle]) -> StoreAll:
         items = [compress(block) if len(block.shape) == 2 else Held(block) for block in blocks]
         whole = share(items)
         arrays = [item.data if isinstance(item, Compressed) else item.value for item in items]
-        return [Item(whole, at, array.flat.nbytes) for at, array in enumerate(arrays)]
+        return [HandleItem(whole, at, array.flat.nbytes) for at, array in enumerate(arrays)]
 
     return store
 
 
-class Rows(NamedTuple):
+class StoredRows(NamedTuple):
     """Stored rows or keys, with the layout in which they were written."""
 
     bits: Bits
@@ -127,12 +127,12 @@ class File:
             assert isinstance(stream, BufferedIOBase)
             yield stream
 
-    def append(self, block: Block) -> "Extent":
+    def append(self, block: Block) -> "FileExtent":
         """Write an array. Raises OSError, whose filename is this file's path."""
         with self._writing() as stream:
             offset = stream.seek(self.size)
             self.size += stream.write(block.flat)
-        return Extent(self, offset, block.kind, block.shape, crc32(block.flat))
+        return FileExtent(self, offset, block.kind, block.shape, crc32(block.flat))
 
     def sync(self) -> None:
         """Wait until the content is durable."""
@@ -173,7 +173,7 @@ class ScratchFile(File):
         return DamagedError(f"{self.path}: a temporary file is damaged: {why}. Check the disk")
 
 
-class Extent(NamedTuple):
+class FileExtent(NamedTuple):
     """An array in a file."""
 
     file: File

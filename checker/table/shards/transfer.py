@@ -8,7 +8,7 @@ import numpy as np
 
 from splitbrain.table.encoding.schema import Tables
 from splitbrain.table.native.buffer import LINE, Block
-from splitbrain.table.shards.expander import Snapshot
+from splitbrain.table.shards.expander import TablesSnapshot
 
 
 def reduce_block(block: Block) -> tuple[Any, ...]:
@@ -53,10 +53,10 @@ class Replica:
     def __init__(self) -> None:
         self._fields: dict[str, Any] = {}
 
-    def changes(self, snapshot: Snapshot) -> dict[str, Any]:
+    def changes(self, snapshot: TablesSnapshot) -> dict[str, Any]:
         """The changes that make this copy equal to a snapshot."""
         fields = {name: getattr(snapshot.tables, name) for name in Tables.types}
-        fields |= {f".{name}": getattr(snapshot, name) for name in Snapshot._fields[1:]}
+        fields |= {f".{name}": getattr(snapshot, name) for name in TablesSnapshot._fields[1:]}
         changes: dict[str, Any] = {}
         for name, value in fields.items():
             old = self._fields.get(name)
@@ -68,7 +68,7 @@ class Replica:
                 changes[name] = value
         return changes
 
-    def apply(self, changes: Mapping[str, Any]) -> Snapshot:
+    def apply(self, changes: Mapping[str, Any]) -> TablesSnapshot:
         """Apply changes, and return the resulting snapshot."""
         fields = self._fields
         for name, change in changes.items():
@@ -79,4 +79,4 @@ class Replica:
             else:
                 fields[name] = change
         tables = Tables(**{name: fields[name] for name in Tables.types})
-        return Snapshot(tables, *(fields[f".{name}"] for name in Snapshot._fields[1:]))
+        return TablesSnapshot(tables, *(fields[f".{name}"] for name in TablesSnapshot._fields[1:]))

@@ -20,12 +20,12 @@ from splitbrain.table.kernels import evaluate
 from splitbrain.table.kernels.bfs import count_actions
 from splitbrain.table.native.buffer import Block
 from splitbrain.table.search.base import SearchContext
-from splitbrain.table.search.bfs import BreadthFirst
+from splitbrain.table.search.bfs import TableBreadthFirst
 from splitbrain.table.search.chunk_evaluation import ChunkEvaluation
 from splitbrain.table.search.expansion import ChunkExpansion, Part
-from splitbrain.table.shards.expander import Snapshot, Task
+from splitbrain.table.shards.expander import TablesSnapshot, Task
 from splitbrain.table.shards.pages import Page, PageLog, read_rows
-from splitbrain.table.shards.storage import Bits, Held, Rows, joined
+from splitbrain.table.shards.storage import Bits, Held, StoredRows, joined
 
 #: The maximum number of states that the coordinator expands at once.
 CHUNK = 1 << 12
@@ -63,14 +63,16 @@ class ReplayedExpansion(ChunkExpansion):
             end = bisect_left(parents, states.stop)
             part.new = self.count + begin, self.count + end
             part.sizes.flat[:] = array("q", [self.count + bisect_right(parents, s) for s in states])
-            rows = Rows(self.bits, Held(self.rows.part(begin, end))).read(tuple(store.layout.bits))
+            rows = StoredRows(self.bits, Held(self.rows.part(begin, end))).read(
+                tuple(store.layout.bits)
+            )
             rows.copy_to(store.rows.part(*part.new))
             self.parents.part(begin, end).copy_to(store.parents.part(*part.new))
             store.size = part.new[1]
             count_actions(part.states(), self.buffers.successors, part.actions)
 
 
-class WindowedSearch(BreadthFirst):
+class WindowedSearch(TableBreadthFirst):
     """A breadth-first search whose store, after `detach`, is a window on `pages`.
 
     `head` and `level_end` then refer to the window.
@@ -88,11 +90,13 @@ class WindowedSearch(BreadthFirst):
         """The current layout."""
         return tuple(self.workspace.tables.layout.bits)
 
-    def snapshot(self) -> Snapshot:
+    def snapshot(self) -> TablesSnapshot:
         """The current tables, for the hosts."""
         workspace = self.workspace
         open_ = workspace.evaluation.open_properties
-        return Snapshot(workspace.tables.storage.arrays, self.bits, open_, len(workspace.coverage))
+        return TablesSnapshot(
+            workspace.tables.storage.arrays, self.bits, open_, len(workspace.coverage)
+        )
 
     def poll(self) -> None:
         """Report progress. Raises Stopped at a limit or an interrupt."""
@@ -166,7 +170,7 @@ class WindowedSearch(BreadthFirst):
         with self.window(self.pages.between(state, state + 1)):
             list(self._parts())
 
-    def screen_states(self, suspects: Rows) -> ScreeningOutcome:
+    def screen_states(self, suspects: StoredRows) -> ScreeningOutcome:
         """Evaluate the properties on states, without recording any result."""
         self._load(suspects.read(self.bits))
         evaluation = self.workspace.evaluation
@@ -201,7 +205,7 @@ class WindowedSearch(BreadthFirst):
         with self.window(self.pages.between(begin, self.pages.size)):
             self._evaluate_all(0)
 
-    def clears_steps(self, suspects: Rows) -> bool:
+    def clears_steps(self, suspects: StoredRows) -> bool:
         """Evaluate the steps from states. Returns whether no property is violated or fails."""
         self._load(suspects.read(self.bits))
         try:

@@ -13,7 +13,7 @@ from splitbrain.semantics.system import System
 from splitbrain.spec.properties import Event
 from splitbrain.spec.protocol import Envelope
 from splitbrain.spec.values import Exact, Id
-from splitbrain.table.encoding.interning import IdentityInterner, Tally, ValueInterner
+from splitbrain.table.encoding.interning import IdentityInterner, InternedCount, ValueInterner
 
 
 class Interners:
@@ -29,10 +29,10 @@ class Interners:
         self._system = system
         n = self.n = len(system.ids)
         self.tells_events = tells_events
-        #: Whether actions are numbered by `Label`. No search needs both.
+        #: Whether actions are numbered by `FairnessLabel`. No search needs both.
         self._tells_labels = Observes.SENDERS in system.observed and not tells_events
         self.place = {id: i for i, id in enumerate(self.ids)}
-        tally = self.tally = Tally()
+        tally = self.tally = InternedCount()
         self.locals = [IdentityInterner(tally) for _ in range(n)]
         self.messages = [IdentityInterner(tally) for _ in range(n * n)]
         self.contents = [ValueInterner(tally, ()) for _ in range(n * n)]

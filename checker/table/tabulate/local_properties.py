@@ -11,7 +11,7 @@ from splitbrain.semantics.process_views import UNSEEN
 from splitbrain.spec.locality import Fields
 from splitbrain.table.encoding import schema as a
 from splitbrain.table.encoding.capacities import NORMAL
-from splitbrain.table.encoding.interning import IdentityInterner, Tally
+from splitbrain.table.encoding.interning import IdentityInterner, InternedCount
 from splitbrain.table.encoding.storage import Combinations
 from splitbrain.table.kernels import local_properties as k
 from splitbrain.table.native.buffer import Block
@@ -35,7 +35,7 @@ class Group(NamedTuple):
     folds: tuple[int, ...]
 
 
-class Node(NamedTuple):
+class TrieNode(NamedTuple):
     """An inner node of the trie, with the arguments on the path to it."""
 
     group: int
@@ -82,9 +82,9 @@ class LocalTables:
             k.CLUSTER_CHANGE: 2 * n,
         }
         # In `classes` and `roots`, 0 means "not known".
-        self._classes = IdentityInterner(Tally())
+        self._classes = IdentityInterner(InternedCount())
         self._classes(_UNCHANGED)
-        self._nodes = [Node(0, (), ())]
+        self._nodes = [TrieNode(0, (), ())]
         self._roots: dict[tuple[int, ...], int] = {}
         self._class_rows: dict[int, list[int]] = {}
         self._joint_classes: dict[tuple[int, ...], int] = {}
@@ -188,13 +188,13 @@ class LocalTables:
         histories = tuple([value(history[fold]) for fold in self._groups[group].folds])
         root = self._roots.setdefault((group, *map(id, histories)), len(self._nodes))
         if root == len(self._nodes):
-            self._nodes.append(Node(group, histories, ()))
+            self._nodes.append(TrieNode(group, histories, ()))
         return root
 
     def _add_edge(self, key: int) -> None:
         self.resolved += 1
         group, histories, views = self._nodes[key >> a.HALF]
-        node = Node(group, histories, (*views, self._classes.items[key & (1 << a.HALF) - 1]))
+        node = TrieNode(group, histories, (*views, self._classes.items[key & (1 << a.HALF) - 1]))
         if len(node.views) < self._arity[self._groups[group].form]:
             self._trie.insert(key, len(self._nodes))
             self._nodes.append(node)
@@ -203,7 +203,7 @@ class LocalTables:
         if self._trie.block is not self._arena.tables.trie:
             self._arena.update(trie=self._trie.block)
 
-    def _word(self, leaf: Node) -> int:
+    def _word(self, leaf: TrieNode) -> int:
         views = tuple([view for view in leaf.views if view is not UNSEEN])
         step = self._groups[leaf.group].form >= k.PROCESS_STEP
         half = len(views) // 2
@@ -217,7 +217,7 @@ class LocalTables:
                 word |= bit if (result is True) == wanted else 0
         return word
 
-    def _changed_views(self, leaf: Node) -> tuple[tuple[Any, ...], ...]:
+    def _changed_views(self, leaf: TrieNode) -> tuple[tuple[Any, ...], ...]:
         """The views before and after a step, as `MergedViews.merged` chooses them."""
         representatives = self._merged_views.representatives(self._groups[leaf.group].fields)
         half = len(leaf.views) // 2

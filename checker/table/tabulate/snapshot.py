@@ -109,13 +109,13 @@ def restore(
     for name, had_acted in facts["has_acted"].items():
         has_acted[name] = had_acted or has_acted.get(name, False)
     initial = list(tables.system.initial_states())
-    tables.unnumbered = Unnumbered(tables, facts, initial)
+    tables.unnumbered = RestoredObjects(tables, facts, initial)
     if len(initial) > 1 or tables.interners.tells_events:
         # The search would otherwise number these states or events in another order.
         tables.number_all()
 
 
-class Unnumbered:
+class RestoredObjects:
     """Lazily recreates the model objects to which restored tables refer."""
 
     def __init__(

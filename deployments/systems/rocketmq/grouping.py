@@ -1,4 +1,4 @@
-"""Which brokers and controllers form a cluster. `groups.py` divides a cluster into its checks."""
+"""Which brokers and controllers form a cluster. `facts.py` divides a cluster into its checks."""
 
 import re
 from collections.abc import Sequence

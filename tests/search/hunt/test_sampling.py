@@ -16,7 +16,7 @@ from splitbrain.search.hunt.plans.builder import PlanBuilder
 from splitbrain.search.hunt.recovery import progress
 from splitbrain.search.hunt.recovery.endings import Ending
 from splitbrain.search.hunt.sampling import sampler, shares, suspicions
-from splitbrain.search.hunt.sampling.examination import Case, Examination
+from splitbrain.search.hunt.sampling.examination import Examination, SampledCase
 from splitbrain.search.hunt.sampling.quick_recovery import QuickRecovery, draw_ending
 from splitbrain.search.hunt.sampling.sampled_walk import can_sample
 from splitbrain.search.hunt.sampling.sampler import Sampler
@@ -160,7 +160,7 @@ def test_a_panic_in_a_reboot_beyond_the_depth_limit_is_dismissed():
     with pytest.raises(WalkEndedError):
         walk.run([ops.reboot([1]), ops.reboot([0])])
     (suspicion,) = Screening(walk, []).suspicions
-    case = Case(walk, roles, {}, 0, 2, None, len(walk.trail))
+    case = SampledCase(walk, roles, {}, 0, 2, None, len(walk.trail))
     # Shortening would remove the first reboot.
     assert Examination(beds, case, suspicion, 2, lambda: True).run((), Baseline()) == {}
     (finding,) = Examination(beds, case, suspicion, 3, lambda: True).run((), Baseline()).values()

@@ -26,7 +26,7 @@ from splitbrain.table.encoding.capacities import NORMAL, TINY
 from splitbrain.table.encoding.packing import RowLayout
 from splitbrain.table.native.buffer import Block
 from splitbrain.table.shards import shard
-from splitbrain.table.shards.budget import Budget
+from splitbrain.table.shards.budget import MemoryBudget
 from splitbrain.table.shards.coordinator import Coordinator
 from splitbrain.table.shards.host import Host
 from splitbrain.table.shards.transfer import reduce_block
@@ -79,7 +79,7 @@ def test_healing_at_rest(mode):
 
 
 def test_levels_that_take_several_rounds_and_shards_of_many_pieces(monkeypatch):
-    monkeypatch.setattr(Budget, "round_size", lambda *_: 150)
+    monkeypatch.setattr(MemoryBudget, "round_size", lambda *_: 150)
     monkeypatch.setattr(shard, "PIECE", 50)
     question = question_of(RaftElection(max_term=2))
     assert on_disk(question, task_size=128) == in_memory(question)

@@ -9,7 +9,7 @@ from benchmarks.models.raft_election import RaftElection
 from splitbrain import Environment
 from splitbrain.errors import UsageError
 from splitbrain.search.api import Limits
-from splitbrain.table.shards.budget import Budget
+from splitbrain.table.shards.budget import MemoryBudget
 from splitbrain.table.shards.checkpoint import PagedCheckpoint
 from splitbrain.table.shards.coordinator import Coordinator
 from splitbrain.table.shards.fleet import HostLostError
@@ -87,7 +87,7 @@ def test_the_search_leaves_memory_in_the_middle_of_a_level(monkeypatch):
     expected, places, run = in_memory(question), [], Coordinator.run
     monkeypatch.setattr("splitbrain.table.search.expansion.MOST", 64)
     chunks = count()
-    monkeypatch.setattr(Budget, "is_exhausted", lambda *_: next(chunks) == 10)
+    monkeypatch.setattr(MemoryBudget, "is_exhausted", lambda *_: next(chunks) == 10)
     monkeypatch.setattr(
         Coordinator, "run", lambda self: places.append(attrs.evolve(self.place)) or run(self)
     )

@@ -19,7 +19,7 @@ from splitbrain.checks.confirmation.set_order.calls import (
     place_of_call,
     sampled_calls,
 )
-from splitbrain.checks.confirmation.set_order.repeater import Job
+from splitbrain.checks.confirmation.set_order.repeater import RepeatJob
 from splitbrain.loading.transfer import TransferError, interpreter, pickled
 from splitbrain.search.monitor import Monitor
 from splitbrain.search.sources import model_files
@@ -50,11 +50,11 @@ def verify_with_seeds(system: System, monitor: Monitor, watchdog: Watchdog) -> s
 
 
 def _verify(system: System, monitor: Monitor, watchdog: Watchdog) -> None:
-    def run(seeds: Sequence[int], job: Job) -> list[Differences]:
+    def run(seeds: Sequence[int], job: RepeatJob) -> list[Differences]:
         with ExitStack() as stack:
             return _run([stack.enter_context(_repeater(seed)) for seed in seeds], job, watchdog)
 
-    job = Job(
+    job = RepeatJob(
         type(system.protocol), given_parameters(system.protocol), system.environment,
         monitor.properties, system.folds, system.observed, *sampled_calls(system, monitor),
     )  # fmt: skip
@@ -69,7 +69,7 @@ def _verify(system: System, monitor: Monitor, watchdog: Watchdog) -> None:
         )
 
 
-def _run(processes: "list[Popen[bytes]]", job: Job, watchdog: Watchdog) -> list[Differences]:
+def _run(processes: "list[Popen[bytes]]", job: RepeatJob, watchdog: Watchdog) -> list[Differences]:
     # The calls share most of their values, so one copy of all costs less than one for each process.
     payload = pickled(job)
     files = model_files(job.model)
@@ -96,7 +96,7 @@ def _run(processes: "list[Popen[bytes]]", job: Job, watchdog: Watchdog) -> list[
 
 @contextmanager
 def _repeater(seed: int) -> "Iterator[Popen[bytes]]":
-    code = f"import gc; gc.disable(); import {Job.__module__} as r; r.main()"
+    code = f"import gc; gc.disable(); import {RepeatJob.__module__} as r; r.main()"
     command, environment = interpreter(code)
     environment["PYTHONHASHSEED"] = str(seed)
     process = Popen(command, stdin=PIPE, stdout=PIPE, stderr=DEVNULL, env=environment)

@@ -15,7 +15,7 @@ from splitbrain.spec.properties import Fold, Property
 from splitbrain.spec.protocol import Protocol
 
 
-class Job(NamedTuple):
+class RepeatJob(NamedTuple):
     """A system, the calls that every process repeats, and those that one process repeats."""
 
     model: type[Protocol]
@@ -28,7 +28,7 @@ class Job(NamedTuple):
     dealt: list[Call]
 
 
-def _repeat(job: Job, share: slice) -> Differences:
+def _repeat(job: RepeatJob, share: slice) -> Differences:
     """Repeat the shared calls, and this process's share of the others."""
     system = System(job.model(**job.parameters), job.environment, job.folds, False, job.observed)
     own = [*enumerate(job.dealt, len(job.shared))][share]

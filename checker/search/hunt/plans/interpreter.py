@@ -31,7 +31,7 @@ from splitbrain.spec.protocol import Envelope
 MAX_FIRINGS = 5
 
 
-class Draws:
+class PlanDraws:
     """Knuth's linear congruential generator for MMIX, which is short in every language."""
 
     def __init__(self, seed: int) -> None:
@@ -66,7 +66,7 @@ class _Message:
     age: int
 
 
-class Interpreter:
+class PlanInterpreter:
     """Takes over a new walk. The system decides which steps the scope allows."""
 
     def __init__(
@@ -77,7 +77,7 @@ class Interpreter:
         self._system = walk.system
         self._table = table
         self._scale = scale
-        self._draws = Draws(seed)
+        self._draws = PlanDraws(seed)
         self._max_steps = max_steps
         self._is_limited = True
         #: Whether a reboot only crashes its node once the restarts are spent. No driver does that.

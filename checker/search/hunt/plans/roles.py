@@ -3,7 +3,7 @@
 from collections.abc import Iterable, Sequence
 from typing import Any
 
-from splitbrain.search.hunt.events import Event, EventTable
+from splitbrain.search.hunt.events import EventTable, HuntEvent
 from splitbrain.semantics.system import System
 
 
@@ -33,7 +33,7 @@ class EventRoles:
         self.updates = self.indexes(e for e in table.operations if e.family not in read_names)
         self.keys = list(service.keys) if service else []
 
-    def indexes(self, events: Iterable[Event]) -> list[int]:
+    def indexes(self, events: Iterable[HuntEvent]) -> list[int]:
         """The positions of events in the table."""
         return [self.table.events.index(event) for event in events]
 

@@ -13,7 +13,7 @@ from splitbrain.errors import CallError
 from splitbrain.search.failure import NO_FAILURE
 from splitbrain.search.hunt.baseline import Baseline
 from splitbrain.search.hunt.plans import ops
-from splitbrain.search.hunt.plans.interpreter import Interpreter
+from splitbrain.search.hunt.plans.interpreter import PlanInterpreter
 from splitbrain.search.hunt.plans.ops import LOOK, LOOK_STEP, Step
 from splitbrain.search.hunt.plans.roles import EventRoles
 from splitbrain.search.hunt.recovery.endings import Ending
@@ -30,7 +30,7 @@ from splitbrain.search.hunt.scale import Scale
 from splitbrain.search.hunt.settings import Settings
 from splitbrain.search.hunt.statistics import Statistics
 from splitbrain.search.hunt.testbeds import Testbeds
-from splitbrain.search.hunt.trial import Finding, Trial
+from splitbrain.search.hunt.trial import Finding, RunTrial
 from splitbrain.search.hunt.walk import Walk, WalkEndedError
 from splitbrain.search.repeating import FRESH_NODE_TRIES
 from splitbrain.search.shortening import spans_to_remove
@@ -49,7 +49,7 @@ SAMPLE_COST = 10
 RESTART_COST = 1_000
 
 
-class Case(NamedTuple):
+class SampledCase(NamedTuple):
     """A sampled walk, with all that is needed to take it again."""
 
     walk: SampledWalk
@@ -74,8 +74,8 @@ class Evidence(NamedTuple):
 class Repetition(NamedTuple):
     """A walk that the checker has taken again."""
 
-    trial: Trial
-    interpreter: Interpreter
+    trial: RunTrial
+    interpreter: PlanInterpreter
     #: Whether the depth limit has refused a step. A reboot is one step in a driver, but several here.
     is_cut_short: bool = False
 
@@ -96,7 +96,7 @@ class Examination:
     def __init__(
         self,
         testbeds: Testbeds,
-        case: Case,
+        case: SampledCase,
         suspicion: Suspicion,
         depth: int | None,
         must_stop: Callable[[], object],
@@ -244,8 +244,8 @@ class Examination:
         testbed = self._testbeds.get(self.evidence.settings)
         statistics = Statistics()
         names = (self._suspicion.name, NO_FAILURE.name)
-        trial = Trial(testbed, self._properties, names, Random(0), statistics)
-        interpreter = Interpreter(trial.walk, testbed.table, Scale(), self._case.seed)
+        trial = RunTrial(testbed, self._properties, names, Random(0), statistics)
+        interpreter = PlanInterpreter(trial.walk, testbed.table, Scale(), self._case.seed)
 
         is_cut_short = True
 
@@ -276,7 +276,7 @@ class Examination:
             return True
         return repetition.is_cut_short and repetition.agrees_with(self.evidence.walk)
 
-    def _unrepeated(self, trial: Trial) -> dict[str, Finding]:
+    def _unrepeated(self, trial: RunTrial) -> dict[str, Finding]:
         walk = self._case.walk
         seen = "the violation"
         if self._is_fatal and walk.failure and walk.failure.is_hang:
@@ -288,12 +288,12 @@ class Examination:
         return {name: trial.finding()._replace(objection=objection, sampled_reason=symptom)}
 
 
-def interpreted(testbeds: Testbeds, case: Case) -> Repetition:
+def interpreted(testbeds: Testbeds, case: SampledCase) -> Repetition:
     """Run the plans of a sampled walk in the checker, until a panic or a failure."""
     testbed = testbeds.get(case.settings)
-    trial = Trial(testbed, (), [NO_FAILURE.name], Random(0), Statistics())
+    trial = RunTrial(testbed, (), [NO_FAILURE.name], Random(0), Statistics())
     trial.walk.max_steps = NO_LIMIT
-    interpreter = Interpreter(trial.walk, testbed.table, Scale(), case.seed, case.max_steps)
+    interpreter = PlanInterpreter(trial.walk, testbed.table, Scale(), case.seed, case.max_steps)
     trial.run(lambda walk: interpreter.run(case.walk.plan), (), Baseline())
     return Repetition(trial, interpreter)
 

@@ -13,7 +13,12 @@ from splitbrain.search.hunt.plans import ops
 from splitbrain.search.hunt.plans.builder import PlanBuilder
 from splitbrain.search.hunt.plans.ops import DELIVER, DUPLICATE, REBOOT, SEED_BITS, WIPE, Step
 from splitbrain.search.hunt.plans.roles import EventRoles
-from splitbrain.search.hunt.sampling.examination import Case, Evidence, Examination, interpreted
+from splitbrain.search.hunt.sampling.examination import (
+    Evidence,
+    Examination,
+    SampledCase,
+    interpreted,
+)
 from splitbrain.search.hunt.sampling.quick_recovery import QuickRecovery, draw_ending
 from splitbrain.search.hunt.sampling.sampled_walk import (
     begin_walk,
@@ -122,7 +127,7 @@ class Sampler:
                 found |= self._examine(case, suspicion, known, baseline, statistics)
         return found
 
-    def _sample(self, random: Random, settings: Settings) -> tuple[Case, str]:
+    def _sample(self, random: Random, settings: Settings) -> tuple[SampledCase, str]:
         """A walk, and the stage that its recovery phase has missed, if any."""
         roles = self._testbeds.roles(settings)
         strategy, max_steps = self._mix.draw_for_driver(roles.table, random)
@@ -131,7 +136,7 @@ class Sampler:
         walk = begin_walk(roles, settings, seed, max_steps, look_period)
         with suppress(WalkEndedError):
             strategy.drive(PlanBuilder(walk, roles, random))
-        case = Case(
+        case = SampledCase(
             walk, roles, settings, seed, max_steps, None, len(walk.trail), len(walk.history)
         )
         if walk.panic or walk.failure or not self._recovery_names:
@@ -150,7 +155,7 @@ class Sampler:
 
     def _examine(
         self,
-        case: Case,
+        case: SampledCase,
         suspicion: Suspicion,
         known: Collection[str],
         baseline: Baseline,
@@ -185,13 +190,13 @@ class Sampler:
         with suppress(WalkEndedError):
             walk.run([ops.repeat(round, COMPARED_STEPS), ops.look()])
         self._testbeds.renew()
-        case = Case(walk, roles, {}, 0, COMPARED_STEPS, ending=None, length=len(walk.trail))
+        case = SampledCase(walk, roles, {}, 0, COMPARED_STEPS, ending=None, length=len(walk.trail))
         repetition = interpreted(self._testbeds, case)
         if walk.panic or walk.failure:
             return bool(repetition.trial.found)
         return walk.trail == repetition.interpreter.trail and repetition.agrees_with(walk)
 
-    def _count(self, case: Case, screening: Screening, statistics: Statistics) -> None:
+    def _count(self, case: SampledCase, screening: Screening, statistics: Statistics) -> None:
         walk = case.walk
         system = case.roles.system
         steps = without_looks(walk.trail[: case.length])
@@ -212,7 +217,7 @@ class Sampler:
             _record_activity(case, statistics)
 
 
-def _record_activity(case: Case, statistics: Statistics) -> None:
+def _record_activity(case: SampledCase, statistics: Statistics) -> None:
     """Record the signs that the hunt has exercised the code."""
     if statistics.has_seen_leader and statistics.has_seen_change and statistics.has_seen_delivery:
         return

@@ -8,7 +8,7 @@ from typing import TypeVar
 from splitbrain.search.hunt.events import EventTable
 from splitbrain.search.hunt.modes import Mode
 from splitbrain.search.hunt.plans.builder import PlanBuilder
-from splitbrain.search.hunt.plans.interpreter import Interpreter
+from splitbrain.search.hunt.plans.interpreter import PlanInterpreter
 from splitbrain.search.hunt.plans.ops import SEED_BITS
 from splitbrain.search.hunt.plans.roles import EventRoles
 from splitbrain.search.hunt.scale import Scale
@@ -80,7 +80,7 @@ class StrategyMix:
         walk.max_steps = self._length(len(walk.nodes), scale.length_fraction)
         if issubclass(strategy, PlanStrategy):
             assert roles
-            interpreter = Interpreter(walk, table, scale, walk.random.getrandbits(SEED_BITS))
+            interpreter = PlanInterpreter(walk, table, scale, walk.random.getrandbits(SEED_BITS))
             interpreter.may_leave_down = True
             strategy.drive(PlanBuilder(interpreter, roles, walk.random))
             return

@@ -5,7 +5,7 @@ with a timeout, request or fault, forms a group around it, usually a bare quorum
 settle (Drăgoi et al., OOPSLA 2020).
 """
 
-from splitbrain.search.hunt.events import Event
+from splitbrain.search.hunt.events import HuntEvent
 from splitbrain.search.hunt.scheduler import Extent, Scheduler
 from splitbrain.search.hunt.strategies.base import StepStrategy
 
@@ -94,7 +94,7 @@ class Phases(StepStrategy):
             self.scheduler.settle(extent)
         return True
 
-    def _change_group(self, disturbance: Event | None) -> None:
+    def _change_group(self, disturbance: HuntEvent | None) -> None:
         scheduler = self.scheduler
         previous_group = scheduler.group
         disturbed = self.scheduler.last_disturbed
@@ -104,7 +104,7 @@ class Phases(StepStrategy):
             scheduler.group = scheduler.draw_group(around=disturbed if disturbance else None)
         scheduler.maybe_reboot_overlap(previous_group, sparing=disturbed)
 
-    def _settle_or_retry(self, event: Event, extent: Extent) -> bool:
+    def _settle_or_retry(self, event: HuntEvent, extent: Extent) -> bool:
         """Returns whether enough steps followed the event for a quorum to have taken part."""
         walk = self.walk
         needed_steps = self.table.quorum_size - 1

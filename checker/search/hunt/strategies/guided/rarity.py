@@ -27,11 +27,11 @@ STEPS_PER_VISIT = 10
 CHEAPEST_PROBABILITY = 0.75
 
 
-class Position(NamedTuple):
+class RestartPoint(NamedTuple):
     """A point from which a short walk can continue."""
 
     savepoint: Savepoint
-    parent: "Position | None" = None
+    parent: "RestartPoint | None" = None
     #: The number of steps, in which a fault counts several times.
     cost: int = 0
     #: The type of the first outdated message that a process has accepted in the run.
@@ -42,8 +42,8 @@ class Position(NamedTuple):
 @attrs.define
 class _Pair:
     visits: int
-    cheapest: Position
-    latest: Position
+    cheapest: RestartPoint
+    latest: RestartPoint
 
 
 class Rarity:
@@ -58,7 +58,7 @@ class Rarity:
         self._by_topics: dict[tuple[int, int], list[_Pair]] = {}
         self._groups: list[list[_Pair]] = []
 
-    def add(self, novelty: Novelty, position: Position) -> None:
+    def add(self, novelty: Novelty, position: RestartPoint) -> None:
         """Count each changed fact together with each fact of its context."""
         for fact in novelty.changed:
             pairs = self._pairs[fact]
@@ -75,7 +75,7 @@ class Rarity:
                 if pair.visits > COMMON_COUNT:
                     common.add(other)
 
-    def _new_pair(self, fact: Fact, other: Fact, position: Position) -> _Pair:
+    def _new_pair(self, fact: Fact, other: Fact, position: RestartPoint) -> _Pair:
         topics = (self._facts.topics[fact], self._facts.topics[other])
         group = self._by_topics.setdefault(topics, [])
         if not group:
@@ -84,7 +84,7 @@ class Rarity:
         self.size += 1
         return group[-1]
 
-    def pick(self, random: Random) -> Position:
+    def pick(self, random: Random) -> RestartPoint:
         """A position with a rare pair. Topics are drawn first, or a log would crowd out a flag."""
         candidates = [
             min(random.choices(group, k=VALUE_DRAWS), key=lambda pair: pair.visits)

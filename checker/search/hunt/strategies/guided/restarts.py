@@ -10,11 +10,11 @@ from collections.abc import Callable, Hashable
 from contextlib import suppress
 from typing import NamedTuple
 
-from splitbrain.search.hunt.events import Event
+from splitbrain.search.hunt.events import HuntEvent
 from splitbrain.search.hunt.scheduler import Scheduler
 from splitbrain.search.hunt.strategies.base import StepStrategy
 from splitbrain.search.hunt.strategies.guided.facts import Facts, Novelty, is_outdated
-from splitbrain.search.hunt.strategies.guided.rarity import Position, Rarity
+from splitbrain.search.hunt.strategies.guided.rarity import Rarity, RestartPoint
 from splitbrain.search.hunt.strategies.guided.short_walk import FOLLOW_UPS, ShortWalk
 from splitbrain.search.hunt.walk import WalkEndedError
 from splitbrain.semantics.outages import has_detector
@@ -75,18 +75,18 @@ class Restarts(StepStrategy):
         only_delays = _outages_only_delay(system)
         self._faults = self._fault_weights(only_delays=only_delays)
         self._facts = Facts(system, ignores_delays=only_delays)
-        #: By `Position.outdated`. The states after such a message look ordinary, so they count apart.
+        #: By `RestartPoint.outdated`. States after such a message look ordinary, so they count apart.
         self._rarities: dict[type | None, Rarity] = defaultdict(lambda: Rarity(self._facts))
-        #: The `id()` of each local state with its `Position.outdated`, and the restart of the latest.
+        #: The `id()` of each local state with its `outdated`, and the restart of the latest.
         self._local_states: set[tuple[int, type | None]] = set()
         self._last_discovery = 0
         self._tried_faults = Counter[Hashable]()
         self._short_walk = ShortWalk(scheduler, self._faults, self._tried_faults)
         #: The positions of the current run since its restart, by their numbers of states.
-        self._positions: dict[int, Position] = {}
+        self._positions: dict[int, RestartPoint] = {}
 
-    def _fault_weights(self, *, only_delays: bool) -> dict[Event, float]:
-        weights: dict[Event, float] = {}
+    def _fault_weights(self, *, only_delays: bool) -> dict[HuntEvent, float]:
+        weights: dict[HuntEvent, float] = {}
         for event in self.table.events:
             if only_delays and event.kind in ("cut", "pause", "heartbeats", "drop"):
                 weights[event] = DELAY_WEIGHT
@@ -124,11 +124,11 @@ class Restarts(StepStrategy):
             self._short_walk.settle()
             self._referee.test_progress()
 
-    def _initial_position(self) -> Position:
+    def _initial_position(self) -> RestartPoint:
         self.walk.begin(self.random.choice(self._starts))
-        return Position(self.walk.savepoint())
+        return RestartPoint(self.walk.savepoint())
 
-    def _rare_position(self) -> Position:
+    def _rare_position(self) -> RestartPoint:
         rarity, *others = [each for each in self._rarities.values() if each.size]
         if others and self.walk.chance(OUTDATED_PROBABILITY):
             rarity = self.random.choice(others)
@@ -137,7 +137,7 @@ class Restarts(StepStrategy):
             position = position.parent or position
         return position
 
-    def _return_to(self, position: Position) -> None:
+    def _return_to(self, position: RestartPoint) -> None:
         self.walk.restart(position.savepoint)
         self._positions = {len(self.walk.run): position}
         self._short_walk = ShortWalk(self.scheduler, self._faults, self._tried_faults)
@@ -178,7 +178,7 @@ class Restarts(StepStrategy):
         outdated = parent.outdated or self._outdated_type(before, action, after)
         self._note_local_state(after.locals[self.walk.last_actor], outdated)
         cost = parent.cost + (FAULT_COST if is_fault else 1)
-        position = self._positions[length] = Position(
+        position = self._positions[length] = RestartPoint(
             self.walk.savepoint(), parent, cost, outdated, held
         )
         for changed, context in self._facts.of_step(before, action, after):

@@ -8,7 +8,7 @@ from collections import Counter
 from collections.abc import Hashable
 from typing import NamedTuple
 
-from splitbrain.search.hunt.events import Event
+from splitbrain.search.hunt.events import HuntEvent
 from splitbrain.search.hunt.scheduler import Scheduler
 from splitbrain.search.hunt.strategies.guided.stale import HeldMessage
 from splitbrain.search.hunt.walk import PendingMessage
@@ -61,14 +61,14 @@ class _Option(NamedTuple):
     key: Hashable
     weight: float
     node: int
-    subject: Event | PendingMessage
+    subject: HuntEvent | PendingMessage
 
 
 class ShortWalk:
     """Continues a `Walk`. Any method that takes a step may raise WalkEndedError."""
 
     def __init__(
-        self, scheduler: Scheduler, faults: dict[Event, float], tried_faults: Counter[Hashable]
+        self, scheduler: Scheduler, faults: dict[HuntEvent, float], tried_faults: Counter[Hashable]
     ) -> None:
         """
         Args:
@@ -207,7 +207,7 @@ class ShortWalk:
         faults = [
             event for event in self._faults if not event.budget or getattr(budget, event.budget)
         ]
-        candidates: dict[Hashable, tuple[Event, int]] = {}
+        candidates: dict[Hashable, tuple[HuntEvent, int]] = {}
         for event in self._random.choices(faults, k=FAULT_DRAWS) if faults else ():
             hits_actor = walk.chance(LAST_ACTOR_PROBABILITY)
             node = walk.last_actor if hits_actor else self._random.choice(walk.nodes)
