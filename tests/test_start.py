@@ -14,6 +14,7 @@ import pytest
 import splitbrain
 from splitbrain.cli import regress
 from splitbrain.cli.main import cli
+from splitbrain.table.native.cache import compile_all
 from tests.support.cli_samples import Command, write_model
 from tests.support.places import ROOT
 
@@ -63,6 +64,8 @@ main()
 def test_a_search_that_holds_loads_only_necessary_modules(tmp_path: Path, engine: str) -> None:
     asked = [write_model(tmp_path)]
     if engine == "table":
+        # A search that has to compile imports more.
+        compile_all()
         # Also where it is looked for a leader beyond the bounds of the scope.
         asked = [RAFT, "--set", "max_term=1", "--property", "a_leader_can_be_elected"]
     modules = loaded("check", *asked, "--engine", engine, "--workers", "1", "--json")

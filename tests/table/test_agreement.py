@@ -135,7 +135,7 @@ def test_orbits_that_tlc_counts(model: Any, orbits: int) -> None:
 
 
 @pytest.mark.release(ci=1)
-@pytest.mark.parametrize("workers", [2, 3])
+@pytest.mark.parametrize("workers", [2, 3, 8])
 @pytest.mark.parametrize("model", [RaftElection(max_term=2), *PEERS[1:]], ids=str)
 def test_any_number_of_workers(model: Any, workers: int, monkeypatch: pytest.MonkeyPatch) -> None:
     """Down to the runs; also where levels are so small that they would not be divided."""
