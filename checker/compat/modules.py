@@ -9,11 +9,10 @@ from pathlib import Path
 from types import ModuleType
 from typing import Any
 
-# This import also binds the other lazy names of `splitbrain`, which `_lookup` reads from its namespace.
-from splitbrain import Protocol
 from splitbrain.compat.knobs import with_old_knobs
 from splitbrain.compat.removed import KNOBS
 from splitbrain.compat.variants import shipped_bases
+from splitbrain.spec.protocol import Protocol
 
 _TRACES = (
     "dot drawing errors files itf itf_reader layout lettering messages partitions picture plain"
@@ -103,13 +102,21 @@ class _AliasLoader(Loader):
         vars(module)["__getattr__"] = partial(_lookup, module.__name__)
 
 
+def _namespace(target: str) -> dict[str, Any]:
+    module = import_module(target, "splitbrain")
+    if target == ".":
+        # The names of models are lazy, and the use of one binds all.
+        module.__getattr__("Protocol")
+    return vars(module)
+
+
 def _lookup(module: str, name: str) -> Any:
     if renamed := RENAMED.get(f"{module}.{name}"):
         return getattr(import_module(renamed[0], "splitbrain"), renamed[1])
     members = {
         key: value
         for target in reversed(MODULES[module].split())
-        for key, value in vars(import_module(target, "splitbrain")).items()
+        for key, value in _namespace(target).items()
         if not key.startswith("_") and not isinstance(value, ModuleType)
     }
     if name == "__all__":
