@@ -27,6 +27,8 @@ def main(size):
     elect(c, a)
     a.receive(c)
     # c stops for good, and no further message is lost.
+    # A follower whose last entry conflicts rejects all batches. The first rejection lowers the
+    # next index of the leader, and the second raises it again.
     elect(a, b)
     for key in "xyz":
         a.put(key, "." * size)

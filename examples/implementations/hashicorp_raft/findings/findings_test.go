@@ -120,6 +120,7 @@ func cluster(t *testing.T, size int, configure func(*raft.Config)) (servers []*s
 	return servers
 }
 
+// A heartbeat bypasses the main loop, so it raises the term of a candidate without ending its election.
 func TestALateVoteElectsASecondLeaderInOneTerm(t *testing.T) {
 	t.Parallel()
 	// The election of c must outlast that of another server, so its timeout is 20 times the default.
@@ -226,6 +227,7 @@ func hasStaleRead(t *testing.T) bool {
 	return verified.Error() == nil && old.writes() == 1
 }
 
+// The demoted leader neither campaigns nor votes for a shorter log.
 func TestALeaderThatDemotesItselfBlocksElections(t *testing.T) {
 	t.Parallel()
 	servers := cluster(t, 2, func(*raft.Config) {})
@@ -241,6 +243,7 @@ func TestALeaderThatDemotesItselfBlocksElections(t *testing.T) {
 	}
 }
 
+// The follower compacts entries whose acknowledgement was lost, and then rejects every retry.
 func TestAFollowerThatCompactsAheadOfItsRepliesFallsBehind(t *testing.T) {
 	t.Parallel()
 	servers := cluster(t, 3, func(c *raft.Config) { c.TrailingLogs = 0 })
