@@ -141,9 +141,8 @@ class CheckReport:
     def assert_passes(self) -> None:
         """Assert that a hunt exercised the code and found nothing new, as `--ci` does.
 
-        A hunt only samples runs, so its verdict stays "undetermined". `Implementation` has an
-        example. This issues a warning if the time limit allowed fewer walks than requested, or if
-        a `Recovery` without `needs_all` has tested no failover.
+        A hunt only samples runs, so its verdict stays "undetermined". A hunt that ran out of time
+        or tested no failover can pass with a warning.
 
         Raises:
             AssertionError: The hunt has a finding that is not accepted, did not exercise the code,
@@ -231,9 +230,8 @@ def check_model(
 ) -> CheckReport:
     """Search the runs of a model for violations of its properties, as `splitbrain check` does.
 
-    A violation does not raise an exception. If a limit ends the search early, the properties that
-    are still open are "undetermined". Unlike the command, this function never caches tables on
-    disk.
+    A violation does not raise an exception. If a resource limit ends the search early, the
+    properties that are still open are "undetermined".
 
     Args:
         model: An instance of a model, such as `Raft(terms=1)`. For real code, pass the result of
@@ -246,19 +244,19 @@ def check_model(
         symmetry: Store only one of the states that differ by a renaming of the processes in
             `Protocol.symmetric`.
         max_states: Stop after this many distinct states.
-        time_limit: Stop after this many seconds. By default a hunt stops after 60, and other
-            searches have no limit.
+        time_limit: Stop after this many seconds. The default is 60 for a hunt, and otherwise
+            unlimited.
         go_on: Continue after the first violation until every property is decided, like
             `--continue`.
         all_properties: Also check the properties that are not among the model's defaults.
         engine: `"reference"` runs in Python, and `"table"` is compiled. `"auto"` starts with the
             first, and changes to the second for a large search.
         workers: The number of threads, or of processes in a hunt.
-        depth: The maximum number of steps in a run. By default an exhaustive search has no limit, a
+        depth: The maximum number of steps in a run. By default an exhaustive search is unbounded, a
             random walk takes 100 steps, and a hunt chooses.
         seed: The seed of random walks or a hunt. The same seed gives the same walks.
-        walks: The number of walks. The default is 100 for `"random"`, and no limit for a hunt.
-            A hunt that has not exercised the code by then takes up to 300 more.
+        walks: The number of walks. The default is 100 for `"random"`, and unlimited for a hunt. A
+            hunt that has not exercised the code by then takes up to 300 more.
         max_memory: Stop at this memory use, in bytes. The default is 80% of the available memory.
         spill: A directory in which the search continues when it reaches `max_memory`.
         cluster: The Ray cluster on which a large search continues: `"local"`, `"auto"` or
@@ -268,7 +266,7 @@ def check_model(
         reduce: The reductions, which skip equivalent states. `True` applies every sound one.
             `"auto"` starts without them, and begins again with them once the search proves large.
             You can also list some of `"symmetry"`, `"dead-messages"` and `"deferred-replies"`.
-            By default there are none, and a large search says so on stderr. `False` omits that hint.
+            By default there are none, and a large search suggests them unless you pass `False`.
         findings: A directory in which a hunt saves its findings. The hunt first replays those that
             are already there, and does not report those in the subdirectory `accepted`.
         compare: The model with a presumed fix. Each counterexample then marks the steps in which

@@ -9,6 +9,7 @@ import re
 from collections.abc import Iterator
 from functools import cache
 from importlib.util import find_spec
+from itertools import groupby
 from pathlib import Path
 from pkgutil import resolve_name
 from textwrap import indent
@@ -56,6 +57,16 @@ OMITTED = {
 }
 #: A longer signature gets one line for each parameter.
 MAX_SIGNATURE_COLUMNS = 88
+#: A shorter item is repeated, because it is quicker to read than a link is to follow.
+MIN_LINKED_ITEM_WORDS = 11
+#: The results and errors that the page states once, in its introduction or in that of a section.
+STATED_ONCE = {
+    "A decorator for a method of the model.",
+    "A decorator that turns the function into a property.",
+    "The step that was taken.",
+    "An argument is invalid.",
+    "The model is invalid.",
+}
 
 
 @cache
@@ -153,6 +164,8 @@ class Reference:
         self.titles: dict[str, str] = {}
         #: The link target of each name that a docstring can mention.
         self.anchors: dict[str, str] = {}
+        #: The heading under which each parameter or attribute first appears, by its whole item.
+        self.first_titles: dict[str, str] = {}
         for path in paths:
             *_, module, name = path.split(".")
             entry = definition(path)
@@ -176,13 +189,13 @@ class Reference:
                 origin += f", a subclass of {self.type(base)}"
         yield f"### {title}"
         yield origin
-        yield from self.body(path, entry)
+        yield from self.body(title, path, entry)
         for name, member in members(entry).items():
             if member.is_function:
                 yield f"#### {title}.{name}"
-                yield from self.body(f"{path}.{name}", member)
+                yield from self.body(f"{title}.{name}", f"{path}.{name}", member)
 
-    def body(self, path: str, entry: griffe.Object) -> Iterator[str]:
+    def body(self, title: str, path: str, entry: griffe.Object) -> Iterator[str]:
         """Yield the signature and the sections of one docstring."""
         found = {kind: section.value for kind, section in sections(entry).items()}
         parameters = found.pop("parameters", [])
@@ -193,16 +206,17 @@ class Reference:
         elif entry.is_function:
             yield signature(path, entry, with_types=True)
         yield self.prose(found.pop("text"))
-        yield from titled("Parameters", [self.field(entry, each) for each in parameters])
-        attributes = [self.field(entry, each) for each in found.pop("attributes", [])]
-        described = {parameter.name for parameter in parameters}
+        described = {each.name: self.field(entry, each) for each in parameters}
+        yield from titled("Parameters", self.link_repeated(title, described))
+        attributes = {each.name: self.field(entry, each) for each in found.pop("attributes", [])}
         for name, member in members(entry).items():
             if member.is_attribute and name not in described:
-                attributes.append(self.item(name, member.annotation, member.docstring.value))
-        yield from titled("Attributes", attributes)
+                attributes[name] = self.item(name, member.annotation, member.docstring.value)
+        yield from titled("Attributes", self.link_repeated(title, attributes))
         for result in found.pop("returns", []):
-            yield from titled("Returns", [self.item("", entry.returns, result.description)])
-        errors = found.pop("raises", [])
+            if result.description not in STATED_ONCE:
+                yield from titled("Returns", [self.item("", entry.returns, result.description)])
+        errors = [each for each in found.pop("raises", []) if each.description not in STATED_ONCE]
         yield from titled(
             "Raises", [self.item("", each.annotation, each.description) for each in errors]
         )
@@ -210,6 +224,20 @@ class Reference:
             yield from titled(example.kind.capitalize(), [example.contents])
         if found:
             raise ValueError(f"{path}: the reference cannot show the sections {', '.join(found)}")
+
+    def link_repeated(self, title: str, items: dict[str, str]) -> list[str]:
+        """Return the items of an entry, with links in place of those that an earlier entry has."""
+        for item in items.values():
+            if len(item.split()) >= MIN_LINKED_ITEM_WORDS:
+                self.first_titles.setdefault(item, title)
+        lines = []
+        for first, names in groupby(items, lambda name: self.first_titles.get(items[name], title)):
+            if first == title:
+                lines.extend(items[name] for name in names)
+            else:
+                head = ", ".join(f"**`{name}`**" for name in names)
+                lines.append(f"- {head}: See [`{first}`]({anchor(first)}).")
+        return lines
 
     def field(self, entry: griffe.Object, field: griffe.DocstringNamedElement) -> str:
         """Write a parameter or attribute. In an attrs class, the attribute has the type of both."""

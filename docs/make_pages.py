@@ -14,7 +14,7 @@ from collections.abc import Iterable, Iterator
 from contextlib import chdir, contextmanager, redirect_stdout
 from importlib import import_module
 from importlib.metadata import entry_points
-from inspect import cleandoc, getdoc
+from inspect import cleandoc, getdoc, signature
 from itertools import groupby
 from pathlib import Path
 from tempfile import TemporaryDirectory
@@ -25,7 +25,7 @@ from unittest.mock import patch
 import attrs
 import click
 
-from splitbrain import deep_check
+from splitbrain import Budget, deep_check
 from splitbrain.audit.rules import RULES
 from splitbrain.catalogue.catalogue import KINDS, read
 from splitbrain.checks.combinations import REFUSED, Rule
@@ -37,7 +37,6 @@ from splitbrain.cli.main import cli, run
 from splitbrain.configuration.guesses import GUESSES
 from splitbrain.configuration.rules.assumptions import DENIALS
 from splitbrain.configuration.rules.causes import SHARED, SPECIFIC
-from splitbrain.configuration.scenarios import DEEP_ROWS
 from splitbrain.configuration.schema import SettingSpec
 from splitbrain.deep.faults import FAULTS
 from splitbrain.failures.systems import GROUP, installed_systems
@@ -54,6 +53,10 @@ TRACKERS = {
     r"((?:KAFKA|ZOOKEEPER|CASSANDRA)-\d+)": r"https://issues.apache.org/jira/browse/\1",
     r"(SERVER-\d+)": r"https://jira.mongodb.org/browse/\1",
 }
+#: The kinds of rows that the catalogue lists without titles, because their names state the failure.
+UNTITLED_KINDS = ("misconfiguration", "documented-limit", "textbook-mutation")
+#: The command reference has one row for these options, because the API reference describes each.
+BUDGET_FLAGS = [f"--{name.replace('_', '-')}" for name in signature(Budget).parameters]
 #: The fewest adjacent options that the command reference names as a range.
 MIN_RANGE = 10
 OVERVIEW_COLUMNS = 4
@@ -98,15 +101,20 @@ def bugs(model: Model) -> str:
     rows = read(model)
     groups: dict[str, list[str]] = {kind: [] for kind in KINDS}
     for bug in rows.bugs:
-        item = f"- {code(rows.full_name(bug))}: {bug.title}"
+        item = code(rows.full_name(bug))
+        if bug.kind not in UNTITLED_KINDS:
+            item += f": {bug.title}"
         if references := ", ".join(map(_reference, rows.references(bug))):
             item += f" ({references})"
-        groups.setdefault(bug.kind or "other-bug", []).append(f"{item}\n")
-    return "\n".join(
-        f"**{kind.replace('-', ' ').capitalize()}s**\n\n{''.join(items)}"
-        for kind, items in groups.items()
-        if items
-    )
+        groups.setdefault(bug.kind or "other-bug", []).append(item)
+    return "\n".join(_bugs_of_kind(kind, items) for kind, items in groups.items() if items)
+
+
+def _bugs_of_kind(kind: str, items: list[str]) -> str:
+    heading = f"**{kind.replace('-', ' ').capitalize()}s**"
+    if kind in UNTITLED_KINDS:
+        return f"{heading}\n\n{', '.join(items)}\n"
+    return f"{heading}\n\n" + "".join(f"- {item}\n" for item in items)
 
 
 def _reference(ticket: str) -> str:
@@ -205,21 +213,16 @@ def causes(_: str) -> str:
 
 
 def denials(_: str) -> str:
-    """Write each assumption or reason with its cells, and the rules whose warnings have it."""
+    """Write the rules whose warnings leave every cell as it is, grouped by the reason."""
     rows = []
     declared = dict(DENIALS)
     for system in installed_systems():
         declared.update(system.denials)
-    for denial in sorted(dict.fromkeys(declared.values()), key=lambda each: not each.questions):
-        cells = ", ".join(denial.questions) or "none"
-        others = [row for row in DEEP_ROWS if row not in denial.scenarios]
-        if len(others) == 1:
-            cells += f", except in {code(others[0])}"
-        elif others:
-            cells += f" in {', '.join(map(code, denial.scenarios))}"
-        rules = ", ".join(code(id) for id in declared if declared[id] == denial)
-        rows.append((denial.text, cells, rules))
-    return table(("assumption, or why none is denied", "cells", "warnings"), rows)
+    for denial in dict.fromkeys(declared.values()):
+        if not denial.questions:
+            rules = ", ".join(code(id) for id in declared if declared[id] == denial)
+            rows.append((denial.text, rules))
+    return table(("reason", "warnings"), rows)
 
 
 def exceptions(_: str) -> str:
@@ -361,19 +364,28 @@ def _commands(parent: click.Context, described: dict[tuple[str, str], str]) -> I
         for option in (p for p in command.params if isinstance(p, click.Option) and not p.hidden):
             first = described.setdefault((option.opts[0], option.help), name)
             if first == name:
-                usage, meaning = option.get_help_record(context)
-                rows.append((code(usage), meaning.replace("[", "(").replace("]", ")")))
+                rows.append(_option_row(option, context))
             else:
                 shared.setdefault(first, []).append(option.opts[0])
         usage = " ".join((context.command_path, *command.collect_usage_pieces(context)))
-        # Click does not rewrap a paragraph that starts with a backspace.
-        about = re.sub(r"(?s)\x08\n(.*?)\n\n", r"```text\n\1\n```\n\n", cleandoc(command.help))
+        # A paragraph that starts with a backspace lists examples, which the guides have too.
+        about = re.sub(r"(?s)\x08\n.*?\n\n", "", cleandoc(command.help))
         yield f"## {context.command_path}\n\n{code(usage)}\n\n{about}\n"
-        yield from [table(("option", "meaning"), rows)] if rows else ()
+        yield from [table(("option", "meaning"), dict.fromkeys(rows))] if rows else ()
         for first, flags in shared.items():
             table_order = [flag for (flag, _), owner in described.items() if owner == first]
             yield f"As for `{first}`: {', '.join(_ranges(flags, table_order))}.\n"
         yield from _commands(context, described)
+
+
+def _option_row(option: click.Option, context: click.Context) -> tuple[str, str]:
+    """Write the usage and meaning of an option. All budgets have the same row."""
+    if option.opts[0] in BUDGET_FLAGS:
+        link = "[`Budget`](../authors/api-reference.md#budget)"
+        meaning = f"Each takes the maximum number in a run; see {link}."
+        return ", ".join(map(code, BUDGET_FLAGS)), meaning
+    usage, meaning = option.get_help_record(context)
+    return code(usage), meaning.replace("[", "(").replace("]", ")")
 
 
 def _ranges(flags: list[str], table_order: list[str]) -> Iterator[str]:

@@ -62,9 +62,7 @@ def bugs(ctx: click.Context, model: str | None, as_json: bool) -> int:
 
     With terms, such as `bugs zookeeper 3.8.0 election`, it runs `bugs search`.
 
-    Each entry gives the length of the shortest counterexample, the kind of
-    bug, related tickets, a summary, and the violated property. "reproduces"
-    marks a bug that `splitbrain reproduce` has shown on real servers.
+    In the list, "reproduces" marks a bug that `splitbrain reproduce` has shown on real servers.
     """
     if ctx.invoked_subcommand is not None:
         ctx.obj = (model, as_json)

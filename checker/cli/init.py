@@ -21,8 +21,7 @@ from splitbrain.traces.characters import printable
 def init(folder: Path) -> int:
     """Write a commented splitbrain.toml from the files of FOLDER.
 
-    The draft suggests paths, charts, variables and images for `audit`. FOLDER defaults to the working
-    directory. Existing settings are never overwritten.
+    FOLDER defaults to the working directory. Existing settings are never overwritten.
     """
     if existing := settings_in(folder):
         raise UsageError(f"{printable(str(existing))} already has settings: edit it, or remove it")

@@ -37,9 +37,8 @@ from splitbrain.errors import UsageError
 def new(name: str, adapter: str | None, store: str | None, refresh: bool) -> int:
     """Write a small model or adapter, and its test.
 
-    Both run as generated, as a starting point for your own. A model or a lock is the file NAME.py.
-    The adapter for a library is the folder NAME, with a toy library and a CI workflow. Checking
-    locks is experimental.
+    A model or a lock is the file NAME.py. The adapter for a library is the folder NAME, with a toy
+    library and a CI workflow. Checking locks is experimental.
     """
     if store and adapter != "lock":
         raise UsageError("only a lock has a store: add --adapter lock")

@@ -81,8 +81,7 @@ def prove_command(
 ) -> int:
     """Prove an invariant for any number of nodes (experimental).
 
-    Runs a short ordinary check of MODEL, translates its handlers to logic, and looks for an
-    inductive invariant with the Z3 solver. Needs the extra `proofs`.
+    The command looks for an inductive invariant with Z3, and needs the extra `proofs`.
     """
     if out is not None:
         if Path(out).suffix != ".proof":

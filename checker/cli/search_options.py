@@ -141,7 +141,7 @@ _OPTIONS = [
         "--walks",
         type=click.IntRange(1),
         metavar="N",
-        help=f"Number of walks.  [default: {DEFAULT_WALKS}; no limit for a hunt]",
+        help=f"Number of walks.  [default: {DEFAULT_WALKS}; unlimited for a hunt]",
     ),
     click.option(
         "--max-states",
@@ -155,13 +155,13 @@ _OPTIONS = [
         type=click.IntRange(0),
         metavar="N",
         help="Maximum trace length.  "
-        f"[default: no limit; {WALK_DEPTH} for random walks; a hunt chooses]",
+        f"[default: unlimited; {WALK_DEPTH} for random walks; a hunt chooses]",
     ),
     click.option(
         "--time-limit",
         "seconds",
         type=SecondsType(),
-        help=f"Stop after this time.  [default: no limit; {HUNT_SECONDS:g} for a hunt]",
+        help=f"Stop after this time.  [default: unlimited; {HUNT_SECONDS:g} for a hunt]",
     ),
     click.option(
         "--max-memory",

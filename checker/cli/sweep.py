@@ -78,8 +78,8 @@ _WRITERS: dict[str, Callable[[int, Grid], str]] = {
 def sweep(over: tuple[str, ...], out: tuple[str, ...], as_json: bool, **options: Any) -> int:
     """Check MODEL over a grid of settings and sizes.
 
-    Limits apply to each point; the default time limit is 60 seconds. The exit code is 0 if every point
-    is decided, whatever its verdict, and 20 otherwise.
+    Resource limits apply to each point; the default time limit is 60 seconds. The exit code is 0 if
+    every point is decided, whatever its verdict, and 20 otherwise.
     """
     for file in out:
         if Path(file).suffix.lower() not in _WRITERS:

@@ -73,7 +73,7 @@ def validate_command(
     """Decide whether recorded events are a run of MODEL.
 
     LOG has one JSON object on each line: one file in the order of the events, or one for each node.
-    The exit code is 0 with a run, 12 with the first line that no run matches, or 20 at a limit.
+    The exit code is 0 if a run matches, 12 if none does, or 20 at a resource limit.
     """
     for name in out:
         writable(name)

@@ -34,7 +34,7 @@ class Violation:
 
     #: The name of the violated property.
     property: str
-    #: What it needs, as in "one_leader fails with a crash and a restart".
+    #: A sentence such as "one_leader fails with a crash and a restart".
     summary: str
     #: Why it does not fail the check, or "" if it does.
     limit: str
@@ -126,7 +126,7 @@ def deep_check(
             that `tolerates` adds.
         all_properties: Check all properties of the model.
         time_limit: Search for this many seconds, instead of for a fixed amount of work.
-        workers: The number of processes. The default is that of the cores.
+        workers: The number of processes. The default is one for each core.
         max_memory: The memory of all processes, in bytes. The default is 2 GB.
         **world: Faults and rules that stay fixed, as in `crashes=0` or `network="fifo"`.
 

@@ -21,8 +21,7 @@ class Subprocess(Adapter):
 
     Methods with `timeout` or `request` name the driver's local events, and are never called. Their
     guards take `self`, which has `view`, `id` and the parameters. Parameters, `recovery` and
-    `clients` are declared as in an `Implementation`. `splitbrain new NAME --adapter go` writes a
-    complete project.
+    `clients` are declared as in an `Implementation`.
 
     Example:
         ```python

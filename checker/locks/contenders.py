@@ -22,8 +22,7 @@ class Contenders(LockModel):
 
     A subclass declares `stores` and defines `Contenders.main`. The other attributes are keyword
     arguments of the constructor. To combine faults in one search, set their numbers and pass the
-    instance to `check`. The class can state its intent with `runs_once = True` or `False`, and a
-    deadline with `takeover = SECONDS`.
+    instance to `check`. The class can also set `runs_once` and `takeover`.
 
     Example:
         ```python
@@ -57,7 +56,7 @@ class Contenders(LockModel):
             time_limit: The seconds for the whole table. By default, the bounds rise for a fixed
                 amount of work, so the result is the same on every machine.
             **bounds: Fixed values of `races`, `late_starts` and `repeats`. A value is raised if the
-                program needs more, and the table's notes then say so.
+                program needs more.
 
         Returns:
             The result of each property under each fault. In a test, call `FaultTable.assert_holds`.

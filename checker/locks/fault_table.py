@@ -86,7 +86,7 @@ class FaultTable:
 
     @property
     def verdict(self) -> Verdict:
-        """The worst result. A limit is no violation."""
+        """The worst result, apart from limits."""
         for _, _, cell in self.graded(Grade.BUG, Grade.UNDETERMINED, Grade.VACUOUS):
             return Verdict.VIOLATED if cell.grade is Grade.BUG else Verdict(cell.grade.value)
         return Verdict.UNDETERMINED if self.is_interrupted else Verdict.HOLDS

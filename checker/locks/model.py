@@ -69,7 +69,8 @@ class LockModel(Protocol[RunState]):
     seconds: Annotated[int | None, AtLeast(1)] = bound(None)
     #: How often the calls of an instant may leave their default order; none for no bound.
     races: Annotated[int | None, AtLeast(0)] = bound(1)
-    #: How many contenders, counted from the last, may start late. If they give up, 1 counts as 2.
+    #: How many contenders, counted from the last, may start late. The bound rises from 1 to 2 if
+    #: the code gives up or rarely polls.
     late_starts: Count = bound(1)
     #: How many equal polls or renewals in a row can meet a fault or race; none for all.
     repeats: Annotated[int | None, AtLeast(1)] = bound(1)

@@ -196,7 +196,7 @@ class Simulation:
     # -- branching -------------------------------------------------------------------------
 
     def copy(self) -> "Simulation":
-        """Return an independent simulation with the same run so far. This takes constant time."""
+        """Return an independent simulation with the same run so far."""
         return copy(self)
 
     def _at(self, position: Position) -> "Simulation":

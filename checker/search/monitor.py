@@ -28,7 +28,7 @@ class Verdict(StrEnum):
     HOLDS = "holds"
     #: The check shows nothing, because the situation that the property is about never occurs.
     VACUOUS = "vacuous"
-    #: The search did not decide the property, for example because a limit ended it.
+    #: The search did not decide the property, for example because time ran out.
     UNDETERMINED = "undetermined"
     #: The property is false within the scope of the check.
     VIOLATED = "violated"

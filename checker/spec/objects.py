@@ -19,7 +19,7 @@ class SequentialObject:
     keys: Sequence[str] = ()
     #: The operations that never change the state.
     reads: ClassVar[tuple[str, ...]] = ()
-    #: For some operations, the classes that a result can have. Any other is an error in the adapter.
+    #: For some operations, the classes that a result can have.
     results: ClassVar[Mapping[str, tuple[type, ...]]] = {}
     #: Whether arguments are only stored and returned. Those that appear in no result are then
     #: interchangeable, which makes the test faster.

@@ -366,8 +366,8 @@ def upon(
     """Declare the handler of a message, with the signature `(self, s, msg, src)`.
 
     If the handler omits `src`, states that differ only in the message's sender are merged, unless
-    the network has partitions or is FIFO, or a property reads messages. `Protocol` has an example.
-    A bare `@upon` takes the class from the annotation of `msg`.
+    the network has partitions or is FIFO, or a property reads messages. A bare `@upon` takes the
+    class from the annotation of `msg`.
 
     Args:
         *events: The classes of the messages. These events are accepted too, each with its own
@@ -382,7 +382,7 @@ def upon(
             `"incoming"` it listens for heartbeats, and with `"round-trip"` it pings. By default
             both are explored.
         when: Not supported. The handler returns `()` to leave a message in flight.
-        limit: Not supported. Limit the timer that sends the message, or declare a `bound`.
+        limit: Not supported. Bound the timer that sends the message.
 
     Returns:
         A decorator for a method of the model.
@@ -431,12 +431,12 @@ def timeout(
 ) -> Callable[[F], F]:
     """Declare a timer or another local event, with the signature `(self, s)`.
 
-    `Protocol` has an example. In an adapter, the method and its guards take `self` without `s`.
+    In an adapter, the method and its guards take `self` without `s`.
 
     Args:
         when: The guard, `when(s)` or `when(self, s)`. The event is enabled only while it is true.
         limit: A bound of the scope, written like `when`. It disables the event too, but a
-            process that only a limit stops does not count as quiescent.
+            process that only a bound stops does not count as quiescent.
         times: How often the event may occur at each node, as a number or the name of a parameter.
             Only an `Implementation` or a `Subprocess` can use it.
         fairness: The assumption for liveness properties. With `"weak"`, a step that stays enabled
@@ -487,13 +487,14 @@ def poll(
             for no reply.
         when: The guard, `when(s)` or `when(self, s)`. The event is enabled only while it is true.
         limit: A bound of the scope, written like `when`. It disables the event too, but a
-            process that only a limit stops does not count as quiescent.
+            process that only a bound stops does not count as quiescent.
         fairness: The assumption for liveness properties. With `"weak"`, a step that stays enabled
             is eventually taken. With `"strong"`, so is one that is enabled infinitely often. With
             `"none"`, it need never be taken.
         link: Use `"incoming"` if the peers send these values unasked, as heartbeats. A one-way
             partition towards them then has no effect. `"round-trip"` states that a request without
-            a reply changes nothing. A joint step needs it for "holds" under one-way partitions.
+            a reply changes nothing. Under one-way partitions, a poll without `reply` must state
+            this, or the verdict cannot be "holds".
         select: A method `(self, s, peer, reply)` whose result the handler receives in place of each
             reply. A result of `None` omits the peer. The handler runs once for each distinct
             selection.
@@ -548,7 +549,7 @@ def meet(
     Args:
         when: The guard, `when(s)` or `when(self, s)`. The event is enabled only while it is true.
         limit: A bound of the scope, written like `when`. It disables the event too, but a
-            process that only a limit stops does not count as quiescent.
+            process that only a bound stops does not count as quiescent.
         reply: If the process only reads from the peer, the method that returns the value read, as
             in `poll`.
         fairness: The assumption for liveness properties. With `"weak"`, a step that stays enabled
@@ -737,7 +738,7 @@ class Protocol(Generic[State]):
         """Return the default `Environment` for these parameters.
 
         The default is the attribute `environment`. Override this if only some parameter values need
-        a fault, because each fault enlarges the search.
+        a fault.
         """
         return self.environment
 
@@ -753,7 +754,7 @@ class Protocol(Generic[State]):
         return ""
 
     def search_advice(self) -> str:
-        """Return advice that `check` prints if a search is slow or incomplete. By default, none."""
+        """Return advice that `check` prints if a search is slow or incomplete."""
         return ""
 
     def exits_on_failed_disk(self, id: Id) -> bool:

@@ -43,13 +43,12 @@ def tolerates(
     has its own.
 
     Args:
-        *faults: Further faults that it claims, such as `"lost_disks"`.
+        *faults: Further faults that the model claims, such as `"lost_disks"`.
         limits: The reason for each exception to the claim, by its conditions. These are separated
             by commas, and must all be met. A condition is a fault, a comparison such as
             `crashes>1`, `nodes=2` or `mode!=safe`, or a property. If it names properties, the
             limit applies only to those.
-        properties: The properties, or their names, that are not default ones only because of their
-            cost. A deep check includes them.
+        properties: Further properties, or their names, for a deep check to include.
         bounds: The values that a deep check may give to a `bound` or to `nodes`, if the usual ones
             do not suit. With `()`, it keeps its value.
         voters: The roles or processes of which a majority must work for progress, as in

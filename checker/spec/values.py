@@ -46,7 +46,7 @@ class Id(NamedTuple):
     Args:
         kind: The role of the process, such as `"n"` or `"client"`.
         number: Its number from 1, or 0 if it is the only one of its kind.
-        is_id: Never pass this. It keeps an id from being equal to a plain pair.
+        is_id: Never pass this. It distinguishes ids from plain pairs.
     """
 
     kind: str
@@ -81,7 +81,7 @@ def durable(default: Any = attrs.NOTHING, *, kw_only: bool = False) -> Any:
     """Declare a field of a local state that survives a crash, as in `term: int = durable(0)`.
 
     A crash resets all other fields except `id`. In a dataclass, use `DURABLE` instead. A field
-    survives as a whole, so a record inside it cannot have durable fields of its own.
+    survives as a whole.
 
     Args:
         default: The default value. Without one, the field is required.

@@ -170,7 +170,7 @@ class SystemSpec:
     findings: Callable[[Cluster], Iterable[Diagnostic]] = lambda cluster: ()
     #: In place of `Facts.directories`, the storage of a single node's data, if it keeps any.
     storage: Callable[[Node], Storage | None] = lambda node: None
-    #: False for nodes that are no cluster whatever their unknown input says, such as a lone cache.
+    #: Returns `False` for nodes that cannot be a cluster, such as a lone cache.
     is_cluster: Callable[[Cluster], bool] = lambda cluster: True
     #: If the system usually runs as a single server, a pattern that occurs in every unread text
     #: that deploys a cluster.
@@ -198,7 +198,7 @@ class SystemSpec:
     )
     #: The rule ids of its diagnostics, each with a one-sentence description.
     rules: Mapping[str, str] = field(factory=dict)
-    #: For those that can be warnings, the assumption that they deny.
+    #: For each rule that can be a warning, the assumption that it contradicts.
     denials: Mapping[str, Denial] = field(factory=dict)
     #: Returns the procedures that apply its fixes to a running cluster.
     runbook: Callable[[], Runbook] = Runbook
@@ -242,7 +242,8 @@ class SystemSpec:
     presumed: Callable[[Process], Process | None] = lambda process: None
     #: Whether the server itself takes settings from variables.
     reads_environment: bool = True
-    #: It is a guess, and no reason for no verdict, that unread code which names no system spares it.
+    #: Whether to guess that unread code which names no system leaves this one unchanged, instead of
+    #: giving no verdict.
     spared: bool = False
     #: Like `programs`, for client commands. `tool` returns fragments for those that describe a cluster.
     tools: str = ""
@@ -250,11 +251,11 @@ class SystemSpec:
 
     #: The custom resource kinds of its operators.
     kinds: tuple[str, ...] = ()
-    #: (a resource of such a kind, all resources of its scope) -> one node for each replica.
+    #: Takes such a resource and all resources of its scope, and returns one node for each replica.
     resource: Callable[[Resource, Sequence[Resource]], Iterable[Node]] = lambda resource, scope: ()
     #: Matches the names of other charts that install the system as a subchart by default.
     parent_charts: str = ""
-    #: Helm values, or those of a subchart -> nodes, if they are of a chart that it knows.
+    #: Takes Helm values, and returns their nodes if it knows the chart or subchart.
     chart: Callable[[Tree], Iterable[Node]] = lambda values: ()
 
     def model(self, name: str) -> ModelSpec | None:

@@ -124,7 +124,7 @@ class Driver(ABC, Generic[P]):
     ) -> Sequence[frozenset[Link]]:
         """Return for each step the links to block, so that a timeout expires or a peer stays unknown.
 
-        states: the local states before the first step, and after each.
+        `states` has the local states before the first step, and after each.
         """
         return [frozenset()] * len(actions)
 

@@ -49,7 +49,7 @@ class Redis(Store):
     of `redis.asyncio`.
 
     Args:
-        port: A client that the application builds reaches the store with its port, on any host.
+        port: Clients that connect to this port, on any host, reach the store.
     """
 
     initial = _Data()
