@@ -192,8 +192,8 @@ class _Runs:
             shown = (Transition._make(without_fields([*step], hidden)) for step in (ours, theirs))
             texts = contrast(*shown) or texts
         actual, fixed = texts
-        if fixed == IMPOSSIBLE:
-            fixed += f": {follower.obstacle(run[:number])}"
+        if fixed == IMPOSSIBLE and (obstacle := follower.obstacle(run[:number])):
+            fixed += f": {obstacle}"
         outcomes = {(action.sends, s.locals) for action, s in follower.outcomes(run[:number])}
         if len(outcomes) > 1:
             fixed += f" (the closest of {len(outcomes)} outcomes)"

@@ -9,7 +9,8 @@ import attrs
 from splitbrain.checks.plan import Plan, environment_with
 from splitbrain.errors import UsageError
 from splitbrain.loading.registry import Model
-from splitbrain.spec.knobs import value_text
+from splitbrain.search.sources import is_shipped
+from splitbrain.spec.knobs import Knob, value_text
 from splitbrain.spec.protocol import Protocol
 from splitbrain.traces.trace import KnownBug
 
@@ -66,11 +67,24 @@ def changes_text(plan: Plan, control: Plan) -> str:
 def _changes(plan: Plan, control: Plan) -> Iterator[str]:
     if control.model.protocol is not plan.model.protocol:
         yield f"{control.model.protocol.__name__} instead of {plan.model.protocol.__name__}"
-    settings = {knob.name: knob.setting for knob in control.model.knobs()}
+    knobs = {knob.name: knob for knob in control.model.knobs()}
     ours = plan.scope() | plan.values()
     for name, value in (control.scope() | control.values()).items():
-        if name in ours and ours[name] != value:
-            yield f"{settings.get(name) or name} = {_text(value)} instead of {_text(ours[name])}"
+        if name not in ours or ours[name] == value:
+            continue
+        knob = knobs.get(name)
+        title = knob.setting if knob and knob.setting else name
+        if knob and _is_unset(knob, ours[name]):
+            yield f"{title} = {_text(value)}"
+        elif knob and _is_unset(knob, value):
+            yield f"without {title} = {_text(ours[name])}"
+        else:
+            yield f"{title} = {_text(value)} instead of {_text(ours[name])}"
+
+
+def _is_unset(knob: Knob, value: Any) -> bool:
+    """Whether a value is the placeholder that a shipped model has for "not set"."""
+    return is_shipped(knob.model) and value == knob.default and value in (None, "", -1)
 
 
 def _text(value: Any) -> str:
@@ -78,7 +92,7 @@ def _text(value: Any) -> str:
 
 
 def variant_text(plan: Plan, control: Plan) -> str:
-    """The overridden methods and the description of whichever class is a variant of the other."""
+    """The description of whichever class is a variant of the other, and a user's overrides."""
     ours = plan.model.protocol
     theirs = control.model.protocol
     if ours is theirs:
@@ -92,6 +106,8 @@ def variant_text(plan: Plan, control: Plan) -> str:
         for name, member in vars(variant).items()
         if inspect.isfunction(member) and hasattr(base, name) and not name.startswith("__")
     ]
+    if is_shipped(variant):
+        methods = []
     sentences = [f"{variant.__name__} redefines {', '.join(methods)}."] if methods else []
     if paragraph and not methods:
         sentences.append(f"{variant.__name__}:")

@@ -129,7 +129,7 @@ class Follower:
         return [move for move in moves if move[0].peer == action.peer]
 
     def obstacle(self, prefix: Run) -> str:
-        """Why the next event of the run has no outcome after this prefix."""
+        """Why the next event of the run has no outcome after this prefix; it may be empty."""
         action, _ = self.run[len(prefix)]
         if action.envelope:
             envelope = self._message(prefix)

@@ -9,6 +9,7 @@ from attrs import evolve
 from splitbrain.loading.source import tree_of
 from splitbrain.runs.conditions import deciding_condition
 from splitbrain.runs.handler_calls import MethodCall, call_of, execute, handler_of
+from splitbrain.search.sources import is_shipped
 from splitbrain.semantics.state import Action, ClusterState
 from splitbrain.semantics.storage import FLUSH, memory
 from splitbrain.semantics.system import System
@@ -16,15 +17,20 @@ from splitbrain.spec.protocol import NAMED, Handler
 from splitbrain.spec.signatures import limit_takes_model, takes_model
 from splitbrain.spec.values import Id
 
+_AT_BOUND = "the run is at a bound of the scope"
+
 
 def refusal(system: System, state: ClusterState, action: Action) -> str:
-    """The reason why an event has no outcome in a state. Its message, if any, is in flight."""
+    """The reason why an event has no outcome in a state. Its message, if any, is in flight.
+
+    It is empty if only the source of a shipped model would explain it.
+    """
     process = action.process
     if process not in system.ids:
         return f"there is no {process}"
     assert process
     if not system.is_within(state):
-        return "the run is at a bound of the scope"
+        return _AT_BOUND
     if action.kind != "restart" and process in state.world.down:
         return f"{process} is down"
     handler = handler_of(system, state, action)
@@ -46,18 +52,18 @@ def _by_handler(system: System, state: ClusterState, action: Action, handler: Ha
     if not cache.guard(handler, local):
         if handler.when is None:
             return f"{handler.name} is a handler of another role"
-        return (
-            f"in its guard, {_false_part(system, handler.when, local, takes_model(handler.when))}"
-        )
+        condition = _false_part(system, handler.when, local, takes_model(handler.when))
+        return _for_author(system, f"in its guard, {condition}")
     if handler.limit and not cache.within_limit(handler, local):
-        has_model = limit_takes_model(handler.limit)
-        return f"in its limit, {_false_part(system, handler.limit, local, has_model)}"
+        condition = _false_part(system, handler.limit, local, limit_takes_model(handler.limit))
+        return _for_author(system, f"in its limit, {condition}", otherwise=_AT_BOUND)
     if action.kind == "meet" and action.peer:
         if action.peer not in _peers(system, state, action.process, handler):
             return f"{action.peer} is not reachable"
         peer = state.locals[system.ids.index(action.peer)]
         if handler.reply and cache.reply(handler, peer) is None:
-            return f"{handler.reply} gives no reply at {action.peer}"
+            reason = f"{handler.reply} gives no reply at {action.peer}"
+            return _for_author(system, reason, otherwise=f"{action.peer} gives no reply")
     if action.kind == "poll":
         # Other peers may reply than in the run.
         components = [id for id in action.reads if id in cache.components]
@@ -68,15 +74,18 @@ def _by_handler(system: System, state: ClusterState, action: Action, handler: Ha
     assert call
     execution = execute(system, call, with_spans=True)
     if execution.result in ((), []):
-        return (
-            deciding_condition(execution, tree_of(unwrap(call.method)))
-            or f"{handler.name} returns no outcome"
-        )
+        condition = deciding_condition(execution, tree_of(unwrap(call.method)))
+        return _for_author(system, condition or f"{handler.name} returns no outcome")
     if action.kind in ("timeout", "poll", "meet") and system.timers_wait(state):
         return "timers wait for the messages in flight"
     if action.kind == "request" and not state.world.budget.requests:
         return "no client request is left"
     return "it changes nothing, or the fault model does not allow it"
+
+
+def _for_author(system: System, quotation: str, otherwise: str = "") -> str:
+    """Quote only a user's own model: whoever checks a shipped one has not read its source."""
+    return otherwise if is_shipped(type(system.protocol)) else quotation
 
 
 def _peers(system: System, state: ClusterState, process: Id, handler: Handler) -> tuple[Id, ...]:

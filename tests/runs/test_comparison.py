@@ -40,6 +40,24 @@ def stored(name):
     return rerun(run, find(run.model), controls=catalogued_fixes).trace
 
 
+@pytest.mark.parametrize(
+    ("name", "changes"),
+    [
+        ("elasticsearch/minimum-not-set", "discovery.zen.minimum_master_nodes = 2"),
+        ("eureka-cluster/ring-of-peers", "without peers = 2/3/1"),
+        ("kafka/one-in-sync", "min.insync.replicas = 2 instead of 1"),
+        ("paxos-election/duelling-proposers", "distinguished = true instead of false"),
+        ("raft/vote-without-log", "Raft instead of VotesWithoutLog"),
+    ],
+)
+def test_a_shipped_model_is_explained_without_its_source_or_placeholders(name, changes):
+    trace = stored(name)
+    assert trace.explanation.comparison.changes == changes
+    assert "`" not in drawn(trace)
+    assert "redefines" not in drawn(trace)
+    assert not any(each.fixed.endswith(": ") for each in trace.explanation.differences)
+
+
 def test_harmless_differences_before_and_after_the_decisive_one_are_not_marked():
     trace = compared_with(Voting(once=True, audits=True))
     [difference] = trace.explanation.differences
