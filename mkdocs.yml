@@ -26,6 +26,7 @@ nav:
   - Test my library: authors/test-my-library.md
   - Check my lock: authors/check-my-lock.md
   - Index: contents.md
+  - Glossary: glossary.md
   - Algorithms:
       - Bully: algorithms/bully.md
       - Paxos: algorithms/paxos.md

@@ -37,6 +37,7 @@ from splitbrain.cli.main import cli, run
 from splitbrain.configuration.guesses import GUESSES
 from splitbrain.configuration.rules.assumptions import DENIALS
 from splitbrain.configuration.rules.causes import SHARED, SPECIFIC
+from splitbrain.configuration.scenarios import DEEP_ROWS
 from splitbrain.configuration.schema import SettingSpec
 from splitbrain.deep.faults import FAULTS
 from splitbrain.failures.systems import GROUP, installed_systems
@@ -53,8 +54,6 @@ TRACKERS = {
     r"((?:KAFKA|ZOOKEEPER|CASSANDRA)-\d+)": r"https://issues.apache.org/jira/browse/\1",
     r"(SERVER-\d+)": r"https://jira.mongodb.org/browse/\1",
 }
-#: The kinds of rows that the catalogue lists without titles, because their names state the failure.
-UNTITLED_KINDS = ("misconfiguration", "documented-limit", "textbook-mutation")
 #: The command reference has one row for these options, because the API reference describes each.
 BUDGET_FLAGS = [f"--{name.replace('_', '-')}" for name in signature(Budget).parameters]
 #: The fewest adjacent options that the command reference names as a range.
@@ -101,20 +100,15 @@ def bugs(model: Model) -> str:
     rows = read(model)
     groups: dict[str, list[str]] = {kind: [] for kind in KINDS}
     for bug in rows.bugs:
-        item = code(rows.full_name(bug))
-        if bug.kind not in UNTITLED_KINDS:
-            item += f": {bug.title}"
+        item = f"- {code(rows.full_name(bug))}: {bug.title}"
         if references := ", ".join(map(_reference, rows.references(bug))):
             item += f" ({references})"
-        groups.setdefault(bug.kind or "other-bug", []).append(item)
-    return "\n".join(_bugs_of_kind(kind, items) for kind, items in groups.items() if items)
-
-
-def _bugs_of_kind(kind: str, items: list[str]) -> str:
-    heading = f"**{kind.replace('-', ' ').capitalize()}s**"
-    if kind in UNTITLED_KINDS:
-        return f"{heading}\n\n{', '.join(items)}\n"
-    return f"{heading}\n\n" + "".join(f"- {item}\n" for item in items)
+        groups.setdefault(bug.kind or "other-bug", []).append(f"{item}\n")
+    return "\n".join(
+        f"**{kind.replace('-', ' ').capitalize()}s**\n\n{''.join(items)}"
+        for kind, items in groups.items()
+        if items
+    )
 
 
 def _reference(ticket: str) -> str:
@@ -206,34 +200,27 @@ def causes(_: str) -> str:
     for id, meaning in sorted((SHARED | SPECIFIC).items()):
         exempt = ", ".join(systems[name].title for name in sources if id in systems[name].exempt)
         own = ", ".join(systems[name].title for name in sources if f'"{id}"' in sources[name])
-        rows.append(
-            (code(id), meaning, own if id in SPECIFIC else f"all but {exempt}" if exempt else "all")
-        )
+        shared = f"all but {exempt}" if exempt else "all"
+        rows.append((code(id), meaning, own if own and id in SPECIFIC else shared))
     return table(("rule", "cause", "systems"), rows)
 
 
 def denials(_: str) -> str:
-    """Write the rules whose warnings leave every cell as it is, grouped by the reason."""
+    """Write each assumption or reason with its cells, and the rules whose warnings have it."""
     rows = []
     declared = dict(DENIALS)
     for system in installed_systems():
         declared.update(system.denials)
-    for denial in dict.fromkeys(declared.values()):
-        if not denial.questions:
-            rules = ", ".join(code(id) for id in declared if declared[id] == denial)
-            rows.append((denial.text, rules))
-    return table(("reason", "warnings"), rows)
-
-
-def exceptions(_: str) -> str:
-    """Write the shared rules that do not apply to a system, with the reasons."""
-    rows: dict[tuple[str, str], list[str]] = {}
-    for system in installed_systems():
-        for id, reason in system.exempt.items():
-            rows.setdefault((system.title, reason), []).append(code(id))
-    return table(
-        ("system", "rules", "reason"), ((t, ", ".join(ids), why) for (t, why), ids in rows.items())
-    )
+    for denial in sorted(dict.fromkeys(declared.values()), key=lambda each: not each.questions):
+        cells = ", ".join(denial.questions) or "none"
+        others = [row for row in DEEP_ROWS if row not in denial.scenarios]
+        if len(others) == 1:
+            cells += f", except in {code(others[0])}"
+        elif others:
+            cells += f" in {', '.join(map(code, denial.scenarios))}"
+        rules = ", ".join(code(id) for id in declared if declared[id] == denial)
+        rows.append((denial.text, cells, rules))
+    return table(("assumption, or why none is affected", "cells", "warnings"), rows)
 
 
 def combinations(_: str) -> str:
@@ -442,7 +429,7 @@ PARTS = {
     part.__name__: part
     for part in (
         settings, rules, totals, claim, commands, output,
-        counterexample, diagram, ordinary, guesses, causes, denials, exceptions,
+        counterexample, diagram, ordinary, guesses, causes, denials,
         messages, combinations, source, start, survival, overview,
     )
 }  # fmt: skip

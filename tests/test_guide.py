@@ -34,6 +34,14 @@ def test_the_examples_in_python_run(monkeypatch: pytest.MonkeyPatch) -> None:
         names["test_one_leader"]()
 
 
+def test_the_model_with_roles_needs_its_retry():
+    (model,) = [block for block in blocks("python") if "class Retry" in block]
+    names = {}
+    exec(model, names)
+    assert check(names["Retry"]()).verdict == "holds"
+    assert check(names["Retry"](attempts=1)).verdict == "violated"
+
+
 def test_the_example_file_is_the_model_of_the_tutorial() -> None:
     example = (ROOT / "examples/tutorial.py").read_text(encoding="utf-8")
     model = "\n\n".join(blocks("python")[:3])

@@ -18,7 +18,7 @@ from splitbrain.cli.main import READER_GONE
 from splitbrain.loading.registry import installed
 from tests.support.cli_samples import Command
 from tests.support.places import ROOT
-from tests.support.readme import README, blocks, first_check
+from tests.support.readme import README, first_check, programs
 from tests.support.systems import SYSTEMS
 from tests.tiers.follow_readme import script
 
@@ -83,7 +83,7 @@ def test_pages_match_the_output_of_their_commands(page, full_work):
 
 
 def test_the_model_of_the_readme_runs_when_pasted_and_its_fix_holds(command, tmp_path):
-    (model,) = blocks("python")
+    model = programs()["election.py"]
     (fix,) = re.findall(r"`(voted: .*?)`", README)
     fixed = "from splitbrain import durable\n" + model.replace("voted: Id | None = None", fix)
     (tmp_path / "election.py").write_text(model)

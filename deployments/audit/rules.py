@@ -9,7 +9,7 @@ RULES = {
     "input/misspelt-setting": "A name is a near miss of a deciding setting, which is unset.",
     "input/unknown-setting": "A setting is unknown to splitbrain and was not checked.",
     "input/unchecked-rule": "A rule was not checked, because it needs a value that is unknown.",
-    "input/limit": "Reading a deployment exceeded the limit on time or memory.",
+    "input/limit": "Reading a deployment exceeded its time limit or memory limit.",
     "input/declaration": "No cluster belongs to a declaration in splitbrain.toml.",
     "input/chart": "A Helm chart was not rendered.",
     **SHARED,
@@ -42,6 +42,6 @@ RULES = {
     "cluster/violated": "A default property of a plug-in's model is violated.",
     "cluster/warning": "A plug-in warns about the configuration.",
     "cluster/vacuous": "A plug-in's cluster never does what its properties describe.",
-    "cluster/undetermined": "The result depends on an unspecified value, or a search hit a limit.",
+    "cluster/undetermined": "The result depends on an unspecified value, or a search ended early.",
     "cluster/check-failed": "The check itself failed.",
 }

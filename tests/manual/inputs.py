@@ -1,6 +1,7 @@
 """The reader's own files and command output, which the manual's commands assume, by page."""
 
 from tests.support.places import ROOT
+from tests.support.readme import programs
 
 _KAFKA = """process.roles=broker,controller
 node.id=1
@@ -51,6 +52,8 @@ _CHART = {
     "production.yaml": "replicas: 3\n",
 }
 FILES = {
+    "README": programs(),
+    "index": programs(),
     "consul": {
         "etc/consul.d/consul.hcl": 'server = true\nbootstrap_expect = 3\ndata_dir = "/opt/consul"\n'
         'retry_join = ["c1", "c2", "c3"]\n'
@@ -95,4 +98,4 @@ STDIN = {
     }.items()
 }
 #: The file in which the reader saves the page's Python blocks.
-PROGRAMS = dict.fromkeys(["README", "SKILL", "index", "your-own-model"], "election.py")
+PROGRAMS = dict.fromkeys(["SKILL", "your-own-model"], "election.py")

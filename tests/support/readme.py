@@ -12,6 +12,12 @@ def blocks(language):
     return re.findall(rf"(?ms)^```{language}\n(.*?)^```$", README)
 
 
+def programs():
+    """Each Python block, by the name of the file in which the reader saves it."""
+    names = re.findall(r" as `(\w+\.py)`:", README)
+    return dict(zip(names, blocks("python"), strict=True))
+
+
 def commands():
     """Each shell command as typed, with its continuation lines and its comment."""
     return re.findall(r"(?:.*(?:\\|&&)\n)*.+", "".join(blocks("sh")))

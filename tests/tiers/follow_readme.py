@@ -18,7 +18,7 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 
 from tests.support.places import ROOT
-from tests.support.readme import blocks, commands
+from tests.support.readme import blocks, commands, programs
 
 
 def run(*command):
@@ -74,8 +74,8 @@ def script(typed):
 def follow(source, work):
     """Run the commands, and exit with a message unless they do what the README says."""
     folder, url = prepare(source, work)
-    (model,) = blocks("python")
-    (folder / "election.py").write_text(model, encoding="utf-8")
+    for name, program in programs().items():
+        (folder / name).write_text(program, encoding="utf-8")
     typed = [command for command in commands() if source == "sdist" or "pytest" not in command]
     if url:
         replacement = rf'install "splitbrain\1 @ {url}"'
