@@ -37,7 +37,7 @@ from splitbrain.cli.status import StatusLine
 from splitbrain.cli.table_report import TablePrinter
 from splitbrain.errors import AssumptionError, ConfigurationError, ModelError, UsageError
 from splitbrain.failures.jobs import Job
-from splitbrain.loading.registry import find
+from splitbrain.loading.registry import Model, find
 from splitbrain.search.api import Progress
 from splitbrain.search.monitor import Verdict
 from splitbrain.search.request import SearchRequest
@@ -101,9 +101,12 @@ def sweep(over: tuple[str, ...], out: tuple[str, ...], as_json: bool, **options:
     return code or max(failures, default=0)
 
 
-def _option(name: str) -> str | None:
+def _option(name: str, model: Model) -> str | None:
     """Return the option of the environment that an axis names, if it names one."""
     option = name.replace("-", "_")
+    # A model that is older than --links may have a parameter of that name.
+    if option == "links" and any(knob.name == option for knob in model.knobs()):
+        return None
     return option if option in (*BUDGETS, *GROUPS["Environment"]) else None
 
 
@@ -111,7 +114,7 @@ def _axes(over: Sequence[str], options: Mapping[str, Any]) -> dict[str, list[str
     model = find(options["model"])
     axes = {}
     for name, text in split_assignments(over, "--over"):
-        option = _option(name)
+        option = _option(name, model)
         if name in axes or (option and options[option] is not None):
             raise UsageError(f"{name} is given twice")
         axes[name] = list(dict.fromkeys(v for part in text.split(",") for v in _values(name, part)))
@@ -132,12 +135,12 @@ def _values(name: str, text: str) -> list[str]:
 
 
 def _plan(
-    values: Mapping[str, str], options: Mapping[str, Any]
+    model: Model, values: Mapping[str, str], options: Mapping[str, Any]
 ) -> Plan | UsageError | AssumptionError:
     """Return the plan of one point, or the error with which the model rejects it."""
     chosen = dict(options)
     for name, value in values.items():
-        if option := _option(name):
+        if option := _option(name, model):
             chosen[option] = Times().convert(value, None, None)
         else:
             chosen["settings"] = (*chosen["settings"], f"{name}={value}")
@@ -157,7 +160,8 @@ def _run(
     may_reduce: bool,
 ) -> tuple[Grid, int]:
     combinations = [dict(zip(axes, values, strict=True)) for values in product(*axes.values())]
-    plans = [_plan(values, options) for values in combinations]
+    model = find(options["model"])
+    plans = [_plan(model, values, options) for values in combinations]
     errors = [plan for plan in plans if not isinstance(plan, Plan)]
     if len(errors) == len(plans):
         raise errors[0]

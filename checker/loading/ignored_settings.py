@@ -4,7 +4,7 @@ import re
 import sys
 from collections.abc import Collection, Iterator, Mapping
 from enum import Enum
-from typing import Any, NamedTuple, get_args
+from typing import Any, Literal, NamedTuple, get_args, get_origin
 
 import attrs
 
@@ -94,7 +94,7 @@ def ignored_settings(model: type[Protocol]) -> Iterator[IgnoredSetting]:
             continue
         # A test in another file may choose between the environments of a class.
         is_alternative = isinstance(value, Environment) and "environment" in vars(owner)
-        is_uncertain = use == "ambiguous" or setting != name
+        is_uncertain = use == "ambiguous" or setting != name or _is_unrelated(setting, value)
         yield IgnoredSetting(
             name,
             setting,
@@ -133,6 +133,21 @@ def _intended_setting(name: str, value: Any) -> tuple[str, Any] | None:
         if value is True and stem.replace("_", "-") in (word, f"{word}-{rule}"):
             return rule, word
     return None
+
+
+def _is_unrelated(setting: str, value: Any) -> bool:
+    """Whether a value suggests another meaning of the name, as in `storage = "rocksdb"`."""
+    if isinstance(value, Environment | Budget):
+        return False
+    if setting == "budget":
+        return not isinstance(value, Mapping)
+    if setting in _BUDGETS:
+        return not (isinstance(value, int | Mapping) or value == "unlimited")
+    if setting == "network":
+        # "tcp" is invalid, but describes how messages are delivered. An address does not.
+        return not str(value).isalpha()
+    choices = _RULES[setting].type
+    return get_origin(choices) is Literal and value not in get_args(choices)
 
 
 def _applied(name: str, value: Any, environment: Environment) -> Environment:

@@ -91,6 +91,19 @@ def test_an_unused_setting_is_refused(model, body, outside):
 
 
 @pytest.mark.parametrize(
+    "body", ["budget = 100", "storage = 'rocksdb'", "network = '10.0.0.0/8'", "partitions = ('a',)"]
+)
+def test_a_value_that_no_fault_model_has_only_gets_a_warning(model, body, capsys):
+    assert sb.check(model(body)).verdict == "violated"
+    assert "does not set the fault model" in capsys.readouterr().err
+
+
+def test_a_parameter_named_links_can_be_swept(model, file, command):
+    model("links: int = 2")
+    assert command("sweep", file, "--over", "links=1,2") == 0
+
+
+@pytest.mark.parametrize(
     ("body", "wanted"),
     [
         ("network = 'fifo'", sb.Environment(network="fifo")),
