@@ -9,7 +9,12 @@ import attrs
 from splitbrain.checks.diagnosis.inactivity import few, inactivity
 from splitbrain.checks.diagnosis.stuck_messages import stuck_message
 from splitbrain.checks.diagnosis.unrun_lines import unrun_lines
-from splitbrain.checks.link_caveats import NO_LOSS, assumes_reliable_links, spared_messages
+from splitbrain.checks.link_caveats import (
+    NO_LOSS,
+    assumes_reliable_links,
+    loss_caveats,
+    spared_messages,
+)
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.report import Report, Result
 from splitbrain.checks.vacuity import NO_STEP, why_infallible
@@ -136,10 +141,6 @@ def _fairness(system: System) -> str:
         text = "Liveness assumes the model's own fairness conditions, and weak fairness for other steps"
     else:
         text = "Liveness assumes weak fairness: a step that stays enabled eventually occurs"
-    if system.environment.network == "set" and not system.outages.lose_messages:
-        text += (
-            ". A fairly delivered message is never lost; to check loss, use --network bag --drops 1"
-        )
     return f"{text}."
 
 
@@ -152,6 +153,7 @@ def caveats(report: Report) -> Iterator[str]:
         if assumes_reliable_links(report.plan):
             yield NO_LOSS
         yield from spared_messages(report.plan)
+        yield from loss_caveats(report.plan, report.plan.properties)
     is_idle = system.model_cache.of("request") and not system.environment.budget.requests
     if is_idle and report.verdict is not Verdict.VIOLATED:
         yield "No client acted, because --requests is 0."

@@ -4,6 +4,7 @@ from collections import defaultdict
 from collections.abc import Collection, Iterator, Sequence
 
 from splitbrain.checks.grades import Grade
+from splitbrain.checks.link_caveats import loss_caveats
 from splitbrain.checks.plan import Plan
 from splitbrain.deep.excuses import can_be_excused
 from splitbrain.deep.faults import FAULTS
@@ -50,6 +51,7 @@ def caveats(plan: Plan, properties: Sequence[Property], limited: Collection[str]
     excused = [prop.name for prop in properties if can_be_excused(plan, prop)]
     if excused and Quorum.of(plan.protocol).groups:
         yield f"Without a majority, {listed(excused)} may fail."
+    yield from loss_caveats(plan, properties)
     if limited:
         text = f"Runs beyond the limit= of {listed(sorted(limited))} were not checked"
         if any(prop.kind == "at_rest" for prop in properties):

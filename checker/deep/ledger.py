@@ -6,6 +6,7 @@ from functools import cache
 from typing import NamedTuple
 
 from splitbrain.checks.grades import Grade
+from splitbrain.checks.link_caveats import blind_to_loss
 from splitbrain.checks.report import Report
 from splitbrain.deep.claim import FaultClaim
 from splitbrain.deep.findings import DeepFinding
@@ -31,6 +32,7 @@ from splitbrain.spec.protocol import handlers
 
 BASE_ACTIVITY = "the base scope"
 GUESSED_VOTERS = "the result depends on which roles vote"
+NEVER_LOST = "a set network can always deliver the message later"
 
 Names = tuple[str, ...]
 
@@ -188,8 +190,19 @@ class Ledger:
             self.rows[variation] = row
             if not any(self.row_split(variation)):
                 row.refuse(self._space.refusal(self.row_scope(variation)))
-            elif variation.is_implied and self.base_row.held is not None:
-                row.hold_in_base()
+            elif variation.is_implied:
+                self._add_base_result(row)
+
+    def _add_base_result(self, row: DeepRow) -> None:
+        """Record what the plain check has shown about a fault that every scope has."""
+        plan = self._space.plan(TrialScope())
+        blind = blind_to_loss(plan, self.claim.properties(plan)) if row.name == "drops" else []
+        row.undecidable = tuple(Undecided(name, "undetermined", NEVER_LOST) for name in blind)
+        if self.base_row.held is None:
+            return
+        required = self.split(TrialScope()).required
+        trial = Trial(TrialScope(), required, work=0)
+        row.add(trial, TrialResult(is_complete=True), {*required}, checked={*required, *blind})
 
     def final_rows(self) -> list[DeepRow]:
         """The rows of the table. If the base scope fails, only those with a finding follow it."""

@@ -49,6 +49,8 @@ class DeepRow:
     #: The largest scope in which the properties hold, and those of them that it does not decide.
     held: TrialScope | None = None
     undecided: tuple[str, ...] = ()
+    #: The properties that no search can decide for this row, whatever its result.
+    undecidable: tuple[Undecided, ...] = ()
     #: Whether the model has kept an outage from losing messages in some search.
     lacks_losses: bool = False
     #: The scopes that were searched only in part, and the sums of those searches.
@@ -86,6 +88,9 @@ class DeepRow:
             return
         if not required <= {*trial.properties}:
             return
+        decided = {*trial.properties} - {each.name for each in result.undecided}
+        withdrawn = [each for each in self.undecidable if each.name in decided]
+        result = result._replace(undecided=(*result.undecided, *withdrawn))
         if self._lacks_fault(result):
             reason = f"no {_FAULT_ACTIONS[self.budget]} ever happens"
             self._add_problem(Grade.VACUOUS, reason, shortfall)

@@ -1,0 +1,67 @@
+"""A set network covers lost messages only for properties of safety, and the reports say so."""
+
+import pytest
+from attrs import evolve, frozen
+
+import splitbrain as sb
+from splitbrain.checks.grades import Grade
+from splitbrain.checks.summary import caveats
+
+NO_OUTAGES = {"crashes": 0, "partitions": 0, "pauses": 0, "workers": 1}
+
+
+@frozen
+class Node:
+    id: sb.Id
+    sent: bool = False
+    heard: bool = False
+
+
+@frozen
+class Hello:
+    pass
+
+
+def arrives(nodes):
+    return nodes[1].heard
+
+
+def was_sent(nodes):
+    return nodes[0].sent or not nodes[1].heard
+
+
+def sending_once(prop):
+    @sb.tolerates(bounds={"nodes": ()})
+    @frozen
+    class Once(sb.Protocol):
+        nodes: int = 2
+        environment = sb.Environment(network="set")
+        properties = (prop,)
+
+        def initial(self, id):
+            return Node(id)
+
+        @sb.timeout(when=lambda s: s.id.number == 1 and not s.sent)
+        def greet(self, s):
+            return sb.Outcome(evolve(s, sent=True), sb.to(self.others(s), Hello()))
+
+        @sb.upon(Hello)
+        def hear(self, s, msg):
+            return sb.Outcome(evolve(s, heard=True))
+
+    return Once()
+
+
+@pytest.mark.parametrize("kind", [sb.eventually, sb.recoverable, sb.at_rest])
+def test_a_goal_that_one_loss_prevents_does_not_hold_under_loss(kind):
+    model = sending_once(kind()(arrives))
+    assert sb.check(model, network="bag", drops=1).verdict == "violated"
+    assert "For arrives, a message" in " ".join(caveats(sb.check(model).report))
+    grades = sb.deep_check(model, **NO_OUTAGES).grades
+    assert (grades["drops"], grades["duplicates"]) == (Grade.UNDETERMINED, Grade.HOLDS)
+
+
+def test_an_invariant_holds_under_loss():
+    model = sending_once(sb.invariant()(was_sent))
+    assert "never lost" not in " ".join(caveats(sb.check(model).report))
+    assert sb.deep_check(model, **NO_OUTAGES).grades["drops"] is Grade.HOLDS
