@@ -81,9 +81,8 @@ def compared(
 
 def _comparison(trace: Trace, plan: Plan, system: System, run: Run, chosen: Control) -> Comparison:
     control = chosen.plan
-    named = Comparison(
-        changes_text(plan, control), variant_text(plan, control), is_fix=not chosen.removes_fault
-    )
+    changes = chosen.description or changes_text(plan, control)
+    named = Comparison(changes, variant_text(plan, control), is_fix=not chosen.removes_fault)
     if trace.property in (MODEL_ERROR, COMING_TO_REST.name):
         return evolve(named, failure="the run violates no property of the model")
     if not system.subject.merges_states:

@@ -23,6 +23,8 @@ class Control(NamedTuple):
     removes_fault: bool = False
     #: The catalogued bug that the counterexample shows, if that is known.
     bug: KnownBug | None = None
+    #: What it changes, for a reader who does not know the parameters of the model.
+    description: str = ""
 
 
 #: The controls for a plan and the name of its violated property, the most likely first.

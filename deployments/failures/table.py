@@ -44,6 +44,8 @@ class Finding:
     procedures: tuple[Procedure, ...] = ()
     #: The first cell with the verified fix applied.
     fixed: Cell | None = None
+    #: That fix, in the terms of the deployment's files.
+    fix_text: str = ""
 
     def controls(self, plan: Plan, _: str) -> Iterator[Control]:
         """Yield the plan of a counterexample with the verified fix, if there is one."""
@@ -52,7 +54,7 @@ class Finding:
         before = self.cells[0].job.plan(SearchRequest()).values()
         after = self.fixed.job.plan(SearchRequest())
         changes = {name: new for name, new in after.values().items() if new != before.get(name)}
-        yield Control(changed_plan(plan, after.model, changes))
+        yield Control(changed_plan(plan, after.model, changes), description=self.fix_text)
 
     def compared(self, trace: Trace) -> Trace:
         """Return a counterexample of this finding, compared with the verified fix."""
@@ -229,7 +231,8 @@ def _assumptions(check: Check) -> tuple[str, ...]:
 def _with_fix(finding: Finding, fix: VerifiedFix) -> Finding:
     if finding.diagnostic.severity != "error":
         return finding
-    return evolve(finding, fixed=fix.counterpart(finding.cells[0]))
+    text = fix.condition + " and ".join(edit.text for edit in fix.edits)
+    return evolve(finding, fixed=fix.counterpart(finding.cells[0]), fix_text=text)
 
 
 def _within(finding: Diagnostic, scenarios: Sequence[str]) -> Diagnostic:

@@ -84,6 +84,7 @@ def test_a_deployment_is_compared_with_its_verified_fix(command, tmp_path):
     out = tmp_path / "run.txt"
     assert command("check", "elasticsearch", "--config", config, "--workers", 1, "-o", out) == 12
     for text in (command.out, out.read_text(encoding="utf-8")):
-        assert "minimum_master_nodes = 2 instead of" in text
+        assert "Compared with the fix: set discovery.zen.minimum_master_nodes: 2" in text
+        assert "` is false" not in text
         assert "with the fix: this step is not possible" in text
         assert "initial states differ" not in text

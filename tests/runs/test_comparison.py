@@ -54,7 +54,7 @@ def test_a_shipped_model_is_explained_without_its_source_or_placeholders(name, c
     trace = stored(name)
     assert trace.explanation.comparison.changes == changes
     assert "`" not in drawn(trace)
-    assert "redefines" not in drawn(trace)
+    assert "redefines" not in trace.explanation.comparison.variant
     assert not any(each.fixed.endswith(": ") for each in trace.explanation.differences)
 
 
