@@ -88,6 +88,7 @@ OPTIONS = dict.fromkeys(attrs.fields_dict(Budget), ("1", "")) | {
     "timing": ("synchronous", ""),
     "detector": ("perfect", ""),
     "network": ("fifo", ""),
+    "links": ("lossy", "--partitions 1"),
     "storage": ("write-back", REBOOT),
     "cuts": ("one-way", "--partitions 1"),
     "heal": ("never", "--partitions 1"),
