@@ -264,7 +264,7 @@ class Environment(_Fixed):
         if self.network == "set" and (budget.drops or budget.duplicates):
             raise ModelError(
                 "a set network includes loss and duplication already: omit drops and duplicates, or"
-                " choose the bag network"
+                " choose the bag network, which also checks progress after a loss"
             )
         if budget.suspicions and self.detector != "eventually-perfect":
             raise ModelError(

@@ -1,5 +1,7 @@
 """A set network covers lost messages only for properties of safety, and the reports say so."""
 
+import json
+
 import pytest
 from attrs import evolve, frozen
 
@@ -65,3 +67,16 @@ def test_an_invariant_holds_under_loss():
     model = sending_once(sb.invariant()(was_sent))
     assert "never lost" not in " ".join(caveats(sb.check(model).report))
     assert sb.deep_check(model, **NO_OUTAGES).grades["drops"] is Grade.HOLDS
+
+
+Goal = type(sending_once(sb.at_rest()(arrives)))
+Safety = type(sending_once(sb.invariant()(was_sent)))
+
+
+@pytest.mark.parametrize(
+    ("model", "network", "names"),
+    [("Goal", "set", ["arrives"]), ("Goal", "bag", []), ("Safety", "set", [])],
+)
+def test_json_names_the_properties_that_assume_delivery(command, model, network, names):
+    assert command("check", f"{__file__}:{model}", "--network", network, "--json") == 0
+    assert json.loads(command.out)["properties_assuming_delivery"] == names
