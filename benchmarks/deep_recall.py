@@ -3,12 +3,18 @@
 A variant gets the settings of its catalogue row, but not its bounds, faults or property. It takes part
 if the model claims that property in the row's scope. Its check ends at the first finding that the
 control does not have. With `shipped`, every installed model is checked instead, and should pass.
+
+`--out FILE` stores the result of each row. The summary names the rows that have changed since
+`deep_recall.tsv`, which has the results of the published run.
 """
 
 import argparse
+import csv
 import gc
+from collections import Counter
 from collections.abc import Iterator, Mapping
 from concurrent.futures import ProcessPoolExecutor
+from pathlib import Path
 from signal import SIGINT, raise_signal
 from statistics import median
 from time import process_time
@@ -23,7 +29,7 @@ from splitbrain.deep.findings import DeepFinding
 from splitbrain.deep.ledger import BASE_ACTIVITY, DeepListener, Effort
 from splitbrain.deep.schedule import deep_table
 from splitbrain.deep.space import Space, TrialScope
-from splitbrain.deep.trials import Resources, Trial, run_trial
+from splitbrain.deep.trials import Resources, Trial, result_of, run_trial
 from splitbrain.deep.wording import failure_text
 from splitbrain.errors import SplitbrainError
 from splitbrain.loading.registry import Model, find, installed
@@ -64,17 +70,25 @@ TUNING = (
     "zab/old-database-hides-log",
     "zab/proposal-acknowledged-before-newleader",
 )
-#: The work of the control's search in the scope of a finding, which takes a few seconds.
-CONTROL_WORK = 60_000
+#: The least work of the control's search in the scope of a finding.
+MIN_CONTROL_WORK = 60_000
+PUBLISHED = Path(__file__).with_suffix(".tsv")
+
+FOUND = "found"
+SHARED = "only what the control has"
+NO_FINDING = "no finding"
 
 
 class Score(NamedTuple):
     """The result for one variant."""
 
     name: str
-    is_found: bool = False
-    #: The CPU time from the end of the base scope to the finding; None if it was found there.
-    seconds: float | None = None
+    outcome: str = NO_FINDING
+    #: The CPU time until the finding or the end of the check, without that of judging findings.
+    seconds: float = 0.0
+    #: The stage of the check that has found it, and what it needs.
+    stage: str = ""
+    finding: str = ""
 
 
 def space_of(model: Model, bug: Bug, *, control: bool) -> Space:
@@ -110,7 +124,7 @@ def claimed_rows() -> Iterator[str]:
 
 
 def control_has(control: Space, finding: DeepFinding) -> bool:
-    """Whether the control fails on the run of a finding, or in a short search of its scope."""
+    """Whether the control fails on the run of a finding, or with as much work in its scope."""
     parameters = {
         key: value for key, value in finding.scope.parameters if key not in control.values
     }
@@ -121,7 +135,10 @@ def control_has(control: Space, finding: DeepFinding) -> bool:
         system = plan.system()
         if transplanted(system, finding.result.run or (), symptom_of(system, plan.properties[0])):
             return True
-    trial = Trial(scope, names, CONTROL_WORK, finding.trial.search, finding.trial.seed)
+    own = finding.trial
+    # The trial of the base scope does not have the limit of the plain check.
+    work = max(own.work, result_of(finding.report).work, MIN_CONTROL_WORK)
+    trial = Trial(scope, names, work, own.search, own.seed, is_reduced=own.is_reduced)
     result, _ = run_trial(control, trial, Resources(), lambda: None)
     return bool(result.violated)
 
@@ -135,26 +152,33 @@ class _Measurement:
         bug = next(bug for bug in read(model).bugs if bug.name == row)
         self.space = space_of(model, bug, control=False)
         self._control = space_of(model, bug, control=True)
-        self._base_ended: float | None = None
+        self._stage = BASE_ACTIVITY
+        self._begun = process_time()
+        self._judged: set[tuple[str, TrialScope]] = set()
         self.score = Score(name)
 
     def show(self, activity: str) -> None:
-        if activity != BASE_ACTIVITY and self._base_ended is None:
-            self._base_ended = process_time()
+        if not activity.startswith("shrinking"):
+            self._stage = activity.partition(":")[0]
 
     def announce(self, finding: DeepFinding) -> None:
         self.judge(finding)
-        if self.score.is_found:
+        if self.score.outcome == FOUND:
             raise_signal(SIGINT)
 
+    def seconds(self) -> float:
+        return round(process_time() - self._begun, 1)
+
     def judge(self, finding: DeepFinding) -> None:
-        seconds = None if self._base_ended is None else process_time() - self._base_ended
-        text = failure_text(self.space, finding)
-        if control_has(self._control, finding):
-            print(f"{self.score.name}: as in its control, {text}", flush=True)
+        if (finding.name, finding.scope) in self._judged:
             return
-        print(f"{self.score.name}: found after {seconds or 0:.1f} s: {text}", flush=True)
-        self.score = self.score._replace(is_found=True, seconds=seconds)
+        self._judged.add((finding.name, finding.scope))
+        seconds = self.seconds()
+        paused = process_time()
+        outcome = SHARED if control_has(self._control, finding) else FOUND
+        text = failure_text(self.space, finding)
+        self.score = Score(self.score.name, outcome, seconds, self._stage, text)
+        self._begun += process_time() - paused
 
 
 def measure(name: str) -> Score:
@@ -164,11 +188,13 @@ def measure(name: str) -> Score:
     table = deep_table(measurement.space, Effort(Resources(), workers=1), listener)
     # A second cause for one property is not announced.
     for finding in table.failures:
-        if not measurement.score.is_found:
+        if measurement.score.outcome != FOUND:
             measurement.judge(finding)
-    if not measurement.score.is_found:
-        print(f"{name}: missed", flush=True)
-    return measurement.score
+    score = measurement.score
+    if score.outcome != FOUND:
+        score = score._replace(seconds=measurement.seconds())
+    print(*score, sep="\t", flush=True)
+    return score
 
 
 def passes(name: str) -> bool:
@@ -179,11 +205,31 @@ def passes(name: str) -> bool:
 
 
 def print_summary(title: str, scores: list[Score]) -> None:
-    found = [score for score in scores if score.is_found]
-    times = [score.seconds for score in found if score.seconds is not None]
-    print(f"{title}: {len(found)} of {len(scores)}, {len(found) - len(times)} in the base scope")
+    outcomes = Counter(score.outcome for score in scores)
+    counts = [f"{outcome}: {outcomes[outcome]}" for outcome in (FOUND, SHARED, NO_FINDING)]
+    print(f"{title}, {len(scores)} rows: {'; '.join(counts)}")
+    found = [score for score in scores if score.outcome == FOUND]
+    times = [score.seconds for score in found if score.stage != BASE_ACTIVITY]
     if times:
-        print(f"  the others after a median of {median(times):.1f} CPU seconds")
+        print(f"  {len(times)} beyond the base scope, in a median of {median(times):.1f} CPU seconds")
+
+
+def print_changes(scores: list[Score], path: Path) -> None:
+    """Name each row whose outcome differs from that in a file of `--out`."""
+    with path.open(newline="", encoding="utf-8") as file:
+        earlier = {row["name"]: row["outcome"] for row in csv.DictReader(file, delimiter="\t")}
+    for score in scores:
+        before = earlier.get(score.name, "not measured")
+        if before != score.outcome:
+            label = "lost" if before == FOUND else "changed"
+            print(f"{label}: {score.name}: {before} -> {score.outcome}")
+
+
+def write_scores(scores: list[Score], path: Path) -> None:
+    with path.open("w", newline="", encoding="utf-8") as file:
+        writer = csv.writer(file, delimiter="\t", lineterminator="\n")
+        writer.writerow(Score._fields)
+        writer.writerows(scores)
 
 
 def main() -> None:
@@ -191,6 +237,8 @@ def main() -> None:
     parser.add_argument("set", choices=["variants", "tuning", "shipped"])
     parser.add_argument("names", nargs="*", help="only these rows or models")
     parser.add_argument("--jobs", type=int, default=2)
+    parser.add_argument("--out", type=Path, help="write the result of each row to this file")
+    parser.add_argument("--since", type=Path, default=PUBLISHED, help="an earlier file of --out")
     args = parser.parse_intermixed_args()
     # Each check has a new process, whose collector runs as seldom as that of the command.
     with ProcessPoolExecutor(
@@ -202,6 +250,10 @@ def main() -> None:
             return
         names = args.names or (TUNING if args.set == "tuning" else claimed_rows())
         scores = [*pool.map(measure, names)]
+    if args.since.exists():
+        print_changes(scores, args.since)
+    if args.out:
+        write_scores(scores, args.out)
     print_summary("all", scores)
     print_summary("set aside", [score for score in scores if score.name not in TUNING])
 
