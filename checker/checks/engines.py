@@ -27,6 +27,8 @@ if TYPE_CHECKING:
 
 #: The states, or random steps, before the table engine takes over. Loading it takes about as long.
 STATES_BEFORE_TABLE_ENGINE = 200
+#: The same for the searches of a deep check, which load it only once.
+DEEP_STATES_BEFORE_TABLE_ENGINE = 20
 #: Seconds of searching before missing kernels are compiled in the background.
 COMPILE_AFTER_SECONDS = 0.3
 #: Beyond this many states, a search without a time limit waits for the compiler.
@@ -59,7 +61,8 @@ def search(task: Task) -> SearchResult:
     begun = monotonic()
     if not either:
         return _large_search(task, begun, either)
-    part = task.part(STATES_BEFORE_TABLE_ENGINE)
+    is_deep = task.request.is_deep
+    part = task.part(DEEP_STATES_BEFORE_TABLE_ENGINE if is_deep else STATES_BEFORE_TABLE_ENGINE)
     if part is None:
         return _reference(task)
     limits, ending = part

@@ -41,6 +41,12 @@ class TrialScope(NamedTuple):
         return [name for name, value in self.rules if LOSS_RULES.get(name) == value]
 
 
+class _Cache(dict[Any, Any]):
+    def __reduce__(self) -> tuple[type, tuple[()]]:
+        """A worker begins with an empty one."""
+        return _Cache, ()
+
+
 @attrs.frozen
 class Space:
     """A model with the options of the user, which every scope keeps."""
@@ -55,6 +61,9 @@ class Space:
     #: The properties that the user has named, or whether all are wanted.
     names: tuple[str, ...]
     all_properties: bool
+    #: A check asks for each scope many times, and `refusal` builds a whole system.
+    _plans: _Cache = attrs.field(factory=_Cache, init=False, eq=False, repr=False)
+    _refusals: _Cache = attrs.field(factory=_Cache, init=False, eq=False, repr=False)
 
     @classmethod
     def around(
@@ -75,7 +84,7 @@ class Space:
     @property
     def environment(self) -> Environment:
         """The fault model of the base scope."""
-        return self.environment_of(self.protocol)
+        return self.plan(TrialScope()).environment
 
     def environment_of(self, protocol: Protocol) -> Environment:
         """The fault model that the model has with other bounds, before a scope changes it."""
@@ -166,7 +175,12 @@ class Space:
 
     def plan(self, scope: TrialScope, names: Sequence[str] = ()) -> Plan:
         """The plan of a scope with these properties, or with those of a plain check."""
-        return self._plan_of(self.build(dict(scope.parameters)), dict(scope.rules), names)
+        key = scope, tuple(names)
+        if key not in self._plans:
+            protocol = self.build(dict(scope.parameters))
+            self._plans[key] = self._plan_of(protocol, dict(scope.rules), names)
+        plan: Plan = self._plans[key]
+        return plan
 
     def _plan_of(
         self, protocol: Protocol, rules: Mapping[str, Any], names: Sequence[str] = ()
@@ -189,6 +203,11 @@ class Space:
 
     def refusal(self, scope: TrialScope) -> str:
         """Why the model does not accept a scope or cannot start in it; "" if it can."""
+        if scope not in self._refusals:
+            self._refusals[scope] = self._find_refusal(scope)
+        return str(self._refusals[scope])
+
+    def _find_refusal(self, scope: TrialScope) -> str:
         try:
             plan = self.plan(scope)
             if why := objection(plan.protocol, plan.environment):

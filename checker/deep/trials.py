@@ -91,7 +91,7 @@ class Trial(NamedTuple):
         # The work is tested between levels, and a single level may be huge.
         states = STATES_PER_UNIT * max(work // _state_cost(plan), 1)
         limits = attrs.evolve(limits, work=work, states=states)
-        plan = plan.searched(engine=resources.engine)
+        plan = plan.searched(engine=resources.engine, is_deep=True)
         reduce = resources.reductions if self.is_reduced else frozenset[str]()
         return plan.searched(reduce=reduce, limits=limits)
 

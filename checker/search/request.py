@@ -61,7 +61,7 @@ class SearchRequest:
     seeks_evidence: bool = False
     #: Whether this is one of the many searches of a failure table, which reports no livelocks.
     fills_table: bool = False
-    #: Whether a deep check follows, in which a rule for losses applies to further outages.
+    #: Whether this is part of a deep check, in which a rule for losses applies to further outages.
     is_deep: bool = False
 
     @property

@@ -7,6 +7,7 @@ annotation such as `s: Sentinel` restricts it to the nodes with that class of lo
 
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import suppress
+from functools import lru_cache
 from inspect import isfunction, signature
 from types import UnionType
 from typing import (
@@ -27,6 +28,7 @@ from warnings import warn
 import attrs
 
 from splitbrain.errors import STOP_AT_FIRST, Attempt, ModelError
+from splitbrain.spec.class_members import ClassMembers
 from splitbrain.spec.components import Share, shares_of
 from splitbrain.spec.events import (
     DiskDamaged,
@@ -888,6 +890,17 @@ def required_arguments(function: Callable[..., Any]) -> int:
 
 def handlers(protocol: type[Protocol], attempt: Attempt = STOP_AT_FIRST) -> tuple[Handler, ...]:
     """The handlers of a protocol. Raises ModelError if two handle the same event."""
+    if attempt is STOP_AT_FIRST:
+        return _cached_handlers(ClassMembers(protocol))
+    return _checked_handlers(protocol, attempt)
+
+
+@lru_cache(maxsize=64)
+def _cached_handlers(members: ClassMembers) -> tuple[Handler, ...]:
+    return _checked_handlers(members.cls, STOP_AT_FIRST)
+
+
+def _checked_handlers(protocol: type, attempt: Attempt) -> tuple[Handler, ...]:
     table = declared_handlers(protocol, attempt)
     for at, handler in enumerate(table):
         with attempt:

@@ -48,6 +48,9 @@ class Watcher:
         self.views: tuple[Any, ...] = ()
         self._old_views: tuple[Any, ...] = ()
         self._state: ClusterState | None = None
+        #: The state that was last tested for quiescence, and the answer.
+        self._tested_state: ClusterState | None = None
+        self._is_quiescent = False
         self._changed_nodes: list[int] = []
         #: The properties of which the latest step has changed an input other than a view.
         self._wholly_affected = self._always_affected
@@ -85,7 +88,13 @@ class Watcher:
             return False
         if prop.healed and not self._system.undisturbed(state):
             return False
-        return prop.kind != "at_rest" or self._system.at_rest(state)
+        return prop.kind != "at_rest" or self._is_at_rest(state)
+
+    def _is_at_rest(self, state: ClusterState) -> bool:
+        if state is not self._tested_state:
+            self._is_quiescent = self._system.at_rest(state)
+            self._tested_state = state
+        return self._is_quiescent
 
     def decides(
         self, prop: Property, before: ClusterState, action: Action, after: ClusterState
@@ -93,6 +102,9 @@ class Watcher:
         """Whether the step violates a property, or is its witness."""
         is_divisible = prop.over != "cluster" and prop not in self._wholly_affected
         if is_divisible and self._holds_for_changed_nodes(prop, before):
+            return False
+        if prop.kind == "at_rest" and not self._is_at_rest(after):
+            # The first enabled step shows that, which costs less than most properties.
             return False
         monitor = self.monitor
         if prop.kind == "step":

@@ -18,6 +18,8 @@ WIDTH = 63
 WIDEST = 31
 #: How many rows are repacked together; they stay in the first-level cache.
 BATCH = 256
+#: The values of a field for which counting first makes room. Its width may allow billions.
+FIRST_COUNTED_VALUES = 1 << 10
 
 
 class FieldPlaces(Record):
@@ -70,8 +72,13 @@ class RowLayout:
     def count_values(self, field: int, rows: Block, count: int) -> int:
         """The distinct values of a field in the first rows."""
         word, shift, mask = self._fields[field]
-        words = rows.flat[word : count * self.words : self.words]
-        return len({*map((mask << shift).__and__, words)})
+        size = FIRST_COUNTED_VALUES
+        while True:
+            seen = Block("int64", size)
+            distinct: int = count_distinct(rows, count, word, shift, mask, seen)
+            if distinct >= 0:
+                return distinct
+            size *= 8
 
     def pack(self, values: Sequence[int]) -> list[int]:
         row = [0] * self.words
@@ -108,6 +115,21 @@ def _placed(bits: Sequence[int]) -> tuple[list[tuple[int, int]], int]:
         places.append((word, used[word]))
         used[word] += width
     return places, len(used)
+
+
+@kernel
+def count_distinct(
+    rows: Int64_2D, count: int, word: int, shift: int, mask: int, seen: Int64_1D
+) -> int:
+    """The distinct values of a field in the first rows; -1 if the zeroed `seen` is too short."""
+    distinct = 0
+    for at in range(count):
+        value = (rows[at, word] >> shift) & mask
+        if value >= seen.shape[0]:
+            return -1
+        distinct += 1 - seen[value]
+        seen[value] = 1
+    return distinct
 
 
 @kernel
