@@ -19,7 +19,7 @@ from splitbrain.checks.tally import Tally
 from splitbrain.errors import ModelError
 from splitbrain.search.portfolio import projected
 from splitbrain.search.request import DEAD_MESSAGES, SYMMETRY
-from splitbrain.search.work import PART_COST
+from splitbrain.search.work import PART_COST, STATES_PER_UNIT
 
 #: The renamings of four interchangeable nodes. With fewer, verification costs much of the gain.
 MANY_RENAMINGS = 24
@@ -42,6 +42,10 @@ COUNTED_STATES = (1 << 14, 1 << 15)
 MIN_GROWTH = 4
 #: A search is in its tail while a level is smaller than this share of the mean level.
 TAIL_SHARE = 0.5
+#: A search of a deep check would be cut off before most of those sizes. It is large once it has spent
+#: the first share of its work, and the second share of that on states rather than on calls.
+SPENT_SHARE = 0.25
+STATES_SHARE = 0.5
 
 
 def with_reductions(plan: Plan) -> Plan:
@@ -57,6 +61,7 @@ class SizeTest:
     ) -> None:
         """unusable: the reductions that the check has given up."""
         self._tally = tally
+        self._deep_work = plan.request.limits.work if plan.request.is_deep else None
         self._parts = cache(self._count_parts)
         reduced = attrs.evolve(with_reductions(plan), properties=search.properties)
         try:
@@ -91,10 +96,19 @@ class SizeTest:
             or projected(totals) < MIN_GROWTH * states
         ):
             return False
+        if self._would_be_cut_off(states):
+            return True
         counted = max((count for count in COUNTED_STATES if count <= states), default=0)
         if states >= self._min_states or PART_COST * self._parts(counted) >= self._min_states:
             return True
         return projected(totals) >= STATES_WORTH_PASSES and self._has_large_gain(states)
+
+    def _would_be_cut_off(self, states: int) -> bool:
+        """Whether the states, which reductions can shrink, are using up the work of a deep check."""
+        spent = self._tally.current_work
+        if self._deep_work is None or spent < SPENT_SHARE * self._deep_work:
+            return False
+        return states / STATES_PER_UNIT >= STATES_SHARE * spent
 
     def _has_large_gain(self, states: int) -> bool:
         """Whether dead messages make the reductions as strong as the symmetry of many nodes."""

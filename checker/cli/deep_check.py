@@ -277,9 +277,23 @@ def _row_facts(table: Table, row: DeepRow, findings: list[DeepFinding]) -> dict[
         "claimed": row.is_claimed,
         "detail": table.detail(row),
         "holds_in": _scope_facts(table.space, row.held or TrialScope()) if holds else None,
+        "full_size": _full_size_facts(table.space, row),
         "sampled_states": row.states,
         "sampled_walks": row.walks,
         "findings": [findings.index(finding) for finding in dict.fromkeys(row.findings)],
+    }
+
+
+def _full_size_facts(space: Space, row: DeepRow) -> dict[str, Any] | None:
+    search = row.full_size
+    if search is None or row.grade not in (Grade.HOLDS, Grade.SAMPLED):
+        return None
+    return {
+        **_scope_facts(space, search.scope),
+        "states": search.states,
+        "steps": search.steps,
+        "properties": search.properties,
+        "uncovered": search.uncovered,
     }
 
 

@@ -8,10 +8,10 @@ In reading order:
    lists the faults and bounds by which a scope can differ, which are the rows of the table.
 3. A `Trial` (`trials.py`) is one ordinary check with a limit on its work. `workers.py` runs it, and
    `ledger.py` keeps its result. `retries.py` examines a goal that a `limit` has left open.
-4. `schedule.py` searches the base scope, and divides the remaining work. `exhaustive.py` searches the
-   small scopes of `lattice.py` completely, in the order of `ranking.py`, and `axes.py` relates them to
-   the rows. `walks.py` hunts in the wide scopes of `walk_scopes.py`. `most_crashes.py` tries the
-   number of crashes that the model claims.
+4. `schedule.py` lists the stages with their work. `exhaustive.py` has those that search breadth first:
+   `points.py` gives their scopes, and `point_searches.py` enters the results in the rows. `walks.py`
+   hunts in the wide scopes of `walk_scopes.py`. `most_crashes.py` tries the number of crashes that the
+   model claims.
 5. `shrinking.py` finds the minimal scope of a `DeepFinding`. `rows.py` grades a row, and `table.py` the
    check. `coverage.py` words a pass, and `next_steps.py` the advice after a failure.
 

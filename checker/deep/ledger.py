@@ -21,7 +21,6 @@ from splitbrain.deep.trials import (
     TrialSearch,
     Undecided,
     evidence_in,
-    result_of,
 )
 from splitbrain.deep.variations import (
     OPTIONAL,
@@ -136,8 +135,12 @@ class Ledger:
         for row in (self.base_row, *self._listed_rows):
             is_decided = row.is_exhausted or row.findings
             if is_decided and self._shown_grades.get(row) is not row.grade:
-                self._shown_grades[row] = row.grade
-                self._listener.show_row(row)
+                self.show_row(row)
+
+    def show_row(self, row: DeepRow) -> None:
+        """Report the result of a row so far."""
+        self._shown_grades[row] = row.grade
+        self._listener.show_row(row)
 
     def _interrupt(self) -> None:
         """The first signal ends the check at a safe point, and the second at once."""
@@ -247,7 +250,7 @@ class Ledger:
 
     # -- searches --------------------------------------------------------------------------
 
-    def add_base(self, base: Report) -> TrialResult:
+    def add_base(self, base: Report) -> None:
         """Record the plain check."""
         names = tuple(prop.name for prop in base.plan.properties if prop.kind != "reachable")
         trial = Trial(TrialScope(), names, BASE_RETRY_WORK, seeks_suspect=True)
@@ -265,15 +268,13 @@ class Ledger:
             row.findings.append(finding)
         if result.violated:
             self._listener.announce(finding)
-            self.work.fix_after_violation(has_open_properties=bool(self.open_names))
+            self.work.limit_after_violation(has_open_properties=bool(self.open_names))
         elif base.verdict is not Verdict.HOLDS:
             worst = next(each for each in base.results if each.verdict is base.verdict)
             row.problem = Grade(str(base.verdict))
             row.reason = f"{worst.property.name}: {worst.reason}"
         elif not result.suspected:
             row.hold_in_base()
-        # The work of the plain check predicts that of other scopes.
-        return result._replace(work=result_of(base).work)
 
     def is_complete(self, trial: Trial) -> bool:
         """Whether a search has visited every state for the scope and the properties of a trial."""
@@ -415,7 +416,7 @@ class Ledger:
             self._has_claimed_error |= is_claimed
         is_suspected = finding and finding.is_suspected and finding.prevents_pass
         if self.has_failure() or is_suspected:
-            self.work.fix_after_violation(has_open_properties=bool(self.open_names))
+            self.work.limit_after_violation(has_open_properties=bool(self.open_names))
         while self._shrinker.errors:
             self.add_failure(self.combinations, *self._shrinker.errors.pop())
         return finding
@@ -425,11 +426,9 @@ class Ledger:
         if self.has_failure():
             return
         for trial, result in self.runner.early_failures().items():
-            # Reductions call the model with arguments that no run has.
-            is_doubtful = trial.is_reduced and result.error
             if result.is_excused and {*trial.strict} <= {*self._strict}:
                 self._add_excused(trial, result)
-            elif not (is_doubtful or result.is_excused or self.has_failure()):
+            elif not (result.is_excused or self.has_failure()):
                 result = result._replace(strict=trial.strict)
                 self._record(trial, result)
                 if not self._add_doubt(trial, result):

@@ -4,7 +4,6 @@ The other searches have two or three crashes at most, and may settle for a small
 """
 
 from splitbrain.deep.ledger import Ledger, Names
-from splitbrain.deep.ranking import WORK_LIMITS
 from splitbrain.deep.rows import DeepRow
 from splitbrain.deep.space import Space, TrialScope
 from splitbrain.deep.trials import Trial, TrialResult
@@ -12,6 +11,9 @@ from splitbrain.deep.variations import OWN_FAULTS, Variation, scope_with
 from splitbrain.search.hunt.strategies.mix import hunt_seed
 from splitbrain.spec.majority import claimed_crashes
 from splitbrain.traces.scope import amount
+
+#: The work of a search in a larger cluster, and of the walks after a search that was cut off.
+EXTRA_WORK = 40_000
 
 
 class MostCrashes:
@@ -40,11 +42,11 @@ class MostCrashes:
             row.refuse(self._space.refusal(scope) or "a limit of the model covers every property")
         return row
 
-    def search_own_size(self) -> None:
+    def search_own_size(self, work: int) -> None:
         """Give each row a result. A check passes only with one, so this ignores the remaining work."""
-        work = min(WORK_LIMITS) if self._ledger.is_short else max(WORK_LIMITS)
         for variation, row in self._rows.items():
-            self._search(row, self._scope(variation), work)
+            if not row.is_exhausted:
+                self._search(row, self._scope(variation), work)
 
     def search_larger_sizes(self) -> None:
         """Two rounds of FloodSet survive two crashes among three nodes, but not among four."""
@@ -53,9 +55,7 @@ class MostCrashes:
         for size in sizes:
             for variation in self._rows:
                 if ledger.row_split(size).claimed and not ledger.has_failure():
-                    self._search(
-                        ledger.combinations, self._scope(variation, size), min(WORK_LIMITS)
-                    )
+                    self._search(ledger.combinations, self._scope(variation, size), EXTRA_WORK)
 
     def _scope(self, fault: Variation, *sizes: Variation) -> TrialScope:
         space = self._space
@@ -66,7 +66,6 @@ class MostCrashes:
     def _search(self, row: DeepRow, scope: TrialScope, work: int) -> None:
         ledger = self._ledger
         ledger.activity = "the claimed crashes"
-        spent_before = ledger.work.spent
         names = self._open_names(row, scope)
         if not names:
             return
@@ -74,10 +73,7 @@ class MostCrashes:
         result = self._run(row, trial._replace(seeks_suspect=ledger.needs_suspects(trial)))
         if result and not result.is_complete:
             seed = hunt_seed(0, restarts_first=True)
-            self._run(row, Trial(scope, names, min(WORK_LIMITS), "hunt", seed))
-        if not ledger.has_failure():
-            # A further claim must not take work from the other rows.
-            ledger.work.spent = spent_before
+            self._run(row, Trial(scope, names, EXTRA_WORK, "hunt", seed))
 
     def _open_names(self, row: DeepRow, scope: TrialScope) -> Names:
         """The properties to search. If a known failure recurs in the scope, the row shows it."""
@@ -105,4 +101,5 @@ class MostCrashes:
         else:
             checked = {*trial.properties}
             row.add(trial, result, checked & {*ledger.split(trial.scope).required}, checked)
+            row.add_full_size(trial, result, checked)
         return result

@@ -22,15 +22,27 @@ class Shortfall(NamedTuple):
     """How far a scope is below the full one of its row. The least says most about the row."""
 
     missing_nodes: int = 0
-    lowering: int = 0
+    has_lower_bounds: bool = False
     lacks_own_faults: bool = False
 
     @property
-    def in_size(self) -> tuple[int, int]:
-        return self.missing_nodes, self.lowering
+    def in_size(self) -> tuple[int, bool]:
+        return self.missing_nodes, self.has_lower_bounds
 
 
 FULL_SCOPE = Shortfall()
+
+
+class CutOffSearch(NamedTuple):
+    """What a breadth-first search has shown, although it has not visited every state."""
+
+    scope: TrialScope
+    states: int
+    #: No run of up to this many steps violates these properties. It is 0 if there are none.
+    steps: int
+    properties: tuple[str, ...]
+    #: The other properties of its row, such as those of progress.
+    uncovered: tuple[str, ...]
 
 
 @attrs.define(eq=False)
@@ -54,6 +66,8 @@ class DeepRow:
     undecidable: tuple[Undecided, ...] = ()
     #: Whether the model has kept an outage from losing messages in some search.
     lacks_losses: bool = False
+    #: The deepest search at full size, unless one is complete.
+    full_size: CutOffSearch | None = None
     #: The scopes that were searched only in part, and the sums of those searches.
     sampled: list[TrialScope] = attrs.field(factory=list)
     states: int = 0
@@ -103,6 +117,23 @@ class DeepRow:
             self.held = trial.scope
             undecided = {each.name for each in result.undecided}
             self.undecided = tuple(sorted(undecided | (checked - {*trial.properties})))
+
+    def add_full_size(self, trial: Trial, result: TrialResult, checked: set[str]) -> None:
+        """Record the depth of a breadth-first search of the row's own scope."""
+        if result.is_complete:
+            self.full_size = None
+            return
+        # A run that may be a violation leaves no depth without one.
+        if result.suspected or result.for_any_voters or not result.states:
+            return
+        covered = checked.intersection(result.covered)
+        steps = result.covered_steps if covered else 0
+        names = tuple(sorted(covered))
+        others = tuple(sorted(checked - covered))
+        search = CutOffSearch(trial.scope, result.states, steps, names, others)
+        known = self.full_size
+        if known is None or (steps, result.states) > (known.steps, known.states):
+            self.full_size = search
 
     def _add_problem(self, grade: Grade, reason: str, shortfall: Shortfall) -> None:
         if grade is Grade.VACUOUS and shortfall != FULL_SCOPE:

@@ -1,6 +1,7 @@
-"""Spends the work of a deep check: on the base scope, and then on exhaustive searches and walks."""
+"""The stages of a deep check, in their order and with their work."""
 
 from contextlib import ExitStack
+from typing import NamedTuple
 
 import attrs
 
@@ -13,7 +14,7 @@ from splitbrain.deep.ledger import DeepListener, Effort, Ledger
 from splitbrain.deep.most_crashes import MostCrashes
 from splitbrain.deep.space import Space, TrialScope
 from splitbrain.deep.table import Table
-from splitbrain.deep.trials import Resources, TrialResult
+from splitbrain.deep.trials import Resources
 from splitbrain.deep.variations import unvaried_bounds
 from splitbrain.deep.walks import Walks
 from splitbrain.deep.wording import majority_notes
@@ -23,15 +24,31 @@ from splitbrain.search.api import Limits
 from splitbrain.search.request import SearchRequest
 from splitbrain.spec.majority import declared_name
 
-#: The work of a deep check, and of its first part, which is the short look; see `search/work.py`. They
-#: were chosen to take at most about a minute, and a few seconds.
-DEEP_WORK = 1_200_000
+
+class StageWork(NamedTuple):
+    """In the units of `search/work.py`."""
+
+    #: The most for one search: of a small scope, of a row at full size, and of a pair.
+    small_scope: int
+    row: int
+    pair: int
+    #: The totals for all pairs and for the walks. The frequent pairs may exceed the first.
+    pairs: int
+    walks: int
+
+
+#: A bug shows long before its search would complete, so a row gets much work even if it is cut off.
+DEEP_WORK = StageWork(small_scope=16_000, row=320_000, pair=24_000, pairs=400_000, walks=450_000)
+#: The walks that follow the small scopes. They find most near bugs that need several faults.
+FIRST_WALKS_WORK = 60_000
+#: The short look takes a few seconds in all. Its breadth-first searches get up to this share of its
+#: work, and a row gets the last amount.
 LOOK_WORK = 200_000
-#: The shares of exhaustive searches in the first part and afterwards. The rows come first. In six
-#: small protocols with long bugs, neither kind of search then found them all.
 LOOK_EXHAUSTIVE_SHARE = 0.7
-EXHAUSTIVE_SHARE = 0.5
-#: The most work for the base scope, which must complete. It is charged up to a quarter of DEEP_WORK.
+LOOK_ROW_WORK = 40_000
+#: The factor by which a search that was cut off gets more work in the next round.
+ROUND_FACTOR = 4
+#: The most work for the base scope, which must complete.
 BASE_WORK = 3_000_000
 #: The most memory of all processes, unless the user allows more.
 MAX_MEMORY_BYTES = 2 << 30
@@ -79,6 +96,55 @@ def effort_of(request: SearchRequest, begun: float, reductions: frozenset[str]) 
     return Effort(Resources(request.engine, reductions, memory), request.workers, deadline)
 
 
+class _Stages:
+    """The searches after the base scope. `scale` multiplies the work of a stage."""
+
+    def __init__(self, space: Space, ledger: Ledger) -> None:
+        self._ledger = ledger
+        self._exhaustive = ExhaustiveSearches(space, ledger)
+        self._walks = Walks(space, ledger)
+        self._most_crashes = MostCrashes(space, ledger)
+
+    def take_short_look(self) -> None:
+        work = self._ledger.work
+        work.begin_stage(LOOK_EXHAUSTIVE_SHARE * LOOK_WORK)
+        self._exhaustive.search_small_scopes(DEEP_WORK.small_scope)
+        self._exhaustive.search_rows(LOOK_ROW_WORK)
+        self._exhaustive.search_frequent_pairs(DEEP_WORK.pair)
+        self._exhaustive.search_other_pairs(DEEP_WORK.pair)
+        work.begin_stage(LOOK_WORK, since=0)
+        self._walks.search(scale=1)
+        self._most_crashes.search_own_size(LOOK_ROW_WORK)
+
+    def search_first_round(self) -> None:
+        self._exhaustive.search_small_scopes(DEEP_WORK.small_scope)
+        self.take_walks(FIRST_WALKS_WORK, scale=1)
+        self.search_rows(scale=1)
+        self._most_crashes.search_larger_sizes()
+        self._exhaustive.search_small_scopes(DEEP_WORK.small_scope, is_claimed=False)
+        self.search_pairs(scale=1)
+        self.take_walks(DEEP_WORK.walks, scale=1)
+        self._walks.search_beyond_claim(self._exhaustive.inert_faults())
+        self._walks.sample_unsearched_rows()
+
+    def search_rows(self, scale: int) -> None:
+        self._ledger.work.begin_stage()
+        self._most_crashes.search_own_size(scale * DEEP_WORK.row)
+        self._exhaustive.search_rows(scale * DEEP_WORK.row)
+
+    def search_pairs(self, scale: int) -> None:
+        work = self._ledger.work
+        spent_before = work.spent
+        self._exhaustive.search_frequent_pairs(scale * DEEP_WORK.pair)
+        work.begin_stage(scale * DEEP_WORK.pairs, since=spent_before)
+        self._exhaustive.search_other_pairs(scale * DEEP_WORK.pair)
+        self._exhaustive.search_other_pairs(ROUND_FACTOR * scale * DEEP_WORK.pair)
+
+    def take_walks(self, work: int, scale: int) -> None:
+        self._ledger.work.begin_stage(scale * work)
+        self._walks.search(scale)
+
+
 class _Schedule:
     def __init__(
         self, stack: ExitStack, space: Space, effort: Effort, listener: DeepListener
@@ -94,46 +160,31 @@ class _Schedule:
                 "a deep check looks for violations, and a reachable property has none: add an invariant"
             )
         base = base or self._search_base(self._space.plan(TrialScope()))
-        result = ledger.add_base(base)
+        ledger.add_base(base)
         try:
             if ledger.open_names and not base.exploration.failure:
-                self._search_variations(result)
+                self._search_variations()
             if self._effort.deadline is not None:
                 ledger.add_early_failures()
         except KeyboardInterrupt:
             ledger.runner.is_interrupted = True
         return self._table(base)
 
-    def _search_variations(self, base: TrialResult) -> None:
+    def _search_variations(self) -> None:
         ledger = self._ledger
         ledger.add_rows()
-        exhaustive = ExhaustiveSearches(self._space, ledger, base)
-        walks = Walks(self._space, ledger)
-        most_crashes = MostCrashes(self._space, ledger)
-
-        def spend(work: int, exhaustive_share: float, scale: int = 1) -> None:
-            ledger.work.grant(work)
-            exhaustive.search(exhaustive_share, scale)
-            walks.search(scale)
-
-        spend(min(LOOK_WORK, DEEP_WORK), LOOK_EXHAUSTIVE_SHARE)
-        most_crashes.search_own_size()
+        stages = _Stages(self._space, ledger)
         if self._effort.is_short:
+            stages.take_short_look()
             return
-        most_crashes.search_larger_sizes()
-        if self._effort.deadline is not None:
-            walks.sample_unsearched_rows()
-        rest = DEEP_WORK - LOOK_WORK - min(base.work, DEEP_WORK // 4)
-        spend(max(rest, 0), EXHAUSTIVE_SHARE)
-        walks.search_beyond_claim(exhaustive.inert_variations())
-        # The walks may have left work, because they showed nothing new.
-        spend(0, 1)
-        walks.sample_unsearched_rows()
+        stages.search_first_round()
         scale = 1
         while self._effort.deadline is not None and not (ledger.is_over() or ledger.has_failure()):
-            scale *= 2
+            scale *= ROUND_FACTOR
             spent_before = ledger.work.spent
-            spend(scale * DEEP_WORK, EXHAUSTIVE_SHARE, scale)
+            stages.search_rows(scale)
+            stages.search_pairs(scale)
+            stages.take_walks(DEEP_WORK.walks, scale)
             if ledger.work.spent == spent_before:
                 return
 

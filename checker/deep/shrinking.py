@@ -209,7 +209,8 @@ class Shrinker:
         """The searches of the scope that a finding needs. A bug deserves a shortest run."""
         trial = Trial(finding.scope, _names(finding), EVIDENCE_WORK)
         if not finding.trial.takes_walks:
-            yield trial._replace(is_reduced=finding.trial.is_reduced)
+            work = max(finding.trial.work, EVIDENCE_WORK)
+            yield trial._replace(work=work, may_reduce=finding.trial.may_reduce)
         else:
             yield trial._replace(work=GUESS_WORK if finding.limit else EVIDENCE_WORK // 2)
         if finding.scope == finding.trial.scope and not finding.trial.applies_claim:
@@ -219,7 +220,7 @@ class Shrinker:
             return
         for index in range(EVIDENCE_HUNTS):
             yield trial._replace(search="hunt", seed=_seed(finding, index))
-        yield trial._replace(is_reduced=True)
+        yield trial._replace(may_reduce=True)
 
     def _guesses(self, finding: DeepFinding) -> Iterator[Trial]:
         """The searches of the smaller scopes, in which another run may have the violation."""
@@ -251,8 +252,7 @@ class Shrinker:
         has_new_error = result.error or (
             result.violated == NO_FAILURE.name and not finding.is_error
         )
-        # Reductions call the model with arguments that no run has.
-        if has_new_error and not trial.is_reduced:
+        if has_new_error:
             self.errors.append((trial, result))
         if result.violated:
             return self.finding_of(trial)

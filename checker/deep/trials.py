@@ -27,8 +27,6 @@ from splitbrain.spec.majority import declared_name
 
 #: The work of building a system and of confirming a search: the time of the tutorial with two nodes.
 SETUP_WORK = 4_000
-#: Reductions must be verified, so their work takes about twice as long, as measured on Raft and Kafka.
-REDUCTION_COST = 2
 #: A large cluster has so many partitions that a state costs more; once more for this many of them.
 CUTS_PER_STATE = 32
 #: The time limit of a hunt that has none, which would otherwise get the default one.
@@ -53,7 +51,8 @@ class Trial(NamedTuple):
     work: int
     search: Search = "bfs"
     seed: int = 0
-    is_reduced: bool = False
+    #: Whether it begins again with reductions if it proves large, as a plain check does.
+    may_reduce: bool = False
     #: Whether walks report a violation only if the model claims the faults that its run has spent.
     applies_claim: bool = False
     #: Whether a goal that a limit leaves open is examined further; see `retries.py`.
@@ -87,13 +86,13 @@ class Trial(NamedTuple):
                 claim.has_synced = True
                 plan = attrs.evolve(plan, is_claimed=claim.run_filter(self.scope))
             return plan.searched(search="hunt", seed=self.seed, limits=limits)
-        work = self.work // REDUCTION_COST if self.is_reduced else self.work
         # The work is tested between levels, and a single level may be huge.
-        states = STATES_PER_UNIT * max(work // _state_cost(plan), 1)
-        limits = attrs.evolve(limits, work=work, states=states)
-        plan = plan.searched(engine=resources.engine, is_deep=True)
-        reduce = resources.reductions if self.is_reduced else frozenset[str]()
-        return plan.searched(reduce=reduce, limits=limits)
+        states = STATES_PER_UNIT * max(self.work // _state_cost(plan), 1)
+        limits = attrs.evolve(limits, states=states)
+        reductions = resources.reductions if self.may_reduce else frozenset[str]()
+        return plan.searched(
+            engine=resources.engine, limits=limits, reduce_when_large=reductions, is_deep=True
+        )
 
 
 def _state_cost(plan: Plan) -> int:
@@ -120,7 +119,9 @@ class TrialResult(NamedTuple):
     states: int = 0
     #: The distinct local states and histories; see `LevelMeter`.
     parts: int = 0
-    is_reduced: bool = False
+    #: If a breadth-first search was cut off: no run of up to this many steps violates these properties.
+    covered_steps: int = 0
+    covered: tuple[str, ...] = ()
     walks: int = 0
     #: Whether every state was visited, and whether a signal ended the search.
     is_complete: bool = False
@@ -174,14 +175,20 @@ def result_of(report: Report) -> TrialResult:
         if each.verdict in (Verdict.VACUOUS, Verdict.UNDETERMINED)
     ]
     counts = exploration.counts
-    is_reduced = not {*report.reductions}.isdisjoint(REDUCTIONS)
+    # A symmetry is verified only by a complete search, so the depth that rests on one is left out.
+    depths = {
+        declared_name(each.property): steps
+        for each in report.results
+        if (steps := report.tally.covered_steps.get(each.property.name))
+    }
     # The tally has neither the cost of many partitions, nor a level that was cut off.
     work = max(report.tally.work, _state_cost(report.plan) * counts.distinct // STATES_PER_UNIT)
     return TrialResult(
-        work=SETUP_WORK + work * (REDUCTION_COST if is_reduced else 1) + work_beyond_limits(report),
+        work=SETUP_WORK + work + work_beyond_limits(report),
         states=counts.distinct,
         parts=report.tally.parts,
-        is_reduced=is_reduced,
+        covered_steps=min(depths.values(), default=0),
+        covered=tuple(depths),
         walks=counts.tallies.get(SHORT_WALKS, counts.walks),
         is_complete=exploration.complete,
         is_interrupted=exploration.interrupted,

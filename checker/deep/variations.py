@@ -179,8 +179,8 @@ def unvaried_bounds(space: Space, variations: list[Variation]) -> list[str]:
     return [knob.name for knob in _free_bounds(space) if knob.name not in varied]
 
 
-def lower_bounds(space: Space, lowering: int) -> tuple[dict[str, int], dict[str, int]]:
-    """The parameters and the budget of requests, each lower by up to this much."""
+def lowest_bounds(space: Space) -> tuple[dict[str, int], dict[str, int]]:
+    """The parameters and the budget of requests of a small scope."""
     _, tolerance = declared_tolerance(space.model.protocol)
     parameters = {}
     for knob in _free_bounds(space):
@@ -188,24 +188,26 @@ def lower_bounds(space: Space, lowering: int) -> tuple[dict[str, int], dict[str,
         is_free = knob.name != "nodes" and knob.name not in tolerance.bounds and not knob.choices()
         # Zero often means "no bound".
         if is_free and type(present) is int and present > 1:
-            parameters[knob.name] = _lowered(present, lowering)
+            parameters[knob.name] = _lowest(present)
     requests = space.environment.budget.requests
     if requests > 1 and not is_unlimited(requests):
-        return parameters, {"requests": _lowered(requests, lowering)}
+        return parameters, {"requests": _lowest(requests)}
     return parameters, {}
 
 
-def _lowered(present: int, lowering: int) -> int:
+def _lowest(present: int) -> int:
     """Only 2 falls to 1, because a model that is written for three acceptors may not work with one."""
-    return max(present - lowering, min(present - 1, 2))
+    return min(present - 1, 2)
 
 
-def scope_with(space: Space, variations: Sequence[Variation], lowering: int = 0) -> TrialScope:
+def scope_with(
+    space: Space, variations: Sequence[Variation], *, has_lower_bounds: bool = False
+) -> TrialScope:
     """The scope with all these variations. A repeated one raises its bound or budget again.
 
-    lowering: by how much the other bounds are lower than in the base scope.
+    has_lower_bounds: whether the other bounds are lower than in the base scope.
     """
-    parameters, requests = lower_bounds(space, lowering) if lowering else ({}, {})
+    parameters, requests = lowest_bounds(space) if has_lower_bounds else ({}, {})
     rules: dict[str, Any] = dict.fromkeys(FAULT_BUDGETS, 0) | requests | space.implied_rules
     for variation, times in Counter(variations).items():
         for name, value in variation.parameters.items():

@@ -61,15 +61,31 @@ def row_detail(space: Space, row: DeepRow) -> str:
         text = _scope_text(space, row.held)
         if row.held == TrialScope() and row.name != BASE:
             text = "within the base scope"
-        return f"{text}; undecided: {listed(row.undecided)}" if row.undecided else text
+        if row.undecided:
+            text += f"; undecided: {listed(row.undecided)}"
+        return text + _full_size_text(row)
     if row.grade is Grade.SAMPLED:
-        return _sample_text(space, row)
+        return _sample_text(space, row) + _full_size_text(row)
     finding = row.finding
     if row.error and not (finding and finding.is_failure):
         return row.error.partition("\n")[0]
     if finding and not (finding.limit and row.name == COMBINATIONS):
         return failure_text(space, finding)
     return row.reason
+
+
+def _full_size_text(row: DeepRow) -> str:
+    search = row.full_size
+    if search is None:
+        return ""
+    where = "with the base scope's faults" if row.is_exhausted else "at full size"
+    if not search.steps:
+        return f"; {where}, no violation found in {counted(search.states, 'states')}"
+    text = f"; {where}, no violation within {amount(search.steps, 'steps')}"
+    if search.uncovered:
+        total_count = len(search.properties) + len(search.uncovered)
+        text += f" ({len(search.properties)} of {total_count} properties)"
+    return text
 
 
 def _sample_text(space: Space, row: DeepRow) -> str:

@@ -1,6 +1,6 @@
 """The work that a deep check has spent, and may still spend."""
 
-from math import sqrt
+from math import inf, sqrt
 
 #: The most work after the first violation, for the other properties. It is twice that of the short
 #: look, and is not tuned.
@@ -8,8 +8,8 @@ WORK_AFTER_VIOLATION = 400_000
 #: The same once every property is violated. It suffices for the faults of the tutorial.
 WORK_AFTER_LAST_VIOLATION = 100_000
 #: A unit of work takes longer the more handlers and properties a model has, and their square root is
-#: a rough guess. The amounts are for this many, as in a typical shipped model. A smaller one gets up
-#: to this factor.
+#: a rough guess. The work of a stage is for this many, as in a typical shipped model. A smaller one
+#: gets up to this factor.
 USUAL_FUNCTIONS = 15
 MAX_WORK_FACTOR = 1.5
 
@@ -21,22 +21,27 @@ class WorkBudget:
         """function_count: the handlers and properties of the model."""
         self.spent = 0
         self._factor = min(sqrt(USUAL_FUNCTIONS / max(function_count, 1)), MAX_WORK_FACTOR)
-        self._granted = 0
-        self._is_fixed = False
+        #: The values of `spent` at which the current stage and the whole check end.
+        self._stage_end = inf
+        self._check_end = inf
 
     @property
-    def remaining(self) -> int:
-        return self._granted - self.spent
+    def remaining(self) -> float:
+        return min(self._stage_end, self._check_end) - self.spent
 
-    def grant(self, work: int) -> None:
-        """Allow more work, unless a violation has fixed the rest."""
-        if not self._is_fixed:
-            self._granted += int(self._factor * work)
+    def begin_stage(self, work: float = inf, since: int | None = None) -> None:
+        """Limit the work of the searches that follow.
 
-    def fix_after_violation(self, *, has_open_properties: bool) -> None:
-        """Fix the rest, because the check can no longer pass."""
-        if not self._is_fixed:
-            self._is_fixed = True
-            self._granted = self.spent + WORK_AFTER_VIOLATION
-        if not has_open_properties:
-            self._granted = min(self._granted, self.spent + WORK_AFTER_LAST_VIOLATION)
+        since: an earlier value of `spent`, from which the work counts.
+        """
+        start = self.spent if since is None else since
+        self._stage_end = start + self._factor * work
+
+    def limit_after_violation(self, *, has_open_properties: bool) -> None:
+        """Limit the rest, because the check can no longer pass."""
+        work = WORK_AFTER_VIOLATION if has_open_properties else WORK_AFTER_LAST_VIOLATION
+        self._check_end = min(self._check_end, self.spent + work)
+
+    def exempt(self, work: int) -> None:
+        """Allow this work beyond the limit after a violation."""
+        self._check_end += work

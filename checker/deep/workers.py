@@ -32,8 +32,8 @@ MIN_WORKER_BYTES = 220 << 20
 POLL_SECONDS = 0.01
 #: A worker keeps the time limit itself. It is given up if it has not answered this much later.
 LATE_SECONDS = 2.0
-#: With a second trial in view, a worker stays busy while another has a long one.
-TRIALS_PER_WORKER = 2
+#: With this many trials in view, a worker stays busy while another has a long one.
+TRIALS_PER_WORKER = 4
 #: The tables of a search are in reference cycles. A full collection takes longer than a small search,
 #: so it waits for this much work, whose tables take some tens of megabytes.
 WORK_PER_COLLECTION = 400_000

@@ -1,0 +1,151 @@
+"""Searches points breadth first, and enters each result in the rows that it can decide."""
+
+from collections.abc import Iterator
+from typing import NamedTuple
+
+from splitbrain.deep.findings import DeepFinding
+from splitbrain.deep.ledger import Ledger, Names
+from splitbrain.deep.points import Point, Points
+from splitbrain.deep.rows import Shortfall
+from splitbrain.deep.space import Space
+from splitbrain.deep.trials import Trial, TrialResult
+from splitbrain.deep.variations import OPTIONAL, OWN_FAULTS, Variation
+from splitbrain.spec.protocol import handlers
+
+
+class Target(NamedTuple):
+    """A point, with either its claimed properties or those that may show a limit."""
+
+    point: Point
+    is_claimed: bool = True
+
+
+class PointSearches:
+    """Knows which targets a search with more work could still tell something about."""
+
+    def __init__(self, space: Space, ledger: Ledger, points: Points) -> None:
+        self._space = space
+        self._ledger = ledger
+        self._points = points
+        # Symmetry is verified for each pair of local states that a poll reads. In Kafka with four
+        # nodes, that takes ten times as long as the search without reductions.
+        kinds = {handler.kind for handler in handlers(space.model.protocol)}
+        self._may_reduce = kinds.isdisjoint(("poll", "meet"))
+        #: The latest search of each target that has found no violation, with its limit on work.
+        self._latest: dict[Target, tuple[int, TrialResult]] = {}
+
+    def latest(self, point: Point) -> TrialResult:
+        """The result of its claimed properties, or else of the others; empty if it has neither."""
+        for target in (Target(point), Target(point, is_claimed=False)):
+            if target in self._latest:
+                return self._latest[target][1]
+        return TrialResult(work=0)
+
+    def is_complete(self, target: Target) -> bool:
+        """Whether a search has visited all its states."""
+        return target in self._latest and self._latest[target][1].is_complete
+
+    def trial(self, target: Target, work: int) -> Trial | None:
+        """Its search with this work; None if that could show nothing new."""
+        if target in self._latest:
+            limit, result = self._latest[target]
+            # A search that ends before its work does has been refused, or lacks memory.
+            if result.is_complete or result.work < limit or work <= limit:
+                return None
+        names = self._properties(target)
+        if not names:
+            return None
+        trial = Trial(self._points.scope_of(target.point), names, work, may_reduce=self._may_reduce)
+        return trial._replace(seeks_suspect=self._ledger.needs_suspects(trial))
+
+    def _properties(self, target: Target) -> Names:
+        """Those that are not yet known to fail there."""
+        ledger = self._ledger
+        point = target.point
+        scope = self._points.scope_of(point)
+        split = ledger.split(scope)
+        if not any(split):
+            return ()
+        confirmed = [each for each in ledger.findings if not each.doubt]
+        known = [each for each in confirmed if each.recurs_in(self._space, scope)]
+        failures = [each for each in known if each.is_failure]
+        if any(each.is_error for each in failures):
+            return ()
+        if not target.is_claimed:
+            variation = point.variations[0] if point.variations else None
+            variation = variation or self._points.resizes.get(point.nodes)
+            if variation is None or ledger.base_row.findings or ledger.rows[variation].findings:
+                return ()
+            own = ledger.row_split(variation).unclaimed
+            return _without(tuple(name for name in split.unclaimed if name in own), known)
+        rows = [ledger.rows[each] for each in self._points.row_variations(point)]
+        are_rows_violated = point.variations and all(row.has_violation for row in rows)
+        if ledger.base_row.has_violation or are_rows_violated:
+            # No row could hold, so a second counterexample to a property would add little.
+            failures = [each for each in ledger.findings if each.is_failure]
+        return _without(split.claimed, failures)
+
+    def search(self, target: Target, trial: Trial, upcoming: Iterator[Trial]) -> None:
+        """Run the trial of a target. After a violation, repeat it with the other properties."""
+        ledger = self._ledger
+        point = target.point
+        variations = self._points.row_variations(point)
+        row = ledger.rows[variations[0]] if variations else ledger.combinations
+        while trial.properties and (result := ledger.run(trial, upcoming)):
+            if not (result.violated or result.error):
+                self._latest[target] = trial.work, result
+                if point.variations and not variations:
+                    ledger.combinations.add_sample(trial, result)
+                for variation in variations:
+                    self._add_to_row(variation, point, trial, result)
+                return
+            finding = ledger.add_failure(row, trial, result)
+            if finding:
+                self._share_finding(point, finding)
+            if finding is None or finding.limit or finding.is_error:
+                # More work would only end at the same run.
+                self._latest[target] = trial.work, TrialResult(work=0)
+                return
+            trial = trial._replace(properties=_without(trial.properties, [finding]))
+
+    def _shortfall(self, point: Point, variation: Variation) -> Shortfall:
+        points = self._points
+        missing_nodes = (variation.nodes or points.own_nodes) - point.nodes
+        lacks_own_faults = points.has_own_faults and not point.has_own_faults
+        return Shortfall(missing_nodes, point.has_lower_bounds, lacks_own_faults)
+
+    def _share_finding(self, point: Point, finding: DeepFinding) -> None:
+        """A row whose own scope has a violation shows it, even if that needs less."""
+        if point.has_own_faults:
+            return
+        for variation in self._points.row_variations(point):
+            is_own = variation in point.variations or variation.nodes
+            if is_own and not self._shortfall(point, variation).missing_nodes:
+                self._ledger.show_in_row(variation, finding)
+
+    def _add_to_row(
+        self, variation: Variation, point: Point, trial: Trial, result: TrialResult
+    ) -> None:
+        split = self._ledger.row_split(variation)
+        wanted = {*(split.claimed or split.unclaimed)}
+        checked = {*split.claimed, *split.unclaimed}
+        if variation is OPTIONAL:
+            # The other properties have the row of the base scope.
+            wanted -= {*split.required}
+            checked = wanted
+            names = tuple(name for name in trial.properties if name in wanted)
+            undecided = tuple(each for each in result.undecided if each.name in wanted)
+            trial = trial._replace(properties=names)
+            result = result._replace(undecided=undecided)
+        row = self._ledger.rows[variation]
+        # A smaller cluster may claim less, and a violated property is left out.
+        if wanted <= {*trial.properties}:
+            required = wanted & {*split.required}
+            row.add(trial, result, required, checked, self._shortfall(point, variation))
+        if point == self._points.at_full_size(variation if variation.has_changes else OWN_FAULTS):
+            row.add_full_size(trial, result, checked)
+
+
+def _without(names: Names, findings: list[DeepFinding]) -> Names:
+    violated = {finding.name for finding in findings}
+    return tuple(name for name in names if name not in violated)

@@ -1,0 +1,157 @@
+"""The scopes that breadth-first searches try, for each stage of the schedule."""
+
+from collections.abc import Iterable, Iterator
+from functools import cache
+from itertools import combinations_with_replacement
+from typing import NamedTuple
+
+from splitbrain.deep.ledger import Ledger
+from splitbrain.deep.space import Space, TrialScope
+from splitbrain.deep.variations import MIN_NODES, OPTIONAL, OWN_FAULTS, Variation, scope_with
+from splitbrain.semantics.environment import LOSS_RULES
+
+#: A bound ranks among the faults by this weight; see `FaultKind.weight`.
+BOUND_WEIGHT = 2
+
+
+class Point(NamedTuple):
+    """A scope, described by how it differs from the base scope."""
+
+    nodes: int
+    #: Without those of the nodes. One may be repeated.
+    variations: tuple[Variation, ...] = ()
+    has_own_faults: bool = False
+    has_lower_bounds: bool = False
+    #: Whether it lacks the losses in outages and the client request that a deep check implies.
+    is_plain: bool = False
+
+
+class Points:
+    """Derives them from the rows that the model accepts."""
+
+    def __init__(self, space: Space, ledger: Ledger) -> None:
+        self._space = space
+        self._ledger = ledger
+        self.own_nodes: int = space.protocol.nodes
+        self.scope_of = cache(self._build_scope)
+        usable = [each for each in ledger.rows if any(ledger.row_split(each))]
+        #: The variation of each other size.
+        self.resizes = {each.nodes: each for each in usable if each.nodes}
+        #: Those that have searches of their own. The others share those of `OWN_FAULTS`.
+        self.variations = [OWN_FAULTS, *(each for each in usable if each.has_changes)]
+        self._faults = [each for each in self.variations if each.fault]
+        self._bounds = [each for each in self.variations if each.has_changes and not each.fault]
+        # The model may have faults only with another size or bound.
+        bounds = [[], *([each] for each in self._bounds)]
+        self.has_own_faults = any(
+            scope_with(space, [*each, OWN_FAULTS]) != scope_with(space, each) for each in bounds
+        )
+
+    def _build_scope(self, point: Point) -> TrialScope:
+        variations = [*point.variations]
+        if point.nodes != self.own_nodes:
+            variations.append(self.resizes[point.nodes])
+        if point.has_own_faults:
+            variations.append(OWN_FAULTS)
+        scope = scope_with(self._space, variations, has_lower_bounds=point.has_lower_bounds)
+        if not point.is_plain:
+            return scope
+        # The detector stays, or a model that relies on it would get a false alarm.
+        omitted = {*LOSS_RULES, "requests"}.difference(*(each.rules for each in variations))
+        rules = {name: value for name, value in scope.rules if name not in omitted}
+        return self._space.scope(dict(scope.parameters), rules)
+
+    def row_variations(self, point: Point) -> list[Variation]:
+        """The variations whose rows may hold in a point."""
+        if point.is_plain:
+            return []
+        if point.variations:
+            is_single = len(point.variations) == 1 and point.nodes <= self.own_nodes
+            return [*point.variations] if is_single else []
+        variations = [self.resizes[point.nodes]] if point.nodes != self.own_nodes else []
+        if point.nodes <= self.own_nodes:
+            shared = [OPTIONAL, OWN_FAULTS] if point.has_own_faults else [OPTIONAL]
+            rows = self._ledger.rows
+            if self._ledger.base_row.held is None:
+                shared += [each for each in rows if each.is_implied]
+            variations += [each for each in shared if each in rows]
+        return variations
+
+    # -- one variation ---------------------------------------------------------------------
+
+    def at_full_size(self, *variations: Variation) -> Point:
+        """The point of some variations, with the other nodes and bounds of the base scope.
+
+        A fault comes in place of the model's own faults. A bound keeps those, because often only a
+        fault begins another round.
+        """
+        nodes = next((each.nodes for each in variations if each.nodes), self.own_nodes)
+        added = tuple(each for each in variations if each.has_changes and not each.nodes)
+        has_fault = any(each.fault for each in variations)
+        point = Point(nodes, added, has_own_faults=self.has_own_faults and not has_fault)
+        other = self.other_form(point)
+        return other if self._is_refused(point) and not self._is_refused(other) else point
+
+    def _is_refused(self, point: Point) -> bool:
+        return not any(self._ledger.split(self.scope_of(point)))
+
+    def other_form(self, point: Point) -> Point:
+        """The point with the model's own faults if it lacks them, and otherwise without them."""
+        return point._replace(has_own_faults=self.has_own_faults and not point.has_own_faults)
+
+    def descent(self, variation: Variation) -> list[Point]:
+        """The points of a row, from its full size to its smallest."""
+        point = self.at_full_size(variation)
+        points = [point]
+        calm = point._replace(has_own_faults=False)
+        if variation is not OWN_FAULTS and not self._is_refused(calm):
+            point = calm
+        lowered = point._replace(has_lower_bounds=True)
+        points += [point, lowered]
+        fewer = [nodes for nodes in self.resizes if MIN_NODES <= nodes < self.own_nodes]
+        if fewer and not variation.nodes:
+            points.append(lowered._replace(nodes=min(fewer)))
+        if variation is OWN_FAULTS:
+            # The row of the optional properties can hold without any fault.
+            points.append(points[-1]._replace(has_own_faults=False))
+        return self.distinct(points)
+
+    def distinct(self, points: Iterable[Point]) -> list[Point]:
+        """The first of the points that have the same scope."""
+        by_scope: dict[TrialScope, Point] = {}
+        for point in points:
+            by_scope.setdefault(self.scope_of(point), point)
+        return [*by_scope.values()]
+
+    def weight(self, variation: Variation) -> int:
+        """Rows with a higher one are likelier to show a bug."""
+        if variation.fault:
+            return variation.fault.weight
+        is_far = abs((variation.nodes or self.own_nodes) - self.own_nodes) > 1
+        return 0 if is_far else BOUND_WEIGHT
+
+    # -- two variations --------------------------------------------------------------------
+
+    def frequent_pairs(self) -> Iterator[Point]:
+        """The claimed faults of the highest weight, twice and with each near bound."""
+        claimed = [*filter(self._ledger.is_ever_claimed, self._faults)]
+        highest = max(map(self.weight, claimed), default=0)
+        for fault in claimed:
+            if self.weight(fault) < highest:
+                continue
+            for other in (fault, *self._bounds):
+                if self.weight(other) and _can_combine(fault, other):
+                    yield self.at_full_size(fault, other)
+
+    def claimed_pairs(self) -> Iterator[tuple[Variation, Variation]]:
+        """All pairs of variations that the model claims at some size."""
+        claimed = filter(self._ledger.is_ever_claimed, [*self._faults, *self._bounds])
+        for first, second in combinations_with_replacement(claimed, 2):
+            if _can_combine(first, second):
+                yield first, second
+
+
+def _can_combine(first: Variation, second: Variation) -> bool:
+    if first is second:
+        return first.is_repeatable
+    return first.parameters.keys().isdisjoint(second.parameters)
