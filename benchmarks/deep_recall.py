@@ -138,7 +138,7 @@ def control_has(control: Space, finding: DeepFinding) -> bool:
     own = finding.trial
     # The trial of the base scope does not have the limit of the plain check.
     work = max(own.work, result_of(finding.report).work, MIN_CONTROL_WORK)
-    trial = Trial(scope, names, work, own.search, own.seed, is_reduced=own.is_reduced)
+    trial = Trial(scope, names, work, own.search, own.seed, may_reduce=own.may_reduce)
     result, _ = run_trial(control, trial, Resources(), lambda: None)
     return bool(result.violated)
 

@@ -14,6 +14,7 @@ import pytest
 
 import splitbrain.cli.audit  # noqa: F401  Its help must show the default that `patience` replaces.
 from splitbrain.checks import fallback
+from splitbrain.deep.schedule import StageWork
 from splitbrain.failures import result_cache
 from splitbrain.loading import entry_points
 from splitbrain.loading.transfer import MARK
@@ -40,6 +41,8 @@ POSIX_ONLY = [
     "test_mutation.py",
 ]
 collect_ignore = POSIX_ONLY if sys.platform == "win32" else []
+
+BRIEF_DEEP_WORK = StageWork(small_scope=16_000, row=16_000, pair=16_000, pairs=0, walks=0)
 
 #: Seconds after which splitbrain gives up, or reports that it is still running.
 TIME_LIMITS = (
@@ -119,7 +122,7 @@ def patience(monkeypatch: pytest.MonkeyPatch) -> None:
 def brief_checks(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) -> None:
     """Save seconds in each check of a test's own model, unless the test asks for `full_work`."""
     if "full_work" not in request.fixturenames:
-        monkeypatch.setattr("splitbrain.deep.schedule.DEEP_WORK", 150_000)
+        monkeypatch.setattr("splitbrain.deep.schedule.DEEP_WORK", BRIEF_DEEP_WORK)
         monkeypatch.setattr("splitbrain.cli.short_look.short_look", lambda *arguments: None)
         monkeypatch.setattr("splitbrain.implementation.key_test.LEAST_STEPS", 200)
         monkeypatch.setattr("splitbrain.spec.recovery.SLOW_ELECTION_ROUNDS", 600)

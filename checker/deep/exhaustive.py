@@ -1,7 +1,6 @@
 """The stages of a deep check that search breadth first: small scopes, whole rows, and pairs."""
 
 from collections.abc import Iterator, Sequence
-from itertools import zip_longest
 
 from splitbrain.deep.ledger import Ledger
 from splitbrain.deep.point_searches import PointSearches, Target
@@ -22,22 +21,12 @@ class ExhaustiveSearches:
         properties = ledger.claim.properties(space.plan(TrialScope()))
         self._needs_progress = any(map(asks_for_progress, properties))
 
-    def search_small_scopes(self, work: int, *, is_claimed: bool = True) -> None:
-        """Search each row in ever smaller scopes, until one is complete."""
-        points = self._points
-        stage = "small scopes" if is_claimed else "small scopes beyond the claim"
-        descents = {each: points.descent(each) for each in points.variations}
-        unfinished = [*descents]
-        for level in zip_longest(*descents.values()):
-            targets = {
-                variation: Target(point, is_claimed)
-                for variation, point in zip(descents, level, strict=True)
-                if point and variation in unfinished
-            }
-            self._search_all(stage, [*targets.values()], work)
-            unfinished = [each for each in targets if not self._searches.is_complete(targets[each])]
-        if is_claimed:
-            self._search_all(stage, [*self._plain_targets()], work)
+    def search_small_scopes(self, work: int) -> None:
+        """Give each claimed row a short search at full size, and then one in its smallest scope."""
+        descents = [self._points.descent(each) for each in self._points.variations]
+        self._search_all("small scopes", [Target(each[0]) for each in descents], work)
+        smallest = [Target(each[-1]) for each in descents if not self._is_complete(each[0])]
+        self._search_all("small scopes", [*self._plain_targets(), *smallest], work)
 
     def _plain_targets(self) -> Iterator[Target]:
         """Lossy links or a request can make a scope too large, whose plain command fails at once."""
@@ -66,6 +55,19 @@ class ExhaustiveSearches:
             for variation in self._points.row_variations(target.point):
                 ledger.show_row(ledger.rows[variation])
 
+    def descend(self, work: int, *, is_claimed: bool) -> None:
+        """Search each row in ever smaller scopes, until one is complete."""
+        stage = "smaller scopes" if is_claimed else "rows beyond the claim"
+        descents = [self._points.descent(each) for each in self._points.variations]
+        while descents:
+            targets = [Target(each[0], is_claimed) for each in descents]
+            self._search_all(stage, targets, work)
+            descents = [
+                descent[1:]
+                for descent, target in zip(descents, targets, strict=True)
+                if descent[1:] and not self._searches.is_complete(target)
+            ]
+
     def search_frequent_pairs(self, work: int) -> None:
         """Search the frequent faults twice and with each bound."""
         if self._ledger.open_names:
@@ -90,10 +92,16 @@ class ExhaustiveSearches:
         if not self._ledger.is_short:
             targets += [Target(point, is_claimed=False) for point in rows]
         self._search_all("pairs", targets, work)
+        pairs = [(pair, True) for pair in points.claimed_pairs()]
+        if not self._ledger.is_short:
+            pairs += [(pair, False) for pair in points.unclaimed_pairs()]
         inert = self.inert_faults()
-        pairs = [pair for pair in points.claimed_pairs() if inert.isdisjoint(pair)]
-        pairs.sort(key=lambda pair: sum(map(self._cost, pair)))
-        self._search_all("pairs", [Target(points.at_full_size(*pair)) for pair in pairs], work)
+        costs = {
+            Target(points.at_full_size(*pair), is_claimed): sum(map(self._cost, pair))
+            for pair, is_claimed in pairs
+            if inert.isdisjoint(pair)
+        }
+        self._search_all("pairs", sorted(costs, key=lambda target: costs[target]), work)
 
     def _cost(self, variation: Variation) -> int:
         return self._searches.latest(self._points.at_full_size(variation)).work

@@ -10,6 +10,8 @@ from splitbrain.deep.rows import Shortfall
 from splitbrain.deep.space import Space
 from splitbrain.deep.trials import Trial, TrialResult
 from splitbrain.deep.variations import OPTIONAL, OWN_FAULTS, Variation
+from splitbrain.search.work import PART_COST
+from splitbrain.semantics.partitions import Partitions
 from splitbrain.spec.protocol import handlers
 
 
@@ -53,10 +55,17 @@ class PointSearches:
             if result.is_complete or result.work < limit or work <= limit:
                 return None
         names = self._properties(target)
-        if not names:
+        if not names or self._work_of_cuts(target.point) > work:
             return None
         trial = Trial(self._points.scope_of(target.point), names, work, may_reduce=self._may_reduce)
         return trial._replace(seeks_suspect=self._ledger.needs_suspects(trial))
+
+    def _work_of_cuts(self, point: Point) -> int:
+        """The first level has a fault state for each partition, and a large cluster has thousands."""
+        plan = self._space.plan(self._points.scope_of(point))
+        if not plan.environment.budget.partitions:
+            return 0
+        return PART_COST * len(Partitions(plan.protocol.processes(), plan.environment.cuts))
 
     def _properties(self, target: Target) -> Names:
         """Those that are not yet known to fail there."""

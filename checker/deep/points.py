@@ -2,7 +2,7 @@
 
 from collections.abc import Iterable, Iterator
 from functools import cache
-from itertools import combinations_with_replacement
+from itertools import combinations_with_replacement, product
 from typing import NamedTuple
 
 from splitbrain.deep.ledger import Ledger
@@ -37,10 +37,12 @@ class Points:
         usable = [each for each in ledger.rows if any(ledger.row_split(each))]
         #: The variation of each other size.
         self.resizes = {each.nodes: each for each in usable if each.nodes}
+        # A partition gives a simpler finding than a crash with a restart, so it is searched first.
+        faults = [each for each in usable if each.has_changes and each.fault]
+        self._faults = sorted(faults, key=lambda each: len(each.rules) > 1)
+        self._bounds = [each for each in usable if each.has_changes and not each.fault]
         #: Those that have searches of their own. The others share those of `OWN_FAULTS`.
-        self.variations = [OWN_FAULTS, *(each for each in usable if each.has_changes)]
-        self._faults = [each for each in self.variations if each.fault]
-        self._bounds = [each for each in self.variations if each.has_changes and not each.fault]
+        self.variations = [OWN_FAULTS, *self._faults, *self._bounds]
         # The model may have faults only with another size or bound.
         bounds = [[], *([each] for each in self._bounds)]
         self.has_own_faults = any(
@@ -127,13 +129,13 @@ class Points:
         """Rows with a higher one are likelier to show a bug."""
         if variation.fault:
             return variation.fault.weight
-        is_far = abs((variation.nodes or self.own_nodes) - self.own_nodes) > 1
+        is_far = (variation.nodes or 0) > self.own_nodes + 1
         return 0 if is_far else BOUND_WEIGHT
 
     # -- two variations --------------------------------------------------------------------
 
     def frequent_pairs(self) -> Iterator[Point]:
-        """The claimed faults of the highest weight, twice and with each near bound."""
+        """The claimed faults of the highest weight, twice and with each bound but the far sizes."""
         claimed = [*filter(self._ledger.is_ever_claimed, self._faults)]
         highest = max(map(self.weight, claimed), default=0)
         for fault in claimed:
@@ -149,6 +151,11 @@ class Points:
         for first, second in combinations_with_replacement(claimed, 2):
             if _can_combine(first, second):
                 yield first, second
+
+    def unclaimed_pairs(self) -> Iterator[tuple[Variation, Variation]]:
+        """Each fault with each larger cluster, in which it may show a limit."""
+        larger = [each for nodes, each in self.resizes.items() if nodes > self.own_nodes]
+        return product(self._faults, larger)
 
 
 def _can_combine(first: Variation, second: Variation) -> bool:

@@ -28,7 +28,7 @@ from splitbrain.spec.majority import declared_name
 class StageWork(NamedTuple):
     """In the units of `search/work.py`."""
 
-    #: The most for one search: of a small scope, of a row at full size, and of a pair.
+    #: The most for one search: at first, for a row at full size, and for any other scope.
     small_scope: int
     row: int
     pair: int
@@ -38,7 +38,7 @@ class StageWork(NamedTuple):
 
 
 #: A bug shows long before its search would complete, so a row gets much work even if it is cut off.
-DEEP_WORK = StageWork(small_scope=16_000, row=320_000, pair=24_000, pairs=400_000, walks=450_000)
+DEEP_WORK = StageWork(small_scope=16_000, row=320_000, pair=40_000, pairs=400_000, walks=450_000)
 #: The walks that follow the small scopes. They find most near bugs that need several faults.
 FIRST_WALKS_WORK = 60_000
 #: The short look takes a few seconds in all. Its breadth-first searches get up to this share of its
@@ -110,6 +110,7 @@ class _Stages:
         work.begin_stage(LOOK_EXHAUSTIVE_SHARE * LOOK_WORK)
         self._exhaustive.search_small_scopes(DEEP_WORK.small_scope)
         self._exhaustive.search_rows(LOOK_ROW_WORK)
+        self._exhaustive.descend(DEEP_WORK.small_scope, is_claimed=True)
         self._exhaustive.search_frequent_pairs(DEEP_WORK.pair)
         self._exhaustive.search_other_pairs(DEEP_WORK.pair)
         work.begin_stage(LOOK_WORK, since=0)
@@ -121,7 +122,7 @@ class _Stages:
         self.take_walks(FIRST_WALKS_WORK, scale=1)
         self.search_rows(scale=1)
         self._most_crashes.search_larger_sizes()
-        self._exhaustive.search_small_scopes(DEEP_WORK.small_scope, is_claimed=False)
+        self._exhaustive.descend(DEEP_WORK.small_scope, is_claimed=False)
         self.search_pairs(scale=1)
         self.take_walks(DEEP_WORK.walks, scale=1)
         self._walks.search_beyond_claim(self._exhaustive.inert_faults())
@@ -131,6 +132,7 @@ class _Stages:
         self._ledger.work.begin_stage()
         self._most_crashes.search_own_size(scale * DEEP_WORK.row)
         self._exhaustive.search_rows(scale * DEEP_WORK.row)
+        self._exhaustive.descend(scale * DEEP_WORK.pair, is_claimed=True)
 
     def search_pairs(self, scale: int) -> None:
         work = self._ledger.work

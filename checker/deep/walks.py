@@ -13,8 +13,8 @@ from splitbrain.search.hunt.strategies.mix import hunt_seed
 
 #: The least work of a hunt. It allows a few hundred short walks; fewer do not show what is rare.
 MIN_WORK = 25_000
-#: The work of all hunts with unclaimed faults, unless many declared limits are still to be
-#: shown, or many such rows hold.
+#: The work of all hunts with unclaimed faults. It is exceeded if many declared limits are still to
+#: be shown.
 UNCLAIMED_WORK = 100_000
 
 
@@ -112,12 +112,11 @@ class Walks:
         # The author expects these rows to fail, so "holds" for two nodes would mislead most.
         declared = [*filter(self._has_declared_limit, unfinished)]
         choices = [(each, [each, OWN_FAULTS]) for each in unfinished if each not in declared]
+        if larger := self._larger_cluster():
+            choices += [(each, [*FAULT_COUNT * [each], larger]) for each in rows if each.fault]
+        choices = [(each, variations) for each, variations in choices if each not in inert]
         choices = choices[: max(UNCLAIMED_WORK // MIN_WORK - len(declared), 1)]
         choices = [*((each, [each]) for each in declared), *choices]
-        if larger := self._larger_cluster():
-            # Such a row says "holds", which must not suggest that its fault is harmless at any size.
-            faults = [each for each in rows if each.fault and each not in (*unfinished, *inert)]
-            choices += [(each, [*FAULT_COUNT * [each], larger]) for each in faults]
         trials = {}
         for variation, variations in choices:
             scope = scope_with(self._space, variations)

@@ -115,7 +115,9 @@ class TrialRunner:
                 break
             if not self._busy:
                 # If the trial has ended a worker, this process meets the error and reports it.
-                return self.run_here(trial, self.resources())
+                self._results[trial] = self.run_here(trial, self.resources())
+                self._asked.add(trial)
+                return self._results[trial]
             self._collect()
             self._tick()
         return None

@@ -7,9 +7,9 @@ from attrs import evolve, frozen
 
 import splitbrain as sb
 from splitbrain.checks.grades import Grade
-from splitbrain.deep.axes import Axes
-from splitbrain.deep.lattice import Point
 from splitbrain.deep.ledger import DeepListener, Effort, Ledger
+from splitbrain.deep.points import Point, Points
+from splitbrain.deep.schedule import StageWork
 from splitbrain.deep.space import Space
 from splitbrain.deep.trials import Resources
 from splitbrain.loading.registry import model_of
@@ -69,7 +69,7 @@ def test_the_faults_that_a_model_has_only_with_another_bound_are_searched():
 
 
 def test_a_small_plain_scope_is_searched_if_the_others_are_too_large(monkeypatch):
-    monkeypatch.setattr("splitbrain.deep.ranking.WORK_LIMITS", (5_000,))
+    monkeypatch.setattr("splitbrain.deep.schedule.DEEP_WORK", StageWork(1_000, 1_000, 1_000, 0, 0))
     monkeypatch.setattr("splitbrain.deep.walks.Walks.search", lambda *arguments: None)
     monkeypatch.setattr("splitbrain.deep.walks.Walks._sample_rows", lambda *arguments: None)
 
@@ -104,12 +104,12 @@ def test_a_plain_scope_keeps_the_implied_detector_and_decides_no_row():
         ledger = Ledger(stack, space, Effort(Resources(), workers=1), DeepListener())
         ledger.add_rows()
         partition = next(each for each in ledger.rows if each.name == "partitions")
-        axes = Axes(space, ledger)
-        full = Point(3, 0, (partition,))
+        points = Points(space, ledger)
+        full = Point(3, (partition,))
         plain = full._replace(is_plain=True)
-        assert dict(axes.scope_of(plain).rules) == {"partitions": 1, "detector": "perfect"}
-        assert axes.row_variations(full) == [partition]
-        assert axes.row_variations(plain) == []
+        assert dict(points.scope_of(plain).rules) == {"partitions": 1, "detector": "perfect"}
+        assert points.row_variations(full) == [partition]
+        assert points.row_variations(plain) == []
 
 
 def test_shrinking_one_violation_leaves_the_work_for_the_other_properties(monkeypatch):

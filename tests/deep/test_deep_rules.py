@@ -159,8 +159,7 @@ def leads_at_rest(nodes, world):
 
 
 @pytest.mark.parametrize(("down", "verdict"), [(1, "violated"), (2, "passed")])
-def test_progress_is_required_only_while_a_majority_works(tmp_path, down, verdict, monkeypatch):
-    monkeypatch.setattr("splitbrain.deep.schedule.DEEP_WORK", 300_000)
+def test_progress_is_required_only_while_a_majority_works(tmp_path, down, verdict):
     above = LEADS_AT_REST.format(down) + SMALL.format("")
     model = build_variant(tmp_path, "properties = (leads_at_rest,)", above)
     assert deep_check(model, restarts=0, **DISKS).verdict == verdict
@@ -232,7 +231,7 @@ def test_the_largest_complete_search_decides_a_row(order, result, held):
 
 def test_a_vacuous_smaller_scope_and_walks_without_its_fault_leave_a_row_unsearched():
     row = DeepRow("crashes", "crash", "crashes")
-    row.add(SMALLER, COMPLETE._replace(missing=("crash",)), {"a"}, {"a"}, Shortfall(lowering=1))
+    row.add(SMALLER, COMPLETE._replace(missing=("crash",)), {"a"}, {"a"}, Shortfall(has_lower_bounds=True))
     row.add_sample(TRIAL._replace(applies_claim=True), TrialResult(walks=9, missing=("crash",)))
     assert row.is_unsearched
 
@@ -244,7 +243,9 @@ def test_a_vacuous_smaller_scope_and_walks_without_its_fault_leave_a_row_unsearc
 def test_walks_apply_the_claim_to_the_faults_that_a_run_has_spent(
     tmp_path, command, monkeypatch, conditions, verdict
 ):
-    monkeypatch.setattr("splitbrain.deep.ranking.WORK_LIMITS", ())
+    monkeypatch.setattr(
+        "splitbrain.deep.point_searches.PointSearches.trial", lambda *arguments: None
+    )
     above = "@invariant()\ndef few_votes(nodes):\n    return len(nodes[0].votes) < 4\n"
     above += SMALL.format(f'limits={{"{conditions}": "Why."}}, ')
     name = write_variant(tmp_path, "properties = (one_leader, few_votes)", above, VOLATILE)

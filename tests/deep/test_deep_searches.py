@@ -8,17 +8,16 @@ from splitbrain import deep_check, tolerates
 from splitbrain.checks.grades import Grade
 from splitbrain.deep import workers
 from splitbrain.deep.findings import DeepFinding
-from splitbrain.deep.lattice import Lattice, Point, Size
+from splitbrain.deep.schedule import DEEP_WORK
 from splitbrain.deep.space import Space
 from splitbrain.deep.trials import (
     SETUP_WORK,
     Resources,
     Trial,
-    TrialResult,
     run_trial,
     violation_in,
 )
-from splitbrain.deep.variations import Variation, needed_variation, variations_of
+from splitbrain.deep.variations import needed_variation, variations_of
 from splitbrain.loading.registry import model_of
 from splitbrain.search.hunt.strategies.mix import hunt_seed
 from tests.support.counting import Counting
@@ -52,37 +51,6 @@ def test_both_engines_count_the_same_work_and_size():
     assert first == second
 
 
-def searched(states, *, is_complete=True):
-    return TrialResult(SETUP_WORK + 1000 + states // 3, states, parts=15, is_complete=is_complete)
-
-
-@pytest.fixture
-def pause():
-    return next(each for each in variations_of(space_of(TUTORIAL)) if each.name == "pauses")
-
-
-@pytest.fixture
-def lattice(pause):
-    lattice = Lattice([2, 3], [0], [pause])
-    lattice.add_root(Point(2, 0), Size(0, 1))
-    return lattice
-
-
-def test_only_a_complete_scope_is_extended(lattice, pause):
-    lattice.add_result(Point(2, 0), searched(30, is_complete=False))
-    assert [*lattice.candidates] == [Point(2, 0)]
-    lattice.add_result(Point(2, 0), searched(60))
-    assert [*lattice.candidates] == [Point(3, 0), Point(2, 0, (pause,))]
-
-
-def test_a_fault_is_predicted_to_multiply_the_states_as_in_a_smaller_cluster(lattice, pause):
-    lattice.add_result(Point(2, 0), searched(30))
-    lattice.add_result(Point(2, 0, (pause,)), searched(210))
-    lattice.add_result(Point(3, 0), searched(900))
-    assert lattice.predict(Point(3, 0, (pause,))).states == pytest.approx(6300)
-    assert lattice.inert == {(pause, 1)}
-
-
 @pytest.fixture
 def trials(monkeypatch):
     """The results of all searches after the base scope."""
@@ -97,13 +65,6 @@ def trials(monkeypatch):
 
 
 NO_FAULTS = {"crashes": 0, "partitions": 0, "pauses": 0, "drops": 0, "duplicates": 0, "workers": 1}
-
-
-def test_a_scope_that_is_predicted_to_be_cut_off_is_only_sampled(tmp_path, trials, monkeypatch):
-    monkeypatch.setattr("splitbrain.deep.ranking.WORK_LIMITS", (20_000,))
-    grades = deep_check(build_variant(tmp_path), **NO_FAULTS).grades
-    assert (grades["nodes=4"], grades["nodes=5"]) == (Grade.HOLDS, Grade.SAMPLED)
-    assert all(result.is_complete for trial, result in trials.items() if not trial.takes_walks)
 
 
 @tolerates(bounds={"nodes": ()})
@@ -129,19 +90,8 @@ def test_a_search_that_many_partitions_cut_off_has_spent_its_work():
     assert result.work >= SETUP_WORK + trial.work
 
 
-def test_a_higher_bound_that_adds_no_state_beside_a_fault_is_inert(pause):
-    rise = Variation("terms=3", "terms=3", {"terms": 3}, is_repeatable=True)
-    lattice = Lattice([3], [0], [pause, rise])
-    lattice.add_base(Point(3, 0), searched(30))
-    lattice.add_result(Point(3, 0, (rise,)), searched(30))
-    assert (rise, 1) not in lattice.inert
-    lattice.add_result(Point(3, 0, (pause,)), searched(90))
-    lattice.add_result(Point(3, 0, (pause, rise)), searched(90))
-    assert (rise, 1) in lattice.inert
-
-
 def test_a_small_model_ends_when_nothing_is_new(tmp_path, trials, monkeypatch):
-    monkeypatch.setattr("splitbrain.deep.schedule.DEEP_WORK", 10**9)
+    monkeypatch.setattr("splitbrain.deep.schedule.DEEP_WORK", DEEP_WORK._replace(walks=10**9))
     model = build_variant(tmp_path, above='@tolerates(bounds={"nodes": ()})')
     deep_check(model, crashes=0, drops=0, duplicates=0, workers=1).assert_passes()
     assert 0 < sum(result.walks for result in trials.values()) < 1000

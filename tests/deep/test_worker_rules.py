@@ -43,7 +43,7 @@ class InstantWorker:
 
 @pytest.mark.parametrize(("time_limit", "count"), [(None, 0), (3600, 1)])
 def test_an_early_violation_counts_only_with_a_time_limit(monkeypatch, time_limit, count):
-    def ask_for_one_of_two(schedule, base):
+    def ask_for_one_of_two(schedule):
         scopes = [schedule._space.scope({}, {"crashes": 1, "restarts": n}) for n in (0, 1)]
         harmless, failing = (Trial(scope, ("one_leader",), 40_000) for scope in scopes)
         assert schedule._ledger.run(harmless, [failing]).is_complete
