@@ -15,7 +15,7 @@ GRANTS = {
     "checks/report.py": ("exit_code",),
     "api.py": ("assert_holds",),
     "deep/table.py": ("verdict",),
-    "deep/rows.py": ("add",),
+    "deep/rows.py": ("add", "add_full_size"),
     "checks/gate.py": (),
     "locks/deepening.py": ("_grade",),
     "locks/fault_table.py": ("verdict",),

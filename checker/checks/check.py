@@ -141,6 +141,7 @@ class _Searches:
                 self._dropped.update(dict.fromkeys(sorted(blamed), str(error)))
                 self._replan()
                 continue
+            self._tally.has_lacked_memory |= _lacks_memory(report)
             if report.exploration.stopped == StopReason("large"):
                 self._begin_reducing(search, report)
             elif size_test and size_test.can_reduce and _needs_more_memory(report):
@@ -237,10 +238,14 @@ class _Searches:
                 self._waiting.append(search._replace(properties=rest))
 
 
+def _lacks_memory(report: Report) -> bool:
+    stopped = report.exploration.stopped
+    return stopped is not None and stopped.kind == "memory"
+
+
 def _needs_more_memory(report: Report) -> bool:
     """Whether a lack of memory has kept a search from the answer that was asked for."""
-    stopped = report.exploration.stopped
-    if stopped is None or stopped.kind != "memory" or report.exploration.failure:
+    if not _lacks_memory(report) or report.exploration.failure:
         return False
     if report.plan.request.until == "violated" and report.verdict is Verdict.VIOLATED:
         return False

@@ -46,6 +46,7 @@ def settle_dead_senders(plan: Plan, report: Report, search: Callable[[Plan], Rep
     limits = attrs.evolve(plan.request.limits, states=None, depth=None)
     again = search(attrs.evolve(fading, properties=goals).searched(limits=limits))
     report.tally.earlier_work += again.tally.work
+    report.tally.has_lacked_memory |= again.tally.has_lacked_memory
     if again.exploration.complete and again.verdict is Verdict.HOLDS:
         return attrs.evolve(report, seconds=report.seconds + again.seconds)
     both = merged(fading, [report, again], report.dropped, {})

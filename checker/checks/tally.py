@@ -27,6 +27,8 @@ class Tally:
     current_work: int = 0
     #: In that case also the distinct local states and histories of the latest pass; see `LevelMeter`.
     parts: int = 0
+    #: Whether the limit on memory has ended some pass.
+    has_lacked_memory: bool = False
 
     @property
     def states(self) -> int:

@@ -126,6 +126,8 @@ class TrialResult(NamedTuple):
     #: Whether every state was visited, and whether a signal ended the search.
     is_complete: bool = False
     is_interrupted: bool = False
+    #: Whether more memory might have given another result.
+    has_lacked_memory: bool = False
     #: The property with the shortest counterexample, which may be NO_FAILURE, or "".
     violated: str = ""
     #: Otherwise, one whose goal seems unreachable after some run.
@@ -192,6 +194,7 @@ def result_of(report: Report) -> TrialResult:
         walks=counts.tallies.get(SHORT_WALKS, counts.walks),
         is_complete=exploration.complete,
         is_interrupted=exploration.interrupted,
+        has_lacked_memory=report.tally.has_lacked_memory,
         violated=declared_name(result.property) if result else "",
         undecided=tuple(undecided),
         missing=tuple(report.missing),
@@ -219,15 +222,18 @@ def run_trial(
     if result.is_excused or not _may_differ_if_excused(space, trial, result, report):
         return result, report
     lenient_result, lenient_report = search.run(trial._replace(strict=()))
-    work = result.work + lenient_result.work
+    totals: dict[str, Any] = {
+        "work": result.work + lenient_result.work,
+        "has_lacked_memory": result.has_lacked_memory or lenient_result.has_lacked_memory,
+    }
     has_failed = lenient_result.violated or lenient_result.suspected or lenient_result.error
     if result.violated == NO_FAILURE.name and lenient_result.is_complete and not has_failed:
         # A property raises an exception if no majority works.
-        return result._replace(work=work, is_excused=True), report
+        return result._replace(**totals, is_excused=True), report
     if result.violated and not (has_failed or lenient_result.is_complete):
         # Walks depend on the properties, and so may miss the run.
-        return result._replace(work=work), report
-    return lenient_result._replace(work=work), lenient_report
+        return result._replace(**totals), report
+    return lenient_result._replace(**totals), lenient_report
 
 
 def _may_differ_if_excused(
@@ -285,6 +291,7 @@ class TrialSearch(NamedTuple):
         result = result._replace(
             work=result.work + result_of(second).work,
             is_interrupted=second.exploration.interrupted,
+            has_lacked_memory=result.has_lacked_memory or second.tally.has_lacked_memory,
             has_untested_retries=not _has_decided(second),
         )
         evidence = evidence_in(second)

@@ -26,7 +26,7 @@ from splitbrain.loading.job_process import JobProcess, pack, read_job
 from splitbrain.loading.transfer import MARK, TransferError
 from splitbrain.spec.protocol import Protocol
 
-#: No more workers start than get this much memory each, which suffices for the default work.
+#: No more workers start than get this much memory each, which suffices for most trials.
 MIN_WORKER_BYTES = 220 << 20
 #: The longest wait for an answer before the next look at signals and the time limit.
 POLL_SECONDS = 0.01
@@ -67,7 +67,7 @@ class TrialRunner:
             resources: For all processes together.
             deadline: A `time.monotonic` value.
         """
-        self._stack = stack
+        self._stack = stack.enter_context(ExitStack())
         self._space = space
         self._resources = resources
         self._deadline = deadline
@@ -103,7 +103,30 @@ class TrialRunner:
 
         upcoming: the trials that will probably follow, which other processes may begin now.
         """
-        waiting = deque(islice(chain([trial], upcoming), TRIALS_PER_WORKER * self._workers or 1))
+        trials = [*islice(chain([trial], upcoming), TRIALS_PER_WORKER * self._workers or 1)]
+        result = self._first_result(trials)
+        # With a time limit, searches grow until the memory ends them.
+        while result and result.has_lacked_memory and self._workers and self._deadline is None:
+            self._halve_workers()
+            result = self._first_result(trials)
+        return result
+
+    def _halve_workers(self) -> None:
+        """Give each more memory, or the result would depend on the number of cores."""
+        self._stack.close()
+        self._idle.clear()
+        self._busy.clear()
+        self._results = {
+            trial: result for trial, result in self._results.items() if not result.has_lacked_memory
+        }
+        self._workers //= 2
+        if self._workers == 1:
+            self._workers = 0
+        self._may_start_workers = self._workers > 0
+
+    def _first_result(self, trials: list[Trial]) -> TrialResult | None:
+        trial = trials[0]
+        waiting = deque(trials)
         if len(waiting) > 1 and self._may_start_workers:
             self._start_workers()
         while not (self.is_interrupted or self._is_late()):
