@@ -105,11 +105,14 @@ class TrialRunner:
         """
         trials = [*islice(chain([trial], upcoming), TRIALS_PER_WORKER * self._workers or 1)]
         result = self._first_result(trials)
-        # With a time limit, searches grow until the memory ends them.
-        while result and result.has_lacked_memory and self._workers and self._deadline is None:
+        while result and result.has_lacked_memory and self._may_halve_workers():
             self._halve_workers()
             result = self._first_result(trials)
         return result
+
+    def _may_halve_workers(self) -> bool:
+        """With a time limit, the searches grow until the memory ends them in any case."""
+        return bool(self._idle or self._busy) and self._deadline is None
 
     def _halve_workers(self) -> None:
         """Give each more memory, or the result would depend on the number of cores."""

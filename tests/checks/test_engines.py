@@ -221,6 +221,11 @@ def test_a_first_run_says_that_it_compiles(
     assert phases[0] == "compiling" and "filling tables" in phases
 
 
+@pytest.mark.parametrize(("is_deep", "engine"), [(False, "reference"), (True, "table")])
+def test_a_search_of_a_deep_check_moves_to_the_tables_sooner(is_deep, engine):
+    assert check(plan(limits=Limits(states=100), is_deep=is_deep)).engine == engine
+
+
 def test_a_limit_of_few_states_ends_the_first_engine(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(engines, "STATES_BEFORE_TABLE_ENGINE", 100)
     report = check(plan(limits=Limits(states=50)))

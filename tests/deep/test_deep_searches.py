@@ -4,12 +4,12 @@ import shlex
 
 import pytest
 
-from splitbrain import deep_check, tolerates
+from splitbrain import at_rest, deep_check, tolerates
 from splitbrain.checks.grades import Grade
 from splitbrain.deep import workers
 from splitbrain.deep.findings import DeepFinding
 from splitbrain.deep.schedule import DEEP_WORK
-from splitbrain.deep.space import Space
+from splitbrain.deep.space import Space, TrialScope
 from splitbrain.deep.trials import (
     SETUP_WORK,
     Resources,
@@ -20,7 +20,7 @@ from splitbrain.deep.trials import (
 from splitbrain.deep.variations import needed_variation, variations_of
 from splitbrain.loading.registry import model_of
 from splitbrain.search.hunt.strategies.mix import hunt_seed
-from tests.support.counting import Counting
+from tests.support.counting import Counting, variant
 from tests.support.elections import build_variant, space_of, write_variant
 from tests.support.places import ROOT
 
@@ -128,3 +128,21 @@ def test_a_finding_belongs_to_the_row_of_its_one_fault(tmp_path, parameters, rul
     space = space_of(write_variant(tmp_path))
     variation = needed_variation(space, space.scope(parameters, rules), variations_of(space))
     assert (variation and variation.name) == row
+
+
+def test_walks_evaluate_an_at_rest_property_only_in_quiescent_states():
+    seen = set()
+
+    @at_rest(holds="always")
+    def has_counted(nodes):
+        seen.update(node.term for node in nodes)
+        return True
+
+    model = variant(properties=(has_counted,))()
+    space = Space(model_of(type(model)), model, {}, {}, (), all_properties=False)
+    result, _ = run_trial(
+        space, Trial(TrialScope(), ("has_counted",), 2_000, "hunt"), Resources(), lambda: None
+    )
+    assert result.walks
+    # The initial state is evaluated before the walks.
+    assert seen == {0, 2}

@@ -11,10 +11,10 @@ from attrs import frozen
 from splitbrain import Environment, deep_check
 from splitbrain.deep import workers
 from splitbrain.deep.space import Space, TrialScope
-from splitbrain.deep.trials import Resources, Trial, as_tuples
+from splitbrain.deep.trials import Resources, Trial, TrialResult, as_tuples
 from splitbrain.loading.fingerprint import fingerprint
 from splitbrain.loading.registry import find, installed, model_of
-from splitbrain.loading.transfer import MARK, unpickled
+from splitbrain.loading.transfer import MARK, pickled, unpickled
 from tests.support.counting import variant
 from tests.support.elections import space_of
 from tests.support.places import ROOT
@@ -55,6 +55,42 @@ def test_an_early_violation_counts_only_with_a_time_limit(monkeypatch, time_limi
     report = deep_check(model, workers=2, max_memory=64 << 30, time_limit=time_limit)
     summaries = [each.summary for each in report.violations]
     assert summaries == count * ["one_leader fails with a crash and a restart"]
+
+
+@pytest.mark.parametrize(("needed_bytes", "started"), [(0, 8), (3 << 30, 8 + 4 + 2), (6 << 30, 14)])
+def test_a_trial_that_lacks_memory_is_repeated_with_fewer_workers(monkeypatch, needed_bytes, started):
+    processes = []
+
+    class CrampedWorker(InstantWorker):
+        def _run(self, line):
+            processes.append(self)
+            *_, memory, _ = json.loads(line)
+            fits = memory >= needed_bytes
+            self._answers = [json.dumps(TrialResult(is_complete=fits, has_lacked_memory=not fits))]
+
+    monkeypatch.setattr(workers, "JobProcess", CrampedWorker)
+    monkeypatch.setattr(workers, "MARK", f"{MARK}_UNSET")
+    monkeypatch.setattr(workers, "resident", lambda: 0)
+    space = space_of(str(ROOT / "examples/tutorial.py"))
+    first, *others = (Trial(TrialScope(), ("one_leader",), 40_000 + n) for n in range(8))
+    with ExitStack() as stack:
+        runner = workers.TrialRunner(stack, space, Resources(memory=8 << 30), 8, None, lambda: None)
+        assert runner.run(first, others).is_complete
+    assert len({*processes}) == started
+
+
+def test_a_trial_says_that_it_has_lacked_memory():
+    space = space_of(str(ROOT / "examples/tutorial.py"))
+    trial = Trial(space.scope({"nodes": 5}, {}), ("one_leader",), 40_000, may_reduce=True)
+    result, _ = workers.run_trial(space, trial, Resources(memory=1), lambda: None)
+    assert result.has_lacked_memory
+
+
+def test_a_worker_gets_a_space_without_its_cached_plans():
+    space = space_of(str(ROOT / "examples/tutorial.py"))
+    before = pickled(space)
+    assert space.plan(TrialScope()) is space.plan(TrialScope())
+    assert len(pickled(space)) == len(before)
 
 
 def answer_of_worker(space, trial):

@@ -293,6 +293,16 @@ def test_an_invalid_initial_state(state: Any, words: str) -> None:
     assert words in said(Model(state=state))
 
 
+def test_the_handlers_are_read_again_after_a_base_class_has_changed(monkeypatch) -> None:
+    class Child(Broken):
+        pass
+
+    assert handlers(Child) == ()
+    monkeypatch.setattr(Broken, "tick", timeout()(lambda self, s: ()), raising=False)
+    assert [handler.kind for handler in handlers(Child)] == ["timeout"]
+    assert handlers(Child) is handlers(Child)
+
+
 def test_two_handlers_of_one_message() -> None:
     @frozen
     class Model(Broken):

@@ -7,6 +7,7 @@ from hypothesis import strategies as st
 
 from splitbrain.table.encoding.packing import RowLayout
 from splitbrain.table.kernels.canonical import cache_get, cache_put
+from splitbrain.table.native.buffer import Block
 
 WIDTHS = st.lists(st.integers(0, 31), min_size=1, max_size=30)
 
@@ -28,6 +29,17 @@ def test_a_grown_layout_fits_its_fields_in_the_fewest_words(
     grown = RowLayout(bits).grown(counts)
     assert grown.fits(counts)
     assert grown.words == RowLayout([(count - 1).bit_length() for count in counts]).words
+
+
+@pytest.mark.parametrize("count", [0, 3, 5])
+def test_the_values_of_a_field_are_counted_in_the_first_rows(count):
+    layout = RowLayout([31, 31, 20])
+    fields = [(7, 0, 1), (7, 1023, 2), (9, 1024, 1), (7, 70_000, 3), (9, 1024, 4)]
+    words = [word for each in fields for word in layout.pack(each)]
+    rows = Block.from_values("int64", words, len(fields), layout.words)
+    for field in range(3):
+        expected = len({each[field] for each in fields[:count]})
+        assert layout.count_values(field, rows, count) == expected
 
 
 def test_spare_bits_go_to_the_fields_that_are_nearly_full() -> None:
