@@ -37,38 +37,70 @@ from splitbrain.search.hunt.progress import symptom_of
 from splitbrain.search.request import SearchRequest
 from splitbrain.search.shortening import transplanted
 
-#: The rows on which the search was tuned. All others are set aside.
+#: The rows on which the schedule or the walks were tuned. All others are set aside.
 TUNING = (
+    "bully/crashed-leader-never-replaced",
     "bully/vote-forgotten-in-crash",
     "consul/lease-counts-non-voters",
     "consul/non-voter-campaigns",
     "elasticsearch-zen2/demoted-voter-counted",
+    "elasticsearch-zen2/stale-candidate-elected",
     "elasticsearch/stale-master-regains-authority",
+    "elasticsearch/unnoticed-partition",
     "elasticsearch/unreachable-node-elected",
     "etcd-membership/campaign-with-unapplied-change",
     "etcd/leader-only-sends",
+    "etcd/old-pre-vote-dropped",
     "etcd/own-vote-counted-before-fsync",
+    "etcd/pre-vote-grant-discarded",
     "etcd/single-member-acknowledges-before-fsync",
     "eureka-preservation/removed-still-expected",
+    "kafka/late-role",
     "kafka/quick-changes-of-leader",
     "kafka/quick-changes-of-three",
     "kafka/restarted-while-proposed",
+    "mongodb-pv0/paused-primary-wins",
     "mongodb-pv0/priority-over-freshness",
+    "mongodb-reconfig/halved-config-quorum",
     "mongodb/unjournaled-vote",
     "multi-paxos/replica-loses-disk",
     "paxos/acceptor-loses-disk",
     "paxos/any-reported-value-adopted",
     "paxos/stale-promises-counted",
+    "paxos/two-proposers-share-ballot",
+    "raft-membership/change-before-commit",
+    "raft-membership/removed-server-loses-disk",
     "raft-membership/stands-before-applying",
     "raft-reads/late-replies-confirm-leader",
+    "raft-reads/lease-kept-in-transfer",
+    "raft-reads/new-leader-reads-too-early",
+    "raft-snapshots/compacted-entry-seen-as-conflict",
+    "raft/commit-index-falls",
     "raft/counting-commits-earlier-term",
+    "raft/leader-counts-unwritten-entry",
+    "raft/noted-vote-taken-for-given",
+    "raft/old-leader-overwrites-log",
+    "raft/vote-after-log-has-grown",
     "raft/vote-by-length-only",
+    "raft/whole-log-acknowledged",
     "redis-cluster/collision-left",
     "redis-cluster/epoch-goes-back",
+    "redis-cluster/epoch-not-saved",
+    "redis-cluster/old-election-wins-again",
     "redis-cluster/vote-not-saved",
+    "redis-sentinel/file-lost",
+    "redis-sentinel/majority-of-who-replied",
+    "redis-sentinel/vote-not-kept",
+    "rocketmq-controller/offset-overflow",
+    "two-phase-commit/abort-forgotten-early",
+    "two-phase-commit/blocks-under-fairness",
+    "two-phase-commit/commit-forgotten-early",
+    "two-phase-commit/no-collecting-record",
+    "two-phase-commit/vote-before-record",
     "zab/election-by-zxid-alone",
     "zab/old-database-hides-log",
     "zab/proposal-acknowledged-before-newleader",
+    "zab/unlogged-history-acknowledged",
 )
 #: The least work of the control's search in the scope of a finding.
 MIN_CONTROL_WORK = 60_000
@@ -211,7 +243,9 @@ def print_summary(title: str, scores: list[Score]) -> None:
     found = [score for score in scores if score.outcome == FOUND]
     times = [score.seconds for score in found if score.stage != BASE_ACTIVITY]
     if times:
-        print(f"  {len(times)} beyond the base scope, in a median of {median(times):.1f} CPU seconds")
+        print(
+            f"  {len(times)} beyond the base scope, in a median of {median(times):.1f} CPU seconds"
+        )
 
 
 def print_changes(scores: list[Score], path: Path) -> None:
@@ -255,6 +289,7 @@ def main() -> None:
     if args.out:
         write_scores(scores, args.out)
     print_summary("all", scores)
+    print_summary("tuning", [score for score in scores if score.name in TUNING])
     print_summary("set aside", [score for score in scores if score.name not in TUNING])
 
 

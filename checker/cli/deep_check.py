@@ -291,7 +291,7 @@ def _full_size_facts(space: Space, row: DeepRow) -> dict[str, Any] | None:
     return {
         **_scope_facts(space, search.scope),
         "states": search.states,
-        "steps": search.steps,
+        "steps": search.steps or None,
         "properties": search.properties,
         "uncovered": search.uncovered,
     }

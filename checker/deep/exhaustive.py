@@ -22,11 +22,13 @@ class ExhaustiveSearches:
         self._needs_progress = any(map(asks_for_progress, properties))
 
     def search_small_scopes(self, work: int) -> None:
-        """Give each claimed row a short search at full size, and then one in its smallest scope."""
-        descents = [self._points.descent(each) for each in self._points.variations]
-        self._search_all("small scopes", [Target(each[0]) for each in descents], work)
-        smallest = [Target(each[-1]) for each in descents if not self._is_complete(each[0])]
-        self._search_all("small scopes", [*self._plain_targets(), *smallest], work)
+        """Search each claimed row in its smallest scope, and then briefly at full size."""
+        points = self._points
+        descents = [points.descent(each) for each in points.variations]
+        smallest = [each[-1] for each in descents if each[-1].nodes <= points.own_nodes]
+        full = [each[0] for each in descents]
+        self._search_all("small scopes", [*map(Target, (*smallest, *full))], work)
+        self._search_all("small scopes", [*self._plain_targets()], work)
 
     def _plain_targets(self) -> Iterator[Target]:
         """Lossy links or a request can make a scope too large, whose plain command fails at once."""

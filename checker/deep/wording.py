@@ -64,8 +64,12 @@ def row_detail(space: Space, row: DeepRow) -> str:
         if row.undecided:
             text += f"; undecided: {listed(row.undecided)}"
         return text + _full_size_text(row)
+    if row.grade is Grade.SAMPLED and row.full_size:
+        # The walks have had more faults, so their scope must not stand beside the depth.
+        text = _scope_text(space, row.full_size.scope) + _full_size_text(row)
+        return f"{text}; also {counted(row.walks, 'walks')}" if row.walks else text
     if row.grade is Grade.SAMPLED:
-        return _sample_text(space, row) + _full_size_text(row)
+        return _sample_text(space, row)
     finding = row.finding
     if row.error and not (finding and finding.is_failure):
         return row.error.partition("\n")[0]

@@ -122,6 +122,12 @@ def test_the_short_look_changes_only_the_verdict_line(command, full_work):
     assert command.json("check", TUTORIAL)["verdict"] == "holds"
 
 
+@pytest.mark.release
+def test_the_short_look_of_a_large_model_reaches_its_smaller_cluster(command, full_work):
+    assert command("check", "raft:HalfIsMajority") == 0
+    assert "but fails with 2 nodes" in command.out
+
+
 def test_there_is_no_short_look_if_the_user_chose_the_faults(command, full_work):
     assert command("check", TUTORIAL, "--pauses", 1) == 0
     assert "verdict: holds. " in command.out

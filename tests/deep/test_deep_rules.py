@@ -231,7 +231,13 @@ def test_the_largest_complete_search_decides_a_row(order, result, held):
 
 def test_a_vacuous_smaller_scope_and_walks_without_its_fault_leave_a_row_unsearched():
     row = DeepRow("crashes", "crash", "crashes")
-    row.add(SMALLER, COMPLETE._replace(missing=("crash",)), {"a"}, {"a"}, Shortfall(has_lower_bounds=True))
+    row.add(
+        SMALLER,
+        COMPLETE._replace(missing=("crash",)),
+        {"a"},
+        {"a"},
+        Shortfall(has_lower_bounds=True),
+    )
     row.add_sample(TRIAL._replace(applies_claim=True), TrialResult(walks=9, missing=("crash",)))
     assert row.is_unsearched
 

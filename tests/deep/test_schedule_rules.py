@@ -174,6 +174,15 @@ def test_a_row_claims_a_depth_only_for_the_properties_that_have_it(result, text)
     assert row_detail(space_for(Diary()), row).endswith(text)
 
 
+def test_a_sampled_row_names_the_scope_of_its_depth_and_not_that_of_its_walks():
+    row = DeepRow("crashes", "crash")
+    trial = Trial(TrialScope(rules=(("crashes", 1),)), ("a",), work=1)
+    row.add_full_size(trial, TrialResult(states=9, covered_steps=5, covered=("a",)), checked={"a"})
+    row.add_sample(trial._replace(scope=TrialScope(rules=(("crashes", 2),))), TrialResult(walks=7))
+    expected = "1 crash; at full size, no violation within 5 steps; also 7 walks"
+    assert row_detail(space_for(Diary()), row) == expected
+
+
 @pytest.mark.ci
 def test_a_row_gives_its_depth_beside_the_smaller_scope_that_holds(tmp_path, command, monkeypatch):
     monkeypatch.setattr("splitbrain.deep.schedule.DEEP_WORK", WORK._replace(row=2_000))

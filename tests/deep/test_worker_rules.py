@@ -58,7 +58,9 @@ def test_an_early_violation_counts_only_with_a_time_limit(monkeypatch, time_limi
 
 
 @pytest.mark.parametrize(("needed_bytes", "started"), [(0, 8), (3 << 30, 8 + 4 + 2), (6 << 30, 14)])
-def test_a_trial_that_lacks_memory_is_repeated_with_fewer_workers(monkeypatch, needed_bytes, started):
+def test_a_trial_that_lacks_memory_is_repeated_with_fewer_workers(
+    monkeypatch, needed_bytes, started
+):
     processes = []
 
     class CrampedWorker(InstantWorker):
