@@ -24,7 +24,8 @@ Abstractions:
 - A leader that a rollout stops does not hand over: EndQuorumEpoch only shortens the timeouts.
 - A controller whose disk fails exits, as Kafka does after an error in its Raft thread.
 - A voter learns a newer epoch from a candidate or a leader. Rejections, BeginQuorumEpoch and
-  EndQuorumEpoch also spread it, but change no log or vote, and are omitted.
+  EndQuorumEpoch also spread it, but change no log or vote, and are omitted. If a partition cuts off a
+  candidate, its voter and the old leader can thus stay in different epochs forever, unlike in Kafka.
 - Crashes are therefore clean: a dead candidate's request still tells the old leader of the new epoch.
   With `--crash-mode abrupt`, that leader can stay in its epoch forever. Kafka's leader steps down when
   a reply has a newer epoch, or when no majority fetches. Only recovery depends on this assumption,
@@ -144,6 +145,9 @@ class Voter:
         "partial_partitions, nodes>3, metadata_can_be_committed, "
         "metadata_can_be_committed_after_restart": (
             "The only voter that reaches a majority may have an old log."
+        ),
+        "partitions, metadata_can_be_committed, metadata_can_be_committed_after_restart": (
+            "Unlike in Kafka, no rejection tells a leader of the epoch of a candidate that is cut off."
         ),
         "timers=free, a_working_leader_is_not_deposed": (
             "Premature fetch timeouts let a pre-vote succeed."
