@@ -18,7 +18,8 @@ another process; delayed, duplicated and lost messages reach the same states
 (`tests/published/test_oracles_sentinel.py`). Attempts that cannot succeed are omitted. Only the order
 of durations matters: votes arrive within 10 seconds, a Hello (2 seconds) arrives before an instance is
 reconfigured (8 seconds), and an attempt ends within the 2 * failover-timeout that its voters wait
-before their own. TILT mode, scripts and parallel-syncs are not modelled.
+before their own. TILT mode, scripts and parallel-syncs are not modelled. During a failover, a sentinel
+may repeat its REPLICAOF, which Redis sends to each replica only once.
 
 Over a link that fails one way, only Hello messages and vote requests have an effect: every other
 command depends on a reply. An instance that cannot write its files answers MISCONF, so sentinels mark
@@ -114,6 +115,16 @@ class View(LeaderView, WriteView):
         ),
         "a_master_yields_to_another, failed_disks": (
             "A master that cannot write its files rejects writes."
+        ),
+        "a_master_yields_to_another, epochs>1": (
+            "Two overlapping failovers can make each new master a replica of the other."
+        ),
+        "a_master_yields_to_another, manual_failover=true": (
+            "Two overlapping failovers can make each new master a replica of the other."
+        ),
+        "writes_can_resume, manual_failover=true, crashes": (
+            "A failover does not end while its new master is down, and one other sentinel alone is no"
+            " quorum."
         ),
         "one_master_after_healing, no_lasting_second_master, crashes>2": (
             "If no sentinel is up, nothing demotes a replaced master."
