@@ -77,6 +77,14 @@ class Member(Server):
         "election_safety, failed_disks, rollouts": (
             "A server that cannot write still votes, and has forgotten that after a restart."
         ),
+        "acknowledged_records_survive, state_machine_safety, leader_completeness, failed_disks, "
+        "restarts": (
+            "A server that cannot write forgets its term in a restart, and follows the old leader."
+        ),
+        "acknowledged_records_survive, state_machine_safety, leader_completeness, failed_disks, "
+        "rollouts": (
+            "A server that cannot write forgets its term in a restart, and follows the old leader."
+        ),
         "acknowledged_records_survive, state_machine_safety, leader_completeness, terms>3, "
         "commit_own_term=false": (
             "A leader commits entries of earlier terms by counting, as in Raft's figure 8."
