@@ -218,6 +218,8 @@ def measure(name: str) -> Score:
     measurement = _Measurement(name)
     listener = DeepListener(measurement.show, measurement.announce)
     table = deep_table(measurement.space, Effort(Resources(), workers=1), listener)
+    if table.is_interrupted and measurement.score.outcome != FOUND:
+        raise KeyboardInterrupt(f"{name} has no result")
     # A second cause for one property is not announced.
     for finding in table.failures:
         if measurement.score.outcome != FOUND:

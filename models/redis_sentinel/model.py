@@ -126,6 +126,10 @@ class View(LeaderView, WriteView):
             "A failover does not end while its new master is down, and one other sentinel alone is no"
             " quorum."
         ),
+        "writes_can_resume, failed_disks, crashes": (
+            "A failover does not end while its new master cannot write, and one other sentinel alone"
+            " is no quorum."
+        ),
         "one_master_after_healing, no_lasting_second_master, crashes>2": (
             "If no sentinel is up, nothing demotes a replaced master."
         ),
