@@ -147,6 +147,10 @@ class PointSearches:
             trial = trial._replace(properties=names)
             result = result._replace(undecided=undecided)
         row = self._ledger.rows[variation]
+        is_undecided = row.is_exhausted and row.held is None
+        if variation.fault and variation.has_changes and point.has_own_faults and is_undecided:
+            # The model's own restarts must not hide that a lone crash leaves a goal open.
+            return
         # A smaller cluster may claim less, and a violated property is left out.
         if wanted <= {*trial.properties}:
             required = wanted & {*split.required}

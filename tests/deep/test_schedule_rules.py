@@ -15,6 +15,7 @@ from splitbrain.loading.registry import model_of
 from splitbrain.search.api import Limits
 from tests.support.counting import Counting, engines
 from tests.support.elections import space_of, write_variant
+from tests.support.quorums import ALL, build_pings
 
 ONLY_RESTARTS = {"partitions": 0, "pauses": 0, "workers": 1}
 WORK = StageWork(small_scope=2_000, row=12_000, pair=2_000, pairs=0, walks=0)
@@ -204,3 +205,16 @@ def test_a_search_whose_work_goes_to_states_completes_with_reductions(tmp_path):
         trial = Trial(scope, ("one_leader",), 24_000, may_reduce=may_reduce)
         result, _ = run_trial(space, trial, Resources(), lambda: None)
         assert result.is_complete == may_reduce
+
+
+def test_the_restarts_of_the_base_scope_do_not_make_the_row_of_a_lone_crash_hold(
+    tmp_path, monkeypatch
+):
+    monkeypatch.setattr(
+        "splitbrain.deep.schedule.DEEP_WORK", WORK._replace(pair=9_000, pairs=50_000)
+    )
+    body = f"environment = Environment(budget=Budget(crashes=1, restarts=1))\n{ALL}"
+    above = '@tolerates(bounds={"nodes": ()})'
+    model = build_pings(tmp_path, body, above, 'recoverable(after=["restart"])')
+    grades = sb.deep_check(model, drops=0, **ONLY_RESTARTS).grades
+    assert (grades["crashes"], grades["restarts"]) == (Grade.UNDETERMINED, Grade.HOLDS)
