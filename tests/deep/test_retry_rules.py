@@ -111,6 +111,28 @@ def test_a_state_constraint_hides_no_such_retry(decorator, engine):
     assert (result_of().suspected, result_of(repeats_acks=False).suspected) == ("", "acknowledged")
 
 
+@engines
+@pytest.mark.parametrize(("tries", "verdict"), [(5, "holds"), (-1, "undetermined")])
+def test_the_only_state_at_a_limit_decides_whether_the_goal_stays_reachable(tries, verdict, engine):
+    @sb.at_rest()
+    def done(nodes):
+        return nodes[0].tries == tries
+
+    @frozen
+    class Lonely(sb.Protocol[Node]):
+        nodes: int = 1
+        properties = (done,)
+
+        def initial(self, id):
+            return Node(id)
+
+        @sb.timeout(when=lambda s: s.tries != tries, limit=lambda s: s.tries < 2)
+        def retry(self, s):
+            return sb.Outcome(evolve(s, tries=s.tries + 1))
+
+    assert sb.check(Lonely(), properties=["done_stays_reachable"], engine=engine).verdict == verdict
+
+
 @pytest.mark.parametrize(("holds", "verdict"), [(None, "holds"), ("always", "undetermined")])
 def test_only_a_declaration_forbids_a_retry_to_wait_for_healing(holds, verdict):
     model = replication(sb.at_rest(holds=holds)(acknowledged))

@@ -222,6 +222,9 @@ class RecoverySearch(IndexedStates):
     def _first_lost(self, goal: Goal, states: Block) -> int | None:
         """The first of these states from which no walk beyond the bounds leads to the goal."""
         workspace = self._workspace
+        if len(states) == 1 and _needs_python_walks(goal):
+            # Where a search fails, that is mostly in its first batch. Python would repeat each walk.
+            return None if self._reaches_in_python(goal, states.flat[0]) else int(states.flat[0])
         workers = self._workspace.workers
         bit = workspace.evaluation.bit_of(goal.prop)
         outcomes = Block("int8", len(states))
@@ -255,14 +258,13 @@ class RecoverySearch(IndexedStates):
                     worker.clear()
                 self._walk_in_python(goal, states, outcomes, b.OPEN, (b.FAILED, b.REACHED))
         for at, outcome in zip(states.flat, outcomes.flat, strict=True):
-            if outcome == b.FAILED and not self._reaches_otherwise(goal, at):
+            if outcome != b.FAILED:
+                continue
+            if not (_needs_python_walks(goal) and self._reaches_in_python(goal, at)):
                 return int(at)
         return None
 
-    def _reaches_otherwise(self, goal: Goal, at: int) -> bool:
-        """The kernel takes the usual number of walks, and they seek no excused state."""
-        if goal.prop.excuse is None and walks_beyond_bounds(goal.prop) == MAX_WALKS:
-            return False
+    def _reaches_in_python(self, goal: Goal, at: int) -> bool:
         workspace = self._workspace
         return BeyondBounds(goal).reaches(workspace.tables.decode(workspace.store.rows.row(at)))
 
@@ -276,3 +278,8 @@ class RecoverySearch(IndexedStates):
             if outcomes.flat[x] == open_:
                 state = workspace.tables.decode(workspace.store.rows.row(at))
                 outcomes.flat[x] = ends[beyond.reaches(state)]
+
+
+def _needs_python_walks(goal: Goal) -> bool:
+    """The kernel takes the usual number of walks, and they seek no excused state."""
+    return goal.prop.excuse is not None or walks_beyond_bounds(goal.prop) != MAX_WALKS
