@@ -45,6 +45,7 @@ TUNING = (
     "consul/non-voter-campaigns",
     "elasticsearch-zen2/demoted-voter-counted",
     "elasticsearch-zen2/stale-candidate-elected",
+    "elasticsearch/old-answer-hides-master",
     "elasticsearch/stale-master-regains-authority",
     "elasticsearch/unnoticed-partition",
     "elasticsearch/unreachable-node-elected",

@@ -26,6 +26,9 @@ class ExhaustiveSearches:
         points = self._points
         descents = [points.descent(each) for each in points.variations]
         smallest = [each[-1] for each in descents if each[-1].nodes <= points.own_nodes]
+        if self._ledger.base_row.has_violation:
+            # No row can hold, and the work that is left finds more at full size.
+            smallest = []
         full = [each[0] for each in descents]
         self._search_all("small scopes", [*map(Target, (*smallest, *full))], work)
         self._search_all("small scopes", [*self._plain_targets()], work)
@@ -46,8 +49,8 @@ class ExhaustiveSearches:
         variations = sorted(self._points.variations, key=self._points.weight, reverse=True)
         targets = [Target(self._points.at_full_size(each)) for each in variations]
         for target, trial, upcoming in self._pending("rows at full size", targets, work):
-            # The table lists every row, unless the base scope has failed.
-            is_exempt = ledger.open_names and not (ledger.is_short or ledger.base_row.has_violation)
+            # One violation must not hide that of another property in a later row.
+            is_exempt = ledger.open_names and not ledger.is_short
             if not is_exempt and ledger.work.remaining < work:
                 return
             spent_before = ledger.work.spent

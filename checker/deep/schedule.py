@@ -131,7 +131,9 @@ class _Stages:
     def search_rows(self, scale: int) -> None:
         self._ledger.work.begin_stage()
         self._most_crashes.search_own_size(scale * DEEP_WORK.row)
-        self._exhaustive.search_rows(scale * DEEP_WORK.row)
+        # After a violation in the base scope, the table lists only findings, so a row gets less.
+        row_work = DEEP_WORK.pair if self._ledger.base_row.has_violation else DEEP_WORK.row
+        self._exhaustive.search_rows(scale * row_work)
         self._exhaustive.descend(scale * DEEP_WORK.pair, is_claimed=True)
 
     def search_pairs(self, scale: int) -> None:

@@ -99,6 +99,32 @@ def test_after_a_violation_the_rows_are_still_searched_for_the_other_properties(
     assert len(summaries(diary(all_up, shorter_than(6)))) == 2
 
 
+def test_after_a_violation_in_the_base_scope_the_work_goes_to_the_full_size(monkeypatch):
+    @sb.invariant()
+    def blank(nodes):
+        return not any(node.bits for node in nodes)
+
+    @sb.tolerates(bounds={"nodes": (2,)})
+    @frozen
+    class Variant(Diary):
+        nodes: int = 3
+        properties = (blank, shorter_than(2))
+
+    searched = []
+
+    def record(space, trial, *arguments):
+        searched.append(trial.scope)
+        return run_trial(space, trial, *arguments)
+
+    monkeypatch.setattr("splitbrain.deep.workers.run_trial", record)
+    monkeypatch.setattr("splitbrain.deep.work_budget.WORK_AFTER_VIOLATION", 0)
+    assert "short fails with a crash and a restart" in summaries(Variant())
+    monkeypatch.setattr("splitbrain.deep.work_budget.WORK_AFTER_VIOLATION", WORK.row)
+    searched.clear()
+    summaries(Variant())
+    assert "nodes" not in dict(searched[0].parameters)
+
+
 @pytest.mark.parametrize(
     ("restarts", "rounds", "cause"), [(2, 1, "2 restarts"), (1, 2, "a restart and rounds=2")]
 )
