@@ -152,6 +152,8 @@ def no_processes(monkeypatch):
         ("", "self._order[0]"),
         ("def grown():\n  x = frozenset()\n  x |= ALL\n  return first(x)", "grown()"),
         ("MEMO = {}", "MEMO.setdefault(0, first(peers))"),
+        ("", "next(map(tuple, map(frozenset, [self.processes()])))[0]"),
+        ("make = frozenset[Id]", "next(map(tuple, map(make, [self.processes()])))[0]"),
     ],
 )
 def test_a_dependence_is_found_without_a_process(choosing, no_processes, constants, expression):
@@ -174,8 +176,8 @@ def test_a_harmless_iteration_needs_no_process(choosing, no_processes, capsys):
         ("from os import getcwd", "getcwd()"),
         ("import operator", "next(map(tuple, map(operator.or_, [peers], [peers])))[0]"),
         ("def late():\n  import click", "late()"),
-        ("", "next(map(tuple, map(frozenset, [self.processes()])))[0]"),
-        ("make = frozenset[Id]", "next(map(tuple, map(make, [self.processes()])))[0]"),
+        ("", "first(next(itertools.starmap(frozenset, [[self.processes()]])))"),
+        ("make = frozenset[Id]", "first(next(itertools.starmap(make, [[self.processes()]])))"),
         ("", "next(map(tuple, map(peers.union, [()])))[0]"),
         ("", "min(peers, key=hash)"),
         ("", "'text'.__hash__()"),

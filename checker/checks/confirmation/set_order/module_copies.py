@@ -203,6 +203,7 @@ class _Rewriter(ast.NodeTransformer):
     def visit(self, node: ast.AST) -> Any:
         if node in self._kept or isinstance(node, ast.pattern):
             return node
+        self._expose_mapped_maker(node)
         self._inspect(node)
         self.generic_visit(node)
         match node:
@@ -216,6 +217,15 @@ class _Rewriter(ast.NodeTransformer):
                 )
                 return [node, ast.copy_location(ast.Assign([new], _wrapped(old)), node)]
         return node
+
+    def _expose_mapped_maker(self, node: ast.AST) -> None:
+        """Give `map(frozenset, groups)` a call of its own, through which each set can be passed."""
+        match node:
+            case ast.Call(ast.Name("map"), [ast.Name(name) as maker, _]) if name in self._makers:
+                function = ast.parse(f"lambda *members: {name}(*members)", mode="eval").body
+                for part in ast.walk(function):
+                    ast.copy_location(part, maker)
+                node.args[0] = function
 
     def _inspect(self, node: ast.AST) -> None:
         match node:
