@@ -112,8 +112,10 @@ def test_a_state_constraint_hides_no_such_retry(decorator, engine):
 
 
 @engines
-@pytest.mark.parametrize(("tries", "verdict"), [(5, "holds"), (-1, "undetermined")])
-def test_the_only_state_at_a_limit_decides_whether_the_goal_stays_reachable(tries, verdict, engine):
+@pytest.mark.parametrize(("tries", "verdict"), [(20, "holds"), (-1, "undetermined")])
+def test_a_long_walk_beyond_a_limit_decides_whether_the_goal_stays_reachable(
+    tries, verdict, engine
+):
     @sb.at_rest()
     def done(nodes):
         return nodes[0].tries == tries

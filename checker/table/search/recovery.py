@@ -26,6 +26,10 @@ SHARE = 4
 FIRST = 1
 GROWTH = 4
 MOST = 1 << 14
+#: A walk that fails meets new states at each step, and so needs a round of the kernel for each. If
+#: Python would repeat it anyway, it takes over the few that are still open after some rounds.
+KERNEL_ROUNDS = 6
+FEW_WALKS = 16
 #: The number of unevaluated states that a worker can report at once.
 UNSEEN = 256
 
@@ -222,13 +226,14 @@ class RecoverySearch(IndexedStates):
     def _first_lost(self, goal: Goal, states: Block) -> int | None:
         """The first of these states from which no walk beyond the bounds leads to the goal."""
         workspace = self._workspace
-        if len(states) == 1 and _needs_python_walks(goal):
-            # Where a search fails, that is mostly in its first batch. Python would repeat each walk.
-            return None if self._reaches_in_python(goal, states.flat[0]) else int(states.flat[0])
         workers = self._workspace.workers
         bit = workspace.evaluation.bit_of(goal.prop)
         outcomes = Block("int8", len(states))
-        while b.OPEN in bytes(outcomes.flat):
+        rounds = 0
+        while open_count := bytes(outcomes.flat).count(b.OPEN):
+            rounds += 1
+            if rounds > KERNEL_ROUNDS and open_count <= FEW_WALKS and _needs_python_walks(goal):
+                break
             words = workspace.tables.layout.words
             attempts = [
                 b.Attempts(
@@ -258,7 +263,7 @@ class RecoverySearch(IndexedStates):
                     worker.clear()
                 self._walk_in_python(goal, states, outcomes, b.OPEN, (b.FAILED, b.REACHED))
         for at, outcome in zip(states.flat, outcomes.flat, strict=True):
-            if outcome != b.FAILED:
+            if outcome == b.REACHED:
                 continue
             if not (_needs_python_walks(goal) and self._reaches_in_python(goal, at)):
                 return int(at)
