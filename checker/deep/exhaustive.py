@@ -1,6 +1,7 @@
 """The stages of a deep check that search breadth first: small scopes, whole rows, and pairs."""
 
 from collections.abc import Iterator, Sequence
+from itertools import chain
 
 from splitbrain.deep.ledger import Ledger
 from splitbrain.deep.point_searches import PointSearches, Target
@@ -43,8 +44,11 @@ class ExhaustiveSearches:
             if variation.fault and is_smaller and not self._is_complete(full):
                 yield Target(plain)
 
-    def search_rows(self, work: int) -> None:
-        """Search every claimed row at full size."""
+    def search_rows(self, work: int, pair_work: int) -> None:
+        """Search every claimed row at full size.
+
+        pair_work: that of the frequent pairs, which idle workers begin during the last rows.
+        """
         ledger = self._ledger
         variations = sorted(self._points.variations, key=self._points.weight, reverse=True)
         targets = [Target(self._points.at_full_size(each)) for each in variations]
@@ -54,7 +58,8 @@ class ExhaustiveSearches:
             if not is_exempt and ledger.work.remaining < work:
                 return
             spent_before = ledger.work.spent
-            self._searches.search(target, trial, upcoming)
+            pairs = (self._searches.trial(each, pair_work) for each in self._frequent_targets())
+            self._searches.search(target, trial, chain(upcoming, filter(None, pairs)))
             if is_exempt:
                 ledger.work.exempt(ledger.work.spent - spent_before)
             for variation in self._points.row_variations(target.point):
@@ -76,8 +81,10 @@ class ExhaustiveSearches:
     def search_frequent_pairs(self, work: int) -> None:
         """Search the frequent faults twice and with each bound."""
         if self._ledger.open_names:
-            points = [*self._calm_rows(), *self._points.frequent_pairs()]
-            self._search_all("pairs", [*map(Target, points)], work)
+            self._search_all("pairs", [*self._frequent_targets()], work)
+
+    def _frequent_targets(self) -> Iterator[Target]:
+        return map(Target, chain(self._calm_rows(), self._points.frequent_pairs()))
 
     def _calm_rows(self) -> Iterator[Point]:
         """A pause may show nothing until one of the model's own faults has caused an election."""

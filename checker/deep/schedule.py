@@ -109,7 +109,7 @@ class _Stages:
         work = self._ledger.work
         work.begin_stage(LOOK_EXHAUSTIVE_SHARE * LOOK_WORK)
         self._exhaustive.search_small_scopes(DEEP_WORK.small_scope)
-        self._exhaustive.search_rows(LOOK_ROW_WORK)
+        self._exhaustive.search_rows(LOOK_ROW_WORK, DEEP_WORK.pair)
         self._exhaustive.descend(DEEP_WORK.small_scope, is_claimed=True)
         self._exhaustive.search_frequent_pairs(DEEP_WORK.pair)
         self._exhaustive.search_other_pairs(DEEP_WORK.pair)
@@ -133,7 +133,7 @@ class _Stages:
         self._most_crashes.search_own_size(scale * DEEP_WORK.row)
         # After a violation in the base scope, the table lists only findings, so a row gets less.
         row_work = DEEP_WORK.pair if self._ledger.base_row.has_violation else DEEP_WORK.row
-        self._exhaustive.search_rows(scale * row_work)
+        self._exhaustive.search_rows(scale * row_work, scale * DEEP_WORK.pair)
         self._exhaustive.descend(scale * DEEP_WORK.pair, is_claimed=True)
 
     def search_pairs(self, scale: int) -> None:

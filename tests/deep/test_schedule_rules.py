@@ -11,6 +11,7 @@ from splitbrain.deep.schedule import StageWork
 from splitbrain.deep.space import Space, TrialScope
 from splitbrain.deep.trials import Resources, Trial, TrialResult, result_of, run_trial
 from splitbrain.deep.wording import row_detail
+from splitbrain.deep.workers import TrialRunner
 from splitbrain.loading.registry import model_of
 from splitbrain.search.api import Limits
 from tests.support.counting import Counting, engines
@@ -139,6 +140,20 @@ def test_a_frequent_fault_is_searched_twice_and_with_each_bound(restarts, rounds
 
     [summary] = summaries(Variant())
     assert summary.endswith(cause)
+
+
+def test_idle_workers_may_begin_the_frequent_pairs_during_the_last_row(monkeypatch):
+    run = TrialRunner.run
+    in_view = []
+
+    def record(runner, trial, upcoming=()):
+        if trial.work == WORK.row:
+            in_view[:] = [dict(each.scope.rules).get("restarts") for each in upcoming]
+        return run(runner, trial)
+
+    monkeypatch.setattr(TrialRunner, "run", record)
+    assert summaries(Diary()) == []
+    assert in_view == [2]
 
 
 LAST = (1, 1, 1)
