@@ -96,7 +96,8 @@ class ExhaustiveSearches:
 
     def search_other_pairs(self, work: int) -> None:
         """Spend the rest of the stage on the rows that remain open, and then on all other pairs."""
-        if not self._ledger.open_names:
+        # Listing the pairs of a large model takes seconds, during which the workers are idle.
+        if not self._ledger.open_names or self._ledger.work.remaining < work:
             return
         points = self._points
         rows = [points.at_full_size(each) for each in sorted(points.variations, key=self._cost)]
