@@ -114,6 +114,29 @@ class Leadership:
             "Nodes that restart with empty data directories can elect a master without the"
             " cluster state."
         ),
+        # One partition or pause alone reverts no version, nor does it with a single update of a
+        # formed cluster. The bug stale-master-regains-authority shows there.
+        **{
+            f"applied_versions_never_fall, {conditions}": (
+                "A node without a master accepts a cluster state that is older than its own, so any"
+                " number of acknowledged updates can be lost. See the bug"
+                " elasticsearch/stale-master-reverts-updates; version 7 fixes it."
+            )
+            for conditions in (
+                "partitions>1",
+                "partitions, pauses",
+                "partitions, crashes",
+                "partitions, rollouts",
+                "partitions, suspicions",
+                "partitions, requests>1",
+                "partitions, requests>0, established=0",
+                "pauses>1",
+                "pauses, crashes",
+                "pauses, rollouts",
+                "pauses, suspicions",
+                "pauses, requests>1, established=0",
+            )
+        },
         "drops": "The model takes a connection to lose messages only in a partition or a crash.",
     },
     properties=(
