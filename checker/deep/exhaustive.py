@@ -78,6 +78,21 @@ class ExhaustiveSearches:
                 if descent[1:] and not self._searches.is_complete(target)
             ]
 
+    def search_declared_limits(self, work: int) -> None:
+        """Search a claimed fault at full size for the properties that a limit exempts from it.
+
+        Its row holds for the other properties, which would hide a failure that the author knows of.
+        """
+        ledger = self._ledger
+        if ledger.has_failure():
+            return
+        targets = []
+        for variation in self._points.variations:
+            split = ledger.row_split(variation)
+            if variation.fault and split.claimed and split.unclaimed:
+                targets.append(Target(self._points.at_full_size(variation), is_claimed=False))
+        self._search_all("declared limits", targets, work)
+
     def search_frequent_pairs(self, work: int) -> None:
         """Search the frequent faults twice and with each bound."""
         if self._ledger.open_names:

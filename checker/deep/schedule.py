@@ -41,6 +41,8 @@ class StageWork(NamedTuple):
 DEEP_WORK = StageWork(small_scope=16_000, row=320_000, pair=40_000, pairs=400_000, walks=450_000)
 #: The walks that follow the small scopes. They find most near bugs that need several faults.
 FIRST_WALKS_WORK = 60_000
+#: The searches for declared limits that no other stage has shown get the work of this many rows.
+DECLARED_LIMIT_ROWS = 3
 #: The short look takes a few seconds in all. Its breadth-first searches get up to this share of its
 #: work, and a row gets the last amount.
 LOOK_WORK = 200_000
@@ -127,6 +129,8 @@ class _Stages:
         self.take_walks(DEEP_WORK.walks, scale=1)
         self._walks.search_beyond_claim(self._exhaustive.inert_faults())
         self._walks.sample_unsearched_rows()
+        self._ledger.work.begin_stage(DECLARED_LIMIT_ROWS * DEEP_WORK.row)
+        self._exhaustive.search_declared_limits(DEEP_WORK.row)
 
     def search_rows(self, scale: int) -> None:
         self._ledger.work.begin_stage()

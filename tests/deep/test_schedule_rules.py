@@ -86,6 +86,19 @@ def test_a_row_that_cannot_complete_is_searched_at_full_size():
     assert summaries(diary(shorter_than(6))) == ["short fails with a crash and a restart"]
 
 
+def test_a_limit_of_one_property_is_searched_with_the_work_of_a_row():
+    @sb.invariant()
+    def restarts_are_counted(nodes):
+        return all(node.restarts >= 0 for node in nodes)
+
+    @sb.tolerates(limits={"restarts, short": "It writes on."}, bounds={"nodes": ()})
+    @frozen
+    class Variant(Diary):
+        properties = (restarts_are_counted, shorter_than(6))
+
+    assert sb.deep_check(Variant(), **ONLY_RESTARTS).grades["restarts"] == "limit"
+
+
 def test_a_time_limit_multiplies_the_work_of_a_row():
     assert summaries(diary(shorter_than(9))) == []
     assert summaries(diary(shorter_than(9)), time_limit=3600) != []
