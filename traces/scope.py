@@ -105,6 +105,11 @@ def budget_words(scope: Mapping[str, Any]) -> tuple[list[str], list[str]]:
     return limited, unlimited
 
 
+def beyond_budget(name: str, times: int) -> str:
+    """What a budget leaves out, as in "more than 2 crashes", or "crashes" if it is 0."""
+    return f"more than {amount(times, _BUDGETS[name])}" if times else _BUDGETS[name]
+
+
 def _faults(scope: Mapping[str, Any]) -> str:
     limited, unlimited = budget_words(scope)
     absent = [name for name in ("crashes", "partitions") if scope.get(name) == 0]

@@ -62,40 +62,41 @@ class LongCheck:
             click.echo(printable(line))
 
     def _ways_on(self, report: Report) -> Iterator[str]:
+        """The advice that keeps the faults comes first, because a bug may need them."""
         if report.exploration.complete or report.verdict is not Verdict.UNDETERMINED:
             return
-        if report.kind.is_exhaustive:
-            yield from coverage(report)
-            yield from self._diagnosis(report)
-        if advice := self._model_advice():
-            yield advice
-        limits = attrs.evolve(self._plan.request.limits, states=None)
-        hunt = self._plan.searched(search="hunt", limits=limits, reduce_when_large=frozenset())
-        undecided = [r.property for r in report.results if r.verdict is Verdict.UNDETERMINED]
-        # A hunt looks for no fair cycle and no trap.
-        can_help = not all(prop.is_progress for prop in undecided)
-        if can_help and report.kind.is_exhaustive and is_allowed(hunt, self._named):
-            option = "--search hunt"
-            if self._plan.request.limits.states is not None:
-                option += " without --max-states"
-            yield f"to search deeper: {option} (finds counterexamples, and never reports holds)"
-
-    def _diagnosis(self, report: Report) -> Iterator[str]:
+        if not report.kind.is_exhaustive:
+            yield from filter(None, [self._model_advice()])
+            return
         # Only an incomplete search needs these imports.
         from splitbrain.checks.diagnosis.growth import growing
         from splitbrain.cli.next_command import next_commands
 
+        yield from coverage(report)
         advisor = self._advisor
         growth = advisor.growth if advisor else None
         if growth is None:
             growth = [*growing(report.system, self._plan.properties)]
         for each in growth:
             yield from each.text.splitlines()
+        yield from filter(None, [self._model_advice(), self._hunt_advice(report)])
         if advisor:
             yield from advisor.advice
         if self._options is not None:
             budgets = advisor.variety.costly_budgets() if advisor else []
             yield from next_commands(report, self._options, growth, budgets)
+
+    def _hunt_advice(self, report: Report) -> str:
+        limits = attrs.evolve(self._plan.request.limits, states=None)
+        hunt = self._plan.searched(search="hunt", limits=limits, reduce_when_large=frozenset())
+        undecided = [r.property for r in report.results if r.verdict is Verdict.UNDETERMINED]
+        # A hunt looks for no fair cycle and no trap.
+        if all(prop.is_progress for prop in undecided) or not is_allowed(hunt, self._named):
+            return ""
+        option = "--search hunt"
+        if self._plan.request.limits.states is not None:
+            option += " without --max-states"
+        return f"to search deeper: {option} (finds counterexamples, and never reports holds)"
 
     def _model_advice(self) -> str:
         """A model that is older than this method may use its name for a parameter or a handler."""

@@ -1,15 +1,16 @@
 """The command to try after a search that ended without a verdict. It is offered, and never run."""
 
 import shlex
-from collections.abc import Generator, Iterator, Mapping, Sequence
+from collections.abc import Generator, Iterable, Iterator, Mapping, Sequence
 from contextlib import redirect_stderr, redirect_stdout
 from io import StringIO
 from math import ceil
-from typing import Any
+from typing import Any, NamedTuple
 
 import click
 
 from splitbrain.checks.diagnosis.growth import Growth
+from splitbrain.checks.diagnosis.variety import smaller_budget
 from splitbrain.checks.diagnosis.walks import STYLE_COUNT, finish, monitored_walks
 from splitbrain.checks.plan import Plan, change_environment
 from splitbrain.checks.report import Report
@@ -21,8 +22,8 @@ from splitbrain.errors import ModelError
 from splitbrain.loading.scope import has_fixed_processes, without_effect
 from splitbrain.search.monitor import Monitor
 from splitbrain.search.sources import is_shipped
-from splitbrain.semantics.shares import is_unlimited
 from splitbrain.spec.protocol import handlers
+from splitbrain.traces.scope import beyond_budget
 
 #: New values for some arguments of `choose`. None omits the option.
 Changes = dict[str, Any]
@@ -30,6 +31,12 @@ Changes = dict[str, Any]
 _STORAGE_OPTIONS = ("--checkpoint", "--checkpoint-every", "--resume", "--spill")
 #: If no scope is smaller, the limit is raised by this factor.
 _FURTHER = 10
+
+
+class _SmallerScope(NamedTuple):
+    changes: Changes
+    #: What its runs lack, in words that follow "any bug that needs".
+    missed: str
 
 
 def next_commands(
@@ -42,10 +49,11 @@ def next_commands(
     if resends and _is_valid(plan, options, {"network": "set"}):
         yield f"to keep one copy of each message: {_command(words, {'network': 'set'})}"
         return
-    for changes in _smaller_scopes(plan, options, budgets):
+    for changes, missed in _smaller_scopes(plan, options, budgets):
         if _is_valid(plan, options, changes):
             when = " once the model is bounded" if growth else ""
             yield f"to check a smaller scope{when}: {_command(words, changes)}"
+            yield f"  It misses any bug that needs {missed}."
             return
     stopped = report.exploration.stopped
     if not growth and stopped and stopped.amount and stopped.kind in ("time", "states", "depth"):
@@ -60,35 +68,56 @@ def next_commands(
 
 def _smaller_scopes(
     plan: Plan, options: Mapping[str, Any], costly: Sequence[str]
-) -> Iterator[Changes]:
-    """Scopes that are one step smaller, the most promising first. The user's nodes stay longest."""
+) -> Iterator[_SmallerScope]:
+    """Scopes that are one step smaller. Those that keep every kind of fault come first.
+
+    Without its partition, for example, a cluster holds with any quorum.
+    """
     budgets = [name for name, times in plan.environment.budget.plain().items() if times]
     # A partition has the most alternatives.
     budgets.sort(key=lambda name: name != "partitions")
-    for name in (*costly, *budgets):
-        yield _with_smaller_budget(plan, name)
+    lowered = {name: _with_smaller_budget(plan, name) for name in (*costly, *budgets)}
+    yield from (scope for name, scope in lowered.items() if scope.changes[name])
+    if plan.environment.budget.partitions and plan.environment.heal == "any":
+        yield _SmallerScope({"heal": "at-rest"}, "a partition to heal before the cluster settles")
+    yield from _with_smaller_bounds(plan, options)
+    yield from _with_fewer_nodes(plan, options, range(plan.protocol.nodes - 1, 2, -1))
+    yield from (scope for name, scope in lowered.items() if not scope.changes[name])
+    # A majority of two nodes survives no fault, so this size hides more than any of the above.
+    if plan.protocol.nodes > 2:
+        yield from _with_fewer_nodes(plan, options, [2])
+
+
+def _with_smaller_bounds(plan: Plan, options: Mapping[str, Any]) -> Iterator[_SmallerScope]:
     for knob in sorted(bounding_knobs(plan), key=is_maximum, reverse=True):
         value = getattr(plan.protocol, knob.name)
         # Zero often means "no bound".
         if type(value) is int and value > 1:
-            settings = _settings_without(options, knob.name)
-            yield {"settings": (*settings, f"{knob.name}={(value + 1) // 2}")}
-    if not has_fixed_processes(plan.protocol):
-        for nodes in range(plan.protocol.nodes - 1, 1, -1):
-            yield {"nodes": nodes, "settings": _settings_without(options, "nodes")}
+            half = (value + 1) // 2
+            settings = (*_settings_without(options, knob.name), f"{knob.name}={half}")
+            yield _SmallerScope({"settings": settings}, f"{knob.name} above {half}")
 
 
-def _with_smaller_budget(plan: Plan, name: str) -> Changes:
-    times = getattr(plan.environment.budget, name)
-    changes: Changes = {name: 0}
-    if isinstance(times, int):
-        changes[name] = 1 if is_unlimited(times) else times - 1
+def _with_fewer_nodes(
+    plan: Plan, options: Mapping[str, Any], sizes: Iterable[int]
+) -> Iterator[_SmallerScope]:
+    if has_fixed_processes(plan.protocol):
+        return
+    for nodes in sizes:
+        changes = {"nodes": nodes, "settings": _settings_without(options, "nodes")}
+        missed = f"more than {nodes} nodes, such as a quorum that is too small for"
+        yield _SmallerScope(changes, f"{missed} {plan.protocol.nodes}")
+
+
+def _with_smaller_budget(plan: Plan, name: str) -> _SmallerScope:
+    times = smaller_budget(plan.environment.budget, name)
+    changes: Changes = {name: times}
     table = handlers(type(plan.protocol))
     environment = change_environment(plan.environment, changes)
     # Without a crash, for example, a restart is refused.
     for idle in without_effect(environment, table).keys() - without_effect(plan.environment, table):
         changes[idle] = 0 if hasattr(environment.budget, idle) else None
-    return dict(sorted(changes.items()))
+    return _SmallerScope(dict(sorted(changes.items())), beyond_budget(name, times))
 
 
 def _settings_without(options: Mapping[str, Any], name: str) -> tuple[str, ...]:

@@ -1,6 +1,7 @@
 """Why a search does not end, what it has covered, and why it passed."""
 
 import json
+import re
 import shlex
 import signal
 from itertools import count
@@ -149,6 +150,7 @@ def test_the_sample_names_the_varied_field_and_the_spent_budget():
         world = start.world.spending("crashes" if value < 15 else "drops")
         variety.add(evolve(start, locals=locals_, world=world))
     assert "most in extra (20 values). 75% have spent all of --crashes 1," in variety.describe()
+    assert variety.describe().endswith("but misses any bug that needs crashes.")
     assert variety.costly_budgets() == ["crashes"]
 
 
@@ -280,6 +282,36 @@ def test_a_stopped_check_offers_a_command_that_runs(command, arguments, expected
     words = offered(command)
     assert words == ["check", arguments[0], "--depth=1", *expected.split()]
     assert command(*words) == 20
+
+
+def test_the_advice_keeps_every_fault_as_long_as_it_can_and_says_what_it_misses(command):
+    words = ["check", path_of(Election), "--nodes=4", "--crashes=2", "--partitions=1", "--depth=1"]
+    missed = []
+    while command(*words) == 20 and "to check a smaller scope" in command.out:
+        missed += re.findall(r"\n  It misses any bug that needs (.*)\.\n", command.out)
+        words = offered(command)
+    assert missed == [
+        "more than 1 crash",
+        "a partition to heal before the cluster settles",
+        "more than 3 nodes, such as a quorum that is too small for 4",
+        "partitions",
+        "crashes",
+        "more than 2 nodes, such as a quorum that is too small for 3",
+    ]
+
+
+def test_a_smaller_bound_comes_before_a_dropped_fault(command):
+    assert command("check", "paxos", "--set=ballots=2", "--crashes=1", "--depth=1") == 20
+    assert "--crashes=1" in offered(command)
+    assert "It misses any bug that needs ballots above 1.\n" in command.out
+
+
+def test_the_advice_for_the_whole_scope_precedes_a_smaller_one(command):
+    options = "--nodes=5", "--set=minimum_master_nodes=3", "--depth=1"
+    assert command("check", "elasticsearch", *options) == 20
+    starts = re.findall(r"^to (\w+ \w+)", command.out, re.MULTILINE)
+    assert starts == ["start from", "search deeper", "check a"]
+    assert "--partitions 0" not in command.out
 
 
 @pytest.mark.parametrize("model", ["elasticsearch", "elasticsearch-zen2"])

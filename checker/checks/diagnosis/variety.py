@@ -6,9 +6,11 @@ from typing import Any
 from splitbrain.checks.diagnosis.parts import StatePart, parts_of
 from splitbrain.checks.diagnosis.set_network import SET_NETWORK
 from splitbrain.checks.plan import Plan
+from splitbrain.semantics.environment import Budget
+from splitbrain.semantics.shares import is_unlimited
 from splitbrain.semantics.state import ClusterState
 from splitbrain.spec.properties import folds_of
-from splitbrain.traces.scope import listed
+from splitbrain.traces.scope import beyond_budget, listed
 
 _MAX_PARTS = 3
 #: A part is named if it has at least this share of the values of the most varied one.
@@ -17,12 +19,21 @@ _MIN_VARIETY = 0.2
 _MIN_SHARE = 0.5
 
 
+def smaller_budget(budget: Budget, name: str) -> int:
+    """The next value to try for a budget. One that is shared among roles or links becomes 0."""
+    times = getattr(budget, name)
+    if not isinstance(times, int):
+        return 0
+    return 1 if is_unlimited(times) else times - 1
+
+
 class Variety:
     """The counts of a sample."""
 
     def __init__(self, plan: Plan) -> None:
         self._folds = folds_of(plan.properties)
-        self._budgets = {name: n for name, n in plan.environment.budget.plain().items() if n}
+        self._budget = plan.environment.budget
+        self._budgets = {name: n for name, n in self._budget.plain().items() if n}
         self.states = 0
         self._values: dict[StatePart, set[tuple[Any, ...]]] = defaultdict(set)
         #: The states that have none of a budget left.
@@ -50,9 +61,11 @@ class Variety:
         parts = listed([f"{part} ({count} values)" for part, count in named.items()])
         sentences = [f"large search: {self.states} sampled states differ most in {parts}."]
         for name in self.costly_budgets()[:1]:
+            missed = beyond_budget(name, smaller_budget(self._budget, name))
             sentences.append(
                 f"{self._spent[name] / self.states:.0%} have spent all of"
-                f" --{name.replace('_', '-')} {self._budgets[name]}, so a smaller budget helps."
+                f" --{name.replace('_', '-')} {self._budgets[name]}, so a smaller budget helps,"
+                f" but misses any bug that needs {missed}."
             )
         if suits_set_network and self._with_copies >= _MIN_SHARE * self.states:
             sentences.append(f"Most have copies of a message. {SET_NETWORK}")
@@ -63,6 +76,9 @@ class Variety:
 
 _REMEDIES = {
     "field": "Bound it more tightly, or reset the field once no rule reads it.",
-    "messages": "Their interleavings multiply with each node and round, so try fewer of either first.",
+    "messages": (
+        "Their interleavings multiply with each node and round, so fewer of either help, but miss"
+        " any bug that needs more."
+    ),
     "history": "Keep in the history only what the property needs.",
 }
