@@ -21,14 +21,20 @@ _QUALIFIERS = {
 
 def condition(comparison: Comparison | None) -> str:
     """The words that introduce what the control does."""
-    return "without the fault" if comparison and not comparison.is_fix else "with the fix"
+    if comparison and not comparison.is_fix:
+        return "without the fault"
+    return "with the change" if comparison and comparison.borrowed_from else "with the fix"
 
 
 def heading(comparison: Comparison | None) -> list[str]:
     """The lines that say what the control changes."""
     if comparison is None or not comparison.changes:
         return []
-    control = "the fix" if comparison.is_fix else "a run without the fault"
+    control = "the fix"
+    if not comparison.is_fix:
+        control = "a run without the fault"
+    elif comparison.borrowed_from:
+        control = f"a change that fixes {comparison.borrowed_from}, but may not fix this"
     return [*filter(None, (f"Compared with {control}: {comparison.changes}", comparison.variant))]
 
 

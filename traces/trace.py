@@ -282,6 +282,8 @@ class Comparison:
     failure: str = ""
     #: False for a control that only removes the fault.
     is_fix: bool = True
+    #: The catalogue row that the control fixes, if it is not known to fix this violation too.
+    borrowed_from: str = ""
 
 
 @frozen

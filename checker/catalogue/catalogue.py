@@ -122,6 +122,8 @@ class Bug:
     messages: tuple[str, ...] = attrs.field(default=(), converter=tuple)
     #: Whether the control only takes the fault away. A diagram then does not call it the fix.
     removes_fault: bool = False
+    #: Whether the control raises a quorum to a majority of the nodes, and so depends on their number.
+    control_is_majority: bool = False
 
 
 @attrs.frozen

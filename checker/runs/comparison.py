@@ -83,6 +83,8 @@ def _comparison(trace: Trace, plan: Plan, system: System, run: Run, chosen: Cont
     control = chosen.plan
     changes = chosen.description or changes_text(plan, control)
     named = Comparison(changes, variant_text(plan, control), is_fix=not chosen.removes_fault)
+    if chosen.is_borrowed:
+        named = evolve(named, borrowed_from=chosen.row)
     if trace.property in (MODEL_ERROR, COMING_TO_REST.name):
         return evolve(named, failure="the run violates no property of the model")
     if not system.subject.merges_states:
@@ -94,6 +96,9 @@ def _comparison(trace: Trace, plan: Plan, system: System, run: Run, chosen: Cont
     if holds is False and runs.has_other_nodes:
         # The partitions of the run leave out a further node, which the fault model may not allow.
         holds = None
+    if holds is False:
+        # The run shows another bug than the row.
+        named = evolve(named, borrowed_from=chosen.row)
     return evolve(
         named,
         differences=tuple(runs.differences()),

@@ -25,6 +25,10 @@ class Control(NamedTuple):
     bug: KnownBug | None = None
     #: What it changes, for a reader who does not know the parameters of the model.
     description: str = ""
+    #: The full name of the catalogue row from which it comes, if any.
+    row: str = ""
+    #: Whether that row shows it only for another property or size, so that it may be no fix here.
+    is_borrowed: bool = False
 
 
 #: The controls for a plan and the name of its violated property, the most likely first.

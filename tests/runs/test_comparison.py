@@ -7,11 +7,15 @@ import splitbrain as sb
 from splitbrain import check
 from splitbrain.catalogue.catalogue import plan_of_bug, read
 from splitbrain.catalogue.fixes import catalogued_fixes
+from splitbrain.checks.check import check as check_plan
+from splitbrain.checks.plan import Plan, environment_with
 from splitbrain.cli.named_bug import find_bug
 from splitbrain.cli.options import choose
 from splitbrain.errors import UsageError
 from splitbrain.loading.entry_points import entry_points
-from splitbrain.loading.registry import find
+from splitbrain.loading.registry import find, model_of
+from splitbrain.runs.comparison import record_compared
+from splitbrain.runs.controls import Control, control_plan
 from splitbrain.runs.rerun import rerun
 from splitbrain.traces import itf, schedule
 from splitbrain.traces.dot import to_dot
@@ -155,6 +159,76 @@ def test_another_property_or_scope_is_not_titled_as_the_bug():
     assert not next(catalogued_fixes(plan, "log_matching")).bug
     larger = evolve(plan, protocol=evolve(plan.protocol, nodes=4))
     assert not next(catalogued_fixes(larger, bug.property)).bug
+
+
+def first_control(model, settings, violated):
+    plan = choose(model, (), None, settings.split(), (), all_properties=False).plan
+    return next(catalogued_fixes(plan, violated), None)
+
+
+@pytest.mark.parametrize(
+    ("nodes", "minimum", "majority"),
+    [(2, 1, 2), (3, -1, 2), (3, 1, 2), (4, 2, 3), (5, -1, 3), (5, 2, 3), (7, 2, 4), (7, 3, 4)],
+)
+def test_the_fix_of_a_minimum_is_the_majority_of_the_run(nodes, minimum, majority):
+    settings = f"nodes={nodes} minimum_master_nodes={minimum}"
+    control = first_control("elasticsearch", settings, "no_lasting_split_brain")
+    assert control.plan.protocol.minimum_master_nodes == majority
+    assert not control.is_borrowed
+
+
+@pytest.mark.parametrize("violated", ["no_lasting_split_brain", "applied_versions_never_fall"])
+def test_a_majority_is_not_compared_with_a_larger_minimum(violated):
+    assert first_control("elasticsearch", "minimum_master_nodes=2", violated) is None
+
+
+def test_the_stale_master_is_compared_with_terms():
+    settings = "minimum_master_nodes=2 established=1 gateway=true"
+    control = first_control("elasticsearch", settings, "applied_versions_never_fall")
+    assert control.plan.model.protocol.__name__ == "WithTerms"
+    assert (control.plan.protocol.minimum_master_nodes, control.is_borrowed) == (2, False)
+
+
+@pytest.mark.parametrize(
+    ("model", "settings", "violated", "is_borrowed"),
+    [
+        ("paxos", "phase2_quorums=1", "agreement", False),
+        # Quorums of 3 and 1 do not intersect among five acceptors.
+        ("paxos", "nodes=5 phase2_quorums=1", "agreement", True),
+        ("paxos", "nodes=4 phase1_quorums=2 phase2_quorums=2", "agreement", False),
+        ("paxos", "nodes=4 phase1_quorums=2 phase2_quorums=1", "agreement", True),
+        ("kafka", "nodes=5 acks=1", "acknowledged_records_survive", False),
+        ("kafka", "nodes=5 version=0.8", "acknowledged_records_survive", False),
+        ("kubernetes-lease", "nodes=3 lease_duration=11 lost_requests=0", "one_leader", False),
+        ("two-phase-commit", "heuristic_abort=true", "never_blocked", True),
+        ("raft:VotesWithoutLog", "nodes=5", "log_matching", False),
+    ],
+)
+def test_a_control_is_the_fix_only_for_its_property_and_a_number_only_for_its_size(
+    model, settings, violated, is_borrowed
+):
+    assert first_control(model, settings, violated).is_borrowed == is_borrowed
+
+
+def compared_with_row(fixed, *, is_borrowed):
+    def controls(plan, violated):
+        control = control_plan(plan, plan.model, fixed)
+        return [Control(control, row="voting/twice", is_borrowed=is_borrowed)]
+
+    model = model_of(Voting)
+    plan = Plan(model, Voting(), environment_with(Voting(), {}), Voting.properties)
+    report = check_plan(plan)
+    return record_compared(report, report.decisive[0], controls)
+
+
+@pytest.mark.parametrize(
+    ("fixed", "is_borrowed"), [(VotesOnce(), True), (Voting(audits=True), False)]
+)
+def test_a_borrowed_or_failing_control_of_a_row_is_not_called_the_fix(fixed, is_borrowed):
+    trace = compared_with_row(fixed, is_borrowed=is_borrowed)
+    assert "Compared with a change that fixes voting/twice, but may not fix this" in words(trace)
+    for text in (words(trace), drawn(trace), to_html(trace), to_dot(trace)):
+        assert "the fix" not in text.lower()
 
 
 def test_a_control_that_removes_the_fault_is_not_called_a_fix():
