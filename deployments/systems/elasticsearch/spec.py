@@ -39,7 +39,9 @@ RULES = {
     "minimum-too-low": "minimum_master_nodes is not a majority, so two masters can be elected.",
     "old-election": "Before version 5, two masters are possible even with a majority quorum.",
     "no-quorum": "Too few master-eligible nodes remain to elect a master.",
-    "lost-update": "Before version 7, a failover can lose the last cluster state update.",
+    "lost-update": (
+        "Before version 7, failovers can lose any number of acknowledged cluster state updates."
+    ),
     "ephemeral-storage": "A master-eligible node restarts with an empty data path.",
     "ephemeral-shards": "All copies of a shard can be on nodes that restart empty.",
     "no-shard-copy": "A fault leaves no data node that can be the primary of a shard.",

@@ -69,7 +69,9 @@ def explain(spec: CheckSpec, violation: Violation) -> Diagnostic | None:
         )
     elif name in (LAST_WRITE, OLD_WRITE):
         rule = "lost-update"
-        message = "before version 7 a failover can lose the last cluster state update"
+        message = (
+            "before version 7, failovers can lose any number of acknowledged cluster state updates"
+        )
     else:
         return None
     return Diagnostic(f"elasticsearch/{rule}", "error", place, message, fix)
