@@ -1,4 +1,4 @@
-"""Measures how reliably and how fast `splitbrain prove` infers each proof.
+"""Measures how reliably and how fast `splitbrain prove` finds each proof.
 
     python -m benchmarks.proofs                   # ten seeds for each proof
     python -m benchmarks.proofs --seeds 0 --cvc5  # one seed, confirmed by a second solver
@@ -21,11 +21,11 @@ from splitbrain.proofs.files import SHIPPED
 
 
 class Case(NamedTuple):
-    """A proof, and the file that stores it."""
+    """A proof, and the file that stores its lemmas."""
 
     model: str
     property: str
-    file: Path
+    file: Path | None
     parameters: dict[str, Any]
     world: dict[str, Any]
 
@@ -34,6 +34,12 @@ def _shipped(model: str, property: str = "election_safety", suffix: str = "") ->
     return Case(model, property, SHIPPED / f"{model}.{property}{suffix}.proof", {}, {})
 
 
+def _zen(nodes: int) -> Case:
+    parameters = {"nodes": nodes, "minimum_master_nodes": nodes // 2 + 1}
+    return Case("elasticsearch", "no_lasting_split_brain", None, parameters, {})
+
+
+#: The proofs whose lemmas are inferred.
 CASES = {
     "majority-vote": Case(
         "examples/majority_vote.py", "one_leader", Path("examples/majority_vote.proof"), {}, {}
@@ -48,6 +54,13 @@ CASES = {
         world={"storage": "write-back"}
     ),
     "raft-pre-vote": _shipped("raft", suffix="+pre-vote")._replace(parameters={"pre_vote": True}),
+}
+#: The proofs with written lemmas, or with none.
+OTHER_CASES = {
+    "paxos": _shipped("paxos", "agreement"),
+    "paxos-3-proposers": _shipped("paxos", "agreement")._replace(parameters={"proposers": 3}),
+    "zen-3-of-5": _zen(5),
+    "zen-4-of-7": _zen(7),
 }
 #: The most CPU seconds that a successful run may take.
 TARGET = 60
@@ -76,8 +89,10 @@ def cvc5_answers(script: str) -> Counter[str]:
 
 
 def run(name: str, seed: int, confirm: bool, write: bool) -> bool:
-    """Infer one proof, print a line about it, and return whether it succeeded."""
-    case, started = CASES[name], process_time()
+    """Run one proof, print a line about it, and return whether it succeeded."""
+    case = (CASES | OTHER_CASES)[name]
+    is_inferred = name in CASES
+    started = process_time()
 
     def stop_if_slow(status: str) -> None:
         if process_time() - started > TARGET:
@@ -86,7 +101,7 @@ def run(name: str, seed: int, confirm: bool, write: bool) -> bool:
     model = find(case.model).protocol(**case.parameters)
     try:
         report = prove(
-            model, case.property, infer=True, seed=seed, progress=stop_if_slow, **case.world
+            model, case.property, infer=is_inferred, seed=seed, progress=stop_if_slow, **case.world
         )
     except _TooSlowError as error:
         print(f"{name} seed {seed}: stopped after {TARGET} s while {error}", flush=True)
@@ -98,19 +113,20 @@ def run(name: str, seed: int, confirm: bool, write: bool) -> bool:
     line += f", {len(report.lemmas)} lemmas, {report.obligations} obligations"
     answers = cvc5_answers(report.smtlib) if confirm else Counter()
     print(f"{line}; cvc5: {dict(answers)}" if confirm else line, flush=True)
-    if write:
+    if write and is_inferred and case.file:
         case.file.write_text(report.proof, encoding="utf-8", newline="\n")
     return answers.keys() <= {"unsat"}
 
 
 @click.command(help=__doc__)
-@click.argument("names", nargs=-1, type=click.Choice(list(CASES)))
+@click.argument("names", nargs=-1, type=click.Choice([*CASES, *OTHER_CASES]))
 @click.option("--seeds", default="0,1,2,3,4,5,6,7,8,9", help="The seeds, separated by commas.")
 @click.option("--cvc5", "confirm", is_flag=True, help="Check the exported obligations with cvc5.")
 @click.option("--write", is_flag=True, help="Write each proof to its file.")
 def main(names: tuple[str, ...], seeds: str, confirm: bool, write: bool) -> None:
     """Run the benchmark, and exit with 1 if any run failed."""
-    runs = [(name, int(seed)) for seed in seeds.split(",") for name in names or CASES]
+    chosen = names or (*CASES, *OTHER_CASES)
+    runs = [(name, int(seed)) for seed in seeds.split(",") for name in chosen]
     failures = sum(not run(name, seed, confirm, write) for name, seed in runs)
     print(f"{len(runs) - failures} of {len(runs)} runs succeeded")
     sys.exit(bool(failures))

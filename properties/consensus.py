@@ -33,10 +33,9 @@ def values_learned(
 @invariant(about=a_value_is_learned, folds=[values_learned], fields=["committed"])
 def agreement(views: Views, learned: frozenset[Learned]) -> bool | str:
     """At most one value is ever chosen for a slot. [Lamport, Paxos Made Simple, 2001, section 2.1]"""
-    for slot, values in _by_slot(learned):
-        if len(values) > 1:
-            a, b = (value + _known_to(views, slot, value) for value in map(str, values[:2]))
-            return f"both {a} and {b} are chosen for slot {slot}"
+    disputed = [slot for slot, a in learned for other, b in learned if slot == other and a != b]
+    if disputed:
+        return f"both {_two_values(views, learned, disputed)} are chosen for slot {min(disputed)}"
     return True
 
 
@@ -171,6 +170,13 @@ def _by_slot(learned: frozenset[Learned]) -> Iterator[tuple[int, list[Any]]]:
     ordered = sorted(learned, key=lambda pair: (pair[0], repr(pair[1])))
     for slot, pairs in groupby(ordered, key=lambda pair: pair[0]):
         yield slot, [value for _, value in pairs]
+
+
+def _two_values(views: Views, learned: frozenset[Learned], disputed: list[int]) -> str:
+    """Name two of the values that were chosen for the lowest of these slots."""
+    slot = min(disputed)
+    values = sorted((value for at, value in learned if at == slot), key=repr)[:2]
+    return " and ".join(name + _known_to(views, slot, name) for name in map(str, values))
 
 
 def _known_to(views: Views, slot: int, value: str) -> str:

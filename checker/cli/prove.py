@@ -1,4 +1,4 @@
-"""`splitbrain prove`: prove an invariant for any number of nodes."""
+"""`splitbrain prove`: prove an invariant for any number of nodes, or an @at_rest property for one."""
 
 import sys
 from collections.abc import Callable, Iterator
@@ -18,6 +18,7 @@ from splitbrain.cli.status import StatusLine
 from splitbrain.errors import UsageError
 from splitbrain.loading.registry import find_with_settings
 from splitbrain.proofs import Counterexample, ProofReport, Scope, Verdict, prove
+from splitbrain.proofs.api import select_property
 from splitbrain.traces.characters import printable
 from splitbrain.traces.files import write_whole
 from splitbrain.traces.scope import counted
@@ -42,16 +43,22 @@ def _budget_options(function: F) -> F:
 @click.command(
     "prove",
     cls=Command,
-    common="--property --set --proof --time-limit --out --json",
+    common="--property --nodes --set --proof --time-limit --out --json",
     groups={
-        "Claim": ("name", "settings", "storage"),
+        "Claim": ("name", "nodes", "settings", "storage"),
         "Proof": ("proof", "infer", "seed", "seconds"),
         "Output": ("out", "as_json"),
         "Fault budgets of the ordinary check (disk faults are refused)": tuple(BUDGETS),
     },
 )
 @click.argument("model", shell_complete=complete_model)
-@click.option("--property", "name", metavar="NAME", help="The invariant to prove.")
+@click.option("--property", "name", metavar="NAME", help="The property to prove.")
+@click.option(
+    "--nodes",
+    type=click.IntRange(1),
+    metavar="N",
+    help="Number of nodes, for an @at_rest property.",
+)
 @click.option(
     "--set", "settings", multiple=True, metavar="NAME=VALUE", help="Set a parameter (repeatable)."
 )
@@ -74,14 +81,16 @@ def _budget_options(function: F) -> F:
 def prove_command(
     model: str,
     name: str | None,
+    nodes: int | None,
     settings: tuple[str, ...],
     out: str | None,
     as_json: bool,
     **options: Any,
 ) -> int:
-    """Prove an invariant for any number of nodes (experimental).
+    """Prove a property with a solver (experimental).
 
-    The command looks for an inductive invariant with Z3, and needs the extra `proofs`.
+    An invariant is proved for any number of nodes, by induction. An @at_rest property is proved for
+    the given number. The command uses Z3, and needs the extra `proofs`.
     """
     if out is not None:
         if Path(out).suffix != ".proof":
@@ -90,11 +99,15 @@ def prove_command(
     # Keep the model's own output out of the result.
     with redirect_stdout(sys.stderr), StatusLine() as status:
         found, remaining = find_with_settings(model, settings)
-        values = {knob: value for knob, (value, _) in given_knobs(found, remaining, None).items()}
-        if "nodes" in values:
-            raise UsageError("a proof covers every number of nodes: omit --set nodes=")
+        knobs = given_knobs(found, remaining, nodes)
+        protocol = found.build({knob: value for knob, (value, _) in knobs.items()})
+        if "nodes" in knobs and select_property(protocol, name).kind == "invariant":
+            option = "--nodes" if nodes else "--set nodes="
+            raise UsageError(
+                f"the proof of an invariant covers every number of nodes: omit {option}"
+            )
         options["time_limit"] = options.pop("seconds")
-        report = prove(found.build(values), name, progress=status.show, **given_rules(options))
+        report = prove(protocol, name, progress=status.show, **given_rules(options))
     written = _write(report, Path(out)) if out else []
     code = EXIT_CODES[report.verdict]
     if as_json:
@@ -126,22 +139,16 @@ def _facts(report: ProofReport, written: list[str]) -> dict[str, Any]:
 
 
 def _lines(model: str, report: ProofReport, written: list[str]) -> Iterator[str]:
-    yield f"{report.verdict}: {report.property} of {model}"
+    size = f" with {counted(report.nodes, 'nodes')}" if report.nodes else ""
+    yield f"{report.verdict}: {report.property} of {model}{size}"
     yield from (f"  {line}" for line in (report.reason, *report.notes) if line)
     if report.verdict is Verdict.PROVED and report.scope:
         yield from _scope_lines(report.scope)
-        lemmas = counted(len(report.lemmas), "lemmas")
-        title = (
-            f"Inductive invariant: {report.property} and {lemmas}, {_SOURCES[str(report.source)]}"
-        )
-        yield from _section(title, report.lemmas)
-        yield ""
-        yield (
-            f"Z3 discharged {counted(report.obligations, 'obligations')}. The translation agreed with"
-            f" Python on {counted(report.validated_steps, 'sampled steps')}."
-        )
+        yield from _rest_lines(report) if report.nodes else _induction_lines(report)
         yield from (f"Wrote {file}" for file in written)
         yield "Proofs are experimental."
+    elif report.nodes:
+        yield from _untracked_lines(report.scope.untracked if report.scope else {})
     elif report.lemma:
         where = f"is not preserved by {report.handler}" if report.handler else "fails initially"
         if not report.counterexample:
@@ -150,6 +157,31 @@ def _lines(model: str, report: ProofReport, written: list[str]) -> Iterator[str]
         if report.counterexample:
             yield from _counterexample_lines(report.counterexample)
         yield from _untracked_lines(report.scope.untracked if report.scope else {})
+
+
+def _induction_lines(report: ProofReport) -> Iterator[str]:
+    lemmas = counted(len(report.lemmas), "lemmas")
+    source = _SOURCES[str(report.source)]
+    title = f"Inductive invariant: {report.property} and {lemmas}, {source}"
+    if report.written:
+        title = f"Inductive invariant: {lemmas} {source}. They were written, not inferred."
+    if report.definitions:
+        yield from _section("Definitions", report.definitions)
+    yield from _section(title, report.lemmas)
+    yield ""
+    yield (
+        f"Z3 discharged {counted(report.obligations, 'obligations')}. The translation agreed with"
+        f" Python on {counted(report.validated_steps, 'sampled steps')}."
+    )
+
+
+def _rest_lines(report: ProofReport) -> Iterator[str]:
+    yield ""
+    yield "Z3 showed that no quiescent state violates the property, whether it is reachable or not."
+    yield (
+        "A real run came to rest, so this is not vacuous. The translation agreed with Python on"
+        f" {counted(report.validated_steps, 'sampled events')}."
+    )
 
 
 def _scope_lines(scope: Scope) -> Iterator[str]:

@@ -1,7 +1,8 @@
-"""Experimental proofs of invariants for any number of nodes. They need the extra `proofs`.
+"""Experimental proofs. They need the extra `proofs`.
 
-`attempt.py` runs a proof, with lemmas from a file or from `inference/`. "Proved" rests on
-`trusted/`, `attempt.py:_validate` and `scope.py`.
+`attempt.py` proves an invariant for any number of nodes, with lemmas from a file or from `inference/`.
+`at_rest/` proves a property of quiescent states for one size. "Proved" rests on `trusted/`, on the
+`_validate` of each attempt, and on `scope.py`.
 """
 
 from splitbrain.proofs.api import prove

@@ -24,19 +24,23 @@ def prove(
     progress: Callable[[str], None] | None = None,
     **world: Any,
 ) -> ProofReport:
-    """Prove an invariant of a model for every number of nodes from 2, as `splitbrain prove` does.
+    """Prove a property of a model, as `splitbrain prove` does.
+
+    An `invariant` is proved for every number of nodes from 2, and an `at_rest` property for the
+    model's number of nodes.
 
     Args:
         model: An instance of a model.
-        property: The invariant or its name. It can be omitted if the model's default properties
-            have only one.
+        property: The property or its name. It can be omitted if the model's default properties
+            have only one invariant, or none and one `at_rest` property.
         proof: A proof file to check, instead of inferring lemmas.
         infer: Infer lemmas even if splitbrain ships a proof.
         seed: The seed of the random runs.
         time_limit: Stop after this many seconds.
         progress: A function that receives short status messages.
         **world: Changes to the fault model, as for `check`. `storage` is part of the proof's scope.
-            The others apply to the ordinary check that runs first.
+            So are `cuts`, `detector` and `network` for an `at_rest` property. The others apply to
+            the ordinary check that runs first.
 
     Returns:
         The verdict, with the lemmas or the reason for the failure.
@@ -60,24 +64,33 @@ def prove(
         raise UsageError(f"{model!r} is not a model: write prove(Model(), ...)")
     if proof is not None and infer:
         raise UsageError("a proof file is checked without inference: omit one of the two options")
+    prop = select_property(model, name_of(property))
+    path = None if proof is None else Path(proof)
+    if prop.kind == "at_rest":
+        from splitbrain.proofs.at_rest.attempt import RestAttempt
+
+        return RestAttempt(model, prop, world, time_limit, progress).run(path, seed)
     from splitbrain.proofs.attempt import Attempt
 
-    attempt = Attempt(model, _select(model, name_of(property)), world, time_limit, progress)
-    return attempt.run(None if proof is None else Path(proof), infer, seed)
+    return Attempt(model, prop, world, time_limit, progress).run(path, infer, seed)
 
 
-def _select(model: Protocol, name: str | None) -> Property:
+def select_property(model: Protocol, name: str | None) -> Property:
+    """Return the property of this name, or the only one that can be meant. Raises UsageError."""
     promised = [each for each in default_properties(model) if isinstance(each, Property)]
     known = {
         each.name: each for each in (*model.properties, *promised) if isinstance(each, Property)
     }
     if name is None:
         invariants = [each for each in promised if each.kind == "invariant"]
-        if len(invariants) == 1:
-            return invariants[0]
+        candidates = invariants or [each for each in promised if each.kind == "at_rest"]
+        if len(candidates) == 1:
+            return candidates[0]
         names = ", ".join(each.name for each in known.values() if each.kind == "invariant")
+        at_rest = ", ".join(each.name for each in known.values() if each.kind == "at_rest")
         raise UsageError(
             f"name the property to prove; the model's invariants are: {names or 'none'}"
+            + (at_rest and f"; its @at_rest properties are: {at_rest}")
         )
     if name not in known:
         raise UsageError(

@@ -13,8 +13,8 @@ from splitbrain.proofs.structures import SolverState
 from splitbrain.proofs.trusted.lemmas import label
 from splitbrain.proofs.trusted.logic import Expr
 from splitbrain.proofs.trusted.obligations import InvariantClaim, Obligation, Obligations
+from splitbrain.proofs.trusted.shapes import PROCESS
 from splitbrain.proofs.trusted.steps import PEER, SELF, SymbolicTransition
-from splitbrain.proofs.trusted.vocabulary import PROCESS
 from splitbrain.spec.values import Id
 
 #: The sizes to try: members of the group, and numbers.

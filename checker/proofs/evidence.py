@@ -44,8 +44,12 @@ def is_exercised(sample: WalkSample, prop: Property) -> bool:
         return attrs.evolve(view, **{name: choice([*v]) for name, v in seen[type(view)].items()})
 
     clusters = (tuple(map(mixed, walker.views(choice(states)))) for _ in range(_COMBINATIONS))
+    # What several runs have collected together may violate a property of histories.
+    histories = [
+        frozenset().union(*sets) for sets in zip(*(s.history for s in states), strict=True)
+    ]
     try:
-        return any(call(prop.function, views) is not True for views in clusters)
+        return any(call(prop.function, views, *histories) is not True for views in clusters)
     except CallError:
         return True
 
@@ -82,7 +86,7 @@ def violating_trace(
     recorder = Recorder(plan.system(), ())
 
     def step(action: Action | None, state: WalkState) -> Step:
-        cluster = ClusterState(state.locals, state.sent, World(budget, state.down))
+        cluster = ClusterState(state.locals, state.sent, World(budget, state.down), state.history)
         return Step(recorder.action(action) if action else None, recorder.state(cluster))
 
     steps = (step(None, start), *(step(_action(move), move.after) for move in moves))

@@ -10,11 +10,11 @@ from splitbrain.traces.trace import Trace
 class Verdict(StrEnum):
     """The outcome of `prove`. The members are strings."""
 
-    #: The invariant holds for every number of nodes, within the `Scope`.
+    #: The property holds within the `Scope`.
     PROVED = "proved"
-    #: No proof was found. The invariant may still hold.
+    #: No proof was found. The property may still hold.
     NOT_PROVED = "not proved"
-    #: A run violates the invariant.
+    #: A run violates the property.
     VIOLATED = "violated"
 
 
@@ -68,6 +68,9 @@ class ProofReport:
         proof: The text of the proof file.
         smtlib: The obligations in SMT-LIB.
         notes: The lines that may have prevented a proof, or a warning that it may be vacuous.
+        nodes: The size for which an `at_rest` property was examined, or `None` for an invariant.
+        written: Whether the lemmas are a written proof, in version 2 of proof files.
+        definitions: The abbreviations that such lemmas use.
     """
 
     verdict: Verdict
@@ -85,6 +88,9 @@ class ProofReport:
     proof: str | None = attrs.field(default=None, repr=False)
     smtlib: str | None = attrs.field(default=None, repr=False)
     notes: tuple[str, ...] = ()
+    nodes: int | None = None
+    written: bool = False
+    definitions: tuple[str, ...] = ()
 
     def assert_proved(self) -> None:
         """Assert that the property is proved.

@@ -11,14 +11,23 @@ from splitbrain.errors import SplitbrainError
 from splitbrain.proofs.result import Scope
 from splitbrain.proofs.trusted.encoding import Encoding
 from splitbrain.proofs.trusted.logic import LEAST_NODES
+from splitbrain.proofs.trusted.paths import Notes
+from splitbrain.proofs.trusted.quiescence import CutLinks, RestEncoding
 from splitbrain.proofs.trusted.refusal import RefusedError
 from splitbrain.proofs.trusted.source import location_of
+from splitbrain.proofs.trusted.vocabulary import FieldLayout
 from splitbrain.semantics.environment import Environment
 from splitbrain.semantics.links import unanswered_meetings
 from splitbrain.spec.protocol import BOUND, Protocol, handlers
+from splitbrain.traces.scope import counted
 
 _DISK_BUDGETS = ("lost_disks", "damaged_disks", "failed_disks")
 _ONE_WAY_CUTS = {"one-way", "into", "out-of"}
+_PARTITIONS: dict[CutLinks, str] = {
+    "any": "any partitions, also partial and one-way ones",
+    "two-way": "any partitions that cut links in both directions, but no one-way cuts",
+    "sides": "any partitions into separate sides, but no partial or one-way ones",
+}
 
 
 def resized(model: Protocol, sizes: Iterable[int]) -> list[Protocol]:
@@ -30,8 +39,8 @@ def resized(model: Protocol, sizes: Iterable[int]) -> list[Protocol]:
     return instances
 
 
-def uses_write_back(instances: list[Protocol], changes: Mapping[str, Any]) -> bool:
-    """Return whether a proof must cover write-back storage. Raises RefusedError for other faults.
+def check_faults(instances: list[Protocol], changes: Mapping[str, Any]) -> None:
+    """Raise RefusedError if a fault model has faults that no proof covers.
 
     Args:
         instances: The model with several numbers of nodes, on which its own environment can depend.
@@ -56,6 +65,11 @@ def uses_write_back(instances: list[Protocol], changes: Mapping[str, Any]) -> bo
                     location_of(getattr(cls, handler.name)),
                     "a proof does not cover one-way cuts in a @meet: use symmetric cuts",
                 )
+
+
+def uses_write_back(instances: list[Protocol], changes: Mapping[str, Any]) -> bool:
+    """Return whether a proof must cover write-back storage. See `check_faults` for the arguments."""
+    environments = [each.world() or Environment() for each in instances]
     return any(changes.get("storage", each.storage) == "write-back" for each in environments)
 
 
@@ -68,29 +82,62 @@ def ordinary_world(model: Protocol, changes: Mapping[str, Any]) -> dict[str, Any
 
 
 def describe_scope(model: Protocol, encoding: Encoding, write_back: bool) -> Scope:
-    """Return the scope of a proof about this encoding."""
-    fields = [field for field in attrs.fields(type(model)) if field.name != "nodes"]
-    parameters = ", ".join(f"{field.name}={getattr(model, field.name)!r}" for field in fields)
-    notes = encoding.notes
+    """Return the scope of the proof of an invariant."""
     bounds = _bounds(type(model))
     covers = [
         # Any guard or handler may stop terms at a constant, so they cannot be called unbounded.
         f"every number of nodes from {LEAST_NODES}, in runs of any length",
+        _fixed_processes(encoding),
         "any timing, crashes, restarts, pauses, partitions and failure detector",
         "a network that loses, duplicates and reorders messages",
         "write-back and write-through storage" if write_back else "write-through storage",
     ]
-    if parameters:
+    if parameters := _parameters(model):
         note = " (a bound is ignored where it is used in `limit`)" if bounds else ""
-        covers.append(f"the parameters {parameters}{note}")
+        covers.append(parameters + note)
+    excludes = _exclusions(model, encoding.notes)
+    if read := sorted(bounds & encoding.notes.parameters):
+        values = f"other values of the bounds that are read outside `limit`: {', '.join(read)}"
+        excludes.insert(2, values)
+    if not write_back:
+        excludes.insert(1, "write-back storage")
+    untracked = _untracked(encoding.vocabulary.layout)
+    return Scope(tuple(filter(None, covers)), tuple(excludes), untracked)
+
+
+def describe_rest_scope(
+    model: Protocol, encoding: RestEncoding, environment: Environment, cut_links: CutLinks
+) -> Scope:
+    """Return the scope of the proof of an @at_rest property."""
+    covers = [
+        f"{counted(model.nodes, 'nodes')}, in runs of any length, beyond every `limit`",
+        "only clusters that come to rest: no message, timeout or poll changes anything",
+        "any timing, crashes, restarts, pauses and storage",
+        _PARTITIONS[cut_links],
+        "a network that loses, duplicates and reorders messages",
+        _parameters(model),
+    ]
+    if any(activity.peer for activity in encoding.idle):
+        covers.insert(4, "a failure detector that is right once the cluster is at rest")
+    excludes = ["other numbers of nodes", "runs that never come to rest, such as endless elections"]
+    if environment.network != "set":
+        excludes.append("a cluster that keeps sending messages, even if they change nothing")
+    excludes += _exclusions(model, encoding.notes)
+    return Scope(tuple(filter(None, covers)), tuple(excludes), _untracked(encoding.states.layout))
+
+
+def _parameters(model: Protocol) -> str:
+    fields = [field for field in attrs.fields(type(model)) if field.name != "nodes"]
+    values = ", ".join(f"{field.name}={getattr(model, field.name)!r}" for field in fields)
+    return values and f"the parameters {values}"
+
+
+def _exclusions(model: Protocol, notes: Notes) -> list[str]:
+    """Return what every proof of this model excludes."""
     excludes = [
         "lost, damaged or failed disks",
         "initial states and steps in which the model raises an exception",
     ]
-    if read := sorted(bounds & notes.parameters):
-        excludes.append(
-            f"other values of the bounds that are read outside `limit`: {', '.join(read)}"
-        )
     if notes.assertions:
         excludes.append(
             f"each `assert` and `raise` at {lines(notes.assertions)}: assumed not to fail"
@@ -99,13 +146,24 @@ def describe_scope(model: Protocol, encoding: Encoding, write_back: bool) -> Sco
         excludes.append(
             f"type errors of arbitrary values in the view, at {lines(notes.well_typed)}"
         )
-    if not write_back:
-        excludes.insert(1, "write-back storage")
     if unanswered_meetings(handlers(type(model))):
         excludes.append("one-way cuts in a @meet")
-    untracked = encoding.vocabulary.layout.untracked
-    names = {f"{cls.__name__}.{name}": origin for (cls, name), origin in untracked.items()}
-    return Scope(tuple(covers), tuple(excludes), dict(sorted(names.items())))
+    return excludes
+
+
+def _untracked(layout: FieldLayout) -> dict[str, str]:
+    names = {f"{cls.__name__}.{name}": origin for (cls, name), origin in layout.untracked.items()}
+    return dict(sorted(names.items()))
+
+
+def _fixed_processes(encoding: Encoding) -> str:
+    """Say which processes do not grow with `nodes`, if there are any."""
+    processes = encoding.processes
+    if not processes.fixed:
+        return ""
+    names = ", ".join(map(str, processes.fixed))
+    group = f"{processes.group}1, {processes.group}2, ..."
+    return f"only a fixed number of the other processes: {names}, beside the nodes {group}"
 
 
 def _bounds(cls: type) -> set[str]:

@@ -10,8 +10,9 @@ import z3
 from splitbrain.proofs.trusted import logic
 from splitbrain.proofs.trusted.encoding import Encoding
 from splitbrain.proofs.trusted.logic import NODE, NUMBER, Expr
+from splitbrain.proofs.trusted.shapes import ValueShape
 from splitbrain.proofs.trusted.steps import SymbolicTransition
-from splitbrain.proofs.trusted.vocabulary import Symbol, ValueShape
+from splitbrain.proofs.trusted.vocabulary import Symbol
 from splitbrain.semantics.storage import Unflushed, memory
 from splitbrain.spec.epochs import Epoch
 from splitbrain.spec.protocol import Envelope

@@ -5,24 +5,20 @@ from typing import Any
 
 import z3
 
-from splitbrain.proofs.structures import Fact, epoch_parts, local_facts, message_fact
+from splitbrain.proofs.real_values import MisfitError, RealValues
+from splitbrain.proofs.structures import Fact, local_facts, message_fact
 from splitbrain.proofs.trusted import logic
 from splitbrain.proofs.trusted.encoding import Encoding
-from splitbrain.proofs.trusted.lemmas import field_symbols
 from splitbrain.proofs.trusted.logic import NODE, Expr
+from splitbrain.proofs.trusted.meaning import field_symbols
 from splitbrain.proofs.trusted.obligations import EFFORTS
 from splitbrain.proofs.trusted.steps import PEER, SELF, SymbolicStep, SymbolicTransition
-from splitbrain.proofs.trusted.vocabulary import Symbol, ValueShape
+from splitbrain.proofs.trusted.vocabulary import Symbol
 from splitbrain.proofs.walks import Move, WalkState
-from splitbrain.spec.epochs import Epoch
 from splitbrain.spec.protocol import Envelope
 from splitbrain.spec.values import Id
 
 _UNCHANGED = SymbolicTransition(logic.TRUE, {}, ())
-
-
-class _MisfitError(Exception):
-    """A real value is not of the shape of its field."""
 
 
 def step_of(encoding: Encoding, move: Move) -> SymbolicStep | None:
@@ -50,14 +46,13 @@ class Validator:
 
     def __init__(self, encoding: Encoding, processes: Sequence[Id]) -> None:
         self._encoding = encoding
-        self._owners = sorted(processes)
         known = encoding.processes
         self._nodes = {
             id: known.term(id) if known.always_exists(id) else logic.constant(f"real{at}", NODE)
             for at, id in enumerate(processes)
         }
         self._group = [term for id, term in self._nodes.items() if id.kind == known.group]
-        self._numbers: dict[int, Expr] = {}
+        self._values = RealValues(self._nodes, encoding.numbers)
         nodes = [logic.NO_NODE, *self._nodes.values()]
         x = logic.constant("x", NODE)
         self._cluster = z3.And(
@@ -65,7 +60,7 @@ class Validator:
             z3.Distinct(*nodes),
             z3.ForAll([x], z3.Or([x == each for each in nodes])),
             len(self._group) == logic.NODES,
-            *(logic.place(self._nodes[id]) == at for at, id in enumerate(self._owners)),
+            *(logic.place(self._nodes[id]) == at for at, id in enumerate(sorted(processes))),
         )
 
     def allows_initial(self, state: WalkState) -> bool:
@@ -89,7 +84,11 @@ class Validator:
             self._relation(each, delivered) for each in self._encoding.vocabulary.sent.values()
         ]
         involved = [local for local in move.after.locals if local.id in (move.process, move.peer)]
-        effect = z3.And(*self._describe(involved, move.after.down), *self._sent(move.effect.sends))
+        effect = z3.And(
+            *self._describe(involved, move.after.down),
+            *self._histories(move.after),
+            *self._sent(move.effect.sends),
+        )
         options = []
         # The translation omits paths that change nothing.
         for transition in (_UNCHANGED, *step.transitions):
@@ -102,13 +101,16 @@ class Validator:
 
     def _is_possible(self, state: WalkState, formulas: Callable[[], list[Expr]]) -> bool:
         """Whether formulas can hold in a state."""
-        self._numbers = {}
+        self._values = RealValues(self._nodes, self._encoding.numbers)
         try:
-            facts = [*self._describe(state.locals, state.down), *formulas()]
-        except _MisfitError:
+            facts = [
+                *self._describe(state.locals, state.down),
+                *self._histories(state),
+                *formulas(),
+            ]
+        except MisfitError:
             return False
-        for value, number in self._numbers.items():
-            facts += [number != logic.NO_NUMBER, logic.rank(number) == value]
+        facts += self._values.number_facts()
         solver = z3.SimpleSolver()
         solver.set(rlimit=EFFORTS[-1], ctrl_c=False)
         solver.add(z3.And(self._cluster, *facts))
@@ -126,7 +128,17 @@ class Validator:
                     formulas.append(self._relation(symbol, facts, owner))
             for name, _, value in facts:
                 if shape := vocabulary.symbols[name].result:
-                    formulas.append(vocabulary.symbols[name](owner) == self._term(shape, value))
+                    formulas.append(
+                        vocabulary.symbols[name](owner) == self._values.term(shape, value)
+                    )
+        return formulas
+
+    def _histories(self, state: WalkState) -> list[Expr]:
+        """Return the formulas that the history variables have exactly these elements."""
+        formulas = []
+        for history, elements in zip(self._encoding.histories, state.history, strict=True):
+            facts: list[Fact] = [(history.symbol.name, (each,), True) for each in elements]
+            formulas.append(self._relation(history.symbol, sorted(facts, key=repr)))
         return formulas
 
     def _sent(self, envelopes: Iterable[Envelope]) -> list[Expr]:
@@ -136,7 +148,7 @@ class Validator:
         for envelope in envelopes:
             if symbol := vocabulary.sent.get(type(envelope.message)):
                 _, row, _ = message_fact(self._encoding, envelope)
-                formulas.append(symbol(*map(self._term, symbol.arguments, row)))
+                formulas.append(symbol(*map(self._values.term, symbol.arguments, row)))
         return formulas
 
     def _relation(self, symbol: Symbol, facts: list[Fact], owner: Expr | None = None) -> Expr:
@@ -145,35 +157,11 @@ class Validator:
         parameters = symbol.parameters[skipped:]
         shapes = symbol.arguments[skipped:]
         rows = [
-            map(self._term, shapes, row[skipped:]) for name, row, _ in facts if name == symbol.name
+            map(self._values.term, shapes, row[skipped:])
+            for name, row, _ in facts
+            if name == symbol.name
         ]
         is_row = logic.disjunction(
             z3.And([a == b for a, b in zip(parameters, row, strict=True)]) for row in rows
         )
         return z3.ForAll(parameters, symbol(*[owner][:skipped], *parameters) == is_row)
-
-    def _term(self, shape: ValueShape, value: Any) -> Expr:
-        if shape.values:
-            if (element := shape.element(value)) is not None:
-                return element
-        elif value is None and shape.optional:
-            return logic.none_of(shape.sort)
-        elif type(value) is shape.cls:
-            if isinstance(value, bool):
-                return logic.boolean(value)
-            if isinstance(value, int | Epoch):
-                return self._number(value)
-            if isinstance(value, Id) and value in self._nodes:
-                return self._nodes[value]
-        raise _MisfitError
-
-    def _number(self, value: int | Epoch) -> Expr:
-        if isinstance(value, Epoch):
-            round_, owner = epoch_parts(value)
-            value = round_ * (len(self._owners) + 1) + (
-                self._owners.index(owner) + 1 if owner else 0
-            )
-        number = self._encoding.numbers.get(value)
-        return self._numbers.setdefault(
-            value, logic.constant(f"real{value}", logic.NUMBER) if number is None else number
-        )

@@ -7,10 +7,13 @@ from typing import Any, NamedTuple
 
 from splitbrain.errors import CallError
 from splitbrain.semantics.handlers import ModelCache
+from splitbrain.semantics.histories import Histories
 from splitbrain.semantics.invoke import Effect, call
+from splitbrain.semantics.merged_views import MergedViews
 from splitbrain.semantics.storage import FLUSH
-from splitbrain.spec.properties import Property
+from splitbrain.spec.properties import Fold, Property
 from splitbrain.spec.protocol import Envelope, Handler, Protocol
+from splitbrain.spec.subject import subject_of
 from splitbrain.spec.values import Id
 
 #: The relative frequencies of events. Each walk picks one of the values for each.
@@ -38,6 +41,7 @@ class WalkState(NamedTuple):
     locals: tuple[Any, ...]
     down: frozenset[Id]
     sent: tuple[Envelope, ...]
+    history: tuple[Any, ...] = ()
 
 
 class Move(NamedTuple):
@@ -63,9 +67,12 @@ class Move(NamedTuple):
 class InstanceWalker:
     """Takes random steps in one instance of a model."""
 
-    def __init__(self, model: Protocol, write_back: bool, random: Random) -> None:
+    def __init__(
+        self, model: Protocol, write_back: bool, random: Random, folds: tuple[Fold, ...] = ()
+    ) -> None:
         self.model = model
         self._cache = ModelCache(model, "write-back" if write_back else "write-through")
+        self._histories = Histories(self._cache, folds, MergedViews(), subject_of(model))
         self._random = random
         self.processes = self._cache.ids
         self._index = {id: at for at, id in enumerate(self.processes)}
@@ -80,9 +87,10 @@ class InstanceWalker:
         choice = self._random.choice
         if type(self.model).clusters is Protocol.clusters:
             locals_ = tuple(choice(beginnings.initial(id)) for id in self.processes)
-            return WalkState(locals_, frozenset(), ())
+            return WalkState(locals_, frozenset(), (), self._histories.begun(locals_))
         cluster = choice(beginnings.clusters())
-        return WalkState(cluster.states, frozenset(), cluster.messages)
+        history = self._histories.begun(cluster.states)
+        return WalkState(cluster.states, frozenset(), cluster.messages, history)
 
     def local(self, state: WalkState, process: Id) -> Any:
         """Return the local state of a process."""
@@ -95,7 +103,7 @@ class InstanceWalker:
     def evaluate(self, state: WalkState, prop: Property) -> Any:
         """Return the result of a property, or the message of its exception."""
         try:
-            return call(prop.function, self.views(state))
+            return call(prop.function, self.views(state), *(state.history if prop.folds else ()))
         except CallError as error:
             return f"{error.place}: {error.what}"
 
@@ -186,7 +194,18 @@ class InstanceWalker:
         after = WalkState(
             locals_, state.down ^ {process} if is_fault else state.down, state.sent + sent
         )
+        try:
+            after = after._replace(history=self._history(state, after))
+        except CallError:
+            return None
         return Move(event, handler, process, peer, envelope, effect, state, after)
+
+    def _history(self, before: WalkState, after: WalkState) -> tuple[Any, ...]:
+        history = before.history
+        if history:
+            for old, new in zip(self.views(before), self.views(after), strict=True):
+                history = self._histories.after(history, old, new)
+        return history
 
     def _effects(
         self,

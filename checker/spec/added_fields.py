@@ -11,8 +11,7 @@ T = TypeVar("T")
 def rebuilt(state: T, new: T) -> T:
     """`new` in the class of `state`, from which it takes the fields that its own class lacks.
 
-    A handler of a shipped model uses this where `evolve` would have to reset many fields. Proofs
-    translate only `evolve`.
+    A handler of a shipped model uses this where `evolve` would have to reset many fields.
     """
     base: Any = type(new)
     if base is type(state):

@@ -248,7 +248,7 @@ class Elasticsearch(Publisher[N]):
         masters = {reply.master for reply in replies.values() if reply.master is not None}
         if self.ignores_self_as_master:
             # A node does not elect itself merely because others still report it as their master.
-            masters.discard(s.id)
+            masters -= {s.id}
         count = len(candidates)
         if not self.on(s).enough(count) and not (masters and self.joins_master_without_quorum):
             return ()

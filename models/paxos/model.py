@@ -221,6 +221,10 @@ class Paxos(Protocol[Proposer | Acceptor]):
         return Proposer(id) if id.kind == "p" else Acceptor(id)
 
     def is_quorum(self, text: str, ids: frozenset[Id]) -> bool:
+        if text == "majority":
+            return 2 * len(ids) > self.nodes
+        if text.isdecimal():
+            return len(ids) >= int(text)
         return any(quorum <= ids for quorum in quorums(text, self.acceptors()))
 
     # -- phase 1 ---------------------------------------------------------------------------
@@ -299,7 +303,7 @@ class Paxos(Protocol[Proposer | Acceptor]):
             return Outcome(s)
         if not self.is_quorum(self.phase2_quorums, accepts):
             return Outcome(evolve(s, accepts=accepts))
-        others = (id for id in self.learners() if id != s.id)
+        others = [id for id in self.learners() if id != s.id]
         s = evolve(s, learned=s.learned | {value}, value=None, accepts=frozenset())
         return Outcome(s, to(others, Chosen(value)), f"accepted by {len(accepts)}")
 

@@ -10,7 +10,8 @@ from splitbrain import Protocol
 from splitbrain.proofs import RefusedError
 from splitbrain.proofs.files import SHIPPED, read_lemmas
 from splitbrain.proofs.trusted.encoding import encode
-from splitbrain.proofs.trusted.lemmas import LemmaError, formula_of
+from splitbrain.proofs.trusted.lemmas import LemmaError
+from splitbrain.proofs.trusted.meaning import formula_of
 from splitbrain.proofs.trusted.obligations import verify
 from tests.support.places import ROOT
 

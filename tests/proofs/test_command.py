@@ -8,7 +8,7 @@ from itertools import count
 import pytest
 
 from splitbrain.loading.registry import find
-from splitbrain.proofs import Verdict, api, attempt, prove
+from splitbrain.proofs import Verdict, api, attempt, base_attempt, prove
 from tests.proofs.support import EXAMPLE, EXAMPLE_PROOF, edited, load
 from tests.support.output_schema import VALIDATOR
 
@@ -76,6 +76,7 @@ def test_a_refusal_has_its_own_exit_code(command):
         (["raft"], "name the property"),
         (["raft", "--property", "election_safty"], 'did you mean "election_safety"'),
         ([EXAMPLE, "--set", "nodes=5"], "every number of nodes"),
+        ([EXAMPLE, "--nodes", "5"], "every number of nodes: omit --nodes"),
         ([EXAMPLE, "--out", "x.svg"], "ends in .proof"),
         ([EXAMPLE, "--proof", "missing.proof"], "missing.proof: cannot be read"),
         ([EXAMPLE, "--proof", EXAMPLE_PROOF, "--infer"], "omit one"),
@@ -106,7 +107,7 @@ def test_inference_reports_progress_and_stops_at_the_time_limit(monkeypatch):
     def clock():
         return 10**6 * next(ticks) if statuses and statuses[-1].startswith("inferring") else 0
 
-    monkeypatch.setattr(attempt, "monotonic", clock)
+    monkeypatch.setattr(base_attempt, "monotonic", clock)
     monkeypatch.setattr(attempt, "SAMPLE_STEPS", {3: 100})
     report = prove(find(str(EXAMPLE)).protocol(), time_limit=3 * 10**6, progress=statuses.append)
     assert report.verdict is Verdict.NOT_PROVED

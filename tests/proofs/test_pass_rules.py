@@ -6,7 +6,7 @@ from itertools import count
 import pytest
 import z3
 
-from splitbrain.proofs import ProofReport, RefusedError, Verdict, attempt, files, prove
+from splitbrain.proofs import ProofReport, RefusedError, Verdict, attempt, base_attempt, files, prove
 from splitbrain.proofs.trusted import obligations
 from splitbrain.proofs.validation import Validator
 from tests.proofs.support import core_verdict, load
@@ -166,7 +166,7 @@ def test_a_proof_covers_the_storage_of_the_model_or_the_request(
 
 
 def test_the_time_limit_proves_nothing(build, proof, monkeypatch):
-    monkeypatch.setattr(attempt, "monotonic", count(step=10).__next__)
+    monkeypatch.setattr(base_attempt, "monotonic", count(step=10).__next__)
     report = prove(build(), proof=proof, time_limit=1)
     assert report.verdict == "not proved"
     assert "time limit" in report.reason

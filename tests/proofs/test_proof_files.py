@@ -4,14 +4,15 @@ import json
 
 import pytest
 
-from benchmarks.proofs import CASES, cvc5_answers
+from benchmarks.proofs import CASES, OTHER_CASES, cvc5_answers
 from splitbrain.errors import UsageError
 from splitbrain.loading.registry import find
 from splitbrain.proofs import Verdict, prove
 from splitbrain.proofs.files import SHIPPED, read_lemmas
 from splitbrain.proofs.trusted import obligations
 from splitbrain.proofs.trusted.encoding import encode
-from splitbrain.proofs.trusted.lemmas import LemmaError, formula_of, parse
+from splitbrain.proofs.trusted.lemmas import LemmaError, parse
+from splitbrain.proofs.trusted.meaning import formula_of
 from tests.proofs.support import EXAMPLE, EXAMPLE_PROOF, core_verdict, invariant_of
 from tests.support.places import ROOT
 
@@ -44,7 +45,9 @@ def test_each_stored_proof_is_valid(name):
 
 
 def test_each_shipped_file_is_tested():
-    assert {path.name for path in SHIPPED.iterdir()} <= {case.file.name for case in CASES.values()}
+    cases = [*CASES.values(), *OTHER_CASES.values()]
+    tested = {case.file.name for case in cases if case.file}
+    assert {path.name for path in SHIPPED.iterdir()} <= tested
 
 
 @pytest.mark.release(
@@ -128,11 +131,18 @@ HEAD = '{"format": "splitbrain-proof", "version": '
         (b"\xff\xfe", "not JSON in UTF-8"),
         (b"[" * 100_000, "not a proof file"),
         (b"[]", 'it lacks "format"'),
-        (HEAD + "2}", "only version 1"),
+        (HEAD + "3}", "only version 1 and version 2"),
         (HEAD + '1, "lemmas": [1]}', "a list of strings"),
         (HEAD + '1, "lemmas": ["forall x in n: x.leads", "?"]}', "lemma 2: unexpected '\\?'"),
+        (HEAD + '2, "lemmas": ["forall x in n: x.leads"]}', "a list of objects"),
+        (HEAD + '2, "lemmas": [{"name": "a"}]}', 'lemma 1: "name" and "formula" must be'),
+        (HEAD + '2, "lemmas": [{"name": "a", "formula": "x or"}]}', "lemma 1: expected a name"),
+        (HEAD + '2, "lemmas": [{"name": "a", "formula": "x", "uses": "b"}]}', '"uses" must be'),
+        (HEAD + '2, "lemmas": [{"name": "a", "formula": "%s"}]}' % ("(" * 900), "too deeply"),
+        (HEAD + '2, "definitions": ["f(x): x"], "lemmas": []}', "definition 1: expected `in`"),
+        (HEAD + '2, "lemmas": []}', '"conclusion_uses" must be'),
     ],
-    ids=range(7),
+    ids=range(14),
 )
 def test_a_malformed_file_is_a_usage_error(tmp_path, content, message):
     path = tmp_path / "x.proof"

@@ -5,7 +5,7 @@ import pytest
 from splitbrain import Protocol
 from splitbrain.loading.registry import find
 from splitbrain.proofs import RefusedError, prove
-from splitbrain.proofs.trusted import classes, encoding, operators
+from splitbrain.proofs.trusted import classes, coverage, operators
 from splitbrain.proofs.trusted.encoding import encode
 from splitbrain.spec.protocol import Handler, Kind
 from splitbrain.spec.values import is_record
@@ -166,7 +166,7 @@ def test_the_encoding_knows_every_part_of_a_handler():
         "kind", "name", "message", "when", "limit", "reply", "roles", "met", "shares", "anonymous",
         "times", "fairness", "link", "select",
     }  # fmt: skip
-    assert set(Kind.__args__) - {*encoding.EVENTS, *encoding.DISK_FAULTS} == {"expire", "drift"}
+    assert set(Kind.__args__) - {*coverage.EVENTS, *coverage.DISK_FAULTS} == {"expire", "drift"}
 
 
 @pytest.mark.parametrize(

@@ -7,8 +7,9 @@ from typing import NamedTuple
 from splitbrain.proofs.inference.tables import Formula, Template
 from splitbrain.proofs.trusted import logic
 from splitbrain.proofs.trusted.encoding import Encoding
-from splitbrain.proofs.trusted.lemmas import NUMBERS, Atom, field_symbols, label
-from splitbrain.proofs.trusted.vocabulary import PROCESS, ValueShape
+from splitbrain.proofs.trusted.lemmas import NUMBERS, Atom, label
+from splitbrain.proofs.trusted.meaning import field_symbols
+from splitbrain.proofs.trusted.shapes import PROCESS, ValueShape
 from splitbrain.spec.epochs import Epoch
 from splitbrain.spec.values import Id
 

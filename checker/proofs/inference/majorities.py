@@ -11,8 +11,8 @@ from splitbrain.proofs.structures import Fact, message_fact
 from splitbrain.proofs.trusted import logic
 from splitbrain.proofs.trusted.encoding import Encoding
 from splitbrain.proofs.trusted.logic import Expr
+from splitbrain.proofs.trusted.shapes import ValueShape
 from splitbrain.proofs.trusted.steps import PEER, SELF, SymbolicStep
-from splitbrain.proofs.trusted.vocabulary import ValueShape
 from splitbrain.proofs.walks import Move
 from splitbrain.spec.values import Id
 

@@ -161,7 +161,7 @@ class ClusterSampler:
         locals_ = self._locals_of(state)
         keys = tuple(local.key for local in locals_)
         # The property can also read untracked fields.
-        if (exact := tuple(map(id, locals_))) not in self._checked:
+        if (exact := tuple(map(id, (*locals_, *state.history)))) not in self._checked:
             self._checked.add(exact)
             if not self._walker.satisfies(state, self._property):
                 sample.violation = state

@@ -13,7 +13,7 @@ from splitbrain.proofs.structures import Fact, Structure, epoch_parts
 from splitbrain.proofs.trusted import logic
 from splitbrain.proofs.trusted.encoding import Encoding
 from splitbrain.proofs.trusted.lemmas import NUMBERS
-from splitbrain.proofs.trusted.vocabulary import PROCESS, ValueShape
+from splitbrain.proofs.trusted.shapes import PROCESS, ValueShape
 from splitbrain.spec.epochs import Epoch
 from splitbrain.spec.values import Id
 

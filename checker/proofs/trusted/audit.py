@@ -25,13 +25,17 @@ from splitbrain.proofs.trusted.classes import check_model_class, check_value_cla
 from splitbrain.proofs.trusted.refusal import RefusedError
 from splitbrain.proofs.trusted.source import FunctionSource, location_of, source_of
 from splitbrain.proofs.trusted.subset import outside_subset
+from splitbrain.spec.added_fields import rebuilt
 from splitbrain.spec.epochs import Epoch
 from splitbrain.spec.properties import Fold, Property
 from splitbrain.spec.protocol import Cluster, Envelope, Outcome, Protocol, handlers
+from splitbrain.spec.refinement import Refinement
 from splitbrain.spec.values import Id, ids
 
 #: The library functions and classes that the interpreter implements itself.
-PRIMITIVES = (*subset.BUILTINS, attrs.evolve, cast, ids, Id, Epoch, Outcome, Envelope, Cluster)
+PRIMITIVES = (
+    *subset.BUILTINS, attrs.evolve, rebuilt, cast, ids, Id, Epoch, Outcome, Envelope, Cluster,
+)  # fmt: skip
 #: The further libraries and builtins that hooks may use.
 _LIBRARIES = ("collections", "itertools", "math", "re", "typing")
 _HOOK_BUILTINS = (divmod, float, hasattr, hash, iter, map, print, round, super, type)
@@ -109,6 +113,9 @@ class Audit:
             parts = [value.__func__]
         elif kind is Property:
             parts = [value.function, value.about, value.folds]
+        elif kind is Refinement:
+            # It runs only in a check of that property, which no proof covers.
+            parts = []
         elif kind is Fold:
             parts = [value.update]
         elif kind is FunctionType and (pure or not _is_library(value)):

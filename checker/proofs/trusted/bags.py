@@ -7,7 +7,7 @@ import attrs
 
 from splitbrain.proofs.trusted import logic
 from splitbrain.proofs.trusted.logic import FALSE, NODE, TRUE, Expr
-from splitbrain.proofs.trusted.paths import Context, ImpossibleError
+from splitbrain.proofs.trusted.paths import Context, DeadEndError, ImpossibleError
 from splitbrain.proofs.trusted.values import (
     Arithmetic,
     Bag,
@@ -193,6 +193,15 @@ def some_element(cx: Context, elements: Elements) -> Value:
             cx.require(item.condition)
             return item.value
     raise ImpossibleError
+
+
+def element_for(cx: Context, keyed: Bag, process: Expr) -> Value:
+    """Return the element of a keyed bag for a process. The path ends if there is none."""
+    for item in keyed.items:
+        item = _with_variables(item, [process])
+        if cx.branch(item.condition):
+            return item.value
+    raise DeadEndError
 
 
 def process_term(cx: Context, value: Value) -> Expr | None:

@@ -8,7 +8,10 @@ import z3
 
 from splitbrain.proofs.trusted import bags, logic, operators
 from splitbrain.proofs.trusted.audit import Audit
-from splitbrain.proofs.trusted.goal import check_property, encode_goal
+from splitbrain.proofs.trusted.coverage import check_property, check_records, covered_handlers
+from splitbrain.proofs.trusted.events import expect, kind_of
+from splitbrain.proofs.trusted.goal import encode_goal
+from splitbrain.proofs.trusted.histories import History, encode_history
 from splitbrain.proofs.trusted.interpreter import Interpreter
 from splitbrain.proofs.trusted.logic import NO_NODE, NO_NUMBER, NODE, NUMBER, Expr
 from splitbrain.proofs.trusted.paths import Context, Notes
@@ -19,26 +22,16 @@ from splitbrain.proofs.trusted.steps import (
     MajorityTally,
     StepEncoder,
     SymbolicStep,
-    expect,
-    kind_of,
     one_of,
     sent_messages,
 )
 from splitbrain.proofs.trusted.values import Term, Value
-from splitbrain.proofs.trusted.vocabulary import FieldLayout, Symbol, Vocabulary
+from splitbrain.proofs.trusted.vocabulary import MAX_PASSES, FieldLayout, Symbol, Vocabulary
 from splitbrain.semantics.handlers import ModelCache
 from splitbrain.spec.properties import Property
-from splitbrain.spec.protocol import NAMED, Cluster, Envelope, Handler, Protocol, handlers
+from splitbrain.spec.protocol import Cluster, Envelope, Handler, Protocol
 from splitbrain.spec.roles import belongs
 from splitbrain.spec.values import Id
-
-#: The events that are encoded, and those that the scope of a proof excludes.
-EVENTS = (
-    "deliver", "timeout", "request", "poll", "meet", "suspect", "trust", "restart", "terminate",
-    "ready",
-)  # fmt: skip
-DISK_FAULTS = ("disk-lost", "disk-damaged", "disk-failed")
-_MAX_PASSES = 20
 
 
 @attrs.frozen(eq=False)
@@ -54,20 +47,17 @@ class Encoding:
     initial: Expr
     steps: tuple[SymbolicStep, ...]
     tallies: dict[str, MajorityTally]
+    histories: tuple[History, ...]
     goal: Expr
     notes: Notes
 
     def axioms(self) -> list[Expr]:
         """Return the facts about the sorts and the history variables, which hold in every state."""
         x, y = (logic.constant(name, NODE) for name in "xy")
-        t, u = (logic.constant(name, NUMBER) for name in "tu")
-        rank = logic.rank
+        t = logic.constant("t", NUMBER)
         owns = logic.owns
         found = [
-            z3.ForAll(
-                [t, u],
-                z3.Implies(rank(t) == rank(u), z3.Or(t == u, t == NO_NUMBER, u == NO_NUMBER)),
-            ),
+            logic.distinct_ranks(),
             z3.ForAll([x, y], z3.Implies(logic.place(x) == logic.place(y), x == y)),
             z3.ForAll([x, y, t], z3.Implies(z3.And(owns(x, t), owns(y, t)), x == y)),
             *(symbol.typing() for symbol in self.vocabulary.symbols.values()),
@@ -86,55 +76,49 @@ class Encoding:
 
 
 def encode(
-    model: Protocol, prop: Property, write_back: bool, interrupt: Callable[[], None] = lambda: None
+    model: Protocol,
+    prop: Property,
+    write_back: bool,
+    interrupt: Callable[[], None] = lambda: None,
+    *,
+    is_extended: bool = False,
 ) -> Encoding:
     """Translate a model and one of its invariants. Raises RefusedError.
 
-    interrupt: is called regularly, and can raise an exception.
+    interrupt, is_extended: see `Context`.
     """
-    check_property(prop)
+    check_property(prop, "invariant", allows_histories=is_extended)
     audit = Audit(model)
     audit.check_property(prop)
-    table = _covered_handlers(model)
+    table = covered_handlers(model)
     processes = _find_processes(model, audit)
     roles = _find_roles(model)
     messages = list(dict.fromkeys(handler.message for handler in table if handler.message))
-    for cls in (*roles.values(), *messages):
-        if not attrs.has(cls) or cls.__module__ == Cluster.__module__:
-            raise RefusedError(location_of(cls), f"define {cls.__name__} with attrs.frozen")
-        audit.check(cls, location_of(cls), pure=True)
+    check_records(audit, (*roles.values(), *messages))
     layout = FieldLayout()
-    for _ in range(_MAX_PASSES):
+    for _ in range(MAX_PASSES):
         layout.changed = False
-        interpreter = Interpreter(Context(processes, interrupt), audit, model)
-        vocabulary = Vocabulary(roles, messages, layout, write_back)
+        cx = Context(processes, interrupt, is_extended=is_extended)
+        interpreter = Interpreter(cx, audit, model)
+        vocabulary = Vocabulary(roles, messages, layout, write_back, is_extended=is_extended)
         encoder = StepEncoder(interpreter, vocabulary)
         steps = tuple(encoder.encode(*event) for event in _events(roles, table, write_back))
         initial = _encode_initial(interpreter, vocabulary)
-        if not layout.changed:
-            goal = encode_goal(interpreter, vocabulary, prop)
-            interpreter.cx.number(0)
-            numbers = interpreter.cx.numbers
-            notes = interpreter.cx.notes
-            return Encoding(
-                processes, vocabulary, numbers, initial, steps, encoder.tallies, goal, notes
-            )
+        if layout.changed:
+            continue
+        histories = tuple(encode_history(interpreter, vocabulary, fold) for fold in prop.folds)
+        if layout.changed:
+            continue
+        for history in histories:
+            initial = z3.And(initial, history.initial())
+            steps = tuple(map(history.recorded_in, steps))
+        goal = encode_goal(interpreter, vocabulary, prop, [each.symbol for each in histories])
+        cx.number(0)
+        tallies = encoder.tallies
+        return Encoding(
+            processes, vocabulary, cx.numbers, initial, steps, tallies, histories, goal, cx.notes
+        )
     raise RefusedError(location_of(type(model)), "a field of type str has too many values")
-
-
-def _covered_handlers(model: Protocol) -> list[Handler]:
-    """Return the handlers that a proof covers. Raises RefusedError for one that is unsupported."""
-    table = [handler for handler in handlers(type(model)) if handler.kind not in DISK_FAULTS]
-    names = Counter(handler.name for handler in table)
-    for handler in table:
-        where = location_of(getattr(type(model), handler.name))
-        if handler.kind not in EVENTS or handler.shares:
-            raise RefusedError(where, f"proofs do not support the event `{handler.kind}`")
-        if handler.kind == "poll" and not handler.reply:
-            raise RefusedError(where, "proofs do not support a @poll that changes its peers")
-        if handler.kind in NAMED and names[handler.name] > 1:
-            raise RefusedError(where, f"two handlers are called {handler.name}: rename one")
-    return table
 
 
 def _events(

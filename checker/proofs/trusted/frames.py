@@ -17,6 +17,7 @@ from splitbrain.proofs.trusted.values import (
     Bag,
     Iterator,
     RecordValue,
+    Replies,
     Term,
     Unknown,
     Value,
@@ -67,7 +68,16 @@ class _Exit:
 class Frame:
     """The variables of one call. Every subexpression that Python may evaluate is interpreted."""
 
-    def __init__(self, calls: Calls, source: FunctionSource, variables: dict[str, Value]) -> None:
+    def __init__(
+        self,
+        calls: Calls,
+        source: FunctionSource,
+        variables: dict[str, Value],
+        *,
+        returns_verdict: bool = False,
+    ) -> None:
+        """returns_verdict: its result only matters if it is True, as that of a property."""
+        self._returns_verdict = returns_verdict
         self._calls = calls
         self._cx = calls.cx
         self._source = source
@@ -82,7 +92,8 @@ class Frame:
         return ended.value if ended else None
 
     def _copy(self) -> "Frame":
-        return Frame(self._calls, self._source, dict(self._variables))
+        variables = dict(self._variables)
+        return Frame(self._calls, self._source, variables, returns_verdict=self._returns_verdict)
 
     def _move_to(self, node: ast.AST) -> None:
         self._cx.location = self._source.locate(node)
@@ -98,6 +109,9 @@ class Frame:
 
     def _execute(self, statement: ast.stmt) -> _Exit | None:
         match statement:
+            case ast.Return(value=ast.JoinedStr()) if self._returns_verdict:
+                # The property is violated, whether its explanation is a string or raises.
+                return _Exit(ast.Return, False)
             case ast.Return(value=value):
                 return _Exit(ast.Return, self._evaluate(value) if value else None)
             case ast.Break() | ast.Continue():
@@ -187,12 +201,31 @@ class Frame:
             lambda: self._copy()._saturate(loop, elements)
         )
         self._variables = dict(frame._variables)
-        if not (can_return and self._cx.choose()):
+        if not can_return:
+            return None
+        if not self._cx.choose():
+            if self._cx.is_extended:
+                self._assume_no_return(loop, elements)
             return None
         returned, _ = self._iterate(loop, elements)
         if returned is None:
             raise ImpossibleError
         return returned
+
+    def _assume_no_return(self, loop: ast.For, elements: Bag) -> None:
+        """A loop that ran to its end has met no element for which its body certainly returns."""
+        if any(isinstance(node, ast.Break) for node in ast.walk(loop)):
+            return
+
+        def returns(element: Value) -> tuple[Value, ...]:
+            frame = self._copy()
+            frame._bind(loop.target, element)
+            ended = frame._block(loop.body)
+            return (None,) if ended and ended.statement is ast.Return else ()
+
+        returning = bags.transform(self._cx, elements, returns)
+        if returning.exact:
+            self._cx.assume(logic.negation(bags.any_item(returning, lambda _: logic.TRUE)))
 
     def _saturate(self, loop: ast.For, elements: Bag) -> tuple["Frame", bool]:
         """Make everything arbitrary that iterations can change. Also returns whether one returns."""
@@ -387,23 +420,48 @@ class Frame:
         )
 
     def _dict(self, node: ast.Dict) -> Value:
-        keys = [self._evaluate(key) if key else self._cx.unknown() for key in node.keys]
+        cx = self._cx
+        if cx.is_extended and (replies := self._replies_with_own(node)):
+            return replies
+        keys = [self._evaluate(key) if key else cx.unknown() for key in node.keys]
         values = [self._evaluate(value) for value in node.values]
         if is_plain(keys) and not any(isinstance(key, tuple | list | dict) for key in keys):
             return dict(zip(keys, values, strict=True))
-        return self._cx.unknown(keys, values)
+        return cx.unknown(keys, values)
+
+    def _replies_with_own(self, node: ast.Dict) -> Replies | None:
+        """Return the value of a display if it has the form `{**replies, process: reply}`."""
+        match node:
+            case ast.Dict(keys=[None, ast.expr() as key], values=[unpacked, value]):
+                replies = self._evaluate(unpacked)
+                process = bags.process_term(self._cx, self._evaluate(key))
+                if isinstance(replies, Replies) and process is not None:
+                    return operators.with_reply(self._cx, replies, process, self._evaluate(value))
+        return None
 
     def _format(self, node: ast.JoinedStr) -> Value:
-        """Return an arbitrary string. Its parts are explored separately, so that they do not fork."""
+        """Return a string, which is arbitrary unless it is made of known integers and strings.
+
+        The parts of an arbitrary one are explored separately, so that they do not fork.
+        """
+        is_known = self._cx.is_extended
         for part in node.values:
             if isinstance(part, ast.FormattedValue):
+                is_known = is_known and part.conversion == -1 and not part.format_spec
                 for each in filter(None, (part.value, part.format_spec)):
                     results = self._cx.explore(partial(self._evaluate, each))
                     values = [value for _, value in results]
                     self._cx.forget(*values)
                     if part.format_spec or not is_printable(values):
                         self._cx.may_raise()
-        return self._cx.forget()
+                    is_known = is_known and all(type(value) in (int, str) for value in values)
+        if not is_known:
+            return self._cx.forget()
+        parts = (
+            each.value if isinstance(each, ast.FormattedValue) else each for each in node.values
+        )
+        values = [self._evaluate(each) for each in parts]
+        return "".join(map(str, values)) if is_plain(values) else self._cx.forget()
 
     def _comprehension(self, node: Any, *results: ast.expr) -> Elements:
         """Return the values of the `results` for each binding of a comprehension's variables."""

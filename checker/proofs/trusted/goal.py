@@ -1,52 +1,30 @@
-"""Translates an invariant over views to a formula that implies it."""
+"""Translates a property of one state to a formula that implies it."""
 
 import inspect
+from collections.abc import Sequence
+from functools import partial
 from itertools import combinations
 from types import FunctionType
 from typing import Any
 
 from splitbrain.proofs.trusted import bags, logic, operators
-from splitbrain.proofs.trusted.audit import is_one_of
+from splitbrain.proofs.trusted.events import LocalStates, view_of
 from splitbrain.proofs.trusted.interpreter import Interpreter
 from splitbrain.proofs.trusted.logic import NO_NODE, NODE, Expr
-from splitbrain.proofs.trusted.refusal import RefusedError
 from splitbrain.proofs.trusted.source import location_of
-from splitbrain.proofs.trusted.steps import expect, kind_of
-from splitbrain.proofs.trusted.values import RecordValue, Value
-from splitbrain.proofs.trusted.vocabulary import Vocabulary
+from splitbrain.proofs.trusted.values import Value
+from splitbrain.proofs.trusted.vocabulary import Symbol
 from splitbrain.spec.locality import whole_cluster
 from splitbrain.spec.properties import Property
 
 
-def check_property(prop: Property) -> None:
-    """Raise RefusedError unless a property is an invariant over views alone."""
-    if prop.kind != "invariant":
-        problem = "is not an @invariant"
-    elif prop.folds or prop.words:
-        problem = f"reads {'a history' if prop.folds else prop.words[0]}"
-    else:
-        return
-    raise RefusedError(
-        location_of(inspect.unwrap(prop.function)),
-        f"{prop.name} {problem}, but proofs support only invariants over views",
-    )
-
-
-def encode_goal(interpreter: Interpreter, vocabulary: Vocabulary, prop: Property) -> Expr:
+def encode_goal(
+    interpreter: Interpreter, states: LocalStates, prop: Property, histories: Sequence[Symbol] = ()
+) -> Expr:
     """Return the formula that no view raises, and the property returns True on every path."""
     cx = interpreter.cx
     function, over = _declaration(prop)
-
-    def view(process: Expr) -> Value:
-        cx.in_view = True
-        state = vocabulary.state(cx, vocabulary.roles[kind_of(cx, process)], process)
-        shown = expect(cx, interpreter.call_hook("view", state), None, "the view")
-        fields = shown.fields
-        stored = tuple(state.fields.values())
-        bags.check_hashable(cx, *(each for each in fields.values() if not is_one_of(each, stored)))
-        if "up" in fields and not cx.branch(vocabulary.up(process)):
-            fields = {**fields, "up": False}
-        return RecordValue(shown.cls, fields, shown.comparable)
+    view = partial(view_of, interpreter, states)
 
     def views() -> list[Value]:
         if over == "cluster":
@@ -57,7 +35,7 @@ def encode_goal(interpreter: Interpreter, vocabulary: Vocabulary, prop: Property
         return [view(process) for process in processes]
 
     def is_violated() -> bool:
-        arguments = views()
+        arguments = [*views(), *(history.elements(cx) for history in histories)]
         cx.location = location_of(function)
         cx.in_view = False
         result = interpreter.call(interpreter.load(function), arguments, {})
@@ -87,6 +65,6 @@ def _declaration(prop: Property) -> tuple[Any, str]:
     function = prop.function
     if isinstance(function, FunctionType) and function.__code__ in whole_cluster.__code__.co_consts:
         captured = inspect.getclosurevars(function).nonlocals
-        if captured["kind"] == "invariant":
+        if captured["kind"] in ("invariant", "at_rest"):
             return captured["function"], captured["over"]
     return function, "cluster"

@@ -24,6 +24,7 @@ from splitbrain.proofs.trusted.values import (
     Iterator,
     Method,
     ModelValue,
+    OptionalField,
     RecordValue,
     Term,
     Unknown,
@@ -112,7 +113,8 @@ class Interpreter:
                 Outcome,
                 "others",
             ):
-                return fields[name]
+                field = fields[name]
+                return operators.narrow(cx, field) if isinstance(field, OptionalField) else field
             case Enum() if name in ("name", "value") and name not in vars(type(value)):
                 return self.load(getattr(value, name))
             case ModelValue() | RecordValue() | Enum() if cls is not None:
@@ -165,7 +167,7 @@ class Interpreter:
     def _parameter(self, name: str) -> Value:
         instance = self.model.instance
         if name == "nodes":
-            return Arithmetic(logic.NODES)
+            return instance.nodes if self.cx.processes.is_complete else Arithmetic(logic.NODES)
         field = attrs.fields_dict(type(instance))[name]
         is_derived = getattr(field.default, "takes_self", False) or field.converter
         if is_derived or not field.init or not is_stored(type(instance), name):
@@ -224,9 +226,11 @@ class Interpreter:
         if self._depth == _MAX_DEPTH:
             raise cx.unsupported(f"recursion deeper than {_MAX_DEPTH} calls")
         caller = cx.location
+        is_property = cx.in_goal and not cx.in_view and self._depth == 0
+        frame = Frame(self, source, variables, returns_verdict=is_property and cx.is_extended)
         self._depth += 1
         try:
-            result = Frame(self, source, variables).run()
+            result = frame.run()
         finally:
             self._depth -= 1
         # An exception keeps its own location.

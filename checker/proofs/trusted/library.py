@@ -11,7 +11,7 @@ import z3
 from splitbrain.proofs.trusted import bags, logic, operators, sizes
 from splitbrain.proofs.trusted.bags import Elements, elements_of
 from splitbrain.proofs.trusted.operators import as_value, class_of, narrow, truth
-from splitbrain.proofs.trusted.paths import Context, DeadEndError
+from splitbrain.proofs.trusted.paths import Context, DeadEndError, ImpossibleError
 from splitbrain.proofs.trusted.values import (
     Arithmetic,
     Bag,
@@ -25,6 +25,7 @@ from splitbrain.proofs.trusted.values import (
     is_printable,
     is_set,
 )
+from splitbrain.spec.added_fields import rebuilt
 from splitbrain.spec.epochs import Epoch
 from splitbrain.spec.protocol import Cluster, Envelope, Outcome, Send
 from splitbrain.spec.values import Id, ids
@@ -103,7 +104,11 @@ def _extreme(
             lambda a, b: b if cx.branch(operators.order(cx, better, b, a)) else a, elements
         )
     best = choose(cx, elements)
-    if isinstance(best, Term) and not best.optional:
+    is_ordered = isinstance(best, Term) and not best.optional
+    if cx.is_extended:
+        best = narrow(cx, best)
+        is_ordered = class_of(best) in (int, Epoch, Id, tuple)
+    if is_ordered:
         is_beaten = bags.any_element(cx, elements, lambda v: operators.order(cx, better, v, best))
         cx.assume(logic.negation(is_beaten))
     return best
@@ -264,6 +269,15 @@ def _evolve(cx: Context, record: Value, /, **changes: Value) -> Value:
     return attrs.evolve(record, fields={**record.fields, **changed})
 
 
+def _rebuilt(cx: Context, state: Value, new: Value) -> Value:
+    if type(state) is not RecordValue or type(new) is not RecordValue:
+        return cx.unknown(state, new)
+    if new.cls is state.cls:
+        return new
+    changes = {field.alias: new.fields[field.name] for field in attrs.fields(new.cls)}
+    return _evolve(cx, state, **changes)
+
+
 def _cast(cx: Context, annotation: Value, value: Value, /) -> Value:
     return value
 
@@ -288,6 +302,7 @@ FUNCTIONS: dict[Any, Callable[..., Value]] = {
     sum: _sum,
     zip: _zip,
     attrs.evolve: _evolve,
+    rebuilt: _rebuilt,
     cast: _cast,
     ids: _ids,
     Id: _id,
@@ -327,6 +342,9 @@ def call_method(cx: Context, receiver: Value, name: str, arguments: list[Value])
         if name in ("issubset", "issuperset"):
             op = operator.le if name == "issubset" else operator.ge
             return as_value(operators.order(cx, op, receiver, other))
+    is_lookup = type(receiver) is tuple and name == "index" and is_plain([receiver, *arguments])
+    if is_lookup and cx.is_extended:
+        return operators.evaluate_plain(cx, receiver.index, *arguments)
     if all(type(each) is str for each in (receiver, *arguments)) and "format" not in name:
         return operators.evaluate_plain(cx, getattr(receiver, name), *arguments)
     return cx.unknown(receiver, *arguments)
@@ -349,4 +367,6 @@ def id_attribute(cx: Context, process: Term, name: str) -> Value:
     for id in cx.processes.fixed:
         if cx.branch(process.expr == cx.processes.term(id)):
             return getattr(id, name)
+    if cx.processes.is_complete:
+        raise ImpossibleError
     return cx.processes.group if name == "kind" else cx.forget()

@@ -4,6 +4,7 @@ The intended interpretation is fixed. `Node` is the set of processes plus one el
 `Number` is the set of integers plus one element for None, and `rank` gives the integer. Epochs are
 numbered in their order, so they are numbers too. `place` numbers the processes in the order of
 their ids, and `owns(x, t)` says that the epoch `t` belongs to the process `x`.
+`Majority` is the set of all majorities of the group, and `member(x, q)` says that `x` is in `q`.
 """
 
 import re
@@ -23,11 +24,13 @@ z3.z3.Z3_DEBUG = False
 
 NODE = z3.DeclareSort("Node")
 NUMBER = z3.DeclareSort("Number")
+MAJORITY = z3.DeclareSort("Majority")
 BOOL = z3.BoolSort()
 NO_NODE = z3.Const("no_node", NODE)
 NO_NUMBER = z3.Const("no_number", NUMBER)
 TRUE = z3.BoolVal(True)
 FALSE = z3.BoolVal(False)
+_HAS_QUANTIFIERS = z3.Probe("has-quantifiers")
 #: The model's parameter `nodes`.
 NODES = z3.Int("nodes")
 #: The smallest cluster that a proof covers.
@@ -36,11 +39,46 @@ LEAST_NODES = 2
 rank = z3.Function("rank", NUMBER, z3.IntSort())
 place = z3.Function("place", NODE, z3.IntSort())
 owns = z3.Function("owns", NODE, NUMBER, BOOL)
+member = z3.Function("member", NODE, MAJORITY, BOOL)
+
+
+def distinct_ranks() -> Expr:
+    """Return the axiom that different numbers have different ranks."""
+    t, u = (constant(name, NUMBER) for name in "tu")
+    is_same = z3.Or(t == u, t == NO_NUMBER, u == NO_NUMBER)
+    return z3.ForAll([t, u], z3.Implies(rank(t) == rank(u), is_same))
 
 
 def none_of(sort: Sort) -> Expr:
-    """Return the element that stands for None in `Node` or `Number`."""
-    return NO_NODE if sort == NODE else NO_NUMBER
+    """Return the element that stands for None in `Node`, `Number` or a sort of tuples."""
+    if sort == NODE:
+        return NO_NODE
+    return NO_NUMBER if sort == NUMBER else sort.constructor(0)()
+
+
+@cache
+def tuple_sort(parts: tuple[Sort, ...]) -> Sort:
+    """Return the sort that has the tuples of these sorts, and an element for None."""
+    name = "_".join(["Tuple", *(sort.name() for sort in parts)])
+    datatype = z3.Datatype(name)
+    datatype.declare(f"no_{name}")
+    datatype.declare(f"make_{name}", *((f"part{at}_{name}", s) for at, s in enumerate(parts)))
+    return datatype.create()
+
+
+def part_of(term: Expr, index: int) -> Expr:
+    """Return an item of a tuple."""
+    return term.sort().accessor(1, index)(term)
+
+
+def tuple_of(parts: Sequence[Expr]) -> Expr:
+    """Return the tuple of some terms. If they are the items of a tuple, that must not be None."""
+    sort = tuple_sort(tuple(part.sort() for part in parts))
+    # The solver finds proofs much more easily about a tuple than about its copy.
+    whole = parts[0].arg(0) if parts[0].decl().eq(sort.accessor(1, 0)) else None
+    if whole is not None and all(part.eq(part_of(whole, at)) for at, part in enumerate(parts)):
+        return whole
+    return sort.constructor(1)(*parts)
 
 
 @cache
@@ -180,7 +218,9 @@ def forall(variables: Sequence[Expr], body: Expr) -> Expr:
 
 def has_quantifier(formula: Expr) -> bool:
     """Whether a formula contains a quantifier."""
-    return re.search(r"\((?:forall|exists) ", formula.sexpr()) is not None
+    goal = z3.Goal()
+    goal.add(formula if z3.is_bool(formula) else formula == formula)
+    return bool(_HAS_QUANTIFIERS(goal))
 
 
 def functions_in(formula: Expr) -> frozenset[str]:
@@ -209,6 +249,17 @@ def open_quantifier(formula: Expr, prefix: str) -> tuple[list[Expr], Expr]:
         constant(f"{prefix}_{at}", formula.var_sort(at)) for at in range(formula.num_vars())
     ]
     return variables, z3.substitute_vars(formula.body(), *reversed(variables))
+
+
+def with_standard_names(formula: Expr, depth: int = 0) -> Expr:
+    """Name each bound variable by its depth, so that formulas which differ only in those are equal."""
+    if not has_quantifier(formula):
+        return formula
+    if not z3.is_quantifier(formula):
+        return formula.update(*(with_standard_names(each, depth) for each in formula.children()))
+    variables, body = open_quantifier(formula, f"standard{depth}")
+    bind = z3.ForAll if formula.is_forall() else z3.Exists
+    return bind(variables, with_standard_names(body, depth + 1))
 
 
 def refute(formula: Expr) -> tuple[list[Expr], Expr]:

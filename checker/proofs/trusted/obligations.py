@@ -1,21 +1,30 @@
-"""The proof obligations of an inductive invariant, and the one function that accepts a proof."""
+"""The proof obligations of an inductive invariant, and the function that accepts its lemmas."""
 
 from collections.abc import Callable, Iterator, Sequence
 from itertools import count, product
-from typing import Literal
+from typing import Literal, NamedTuple
 
 import attrs
 import z3
 
 from splitbrain.proofs.trusted import logic
 from splitbrain.proofs.trusted.encoding import Encoding
-from splitbrain.proofs.trusted.lemmas import Lemma, formula_of
+from splitbrain.proofs.trusted.formulas import WrittenLemma
+from splitbrain.proofs.trusted.lemmas import Lemma
 from splitbrain.proofs.trusted.logic import NODE, NUMBER, Expr
+from splitbrain.proofs.trusted.meaning import formula_of
 from splitbrain.proofs.trusted.steps import SELF, SymbolicStep, SymbolicTransition
 
 Answer = Literal["unsat", "sat", "unknown"]
 #: The solver's resource limit in each attempt. Unlike time, it does not depend on the machine's load.
 EFFORTS = (300_000, 1_000_000, 3_000_000, 10_000_000)
+
+
+class SolverRun(NamedTuple):
+    """The settings of one attempt. With `filters`, Z3 instantiates only terms that seem relevant."""
+
+    effort: int
+    filters: bool = True
 
 
 @attrs.frozen(eq=False)
@@ -25,7 +34,7 @@ class InvariantClaim:
     negation: the formula that it is violated by the constants `witnesses`.
     """
 
-    lemma: Lemma | None
+    lemma: Lemma | WrittenLemma | None
     formula: Expr
     symbols: frozenset[str]
     witnesses: tuple[Expr, ...]
@@ -44,6 +53,8 @@ class Obligation:
     violation: Expr
     #: The names of its symbols.
     symbols: frozenset[str]
+    #: It says instead that other claims imply this one, in any state.
+    is_conclusion: bool = False
 
 
 @attrs.frozen(eq=False)
@@ -73,6 +84,10 @@ class Obligations:
     def claim(self, lemma: Lemma | None) -> InvariantClaim:
         """Return the claim of a lemma, or of the goal. Raises LemmaError."""
         formula = self.encoding.goal if lemma is None else formula_of(lemma, self.encoding)
+        return self.claim_that(formula, lemma)
+
+    def claim_that(self, formula: Expr, lemma: Lemma | WrittenLemma | None) -> InvariantClaim:
+        """Return the claim of a closed formula."""
         witnesses, negation = logic.refute(formula)
         symbols = logic.functions_in(formula) & self._names
         return InvariantClaim(lemma, formula, symbols, tuple(witnesses), negation)
@@ -148,30 +163,31 @@ def verify(
     queries: list[tuple[Obligation, list[Expr]]] = []
     # In a new context, the solver's answers do not depend on earlier queries of this process.
     context = z3.Context()
+    runs = [SolverRun(effort) for effort in EFFORTS]
     for claim, step in product(claims, (None, *encoding.steps)):
         obligation = obligations.obligation(claim, step)
         if obligation.cases:
-            answer, query = _discharge(obligations, obligation, claims, context, interrupt)
+            relevant = obligations.query(obligation, obligations.relevant(obligation, claims))
+            complete = obligations.query(obligation, claims)
+            answer, query = discharge([relevant, complete], context, interrupt, runs)
             if answer != "unsat":
                 return Verification(tuple(queries), obligation, answer)
             queries.append((obligation, query))
     return Verification(tuple(queries), None, "unsat")
 
 
-def _discharge(
-    obligations: Obligations,
-    obligation: Obligation,
-    claims: Sequence[InvariantClaim],
+def discharge(
+    queries: Sequence[list[Expr]],
     context: z3.Context,
     interrupt: Callable[[], None],
+    runs: Sequence[SolverRun],
 ) -> tuple[Answer, list[Expr]]:
-    """Try an obligation with increasing effort, first with only the relevant claims."""
-    complete = obligations.query(obligation, claims)
-    queries = [obligations.query(obligation, obligations.relevant(obligation, claims)), complete]
-    for seed, effort in enumerate(EFFORTS):
+    """Try queries in turn with increasing effort. Each is a part of the last, the complete one."""
+    complete = queries[-1]
+    for seed, run in enumerate(runs):
         for query in tuple(queries):
             interrupt()
-            answer = _solve(query, context, effort, seed)
+            answer = _solve(query, context, run, seed)
             if answer == "unsat" or (answer == "sat" and query is complete):
                 return answer, query
             if answer == "sat":
@@ -179,9 +195,11 @@ def _discharge(
     return "unknown", complete
 
 
-def _solve(formulas: Sequence[Expr], context: z3.Context, effort: int, seed: int) -> Answer:
+def _solve(formulas: Sequence[Expr], context: z3.Context, run: SolverRun, seed: int) -> Answer:
     solver = z3.SimpleSolver(ctx=context)
-    solver.set(rlimit=effort, random_seed=seed, ctrl_c=False)
+    solver.set(rlimit=run.effort, random_seed=seed, ctrl_c=False)
+    if not run.filters:
+        solver.set(relevancy=0)
     solver.add(z3.And(*formulas).translate(context))
     answer = solver.check()
     return "unsat" if answer == z3.unsat else "sat" if answer == z3.sat else "unknown"

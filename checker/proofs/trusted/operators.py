@@ -9,6 +9,7 @@ from collections.abc import Callable
 from enum import Enum
 from typing import Any
 
+import attrs
 import z3
 
 from splitbrain.proofs.trusted import bags, logic, sizes
@@ -17,6 +18,7 @@ from splitbrain.proofs.trusted.paths import Context, DeadEndError, Raises
 from splitbrain.proofs.trusted.values import (
     Arithmetic,
     Bag,
+    OptionalField,
     PlainChoice,
     RecordValue,
     Replies,
@@ -28,7 +30,7 @@ from splitbrain.proofs.trusted.values import (
     is_set,
 )
 from splitbrain.spec.epochs import Epoch
-from splitbrain.spec.values import Id
+from splitbrain.spec.values import Id, same
 
 Operator = Callable[[Any, Any], Any]
 #: Classes whose instances can equal those of another class.
@@ -58,6 +60,8 @@ def narrow(cx: Context, value: Value) -> Value:
         return cx.branch(value.expr)
     if isinstance(value, Term) and value.optional:
         return None if cx.branch(_is_none(value)) else Term(value.expr, value.cls)
+    if isinstance(value, OptionalField):
+        return value.value if cx.branch(value.is_present) else None
     return value
 
 
@@ -128,6 +132,9 @@ def equal(cx: Context, left: Value, right: Value) -> Expr:
         return _unknown_truth(cx, left, right)
     if isinstance(left, PlainChoice) and is_plain(right):
         return _choice_where(left, lambda option: bool(option == right))
+    are_choices = isinstance(left, PlainChoice) and isinstance(right, PlainChoice)
+    if cx.is_extended and are_choices and same(left.values, right.values):
+        return logic.equality(left.expr, right.expr)
     if isinstance(left, Term):
         if right is None:
             return _is_none(left)
@@ -216,6 +223,9 @@ def binary(cx: Context, op: Operator | None, left: Value, right: Value) -> Value
     right = narrow(cx, right)
     if op is None:
         return cx.unknown(left, right)
+    is_half = op is operator.truediv and type(left) is int and type(right) is int and right == 2
+    if is_half and cx.processes.is_complete and abs(left) <= len(cx.processes.fixed):
+        return Arithmetic(z3.RealVal(left) / 2)
     # The operator % on a string calls `__str__`, which an enum can define.
     if is_plain(left) and is_plain(right) and not (op is operator.mod and type(left) is str):
         return evaluate_plain(cx, op, left, right)
@@ -243,9 +253,7 @@ def subscript(cx: Context, container: Value, key: Value) -> Value:
     """Return `container[key]`, for a key that is not a slice."""
     container = narrow(cx, container)
     if isinstance(container, Replies):
-        process, reply = bags.some_element(cx, container.pairs)
-        cx.require(equal(cx, process, key))
-        return reply
+        return _reply_from(cx, container, key)
     if type(container) is dict:
         bags.check_hashable(cx, key)
         for candidate, value in container.items():
@@ -263,6 +271,27 @@ def subscript(cx: Context, container: Value, key: Value) -> Value:
                 cx.unknown()
             return bags.pick(cx, bags.elements_of(cx, container))
     return cx.unknown(container, key)
+
+
+def _reply_from(cx: Context, replies: Replies, key: Value) -> Value:
+    """Return `replies[key]`."""
+    if cx.is_extended and replies.pairs.keyed:
+        key = narrow(cx, key)
+        if (term := bags.process_term(cx, key)) is not None:
+            return bags.element_for(cx, replies.pairs, term)[1]
+    process, reply = bags.some_element(cx, replies.pairs)
+    cx.require(equal(cx, process, key))
+    return reply
+
+
+def with_reply(cx: Context, replies: Replies, process: Expr, reply: Value) -> Replies:
+    """Return `{**replies, process: reply}`."""
+    others = bags.transform(
+        cx, replies.pairs, lambda pair: () if cx.branch(pair[0].expr == process) else (pair,)
+    )
+    only = bags.processes_where(cx, lambda each: each == process)
+    added = bags.transform(cx, only, lambda each: ((each, reply),))
+    return Replies(attrs.evolve(others, items=(*others.items, *added.items)))
 
 
 def sliced(cx: Context, container: Value, bounds: list[Value]) -> Value:

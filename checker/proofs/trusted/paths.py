@@ -80,10 +80,16 @@ class Context:
     """The state of one translation. Explorations can be nested.
 
     `interrupt` is called regularly, and can raise an exception to stop the translation.
+
+    With `is_extended`, more operations have a translation, so more fields are tracked. Inferred lemmas
+    and version 1 of proof files are without it: they name the tracked fields of a message by position.
     """
 
-    def __init__(self, processes: Processes, interrupt: Callable[[], None]) -> None:
+    def __init__(
+        self, processes: Processes, interrupt: Callable[[], None], *, is_extended: bool = False
+    ) -> None:
         self.processes = processes
+        self.is_extended = is_extended
         #: The file and line that is being interpreted.
         self.location = ""
         #: The constants for integers, with their values.

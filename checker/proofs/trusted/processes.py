@@ -1,5 +1,7 @@
 """The processes of a model: one group with `nodes` members, and any number of fixed processes."""
 
+from typing import ClassVar
+
 import attrs
 import z3
 
@@ -23,19 +25,26 @@ class Processes:
     group: str
     #: The other processes.
     fixed: tuple[Id, ...]
+    #: Whether there are only the fixed ones.
+    is_complete: ClassVar[bool] = False
 
     @property
     def kinds(self) -> tuple[str, ...]:
         """The kinds of processes, starting with the group."""
         return tuple(dict.fromkeys([self.group, *(id.kind for id in self.fixed)]))
 
+    @property
+    def named(self) -> tuple[Id, ...]:
+        """The processes that exist for every number of nodes that a proof covers."""
+        return (*self.fixed, *self._first_members())
+
     def always_exists(self, id: Id) -> bool:
-        """Whether an id is a process for every number of nodes that a proof covers."""
-        return id in self.fixed or id in self._first_members()
+        """Whether an id is one of the `named` processes."""
+        return id in self.named
 
     def term(self, id: Id) -> Expr:
         """Return the constant for a process that always exists."""
-        return constant(f"process{(*self.fixed, *self._first_members()).index(id)}", NODE)
+        return constant(f"process{self.named.index(id)}", NODE)
 
     def has_kind(self, process: Expr, kind: str) -> Expr:
         """Return the formula that a term is a process of this kind."""
@@ -46,7 +55,21 @@ class Processes:
 
     def distinctness(self) -> Expr:
         """Return the axiom that the processes that always exist differ from each other."""
-        return z3.Distinct(NO_NODE, *map(self.term, (*self.fixed, *self._first_members())))
+        return z3.Distinct(NO_NODE, *map(self.term, self.named))
 
     def _first_members(self) -> list[Id]:
         return [Id(self.group, number) for number in range(1, LEAST_NODES + 1)]
+
+
+@attrs.frozen
+class AllProcesses(Processes):
+    """The processes of a cluster of a given size, which are all fixed."""
+
+    is_complete: ClassVar[bool] = True
+
+    def has_kind(self, process: Expr, kind: str) -> Expr:
+        """Return the formula that a term is a process of this kind."""
+        return disjunction(process == self.term(id) for id in self.fixed if id.kind == kind)
+
+    def _first_members(self) -> list[Id]:
+        return []

@@ -10,16 +10,17 @@ import attrs
 import z3
 
 from splitbrain.proofs.trusted import bags, logic, operators
+from splitbrain.proofs.trusted.events import expect, is_enabled, poll_replies, reply_of
 from splitbrain.proofs.trusted.interpreter import Interpreter
 from splitbrain.proofs.trusted.logic import BOOL, NO_NODE, NODE, Expr
 from splitbrain.proofs.trusted.paths import Context, DeadEndError
 from splitbrain.proofs.trusted.refusal import RefusedError
+from splitbrain.proofs.trusted.shapes import PROCESS, ValueShape
 from splitbrain.proofs.trusted.source import location_of
-from splitbrain.proofs.trusted.values import MemberSet, RecordValue, Replies, Term, Unknown, Value
-from splitbrain.proofs.trusted.vocabulary import PROCESS, Symbol, ValueShape, Vocabulary
+from splitbrain.proofs.trusted.values import MemberSet, RecordValue, Term, Value
+from splitbrain.proofs.trusted.vocabulary import Symbol, Vocabulary
 from splitbrain.spec.protocol import Envelope, Handler, Outcome, Send
-from splitbrain.spec.roles import belongs, roles_of
-from splitbrain.spec.signatures import takes_model, takes_sender
+from splitbrain.spec.signatures import takes_sender
 from splitbrain.spec.values import Id, volatile_fields
 
 #: The process that takes a step.
@@ -78,16 +79,6 @@ class MajorityTally:
     term: Symbol | None
 
 
-def expect(cx: Context, value: Value, cls: type | None, what: str) -> RecordValue:
-    """Return a value if it is a record of this class. Otherwise raise RefusedError."""
-    if isinstance(value, RecordValue) and cls in (None, value.cls):
-        return value
-    if isinstance(value, Unknown):
-        raise RefusedError(value.origin or cx.location, f"{what} depends on an untranslated value")
-    expected = f"a {cls.__name__}" if cls else "made with attrs.frozen"
-    raise RefusedError(cx.location, f"{what} is not {expected}")
-
-
 def one_of(cx: Context, choices: Value) -> Value:
     """Return a record itself, or any element of a tuple of choices."""
     if isinstance(choices, RecordValue):
@@ -95,12 +86,6 @@ def one_of(cx: Context, choices: Value) -> Value:
     if choices is None:
         raise DeadEndError
     return bags.some_element(cx, bags.elements_of(cx, choices))
-
-
-def kind_of(cx: Context, process: Expr) -> str:
-    """Fork on the kind of a process."""
-    *kinds, last = cx.processes.kinds
-    return next((k for k in kinds if cx.branch(cx.processes.has_kind(process, k))), last)
 
 
 def sent_messages(cx: Context, vocabulary: Vocabulary, envelopes: Value) -> dict[Symbol, Expr]:
@@ -210,12 +195,8 @@ class StepEncoder:
     ) -> None:
         cx = self._cx
         interpreter = self._interpreter
-        if handler.when is not None:
-            cx.location = location_of(getattr(type(self._model), handler.name))
-            arguments = [interpreter.model, old] if takes_model(handler.when) else [old]
-            enabled = interpreter.call(interpreter.load(handler.when), arguments, {})
-            if not operators.is_true(cx, enabled):
-                raise DeadEndError
+        if not is_enabled(interpreter, handler, old):
+            raise DeadEndError
         event = self._event(step, handler, old)
         outcome = one_of(cx, interpreter.call_hook(handler.name, old, *event))
         outcome = expect(cx, outcome, Outcome, f"the result of {handler.name}")
@@ -227,7 +208,9 @@ class StepEncoder:
             if operators.class_of(result) is not Outcome:
                 result = RecordValue(Outcome, {**outcome.fields, "state": result, "sends": ()})
             self._apply(updates, event[0], result)
-        if updates and cx.path.majorities and step.event in ("deliver", "meet"):
+        # Written lemmas have variables for majorities instead.
+        has_tally = step.event in ("deliver", "meet") and not cx.is_extended
+        if updates and cx.path.majorities and has_tally:
             self._record(updates, step, new, cx.path.majorities[0])
 
     def _event(self, step: SymbolicStep, handler: Handler, old: RecordValue) -> list[Value]:
@@ -239,7 +222,7 @@ class StepEncoder:
             arguments = (PEER, SELF, *step.payload)
             cx.assume(sent(*arguments))
             cx.assume(logic.conjunction(map(ValueShape.constraint, sent.arguments, arguments)))
-            message = vocabulary.message(handler.message, step.payload)
+            message = vocabulary.message(cx, handler.message, step.payload)
             has_sender = takes_sender(getattr(self._model, handler.name))
             return [message, Term(PEER, Id)] if has_sender else [message]
         if step.event in ("suspect", "trust", "meet"):
@@ -247,36 +230,14 @@ class StepEncoder:
             if step.event != "meet":
                 return [Term(PEER, Id)]
             cx.assume(vocabulary.up(PEER))
-            return [self._reply(handler, PEER)]
+            return [reply_of(self._interpreter, vocabulary, handler, PEER)]
         if step.event == "poll":
-            peers = bags.processes_where(
-                cx, lambda x: z3.And(_heard(x), x != NO_NODE, x != SELF, vocabulary.up(x))
-            )
-            replies = bags.transform(cx, peers, lambda x: ((x, self._selected(handler, old, x)),))
-            return [Replies(replies)]
+
+            def is_heard(peer: Expr) -> Expr:
+                return z3.And(_heard(peer), peer != NO_NODE, peer != SELF, vocabulary.up(peer))
+
+            return [poll_replies(self._interpreter, vocabulary, handler, old, is_heard)]
         return []
-
-    def _selected(self, handler: Handler, old: RecordValue, peer: Term) -> Value:
-        """Return a peer's reply as a poll's handler gets it. The path ends if that is omitted."""
-        reply = self._reply(handler, peer.expr)
-        if handler.select:
-            reply = self._interpreter.call_hook(handler.select, old, peer, reply)
-            if self._cx.branch(operators.identical(self._cx, reply, None)):
-                raise DeadEndError
-        return reply
-
-    def _reply(self, handler: Handler, peer: Expr) -> Value:
-        """Return a peer's reply to a poll or meeting. The path ends if it has none."""
-        cx = self._cx
-        cls = self._vocabulary.roles[kind_of(cx, peer)]
-        roles = roles_of(type(self._model), handler.reply) if handler.reply else handler.met
-        if not belongs(cls, roles):
-            raise DeadEndError
-        state = self._vocabulary.state(cx, cls, peer)
-        reply = self._interpreter.call_hook(handler.reply, state) if handler.reply else state
-        if cx.branch(operators.identical(cx, reply, None)):
-            raise DeadEndError
-        return reply
 
     def _apply(self, updates: Updates, old: RecordValue, outcome: RecordValue) -> RecordValue:
         """Add the effect of an outcome on one process and the network. Returns the new state."""
@@ -300,7 +261,8 @@ class StepEncoder:
         process = old.fields["id"].expr
         for name, symbol in vocabulary.memory[old.cls].items():
             content = vocabulary.content(self._cx, (old.cls, name), symbol, new.fields[name])
-            if not content.eq(symbol(process, *symbol.parameters[1:])):
+            stays_none = old.fields[name] is None and new.fields[name] is None
+            if not (stays_none or content.eq(symbol(process, *symbol.parameters[1:]))):
                 _put(updates, symbol, process, content)
             if sync and name in vocabulary.disk[old.cls]:
                 _put(updates, vocabulary.disk[old.cls][name], process, content)

@@ -74,6 +74,14 @@ class RecordValue:
 
 
 @attrs.frozen(eq=False)
+class OptionalField:
+    """A field of a record that is `value` or None. The path forks only when the field is read."""
+
+    is_present: Expr
+    value: Value
+
+
+@attrs.frozen(eq=False)
 class Item:
     """The elements `value`, one for each assignment to `variables` that satisfies `condition`."""
 
@@ -98,7 +106,10 @@ class Bag:
 
 @attrs.frozen(eq=False)
 class Replies:
-    """The dict that a poll receives, as its pairs of a process and a reply."""
+    """The dict that a poll receives, as its pairs of a process and a reply.
+
+    If the bag is keyed, the variable of each item is the process of its pair.
+    """
 
     pairs: Bag
 
@@ -156,6 +167,8 @@ def parts_of(value: Value) -> list[Value]:
             return [item.value for item in items]
         case Replies(pairs=pairs):
             return [pairs]
+        case OptionalField(value=present):
+            return [present]
     return []
 
 
@@ -164,6 +177,7 @@ def is_data(value: Value) -> bool:
     if is_plain(value) or isinstance(value, Unknown | Term | PlainChoice | Arithmetic):
         return True
     is_container = isinstance(value, tuple | list | dict | RecordValue | Bag | Replies)
+    is_container = is_container or isinstance(value, OptionalField)
     return is_container and all(map(is_data, parts_of(value)))
 
 
@@ -198,6 +212,8 @@ def rename(value: Value, pairs: Sequence[tuple[Expr, Expr]]) -> Value:
             return Item(variables, substitute(condition, pairs), rename(element, pairs))
         case Replies(bag):
             return Replies(rename(bag, pairs))
+        case OptionalField(is_present, present):
+            return OptionalField(substitute(is_present, pairs), rename(present, pairs))
         case Method():
             return attrs.evolve(value, receiver=rename(value.receiver, pairs))
     if isinstance(value, Unknown | ModelValue) or callable(value):

@@ -8,20 +8,25 @@ a field. Every write is checked against it, and a field that receives anything e
 import re
 import typing
 from collections.abc import Iterable
-from enum import Enum, Flag
-from types import NoneType, UnionType
-from typing import Any, Literal
+from typing import Any
 
 import attrs
 import z3
 
 from splitbrain.proofs.trusted import bags, logic, operators
-from splitbrain.proofs.trusted.logic import BOOL, NODE, Expr, Sort
+from splitbrain.proofs.trusted.logic import BOOL, NODE, Expr
 from splitbrain.proofs.trusted.paths import Context
 from splitbrain.proofs.trusted.refusal import RefusedError
+from splitbrain.proofs.trusted.shapes import (
+    PROCESS,
+    TRUTH,
+    ValueShape,
+    annotations_of,
+    extended_shape,
+    scalar_shape,
+)
 from splitbrain.proofs.trusted.source import location_of
 from splitbrain.proofs.trusted.values import (
-    SORTS,
     Arithmetic,
     Bag,
     Item,
@@ -35,41 +40,10 @@ from splitbrain.spec.values import Id, same, volatile_fields
 
 #: A field of a state or message, as its class and name.
 Field = tuple[type, str]
-
-
-@attrs.frozen
-class ValueShape:
-    """The values of an argument or result: those of `cls`, or exactly the listed `values`."""
-
-    cls: type
-    optional: bool = False
-    values: tuple[Any, ...] = ()
-
-    @property
-    def sort(self) -> Sort:
-        """The sort of the solver."""
-        return logic.finite_sort(len(self.values))[0] if self.values else SORTS[self.cls]
-
-    def read(self, expr: Expr) -> Value:
-        """Return the interpreter's value for a term."""
-        return (
-            PlainChoice(expr, self.values) if self.values else Term(expr, self.cls, self.optional)
-        )
-
-    def element(self, value: Any) -> Expr | None:
-        """Return the constant for one of the listed values, or None for another value."""
-        found = [at for at, option in enumerate(self.values) if same(option, value)]
-        return logic.finite_sort(len(self.values))[1][found[0]] if found else None
-
-    def constraint(self, expr: Expr) -> Expr:
-        """Return the formula that a term of the right sort is one of the values."""
-        if self.values or self.optional or self.cls is bool:
-            return logic.TRUE
-        return expr != logic.none_of(self.sort)
-
-
-PROCESS = ValueShape(Id)
-TRUTH = ValueShape(bool)
+#: The most translations of a model, each with the layout that the one before has found.
+MAX_PASSES = 20
+#: Stands for all fields in an extended translation, whose strings are of one sort.
+_ALL_FIELDS: Field = (object, "")
 
 
 @attrs.frozen(eq=False)
@@ -88,6 +62,12 @@ class Symbol:
     def __call__(self, *arguments: Expr) -> Expr:
         """Apply the function."""
         return self.function(*arguments)
+
+    def elements(self, cx: Context, *owner: Expr) -> Bag:
+        """Return the set of the last arguments for which a relation holds."""
+        shape = self.arguments[-1]
+        element = cx.variable(shape.sort)
+        return Bag(frozenset, (Item((element,), self(*owner, element), shape.read(cx, element)),))
 
     def typing(self) -> Expr:
         """Return the axiom that it only has values of its shapes."""
@@ -110,6 +90,17 @@ class FieldLayout:
     strings: dict[Field, tuple[str, ...]] = attrs.Factory(dict)
     changed: bool = False
 
+    def add_string(self, field: Field, value: str) -> None:
+        """Record that a field can hold this string."""
+        self.strings[field] = tuple(dict.fromkeys([*self.strings.get(field, ("",)), value]))
+        self.changed = True
+
+    def untrack(self, cx: Context, field: Field, value: Value) -> None:
+        """Record that a field receives a value which does not fit its annotation."""
+        origin = value.origin if isinstance(value, Unknown) else ""
+        self.untracked.setdefault(field, origin or cx.location)
+        self.changed = True
+
 
 class Vocabulary:
     """The symbols of one translation."""
@@ -120,10 +111,15 @@ class Vocabulary:
         messages: Iterable[type],
         layout: FieldLayout,
         write_back: bool,
+        *,
+        is_extended: bool = False,
     ) -> None:
         """roles: the class of the local state for each kind of process."""
         self.roles = roles
         self.layout = layout
+        self._is_extended = is_extended
+        #: The shape of all strings in an extended translation.
+        self.text = ValueShape(str, values=(*layout.strings.get(_ALL_FIELDS, ("",)), None))
         self.symbols: dict[str, Symbol] = {}
         #: The symbols of the tracked fields of each class of state, in memory and on disk.
         self.memory: dict[type, dict[str, Symbol]] = {}
@@ -175,17 +171,19 @@ class Vocabulary:
 
     def _shapes(self, cls: type) -> dict[str, tuple[ValueShape, bool]]:
         """Return the shape of each tracked field, and whether the field is a set of such values."""
-        try:
-            annotations = typing.get_type_hints(cls)
-        except (NameError, TypeError):
-            annotations = {field.name: field.type for field in attrs.fields(cls)}
+        annotations = annotations_of(cls)
         shapes = {}
         for field in attrs.fields(cls):
             key = (cls, field.name)
             annotation = annotations.get(field.name)
             is_set = typing.get_origin(annotation) is frozenset
             annotation = typing.get_args(annotation)[0] if is_set else annotation
-            shape = _shape_of(annotation, self.layout.strings.get(key, ("",)))
+            if self._is_extended:
+                shape = extended_shape(annotation, self.text)
+            else:
+                shape = scalar_shape(annotation, self.layout.strings.get(key, ("",)))
+            if is_set and shape and shape.parts and shape.optional:
+                shape = None
             if shape is None and field.name != "id":
                 self.layout.untracked.setdefault(key, location_of(cls))
             if shape and key not in self.layout.untracked:
@@ -204,18 +202,15 @@ class Vocabulary:
         field_symbols = self.memory[cls] | (self.disk[cls] if from_disk else {})
         for name, symbol in field_symbols.items():
             if symbol.result is not None:
-                fields[name] = symbol.result.read(symbol(process))
+                fields[name] = symbol.result.read(cx, symbol(process))
             else:
-                shape = symbol.arguments[1]
-                element = cx.variable(shape.sort)
-                item = Item((element,), symbol(process, element), shape.read(element))
-                fields[name] = Bag(frozenset, (item,))
+                fields[name] = symbol.elements(cx, process)
         return RecordValue(cls, fields)
 
-    def message(self, cls: type, terms: Iterable[Expr]) -> RecordValue:
+    def message(self, cx: Context, cls: type, terms: Iterable[Expr]) -> RecordValue:
         """Return the message whose tracked fields are these terms."""
         pairs = zip(self.payload[cls].items(), terms, strict=True)
-        tracked = {name: shape.read(term) for (name, shape), term in pairs}
+        tracked = {name: shape.read(cx, term) for (name, shape), term in pairs}
         return RecordValue(cls, self._arbitrary_fields(cls) | tracked)
 
     def _arbitrary_fields(self, cls: type) -> dict[str, Value]:
@@ -227,18 +222,18 @@ class Vocabulary:
     # -- writing ---------------------------------------------------------------------------
 
     def content(self, cx: Context, field: Field, symbol: Symbol, value: Value) -> Expr:
-        """Return the value of a field as a term, or as a formula over the second parameter."""
+        """Return the value of a field as a term, or as a formula over the last parameter."""
         if symbol.result is not None:
             return self.term(cx, field, symbol.result, value)
         if not (isinstance(value, Bag) and value.cls is frozenset and value.exact):
-            self._untrack(cx, field, value)
+            self.layout.untrack(cx, field, value)
             return logic.FALSE
-        shape = symbol.arguments[1]
-        element = symbol.parameters[1]
+        shape = symbol.arguments[-1]
+        element = symbol.parameters[-1]
         # Conversion must be deterministic here, so computed numbers are not supported.
-        terms = bags.transform(cx, value, lambda v: (shape.read(self.term(cx, field, shape, v)),))
+        terms = bags.transform(cx, value, lambda v: (Term(self.term(cx, field, shape, v), object),))
         if not terms.exact:
-            self._untrack(cx, field, value)
+            self.layout.untrack(cx, field, value)
         return bags.any_item(terms, lambda term: term.expr == element)
 
     def term(self, cx: Context, field: Field, shape: ValueShape, value: Value) -> Expr:
@@ -249,28 +244,24 @@ class Vocabulary:
         if has_class and (shape.optional or not value.optional):
             return value.expr
         value = operators.narrow(cx, value)
+        if shape.parts and type(value) is tuple and len(value) == len(shape.parts):
+            pairs = zip(shape.parts, value, strict=True)
+            return logic.tuple_of([self.term(cx, field, part, each) for part, each in pairs])
         term = shape.element(value) if shape.values else _scalar_term(cx, shape, value)
         if term is not None:
             return term
         if shape.cls is str and type(value) is str:
-            known = self.layout.strings.get(field, ("",))
-            self.layout.strings[field] = tuple(dict.fromkeys([*known, value]))
-            self.layout.changed = True
+            self.layout.add_string(_ALL_FIELDS if self._is_extended else field, value)
         else:
-            self._untrack(cx, field, value)
+            self.layout.untrack(cx, field, value)
         return logic.constant("discarded", shape.sort)
-
-    def _untrack(self, cx: Context, field: Field, value: Value) -> None:
-        origin = value.origin if isinstance(value, Unknown) else ""
-        self.layout.untracked.setdefault(field, origin or cx.location)
-        self.layout.changed = True
 
 
 def _scalar_term(cx: Context, shape: ValueShape, value: Value) -> Expr | None:
     """Return the term for a narrowed value, or None if it is not of this shape."""
     if value is None:
         return logic.none_of(shape.sort) if shape.optional else None
-    if operators.class_of(value) is not shape.cls:
+    if shape.parts or operators.class_of(value) is not shape.cls:
         return None
     if shape.sort == NODE:
         return bags.process_term(cx, value)
@@ -283,29 +274,3 @@ def _scalar_term(cx: Context, shape: ValueShape, value: Value) -> Expr | None:
     if isinstance(value, Term):
         return value.expr
     return logic.boolean(value) if shape.cls is bool else cx.number(value)
-
-
-def _shape_of(annotation: Any, strings: tuple[str, ...]) -> ValueShape | None:
-    """Return the shape that an annotation suggests, or None if such values are not tracked."""
-    options = [annotation]
-    if typing.get_origin(annotation) in (UnionType, typing.Union):
-        options = list(typing.get_args(annotation))
-    none = (None,) if NoneType in options else ()
-    options = [each for each in options if each is not NoneType]
-    if len(options) != 1:
-        return None
-    (cls,) = options
-    if typing.get_origin(cls) is Literal:
-        values = typing.get_args(cls)
-        if all(type(each) is str for each in values) or all(type(each) is int for each in values):
-            return ValueShape(object, values=(*values, *none))
-        return None
-    if not isinstance(cls, type):
-        return None
-    if cls is str:
-        return ValueShape(str, values=(*strings, *none))
-    if cls is bool and none:
-        return ValueShape(object, values=(False, True, None))
-    if issubclass(cls, Enum) and not issubclass(cls, Flag) and len(cls):
-        return ValueShape(object, values=(*cls, *none))
-    return ValueShape(cls, bool(none)) if cls in SORTS else None

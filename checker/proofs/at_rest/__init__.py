@@ -1,0 +1,5 @@
+"""Proofs of an @at_rest property for one size.
+
+`attempt.py` runs one. `runs.py` brings a real cluster to rest, and `validation.py` compares the
+translation with real states.
+"""

@@ -1,0 +1,133 @@
+"""One attempt to prove an @at_rest property: a check, real runs, the translation and the solver."""
+
+from collections.abc import Iterator
+from itertools import permutations
+from pathlib import Path
+from random import Random
+
+import attrs
+
+from splitbrain.checks.plan import Plan
+from splitbrain.errors import UsageError
+from splitbrain.proofs import files, scope
+from splitbrain.proofs.at_rest.runs import RestingRuns
+from splitbrain.proofs.at_rest.validation import RestValidator
+from splitbrain.proofs.base_attempt import FIRST_STATES, BaseAttempt, FinishedError
+from splitbrain.proofs.result import ProofReport, Verdict
+from splitbrain.proofs.trusted.coverage import check_property
+from splitbrain.proofs.trusted.quiescence import RestEncoding, encode_rest, verify_rest
+from splitbrain.runs.recording import trace_of
+from splitbrain.search.monitor import Monitor
+from splitbrain.search.shortening import shorten
+from splitbrain.semantics.state import ClusterState
+
+#: The fewest runs that are taken. They supply the states with which the translation is compared.
+_LEAST_RUNS = 4
+#: The most runs that look for a quiescent state or, if there is no proof, for a violation.
+_MOST_RUNS = 60
+#: The number of real states of each kind that are compared with the translation.
+_TESTED_STATES = 4
+_REASONS = {
+    "sat": (
+        "the solver cannot exclude a quiescent state that violates it. That state may be"
+        " unreachable, so the property may still hold: search with `splitbrain check`"
+    ),
+    "unknown": "the solver gave up",
+}
+
+
+class RestAttempt(BaseAttempt):
+    """An attempt to prove an @at_rest property for the model's number of nodes."""
+
+    def run(self, proof: Path | None, seed: int) -> ProofReport:
+        """Return the result. Raises RefusedError, UsageError and ModelError."""
+        check_property(self._property, "at_rest")
+        scope.check_faults([self._model], self._world)
+        if proof and files.read_lemmas(proof) != []:
+            raise UsageError(f"{proof}: the proof of an @at_rest property uses no lemmas")
+        report = self._finished(lambda: self._prove(Random(seed)))
+        return attrs.evolve(report, nodes=self._model.nodes)
+
+    def _prove(self, random: Random) -> ProofReport:
+        plan = self._check(self._model, FIRST_STATES)
+        self._report("translating the model")
+        encoding = encode_rest(self._model, self._property, plan.environment, self._interrupt)
+        self._notes = encoding.notes
+        self._report("bringing real runs to rest")
+        runs = RestingRuns(plan.system(), plan.properties[0], random, self._interrupt)
+        for count in range(_MOST_RUNS):
+            if count < _LEAST_RUNS or not runs.is_exercised:
+                self._take_run(plan, runs)
+        self._report("comparing the translation with real states")
+        self._validate(encoding, runs, random)
+        self._report("looking for a quiescent state that violates the property")
+        verification = verify_rest(encoding, plan.environment, self._interrupt)
+        covered = scope.describe_rest_scope(
+            self._model, encoding, plan.environment, verification.cut_links
+        )
+        if verification.answer != "unsat":
+            self._report("looking for a run that violates the property")
+            for _ in range(_MOST_RUNS):
+                self._take_run(plan, runs)
+            return attrs.evolve(self._not_proved(_REASONS[verification.answer]), scope=covered)
+        if not runs.is_exercised:
+            return self._not_proved(self._vacuity(plan))
+        name = self._property.name
+        return ProofReport(
+            Verdict.PROVED,
+            name,
+            scope=covered,
+            obligations=1,
+            validated_steps=self._validated_steps,
+            proof=files.proof_text(self._model, name, covered, []),
+            smtlib=files.smtlib_text([(f"a quiescent state violates {name}", verification.query)]),
+        )
+
+    def _take_run(self, plan: Plan, runs: RestingRuns) -> None:
+        """Finish with a trace if the run violates the property."""
+        runs.take_run()
+        if runs.violation is None:
+            return
+        (prop,) = plan.properties
+        run = shorten(runs.system, prop, runs.violation)
+        monitor = Monitor(runs.system, [prop])
+        monitor.on_state(run[-1][1])
+        trace = trace_of(plan, runs.system, prop, monitor.decided[prop.name], run)
+        reason = f"a random run with {self._model.nodes} nodes violates it"
+        raise FinishedError(ProofReport(Verdict.VIOLATED, prop.name, reason, trace=trace))
+
+    def _vacuity(self, plan: Plan) -> str:
+        about = plan.properties[0].about
+        where = f" in a state where this is true: {about.sentence}" if about else "."
+        return (
+            f"no quiescent state violates it, but that may be vacuous: none of {_MOST_RUNS} random"
+            f" runs came to rest{where} If that needs faults or requests, give their budgets"
+        )
+
+    def _validate(self, encoding: RestEncoding, runs: RestingRuns, random: Random) -> None:
+        """Raise RefusedError unless the translation agrees with some real states."""
+        validator = RestValidator(encoding, runs.system)
+        for state in _tested_states(runs, random):
+            self._interrupt()
+            idle = validator.idle_activities(state)
+            self._validated_steps += len(idle)
+            if not validator.allows_idle(state, idle):
+                raise self._mistranslation(self._model, "a state")
+
+
+def _tested_states(runs: RestingRuns, random: Random) -> Iterator[ClusterState]:
+    """Yield real states, and mixtures of them with other faults, since a proof covers those too."""
+    for states in (runs.settled, runs.states):
+        unpaused = [state for state in states if not state.world.paused]
+        yield from random.sample(unpaused, min(len(unpaused), _TESTED_STATES))
+    ids = runs.system.ids
+    start = runs.states[0]
+    for _ in range(_TESTED_STATES):
+        locals_ = tuple(random.choice(runs.states).locals[at] for at in range(len(ids)))
+        down = frozenset(id for id in ids if random.random() < 0.1)
+        # Without one-way cuts in its fault model, a system ignores which link a detector needs.
+        cut = [pair for pair in permutations(ids, 2) if random.random() < 0.1]
+        if not runs.system.environment.has_one_way_cuts:
+            cut += [(second, first) for first, second in cut]
+        world = attrs.evolve(start.world, down=down, blocked=frozenset(cut))
+        yield ClusterState(locals_, (), world)

@@ -1,0 +1,197 @@
+"""Translates the condition under which a handler has no effect, and checks what it writes.
+
+The condition over-approximates: it is true whenever the real handler has no effect. A path that
+raises is left out, because a state in which a handler fails is not quiescent.
+"""
+
+import inspect
+from collections.abc import Iterator
+from functools import partial
+from typing import NamedTuple
+
+import z3
+
+from splitbrain.proofs.trusted import bags, logic, operators
+from splitbrain.proofs.trusted.events import expect, is_enabled, poll_replies, reply_of
+from splitbrain.proofs.trusted.interpreter import Interpreter
+from splitbrain.proofs.trusted.logic import BOOL, FALSE, NO_NODE, NODE, TRUE, Expr
+from splitbrain.proofs.trusted.nested_states import NestedStates
+from splitbrain.proofs.trusted.refusal import RefusedError
+from splitbrain.proofs.trusted.steps import PEER, SELF
+from splitbrain.proofs.trusted.values import (
+    Bag,
+    OptionalField,
+    PlainChoice,
+    RecordValue,
+    Term,
+    Unknown,
+    Value,
+)
+from splitbrain.spec.protocol import Handler, Link, Outcome, Send
+from splitbrain.spec.signatures import takes_sender
+from splitbrain.spec.values import Id
+
+#: The events that are taken to have no effect in a quiescent state.
+SPONTANEOUS = ("timeout", "poll", "suspect", "trust")
+#: Whether messages from the first process reach the second.
+link = z3.Function("link", NODE, NODE, BOOL)
+_SINGLE = Term | PlainChoice
+
+
+class IdlePath(NamedTuple):
+    """Conditions over SELF and PEER under which a handler has no effect, for some `variables`."""
+
+    variables: list[Expr]
+    conditions: list[Expr]
+
+
+def answers(states: NestedStates, asker: Expr, peer: Expr, needed: Link | None) -> Expr:
+    """Return the formula for `World.answers`, if no process is paused."""
+    sends = TRUE if needed == "incoming" else link(asker, peer)
+    return logic.conjunction([states.up(peer), link(peer, asker), sends])
+
+
+class HandlerEncoder:
+    """Translates the handlers of one model."""
+
+    def __init__(
+        self,
+        interpreter: Interpreter,
+        states: NestedStates,
+        messages: list[type],
+        *,
+        counts_sends: bool,
+    ) -> None:
+        """counts_sends: whether sending a message again changes the network."""
+        self._interpreter = interpreter
+        self._cx = interpreter.cx
+        self._states = states
+        self._messages = messages
+        self._counts_sends = counts_sends
+
+    def encode(self, handler: Handler, kind: str) -> list[IdlePath]:
+        """Check the writes of a handler at one kind of process, and return when it is idle."""
+        paths = self._cx.explore(partial(self._is_idle, handler, kind))
+        return [
+            IdlePath(path.variables, [*path.conditions, is_idle])
+            for path, is_idle in paths
+            if not is_idle.eq(FALSE)
+        ]
+
+    def _is_idle(self, handler: Handler, kind: str) -> Expr:
+        cx = self._cx
+        cx.assume(cx.processes.has_kind(SELF, kind))
+        old = self._states.state(cx, self._states.roles[kind], SELF)
+        if not is_enabled(self._interpreter, handler, old):
+            return TRUE
+        event = self._event(handler, old)
+        result = self._interpreter.call_hook(handler.name, old, *event)
+        if result is None:
+            return TRUE
+        outcomes = (result,) if isinstance(result, RecordValue) else bags.elements_of(cx, result)
+
+        def examine(outcome: Value) -> tuple[Value, ...]:
+            outcome = expect(cx, outcome, Outcome, f"the result of {handler.name}")
+            self._check_writes(handler, old, event, outcome)
+            acts = self._acts(old, outcome) if handler.kind in SPONTANEOUS else FALSE
+            return (Term(acts, bool),)
+
+        results = bags.transform(cx, outcomes, examine)
+        # An inexact bag may have fewer elements than its items.
+        acts = bags.any_item(results, lambda each: each.expr) if results.exact else FALSE
+        return logic.negation(acts)
+
+    def _event(self, handler: Handler, old: RecordValue) -> list[Value]:
+        """Return the handler's arguments after the state."""
+        cx = self._cx
+        interpreter = self._interpreter
+        states = self._states
+        if handler.kind == "poll":
+            # The links are arbitrary, so the writes are also checked for polls with lost replies.
+            def is_heard(peer: Expr) -> Expr:
+                is_peer = z3.And(peer != NO_NODE, peer != SELF)
+                return z3.And(is_peer, answers(states, SELF, peer, handler.link))
+
+            return [poll_replies(interpreter, states, handler, old, is_heard)]
+        if handler.kind not in ("deliver", "suspect", "trust", "meet"):
+            return []
+        cx.assume(PEER != NO_NODE)
+        if handler.message is not None:
+            message = states.message(cx, handler.message, SELF)
+            has_sender = takes_sender(getattr(interpreter.model.instance, handler.name))
+            return [message, Term(PEER, Id)] if has_sender else [message]
+        cx.assume(PEER != SELF)
+        if handler.kind == "meet":
+            return [reply_of(interpreter, states, handler, PEER)]
+        return [Term(PEER, Id)]
+
+    def _check_writes(
+        self, handler: Handler, old: RecordValue, event: list[Value], outcome: RecordValue
+    ) -> None:
+        cx = self._cx
+        for before, effect in self._effects(handler, old, event, outcome):
+            new = expect(cx, effect.fields["state"], before.cls, "the next state")
+            self._states.check_write(cx, new, before)
+            bags.transform(cx, bags.elements_of(cx, effect.fields["sends"]), self._check_send)
+
+    def _effects(
+        self, handler: Handler, old: RecordValue, event: list[Value], outcome: RecordValue
+    ) -> Iterator[tuple[RecordValue, RecordValue]]:
+        """Yield the state of each process that takes part, with its outcome."""
+        yield old, outcome
+        for name, result in outcome.fields["others"].items():
+            method = getattr(self._interpreter.model.instance, handler.name)
+            parameters = list(inspect.signature(method).parameters)
+            if handler.kind != "meet" or handler.reply or name != parameters[1]:
+                raise RefusedError(self._cx.location, f"{handler.name} cannot change {name}")
+            if operators.class_of(result) is not Outcome:
+                result = RecordValue(Outcome, {"state": result, "sends": ()})
+            yield event[0], result
+
+    def _check_send(self, send: Value) -> tuple[Value, ...]:
+        cx = self._cx
+        message = expect(cx, send, Send, "a sent message").fields["message"]
+        message = expect(cx, operators.narrow(cx, message), None, "a message")
+        if message.cls in self._messages:
+            self._states.check_write(cx, message)
+        return ()
+
+    def _acts(self, old: RecordValue, outcome: RecordValue) -> Expr:
+        """Return a formula that implies that an outcome changes the state of the cluster."""
+        changes = self._differs(old, outcome.fields["state"])
+        sends = bags.as_bag(bags.elements_of(self._cx, outcome.fields["sends"]))
+        if not (self._counts_sends and sends.exact):
+            return changes
+        return logic.disjunction([changes, bags.any_item(sends, self._stays_in_flight)])
+
+    def _stays_in_flight(self, send: Value) -> Expr:
+        """A message to a process that is down may be discarded at once."""
+        receiver = send.fields["dst"] if operators.class_of(send) is Send else None
+        if isinstance(receiver, Term) and receiver.cls is Id:
+            # If it is None, the step fails.
+            return self._states.up(receiver.expr)
+        process = bags.process_term(self._cx, receiver)
+        return FALSE if process is None else self._states.up(process)
+
+    def _differs(self, old: Value, new: Value) -> Expr:
+        """Return a formula that implies that two values differ."""
+        if old is new or isinstance(old, Unknown) or isinstance(new, Unknown):
+            return FALSE
+        if isinstance(old, Bag) and not all(isinstance(i.value, _SINGLE) for i in old.items):
+            # Comparing sets of records is slow, and a step seldom changes nothing else.
+            return FALSE
+        if isinstance(old, OptionalField):
+            if new is None:
+                return old.is_present
+            if not isinstance(new, RecordValue | Bag | tuple):
+                return FALSE
+            return logic.disjunction([z3.Not(old.is_present), self._differs(old.value, new)])
+        if isinstance(old, RecordValue) and isinstance(new, RecordValue) and old.cls is new.cls:
+            fields = old.fields.items()
+            return logic.disjunction(self._differs(each, new.fields[name]) for name, each in fields)
+        comparisons = self._cx.explore(partial(operators.equal, self._cx, old, new))
+        return logic.disjunction(
+            logic.conjunction([*path.conditions, logic.negation(is_equal)])
+            for path, is_equal in comparisons
+            if path.exact
+        )
