@@ -122,15 +122,15 @@ class Attempt(BaseAttempt):
         kinds: dict[Any, list[Move]] = defaultdict(list)
         for move in sample.moves:
             kinds[move.process.kind, move.label].append(move)
-        wrong = "" if validator.allows_initial(sample.initial) else "the initial state"
+        if not validator.allows_initial(sample.initial):
+            raise self._mismatch(model, "the initial state", is_open=validator.has_given_up)
         for moves in kinds.values():
             for move in random.sample(moves, min(len(moves), _TESTED_STEPS)):
                 self._interrupt()
                 self._validated_steps += 1
                 if not validator.allows(move):
-                    wrong = f"the step {move.label[1] or move.event} of {move.process}"
-        if wrong:
-            raise self._mistranslation(model, wrong)
+                    step = f"the step {move.label[1] or move.event} of {move.process}"
+                    raise self._mismatch(model, step, is_open=validator.has_given_up)
 
     def _check_vocabulary(self, path: Path, lemmas: Lemmas, encoding: Encoding) -> None:
         """Raise UsageError if a lemma of a file mentions something that the model lacks."""

@@ -83,12 +83,15 @@ class BaseAttempt:
             raise FinishedError(self._not_proved(reason))
         return checked.report.plan
 
-    def _mistranslation(self, model: Protocol, what: str) -> RefusedError:
-        return RefusedError(
-            location_of(type(model)),
-            f"with {model.nodes} nodes, {what} differs from its translation, so no proof would"
-            " be valid: please report this model as a bug in splitbrain",
+    def _mismatch(self, model: Protocol, what: str, *, is_open: bool) -> RefusedError:
+        """Build the error for something real that the solver has not found in the translation."""
+        problem = (
+            f"{what} differs from its translation, so no proof would be valid: please report this"
+            " model as a bug in splitbrain"
         )
+        if is_open:
+            problem = f"the solver could not compare {what} with its translation: try another seed"
+        return RefusedError(location_of(type(model)), f"with {model.nodes} nodes, {problem}")
 
     def _not_proved(self, reason: str) -> ProofReport:
         causes = {

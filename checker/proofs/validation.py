@@ -46,6 +46,8 @@ class Validator:
 
     def __init__(self, encoding: Encoding, processes: Sequence[Id]) -> None:
         self._encoding = encoding
+        #: Whether the solver has left the last question open, which then counts as a difference.
+        self.has_given_up = False
         known = encoding.processes
         self._nodes = {
             id: known.term(id) if known.always_exists(id) else logic.constant(f"real{at}", NODE)
@@ -114,7 +116,9 @@ class Validator:
         solver = z3.SimpleSolver()
         solver.set(rlimit=EFFORTS[-1], ctrl_c=False)
         solver.add(z3.And(self._cluster, *facts))
-        return bool(solver.check() == z3.sat)
+        answer = solver.check()
+        self.has_given_up = answer == z3.unknown
+        return bool(answer == z3.sat)
 
     def _describe(self, locals_: Iterable[Any], down: frozenset[Id]) -> list[Expr]:
         """Return the formulas that some processes have exactly these local states."""

@@ -188,16 +188,17 @@ CHECKS = (
 )
 
 
-def expression(random: Random, kind: str, depth: int) -> str:
+def expression(random: Random, kind: str, depth: int, grammar: dict = GRAMMAR) -> str:
     # A few operands have the wrong type, because Python often gives them a meaning.
     if kind == "any" or random.random() < 0.04:
-        kind = random.choice(list(GRAMMAR))
+        kind = random.choice(list(grammar))
     is_leaf = depth == 0 or random.random() < 0.15
-    return f"({fill(random, random.choice(GRAMMAR[kind][not is_leaf].split('; ')), depth - 1)})"
+    form = random.choice(grammar[kind][not is_leaf].split("; "))
+    return f"({fill(random, form, depth - 1, grammar)})"
 
 
-def fill(random: Random, form: str, depth: int) -> str:
-    return re.sub(r"<(\w+)>", lambda match: expression(random, match[1], depth), form)
+def fill(random: Random, form: str, depth: int, grammar: dict = GRAMMAR) -> str:
+    return re.sub(r"<(\w+)>", lambda match: expression(random, match[1], depth, grammar), form)
 
 
 def program(random: Random) -> str:

@@ -6,7 +6,15 @@ from itertools import count
 import pytest
 import z3
 
-from splitbrain.proofs import ProofReport, RefusedError, Verdict, attempt, base_attempt, files, prove
+from splitbrain.proofs import (
+    ProofReport,
+    RefusedError,
+    Verdict,
+    attempt,
+    base_attempt,
+    files,
+    prove,
+)
 from splitbrain.proofs.trusted import obligations
 from splitbrain.proofs.validation import Validator
 from tests.proofs.support import core_verdict, load

@@ -112,7 +112,7 @@ class RestAttempt(BaseAttempt):
             idle = validator.idle_activities(state)
             self._validated_steps += len(idle)
             if not validator.allows_idle(state, idle):
-                raise self._mistranslation(self._model, "a state")
+                raise self._mismatch(self._model, "a state", is_open=validator.has_given_up)
 
 
 def _tested_states(runs: RestingRuns, random: Random) -> Iterator[ClusterState]:

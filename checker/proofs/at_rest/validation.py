@@ -33,6 +33,8 @@ class RestValidator:
     def __init__(self, encoding: RestEncoding, system: System) -> None:
         self._encoding = encoding
         self._system = system
+        #: Whether the solver has left the last question open, which then counts as a difference.
+        self.has_given_up = False
         self._nodes = {id: encoding.processes.term(id) for id in encoding.processes.fixed}
         self._values = RealValues(self._nodes, encoding.numbers)
         self._solver = z3.SimpleSolver()
@@ -77,6 +79,7 @@ class RestValidator:
         self._solver.add(z3.And(*facts, *self._values.number_facts()))
         answer = self._solver.check(*assumptions)
         self._solver.pop()
+        self.has_given_up = answer == z3.unknown
         return bool(answer == z3.sat)
 
     def _describe(self, state: ClusterState) -> Iterator[Expr]:

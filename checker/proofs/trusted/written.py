@@ -64,8 +64,10 @@ def verify_written(
     formulas = written_formulas(encoding, model, proof)
     queries: list[tuple[Obligation, list[Expr]]] = []
     context = z3.Context()
+    known = {formula.get_id(): obligations.symbols(formula) for formula in formulas.values()}
     for obligation, assumed in _obligations(obligations, proof, formulas):
-        symbols = obligation.symbols.union(*map(obligations.symbols, assumed))
+        mentioned = (known.get(each.get_id()) or obligations.symbols(each) for each in assumed)
+        symbols = obligation.symbols.union(*mentioned)
         query = [*obligations.background(symbols), *assumed, obligation.violation]
         answer, _ = discharge([query], context, interrupt, _RUNS)
         if answer != "unsat":
@@ -107,7 +109,9 @@ def _obligations(
         for step in obligations.encoding.steps:
             # Together, the transitions of a step would be too hard for the solver.
             for transition in step.transitions:
-                single = obligations.obligation(claim, attrs.evolve(step, transitions=(transition,)))
+                single = obligations.obligation(
+                    claim, attrs.evolve(step, transitions=(transition,))
+                )
                 if single.cases:
                     yield single, [*assumed, *_majorities(transition)]
     goal = obligations.claim(None)

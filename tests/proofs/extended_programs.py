@@ -1,0 +1,201 @@
+"""Generates random handlers that use tuples, strings, nested records, replies and a history."""
+
+from textwrap import indent
+
+from tests.proofs import programs
+
+MODULE = """
+from enum import Enum
+from attrs import evolve, frozen
+from splitbrain import *
+from splitbrain.spec.added_fields import rebuilt
+
+class Role(Enum):
+    A = "a"
+    B = "b"
+    C = "c"
+
+NAMES = {{Role.A: 1, Role.B: 0}}
+
+@frozen
+class Ask:
+    term: int
+    who: Id | None
+    pair: tuple[int, str] | None = None
+
+@frozen
+class Box:
+    term: int
+    who: Id | None = None
+
+@frozen
+class State:
+    id: Id
+    term: int = 0
+    last: int | None = None
+    flag: bool = False
+    who: Id | None = None
+    role: Role = Role.A
+    peers: frozenset[Id] = frozenset()
+    terms: frozenset[int] = frozenset()
+    log: tuple[int, ...] = ()
+    name: str = "a"
+    pair: tuple[int, str] | None = (0, "b")
+    pairs: frozenset[tuple[int, str]] = frozenset({{(0, "a"), (1, "b")}})
+    box: Box | None = None
+    boxes: frozenset[Box] = frozenset()
+    first: bool = False
+    second: bool = False
+
+    @property
+    def leads(self):
+        return self.role is Role.C
+
+@history(frozenset())
+def collected(seen, before, after):
+    return {collected}
+
+@invariant(folds=[collected])
+def anything(views, seen):
+    "Always true."
+    return True
+
+@at_rest()
+def anything_at_rest(views):
+    "Always true."
+    return True
+
+def either(a, b=0, *rest, c=None):
+    return a if a else (c or b)
+
+def find(items, wanted):
+    for item in items:
+        if item == wanted:
+            return item
+    return None
+
+@frozen
+class Subject(Protocol):
+    properties = (anything, anything_at_rest)
+
+    def initial(self, id):
+        return State(id)
+
+    def status(self, s):
+        return None if s.last == 3 else s
+
+{header}
+        i, p, ps, xs = msg.term, src, s.peers, (s.term, 1)
+{statements}
+{result}
+"""
+ASK = """
+    @upon(Ask)
+    def ask(self, s, msg, src):"""
+POLL = """
+    @upon(Ask)
+    def ask(self, s, msg, src):
+        return Outcome(s)
+
+    @poll(reply=status)
+    def look(self, s, replies):
+        msg, src = Ask(s.term, s.who, s.pair), s.id"""
+COLLECTED = (
+    "seen | after.pairs",
+    "seen | {(after.term, after.id)} if after.leads else seen",
+    "seen | {(1, name) for _, name in after.pairs} | {(after.term, after.name)}",
+    "seen | after.peers",
+    "seen if after.pair is None else seen | {after.pair}",
+)
+
+
+def with_forms(grammar, **additions):
+    """Each addition is repeated, so that it is about as likely as all earlier forms together."""
+    merged = dict(grammar)
+    for kind, (leaves, forms) in additions.items():
+        old_leaves, old_forms = merged.get(kind, ("", ""))
+        merged[kind] = (
+            "; ".join(filter(None, [old_leaves, leaves])),
+            "; ".join(filter(None, [old_forms, forms, forms])),
+        )
+    return merged
+
+
+TUPLES = with_forms(
+    programs.GRAMMAR,
+    text=(
+        '"a"; "b"; s.name',
+        'f"v{1}"; f"{s.name}"; f"v{int(s.flag)}"; <pair>[1]; <text> if <bool> else <text>',
+    ),
+    pair=(
+        's.pair; msg.pair; (1, "a")',
+        "(<int>, <text>); max(<pairs>); min(<pairs>, default=<pair>); <pair> or <pair>",
+    ),
+    pairs=(
+        "s.pairs; frozenset()",
+        "<pairs> | {<pair>}; <pairs> - {<pair>}; frozenset((i, n) for i, n in <pairs> if <bool>)",
+    ),
+    bool=(
+        "s.pair is None",
+        "<pair> == <pair>; <pair> < <pair>; <pair> in <pairs>; <text> == <text>; <text> < <text>;"
+        " max(<pairs>) == <pair>; min([<int>, *s.terms]) == <int>; rebuilt(s, State(s.id)) == s",
+    ),
+    int=("", '<pair>[0]; ("a", "b").index(<text>); max(<pairs>)[0]'),
+)
+REPLIES = with_forms(
+    TUPLES,
+    dict=("replies", "{**<dict>, s.id: s}; {**<dict>, <id>: s}; dict(<dict>)"),
+    box=("s.box; Box(1)", "Box(<int>, <id>); evolve(<box>, term=<int>); <dict>[<id>].box"),
+    ids=("replies", "[p for p in <dict> if replies[p].flag]; [r.who for r in <dict>.values()]"),
+    int=("len(replies)", "len(<dict>); <dict>[<id>].term; <box>.term; len(<ids>)"),
+    id=("", "min(<dict>); max([s.id, *replies]); <box>.who; <dict>[<id>].who"),
+    bool=(
+        "s.box is None",
+        "<id> in <dict>; len(<dict>) > self.nodes / 2; 2 * len(<dict>) >= self.nodes;"
+        " <dict>.get(<id>) is None; any(r.leads for r in <dict>.values()); <box> == <box>;"
+        " <box> in s.boxes; sum(r.flag for r in replies.values()) >= <int>; <id>.number == 2",
+    ),
+)
+WRITES = ("name=<text>", "pair=<pair>", "pairs=<pairs>", *programs.WRITES)
+NESTED_WRITES = ("box=<box>", "box=None", "boxes=s.boxes | {<box>}", *WRITES)
+SENDS = ("()", "Send(<id>, Ask(<int>, <id>, <pair>))", "to(<ids>, Ask(<int>, s.who))")
+LOOPS = (
+    "for q, r in replies.items():\n    if r.flag and <bool>:\n        return Outcome(evolve(s, who=q))",
+    "for q in <ids>:\n    if <bool>:\n        return Outcome(evolve(s, first=True))",
+    "for q in replies:\n    if q == <id>:\n        break\n    return Outcome(evolve(s, flag=True))",
+    "for q in replies:\n    if i > 1:\n        return Outcome(evolve(s, first=True))\n    i = 0",
+)
+
+
+def delivery_program(random):
+    """Return the source of a module with a random handler of a message, and a random history."""
+    result = (
+        "first = True if <bool> else False\nsecond = True if <bool> else False\n"
+        f"new = evolve(s, first=first, second=second, {random.choice(WRITES)})\n"
+        f"return Outcome(new, {random.choice(SENDS)})"
+    )
+    return _module(random, ASK, programs.STATEMENTS, result, TUPLES)
+
+
+def poll_program(random):
+    """Return the source of a module with a random poll, which often has no effect."""
+    outcome = f"Outcome(evolve(s, {random.choice(NESTED_WRITES)}), {random.choice(SENDS)})"
+    result = random.choice(
+        [
+            f"return {outcome} if <bool> else ()",
+            f"if <bool>:\n    return Outcome(s)\nreturn {outcome}",
+            f"return [{outcome} for p in <ids> if <bool>]",
+        ]
+    )
+    return _module(random, POLL, (*programs.STATEMENTS, *LOOPS * 3), result, REPLIES)
+
+
+def _module(random, header, statements, result, grammar):
+    chosen = random.sample(statements, random.randint(0, 1))
+    body = "\n".join(programs.fill(random, each, 1, grammar) for each in chosen)
+    return MODULE.format(
+        collected=random.choice(COLLECTED),
+        header=header,
+        statements=indent(body, " " * 8),
+        result=indent(programs.fill(random, result, 1, grammar), " " * 8),
+    )
