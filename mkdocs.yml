@@ -68,7 +68,7 @@ nav:
       - Liveness: authors/liveness.md
       - Refinement: authors/refinement.md
       - Five nodes and more: authors/reductions.md
-      - Proofs for any size: authors/proofs.md
+      - Proofs: authors/proofs.md
       - Find what breaks a model: authors/deep-check.md
       - Searching: authors/searching.md
       - Coming from TLA+: authors/tla.md

@@ -71,6 +71,7 @@ class LongCheck:
         # Only an incomplete search needs these imports.
         from splitbrain.checks.diagnosis.growth import growing
         from splitbrain.cli.next_command import next_commands
+        from splitbrain.cli.proof_advice import proof_advice
 
         yield from coverage(report)
         advisor = self._advisor
@@ -79,6 +80,8 @@ class LongCheck:
             growth = [*growing(report.system, self._plan.properties)]
         for each in growth:
             yield from each.text.splitlines()
+        if self._options is not None:
+            yield from proof_advice(report, self._options)
         yield from filter(None, [self._model_advice(), self._hunt_advice(report)])
         if advisor:
             yield from advisor.advice

@@ -9,6 +9,7 @@ import attrs
 
 from splitbrain.errors import SplitbrainError
 from splitbrain.proofs.result import Scope
+from splitbrain.proofs.trusted.coverage import DISK_BUDGETS
 from splitbrain.proofs.trusted.encoding import Encoding
 from splitbrain.proofs.trusted.logic import LEAST_NODES
 from splitbrain.proofs.trusted.paths import Notes
@@ -21,7 +22,6 @@ from splitbrain.semantics.links import unanswered_meetings
 from splitbrain.spec.protocol import BOUND, Protocol, handlers
 from splitbrain.traces.scope import counted
 
-_DISK_BUDGETS = ("lost_disks", "damaged_disks", "failed_disks")
 _ONE_WAY_CUTS = {"one-way", "into", "out-of"}
 _PARTITIONS: dict[CutLinks, str] = {
     "any": "any partitions, also partial and one-way ones",
@@ -49,7 +49,7 @@ def check_faults(instances: list[Protocol], changes: Mapping[str, Any]) -> None:
     environments = [each.world() or Environment() for each in instances]
     cls = type(instances[0])
     for environment in environments:
-        for name in _DISK_BUDGETS:
+        for name in DISK_BUDGETS:
             if changes.get(name, getattr(environment.budget, name)):
                 raise RefusedError(
                     "" if name in changes else location_of(cls),

@@ -310,7 +310,7 @@ def test_the_advice_for_the_whole_scope_precedes_a_smaller_one(command):
     options = "--nodes=5", "--set=minimum_master_nodes=3", "--depth=1"
     assert command("check", "elasticsearch", *options) == 20
     starts = re.findall(r"^to (\w+ \w+)", command.out, re.MULTILINE)
-    assert starts == ["start from", "search deeper", "check a"]
+    assert starts == ["try a", "start from", "search deeper", "check a"]
     assert "--partitions 0" not in command.out
 
 

@@ -254,8 +254,13 @@ def test_a_loop_that_may_break_has_not_seen_every_reply(build):
 
 @pytest.mark.parametrize(
     ("declaration", "nodes", "verdict"),
-    [("", 2, False), ("healed=True", 2, True), ("holds='with-all-nodes'", 4, True)]
-    + [("holds='with-majority'", 2, True), ("holds='with-majority'", 3, False)],
+    [
+        ("", 2, False),
+        ("healed=True", 2, True),
+        ("holds='with-all-nodes'", 4, True),
+        ("holds='with-majority'", 2, True),
+        ("holds='with-majority'", 3, False),
+    ],
 )
 def test_a_property_is_required_where_it_says(build, declaration, nodes, verdict):
     assert (

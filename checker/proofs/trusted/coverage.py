@@ -18,6 +18,7 @@ EVENTS = (
     "ready",
 )  # fmt: skip
 DISK_FAULTS = ("disk-lost", "disk-damaged", "disk-failed")
+DISK_BUDGETS = ("lost_disks", "damaged_disks", "failed_disks")
 
 
 def check_property(prop: Property, kind: str, *, allows_histories: bool = False) -> None:
@@ -29,7 +30,7 @@ def check_property(prop: Property, kind: str, *, allows_histories: bool = False)
     elif prop.folds and kind == "at_rest":
         problem = "reads a history, but proofs support only @at_rest properties over views"
     elif prop.folds and not allows_histories:
-        problem = "reads a history, about which no lemmas are inferred: write them, and use --proof"
+        problem = "reads a history, about which no lemmas are inferred: write them in a proof file"
     else:
         return
     raise RefusedError(location_of(inspect.unwrap(prop.function)), f"{prop.name} {problem}")
@@ -56,3 +57,18 @@ def check_records(audit: Audit, classes: Iterable[type]) -> None:
         if not attrs.has(cls) or cls.__module__ == Cluster.__module__:
             raise RefusedError(location_of(cls), f"define {cls.__name__} with attrs.frozen")
         audit.check(cls, location_of(cls), pure=True)
+
+
+def may_cover_at_rest(model: Protocol, prop: Property) -> bool:
+    """Whether an @at_rest property and its model pass those tests of a proof that need no solver."""
+    try:
+        check_property(prop, "at_rest")
+        audit = Audit(model)
+        audit.check_property(prop)
+        table = covered_handlers(model)
+        for handler in table:
+            audit.source(getattr(type(model), handler.name))
+    except RefusedError:
+        return False
+    # Only a poll relates the states of several processes, and few proofs succeed without that.
+    return any(handler.kind == "poll" for handler in table)

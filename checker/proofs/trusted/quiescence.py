@@ -16,7 +16,11 @@ import z3
 from splitbrain.errors import CallError, ModelError
 from splitbrain.proofs.trusted import logic
 from splitbrain.proofs.trusted.audit import Audit
-from splitbrain.proofs.trusted.coverage import check_property, check_records, covered_handlers
+from splitbrain.proofs.trusted.coverage import (
+    check_property,
+    check_records,
+    covered_handlers,
+)
 from splitbrain.proofs.trusted.goal import encode_goal
 from splitbrain.proofs.trusted.idleness import SPONTANEOUS, HandlerEncoder, IdlePath, answers, link
 from splitbrain.proofs.trusted.interpreter import Interpreter
