@@ -64,6 +64,13 @@ OTHER_CASES = {
 }
 #: The most CPU seconds that a successful run may take.
 TARGET = 60
+#: The strategies that cvc5 tries in turn, until one decides a problem.
+CVC5_OPTIONS = (
+    {"rlimit-per": "100000"},
+    {"rlimit-per": "1000000", "enum-inst-interleave": "true"},
+    {"rlimit-per": "2000000", "decision": "internal"},
+    {"rlimit-per": "2000000"},
+)
 
 
 class _TooSlowError(Exception):
@@ -72,20 +79,29 @@ class _TooSlowError(Exception):
 
 def cvc5_answers(script: str) -> Counter[str]:
     """Count cvc5's answers to the problems of an exported script."""
-    import cvc5
-
     answers: Counter[str] = Counter()
     for problem in script.split("(reset)\n")[:-1]:
-        solver = cvc5.Solver(cvc5.TermManager())
-        solver.setOption("full-saturate-quant", "true")
-        solver.setOption("rlimit-per", "2000000")
-        parser = cvc5.InputParser(solver)
-        parser.setStringInput(cvc5.InputLanguage.SMT_LIB_2_6, problem, "obligation")
-        answer = ""
-        while not (command := parser.nextCommand()).isNull():
-            answer = command.invoke(solver, parser.getSymbolManager())
-        answers[answer.strip()] += 1
+        for options in CVC5_OPTIONS:
+            answer = _cvc5_answer(problem, options)
+            if not answer.startswith("unknown"):
+                break
+        answers[answer] += 1
     return answers
+
+
+def _cvc5_answer(problem: str, options: dict[str, str]) -> str:
+    import cvc5
+
+    solver = cvc5.Solver(cvc5.TermManager())
+    solver.setOption("full-saturate-quant", "true")
+    for name, value in options.items():
+        solver.setOption(name, value)
+    parser = cvc5.InputParser(solver)
+    parser.setStringInput(cvc5.InputLanguage.SMT_LIB_2_6, problem, "obligation")
+    answer = ""
+    while not (command := parser.nextCommand()).isNull():
+        answer = command.invoke(solver, parser.getSymbolManager())
+    return answer.strip()
 
 
 def run(name: str, seed: int, confirm: bool, write: bool) -> bool:

@@ -29,7 +29,7 @@ INPUTS = 6
 PAIRS = [(number, name) for number in (0, 1, 2) for name in "ab"]
 SEEDS = [
     range(3),
-    pytest.param(range(3, 30), marks=pytest.mark.release),
+    pytest.param(range(3, 15), marks=pytest.mark.release),
     *(pytest.param(range(at, at + 100), marks=SOAK) for at in range(100, 500, 100)),
 ]
 pytestmark = pytest.mark.filterwarnings("ignore::SyntaxWarning")

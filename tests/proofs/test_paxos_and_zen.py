@@ -35,11 +35,13 @@ def test_paxos_is_proved_from_its_shipped_file(command):
     assert "written, not inferred" in command.out
 
 
+@pytest.mark.release(cases=1)
 @pytest.mark.parametrize("parameters", [{"proposers": 3}, {"repeat_promise": True}], ids=str)
 def test_the_proof_of_paxos_fits_other_parameters(parameters):
     assert proves_agreement(Paxos(**parameters))
 
 
+@pytest.mark.release(cases=4)
 @pytest.mark.parametrize("plan", violations("paxos", lambda prop: prop.name == "agreement"))
 def test_no_faulty_paxos_is_proved(plan):
     assert not proves_agreement(plan.protocol)

@@ -67,7 +67,7 @@ class InvariantSearch:
             if failure:
                 self._drop(failure)
         self._minimise()
-        return [claim.lemma for claim in self._needed() if claim.lemma]
+        return [claim.lemma for claim in self._needed() if isinstance(claim.lemma, Lemma)]
 
     def _needed(self) -> list[InvariantClaim]:
         """Return the claims on which the goal depends so far, nearest first."""
