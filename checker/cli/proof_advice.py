@@ -14,7 +14,7 @@ from splitbrain.search.monitor import Verdict
 from splitbrain.semantics.environment import Environment
 
 #: A proof depends on these rules, and the command takes them from the model.
-_RULES = ("cuts", "detector", "network")
+_RULES = ("cuts", "detector")
 
 
 def proof_advice(report: Report, options: Mapping[str, Any]) -> Iterator[str]:

@@ -17,6 +17,7 @@ from splitbrain.loading.findings import LintFinding, finding_in
 from splitbrain.loading.hidden_environment import hidden_environment
 from splitbrain.search.sources import is_shipped
 from splitbrain.semantics.environment import Budget, Environment
+from splitbrain.spec.epochs import SPREAD
 from splitbrain.spec.locations import class_location
 from splitbrain.spec.ownership import BY_LOCATION, ownership_of
 from splitbrain.spec.protocol import Protocol
@@ -106,6 +107,9 @@ def ignored_settings(
             continue
         if is_parameter and written is not model and not is_setting:
             # The parameters of an adapter are also passed to its driver.
+            continue
+        if is_parameter and SPREAD in parameters[name].metadata:
+            # The checker reads it.
             continue
         # Most models have no attribute that gets this far.
         from splitbrain.loading.attribute_uses import use_of

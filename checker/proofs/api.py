@@ -39,7 +39,7 @@ def prove(
         time_limit: Stop after this many seconds.
         progress: A function that receives short status messages.
         **world: Changes to the fault model, as for `check`. `storage` is part of the proof's scope.
-            So are `cuts`, `detector` and `network` for an `at_rest` property. The others apply to
+            So are `cuts` and `detector` for an `at_rest` property. The others apply to
             the ordinary check that runs first.
 
     Returns:

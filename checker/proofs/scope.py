@@ -105,13 +105,11 @@ def describe_scope(model: Protocol, encoding: Encoding, write_back: bool) -> Sco
     return Scope(tuple(filter(None, covers)), tuple(excludes), untracked)
 
 
-def describe_rest_scope(
-    model: Protocol, encoding: RestEncoding, environment: Environment, cut_links: CutLinks
-) -> Scope:
+def describe_rest_scope(model: Protocol, encoding: RestEncoding, cut_links: CutLinks) -> Scope:
     """Return the scope of the proof of an @at_rest property."""
     covers = [
         f"{counted(model.nodes, 'nodes')}, in runs of any length, beyond every `limit`",
-        "only clusters that come to rest: no message, timeout or poll changes anything",
+        "only clusters that come to rest: no message, timeout or poll changes a node",
         "any timing, crashes, restarts, pauses and storage",
         _PARTITIONS[cut_links],
         "a network that loses, duplicates and reorders messages",
@@ -119,9 +117,10 @@ def describe_rest_scope(
     ]
     if any(activity.peer for activity in encoding.idle):
         covers.insert(4, "a failure detector that is right once the cluster is at rest")
-    excludes = ["other numbers of nodes", "runs that never come to rest, such as endless elections"]
-    if environment.network != "set":
-        excludes.append("a cluster that keeps sending messages, even if they change nothing")
+    excludes = [
+        "other numbers of nodes",
+        "runs that never come to rest, such as endless elections or counters",
+    ]
     excludes += _exclusions(model, encoding.notes)
     return Scope(tuple(filter(None, covers)), tuple(excludes), _untracked(encoding.states.layout))
 

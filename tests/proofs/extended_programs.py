@@ -97,6 +97,11 @@ POLL = """
     def ask(self, s, msg, src):
         return Outcome(s)
 
+    @request()
+    def change(self, s):
+        # It writes every field, so the translation assumes nothing about their values.
+        return Outcome(State(s.id))
+
     @poll(reply=status)
     def look(self, s, replies):
         msg, src = Ask(s.term, s.who, s.pair), s.id"""
@@ -144,11 +149,23 @@ TUPLES = with_forms(
 )
 REPLIES = with_forms(
     TUPLES,
-    dict=("replies", "{**<dict>, s.id: s}; {**<dict>, <id>: s}; dict(<dict>)"),
+    dict=(
+        "replies",
+        "{**<dict>, s.id: s}; {<id>: s, **<dict>}; dict(<dict>); <dict> | {<id>: s};"
+        " {p: r for p, r in <dict>.items() if r.flag}; {<id>: r for p, r in <dict>.items()}",
+    ),
     box=("s.box; Box(1)", "Box(<int>, <id>); evolve(<box>, term=<int>); <dict>[<id>].box"),
     ids=("replies", "[p for p in <dict> if replies[p].flag]; [r.who for r in <dict>.values()]"),
-    int=("len(replies)", "len(<dict>); <dict>[<id>].term; <box>.term; len(<ids>)"),
-    id=("", "min(<dict>); max([s.id, *replies]); <box>.who; <dict>[<id>].who"),
+    int=(
+        "len(replies)",
+        "len(<dict>); <dict>[<id>].term; <box>.term; len([<id>, *<ids>]);"
+        " len({r.who for r in <dict>.values()}); len({<int>, *(r.term for r in replies.values())})",
+    ),
+    id=(
+        "",
+        "min(<dict>); max([s.id, *replies]); <box>.who; <dict>[<id>].who;"
+        " max(replies, key=lambda p: replies[p].term)",
+    ),
     bool=(
         "s.box is None",
         "<id> in <dict>; len(<dict>) > self.nodes / 2; 2 * len(<dict>) >= self.nodes;"

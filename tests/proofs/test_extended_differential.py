@@ -131,6 +131,7 @@ def compare_idleness(folder, seed):
             states = [attrs.evolve(s, **{name: random.choice(allowed)}) for s in states]
         down = frozenset(id for id in ids if random.random() < 0.15)
         blocked = frozenset(pair for pair in permutations(ids, 2) if random.random() < 0.15)
+        states = [module.State(s.id) if s.id in down else s for s in states]
         locals_ = tuple(map(system.model_cache.value, states))
         state = ClusterState(locals_, (), World(Budget(), down, blocked=blocked))
         where = f"seed {seed}: {state}\n{text[text.index('def look') :]}"

@@ -74,8 +74,10 @@ def few_runs(monkeypatch):
 
 @pytest.fixture
 def build(tmp_path):
-    def built(member="pass", declaration="", nodes=2, edit=("", "")):
-        text = MODEL.replace(*edit).replace("MEMBER", member).replace("DECLARATION", declaration)
+    def built(member="pass", declaration="", nodes=2, edits=None):
+        text = MODEL.replace("MEMBER", member).replace("DECLARATION", declaration)
+        for old, new in (edits or {}).items():
+            text = text.replace(old, new)
         return load(tmp_path, text).Model(nodes=nodes)
 
     return built
@@ -183,22 +185,32 @@ def test_a_handler_outside_the_subset_is_refused_because_its_writes_are_unknown(
         is_proved(build(member))
 
 
-NEVER = "def elect(self, s, replies): return ()\n    "
-RESENDS = (
-    NEVER + "@timeout(when=lambda s: s.leads)\n"
-    "    def f(self, s): return Outcome(s, Send(DESTINATION, Note()))\n"
-    "    @upon(Note)\n    def g(self, s, msg): return Outcome(s)"
-)
+#: Any node takes office at a request, and the poll never corrects that.
+NEVER = """def elect(self, s, replies): return ()
+    @request()
+    def claim(self, s): return Outcome(evolve(s, leads=True, ready=False))
+    """
+HEARTBEAT = """@timeout(when=lambda s: s.leads)
+    def beat(self, s): return Outcome(STATE, to(self.others(s), Note()))
+    @upon(Note)
+    def hear(self, s, msg): return Outcome(s)"""
 
 
-def test_a_message_is_an_effect_unless_the_network_is_a_set(build):
-    model = build(RESENDS.replace("DESTINATION", "s.id"))
-    assert is_proved(model)
-    assert not is_proved(model, network="set")
+def test_leaders_that_only_send_heartbeats_are_at_rest(build):
+    assert not is_proved(build(NEVER + HEARTBEAT.replace("STATE", "s")))
 
 
-def test_a_message_to_a_crashed_node_is_no_effect(build):
-    assert not is_proved(build(RESENDS.replace("DESTINATION", "Id('n', 3)"), nodes=3))
+def test_a_cluster_that_comes_to_rest_only_after_a_crash_is_not_proved(build, monkeypatch):
+    def crash_all(self, run):
+        for _ in range(2):
+            run += [move for move in self.system.successors(run[-1][1]) if move[0].kind == "crash"][
+                :1
+            ]
+
+    monkeypatch.setattr(runs.RestingRuns, "_disturb", crash_all)
+    report = prove(build(HEARTBEAT.replace("STATE", "evolve(s, ready=not s.ready)")), crashes=2)
+    assert report.verdict == "not proved"
+    assert "with all nodes up" in report.reason
 
 
 def test_a_report_counts_only_if_there_is_a_detector(build):
@@ -232,11 +244,29 @@ def test_only_a_certain_step_of_the_cluster_itself_ends_quiescence(build, member
     assert not is_proved(build(NEVER + member))
 
 
-def test_a_crashed_node_takes_no_step(build):
-    """Its durable office counts for this property, which does not ask whether it is up."""
+def test_a_crashed_node_takes_no_step_and_keeps_only_its_durable_fields(build):
     resigns = NEVER + "@timeout()\n    def f(self, s): return Outcome(evolve(s, leads=False))"
-    assert is_proved(build(resigns))
-    assert not is_proved(build(resigns, edit=("node.up and ", "")))
+    edits = {"node.up and ": ""}
+    assert is_proved(build(resigns, edits=edits))
+    edits["leads: bool = False"] = "leads: bool = durable(False)"
+    assert not is_proved(build(resigns, edits=edits))
+
+
+@pytest.mark.parametrize(
+    ("member", "verdict"),
+    [
+        ("pass", True),
+        ("def initial(self, id): return Node(id), Node(id, leads=True)", False),
+        ("def boot(self, id): return Node(id, leads=True)", False),
+        (
+            "@meet()\n    def f(self, s, peer): return Outcome(s, peer=evolve(peer, leads=True))",
+            False,
+        ),
+    ],
+    ids=["constant", "initial", "boot", "partner"],
+)
+def test_a_field_that_no_handler_writes_keeps_one_of_its_first_values(build, member, verdict):
+    assert is_proved(build(f"def elect(self, s, replies): return ()\n    {member}")) == verdict
 
 
 LOOP = """def elect(self, s, replies):
@@ -266,6 +296,39 @@ def test_a_property_is_required_where_it_says(build, declaration, nodes, verdict
     assert (
         is_proved(build("def is_quorum(self, count): return True", declaration, nodes)) == verdict
     )
+
+
+@pytest.mark.release
+@pytest.mark.parametrize(
+    "rule",
+    [
+        "self.is_quorum(len([s.id, *replies])) and min([s.id, *replies]) == s.id",
+        "self.is_quorum(len(replies | {s.id: 0})) and min({s.id: 0, **replies}) == s.id",
+        "self.is_quorum(len(replies) + 1) and not {p: r for p, r in replies.items() if p < s.id}",
+        "self.is_quorum(len(replies) + 1) and max([s.id, *replies], key=lambda p: -p.number) == s.id",
+    ],
+    ids=["list", "dict", "comprehension", "key"],
+)
+def test_other_ways_to_write_the_election_are_proved(build, rule):
+    count = "sum(node.up and node.leads for node in nodes)"
+    edits = {count: "len({node.id.number for node in nodes if node.leads})"}
+    member = f"def should_lead(self, s, replies): return {rule}"
+    assert is_proved(build(member, nodes=4, edits=edits))
+    assert not is_proved(build(f"{member}\n    {HALF}", nodes=4, edits=edits))
+
+
+@pytest.mark.parametrize(
+    ("test", "verdict"),
+    [
+        ("BY_ID[node.id].id == node.id", True),
+        ("BY_ID[None].id != 0", False),
+        ("{BY_ID} != 0", False),
+    ],
+)
+def test_a_property_whose_dict_may_raise_is_not_proved(build, test, verdict):
+    test = test.replace("BY_ID", "({each.id: each for each in nodes})")
+    edits = {"sum(node.up and node.leads for node in nodes) <= 1": f"all({test} for node in nodes)"}
+    assert is_proved(build(edits=edits)) == verdict
 
 
 def test_a_cluster_that_never_comes_to_rest_is_not_proved(build):

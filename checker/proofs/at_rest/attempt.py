@@ -1,6 +1,7 @@
 """One attempt to prove an @at_rest property: a check, real runs, the translation and the solver."""
 
 from collections.abc import Iterator
+from contextlib import suppress
 from itertools import permutations
 from pathlib import Path
 from random import Random
@@ -8,7 +9,7 @@ from random import Random
 import attrs
 
 from splitbrain.checks.plan import Plan
-from splitbrain.errors import UsageError
+from splitbrain.errors import ModelError, UsageError
 from splitbrain.proofs import files, scope
 from splitbrain.proofs.at_rest.runs import RestingRuns
 from splitbrain.proofs.at_rest.validation import RestValidator
@@ -62,16 +63,14 @@ class RestAttempt(BaseAttempt):
         self._validate(encoding, runs, random)
         self._report("looking for a quiescent state that violates the property")
         verification = verify_rest(encoding, plan.environment, self._interrupt)
-        covered = scope.describe_rest_scope(
-            self._model, encoding, plan.environment, verification.cut_links
-        )
+        covered = scope.describe_rest_scope(self._model, encoding, verification.cut_links)
         if verification.answer != "unsat":
             self._report("looking for a run that violates the property")
             for _ in range(_MOST_RUNS):
                 self._take_run(plan, runs)
             return attrs.evolve(self._not_proved(_REASONS[verification.answer]), scope=covered)
         if not runs.is_exercised:
-            return self._not_proved(self._vacuity(plan))
+            return self._not_proved(self._vacuity(plan, runs))
         name = self._property.name
         return ProofReport(
             Verdict.PROVED,
@@ -96,12 +95,19 @@ class RestAttempt(BaseAttempt):
         reason = f"a random run with {self._model.nodes} nodes violates it"
         raise FinishedError(ProofReport(Verdict.VIOLATED, prop.name, reason, trace=trace))
 
-    def _vacuity(self, plan: Plan) -> str:
+    def _vacuity(self, plan: Plan, runs: RestingRuns) -> str:
         about = plan.properties[0].about
-        where = f" in a state where this is true: {about.sentence}" if about else "."
+        if not runs.has_rested_whole:
+            where = "with all nodes up"
+        elif about:
+            where = (
+                f'where "{about.sentence}" is true, which may need a budget of faults or requests'
+            )
+        else:
+            where = "in a state to which the property applies"
         return (
             f"no quiescent state violates it, but that may be vacuous: none of {_MOST_RUNS} random"
-            f" runs came to rest{where} If that needs faults or requests, give their budgets"
+            f" runs came to rest {where}"
         )
 
     def _validate(self, encoding: RestEncoding, runs: RestingRuns, random: Random) -> None:
@@ -116,18 +122,24 @@ class RestAttempt(BaseAttempt):
 
 
 def _tested_states(runs: RestingRuns, random: Random) -> Iterator[ClusterState]:
-    """Yield real states, and mixtures of them with other faults, since a proof covers those too."""
+    """Yield real states, and mixtures of them with other cuts, since a proof covers those too."""
     for states in (runs.settled, runs.states):
         unpaused = [state for state in states if not state.world.paused]
         yield from random.sample(unpaused, min(len(unpaused), _TESTED_STATES))
     ids = runs.system.ids
     start = runs.states[0]
     for _ in range(_TESTED_STATES):
-        locals_ = tuple(random.choice(runs.states).locals[at] for at in range(len(ids)))
-        down = frozenset(id for id in ids if random.random() < 0.1)
+        locals_ = [random.choice(runs.states).locals[at] for at in range(len(ids))]
+        down = set()
+        for at, id in enumerate(ids):
+            # A model that cannot crash has no state for a node that is down.
+            with suppress(ModelError):
+                if random.random() < 0.1:
+                    locals_[at] = runs.system.model_cache.crashed(locals_[at])
+                    down.add(id)
         # Without one-way cuts in its fault model, a system ignores which link a detector needs.
         cut = [pair for pair in permutations(ids, 2) if random.random() < 0.1]
         if not runs.system.environment.has_one_way_cuts:
             cut += [(second, first) for first, second in cut]
-        world = attrs.evolve(start.world, down=down, blocked=frozenset(cut))
-        yield ClusterState(locals_, (), world)
+        world = attrs.evolve(start.world, down=frozenset(down), blocked=frozenset(cut))
+        yield ClusterState(tuple(locals_), (), world)

@@ -37,13 +37,15 @@ class RestingRuns:
         self.states: list[ClusterState] = []
         #: The last state of each period of settling.
         self.settled: list[ClusterState] = []
+        #: A cluster that is quiescent only after a crash would pass for its healthy states too.
+        self.has_rested_whole = False
         #: A run to a quiescent state that violates the property.
         self.violation: Run | None = None
 
     @property
     def is_exercised(self) -> bool:
-        """Whether a run has come to rest in a state of which the property speaks."""
-        return self._property.name in self._monitor.non_vacuous
+        """Whether runs have come to rest with all nodes up, and where the property applies."""
+        return self.has_rested_whole and self._property.name in self._monitor.non_vacuous
 
     def take_run(self) -> None:
         """Take one more run. Some begin with a disturbance."""
@@ -59,6 +61,11 @@ class RestingRuns:
                 if not self.system.is_within(state):
                     break
                 self.settled.append(state)
+                if not state.world.down and self.system.at_rest(state):
+                    self.has_rested_whole = True
+                if self.system.unaided(state):
+                    # It would hardly settle after more steps.
+                    break
                 if self._monitor.on_state(state):
                     self.violation = tuple(run)
                     break

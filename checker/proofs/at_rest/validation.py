@@ -52,7 +52,9 @@ class RestValidator:
             moves = self._system.spontaneous(state, limited=False)
         except CallError:
             return []
-        acting = {(action.kind, action.name, action.process, action.peer) for action, _ in moves}
+        # As in the translation, a step that only sends messages is idle.
+        actions = [action for action, after in moves if _memories(after) != _memories(state)]
+        acting = {(action.kind, action.name, action.process, action.peer) for action in actions}
         idle = []
         for activity in self._is_idle:
             handler, process, peer = activity
@@ -132,3 +134,7 @@ class RestValidator:
         variable = logic.constant("element", sort)
         is_listed = logic.disjunction(variable == term for term in terms)
         yield z3.ForAll([variable], location.contains(variable) == is_listed)
+
+
+def _memories(state: ClusterState) -> list[Any]:
+    return [memory(local) for local in state.locals]

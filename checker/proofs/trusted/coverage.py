@@ -30,7 +30,10 @@ def check_property(prop: Property, kind: str, *, allows_histories: bool = False)
     elif prop.folds and kind == "at_rest":
         problem = "reads a history, but proofs support only @at_rest properties over views"
     elif prop.folds and not allows_histories:
-        problem = "reads a history, about which no lemmas are inferred: write them in a proof file"
+        problem = (
+            "reads a history, about which no lemmas are inferred, and no shipped proof covers this"
+            " model and storage: write them in a proof file"
+        )
     else:
         return
     raise RefusedError(location_of(inspect.unwrap(prop.function)), f"{prop.name} {problem}")

@@ -4,7 +4,7 @@ import ast
 import operator
 from collections.abc import Sequence
 from contextlib import suppress
-from functools import partial
+from functools import partial, reduce
 from typing import Any, Protocol
 
 import attrs
@@ -36,6 +36,8 @@ _DISPLAYS = {
 }  # fmt: skip
 #: The value of a comprehension's variable before its clause has bound it.
 _UNBOUND: Any = object()
+#: The key of `**mapping` in a display.
+_UNPACKED: Any = object()
 
 
 class _MaybeUnbound(Unknown):
@@ -223,9 +225,7 @@ class Frame:
             ended = frame._block(loop.body)
             return (None,) if ended and ended.statement is ast.Return else ()
 
-        returning = bags.transform(self._cx, elements, returns)
-        if returning.exact:
-            self._cx.assume(logic.negation(bags.any_item(returning, lambda _: logic.TRUE)))
+        bags.assume_empty(self._cx, bags.transform(self._cx, elements, returns))
 
     def _saturate(self, loop: ast.For, elements: Bag) -> tuple["Frame", bool]:
         """Make everything arbitrary that iterations can change. Also returns whether one returns."""
@@ -318,7 +318,7 @@ class Frame:
             case ast.GeneratorExp():
                 return Iterator(self._comprehension(node, node.elt), lazy=True)
             case ast.DictComp():
-                return cx.unknown(self._comprehension(node, node.key, node.value))
+                return self._dict_comprehension(node)
             case ast.Dict():
                 return self._dict(node)
             case ast.JoinedStr():
@@ -421,23 +421,29 @@ class Frame:
 
     def _dict(self, node: ast.Dict) -> Value:
         cx = self._cx
-        if cx.is_extended and (replies := self._replies_with_own(node)):
-            return replies
-        keys = [self._evaluate(key) if key else cx.unknown() for key in node.keys]
+        keys = [self._evaluate(key) if key else _UNPACKED for key in node.keys]
         values = [self._evaluate(value) for value in node.values]
         if is_plain(keys) and not any(isinstance(key, tuple | list | dict) for key in keys):
             return dict(zip(keys, values, strict=True))
-        return cx.unknown(keys, values)
+        if cx.is_extended:
+            parts = [*map(self._entries, keys, values)]
+            if all(parts):
+                return reduce(partial(operators.merged, cx), filter(None, parts))
+        return cx.unknown([cx.unknown() if key is _UNPACKED else key for key in keys], values)
 
-    def _replies_with_own(self, node: ast.Dict) -> Replies | None:
-        """Return the value of a display if it has the form `{**replies, process: reply}`."""
-        match node:
-            case ast.Dict(keys=[None, ast.expr() as key], values=[unpacked, value]):
-                replies = self._evaluate(unpacked)
-                process = bags.process_term(self._cx, self._evaluate(key))
-                if isinstance(replies, Replies) and process is not None:
-                    return operators.with_reply(self._cx, replies, process, self._evaluate(value))
-        return None
+    def _entries(self, key: Value, value: Value) -> Replies | None:
+        """Return a part of a dict display, if its keys are processes."""
+        if key is _UNPACKED:
+            return value if isinstance(value, Replies) else None
+        process = bags.process_term(self._cx, key)
+        return None if process is None else operators.single_reply(self._cx, process, value)
+
+    def _dict_comprehension(self, node: ast.DictComp) -> Value:
+        if not self._cx.is_extended:
+            return self._cx.unknown(self._comprehension(node, node.key, node.value))
+        pair = ast.copy_location(ast.Tuple([node.key, node.value], ast.Load()), node)
+        pairs = self._comprehension(node, pair)
+        return operators.as_replies(pairs) or self._cx.unknown(pairs)
 
     def _format(self, node: ast.JoinedStr) -> Value:
         """Return a string, which is arbitrary unless it is made of known integers and strings.

@@ -2,6 +2,9 @@
 
 The condition over-approximates: it is true whenever the real handler has no effect. A path that
 raises is left out, because a state in which a handler fails is not quiescent.
+
+Only a change of the local state counts as an effect. If a message did too, two leaders that send
+heartbeats forever would never be at rest, and would pass.
 """
 
 import inspect
@@ -16,6 +19,7 @@ from splitbrain.proofs.trusted.events import expect, is_enabled, poll_replies, r
 from splitbrain.proofs.trusted.interpreter import Interpreter
 from splitbrain.proofs.trusted.logic import BOOL, FALSE, NO_NODE, NODE, TRUE, Expr
 from splitbrain.proofs.trusted.nested_states import NestedStates
+from splitbrain.proofs.trusted.paths import Context
 from splitbrain.proofs.trusted.refusal import RefusedError
 from splitbrain.proofs.trusted.steps import PEER, SELF
 from splitbrain.proofs.trusted.values import (
@@ -27,6 +31,7 @@ from splitbrain.proofs.trusted.values import (
     Unknown,
     Value,
 )
+from splitbrain.proofs.trusted.vocabulary import Field
 from splitbrain.spec.protocol import Handler, Link, Outcome, Send
 from splitbrain.spec.signatures import takes_sender
 from splitbrain.spec.values import Id
@@ -55,19 +60,14 @@ class HandlerEncoder:
     """Translates the handlers of one model."""
 
     def __init__(
-        self,
-        interpreter: Interpreter,
-        states: NestedStates,
-        messages: list[type],
-        *,
-        counts_sends: bool,
+        self, interpreter: Interpreter, states: NestedStates, messages: list[type]
     ) -> None:
-        """counts_sends: whether sending a message again changes the network."""
         self._interpreter = interpreter
         self._cx = interpreter.cx
         self._states = states
         self._messages = messages
-        self._counts_sends = counts_sends
+        #: The fields of local states that some handler may change.
+        self.written: set[Field] = set()
 
     def encode(self, handler: Handler, kind: str) -> list[IdlePath]:
         """Check the writes of a handler at one kind of process, and return when it is idle."""
@@ -93,7 +93,8 @@ class HandlerEncoder:
         def examine(outcome: Value) -> tuple[Value, ...]:
             outcome = expect(cx, outcome, Outcome, f"the result of {handler.name}")
             self._check_writes(handler, old, event, outcome)
-            acts = self._acts(old, outcome) if handler.kind in SPONTANEOUS else FALSE
+            new = outcome.fields["state"]
+            acts = differs(cx, old, new) if handler.kind in SPONTANEOUS else FALSE
             return (Term(acts, bool),)
 
         results = bags.transform(cx, outcomes, examine)
@@ -132,6 +133,8 @@ class HandlerEncoder:
         for before, effect in self._effects(handler, old, event, outcome):
             new = expect(cx, effect.fields["state"], before.cls, "the next state")
             self._states.check_write(cx, new, before)
+            fields = new.fields.items()
+            self.written |= {(new.cls, name) for name, v in fields if v is not before.fields[name]}
             bags.transform(cx, bags.elements_of(cx, effect.fields["sends"]), self._check_send)
 
     def _effects(
@@ -156,42 +159,26 @@ class HandlerEncoder:
             self._states.check_write(cx, message)
         return ()
 
-    def _acts(self, old: RecordValue, outcome: RecordValue) -> Expr:
-        """Return a formula that implies that an outcome changes the state of the cluster."""
-        changes = self._differs(old, outcome.fields["state"])
-        sends = bags.as_bag(bags.elements_of(self._cx, outcome.fields["sends"]))
-        if not (self._counts_sends and sends.exact):
-            return changes
-        return logic.disjunction([changes, bags.any_item(sends, self._stays_in_flight)])
 
-    def _stays_in_flight(self, send: Value) -> Expr:
-        """A message to a process that is down may be discarded at once."""
-        receiver = send.fields["dst"] if operators.class_of(send) is Send else None
-        if isinstance(receiver, Term) and receiver.cls is Id:
-            # If it is None, the step fails.
-            return self._states.up(receiver.expr)
-        process = bags.process_term(self._cx, receiver)
-        return FALSE if process is None else self._states.up(process)
-
-    def _differs(self, old: Value, new: Value) -> Expr:
-        """Return a formula that implies that two values differ."""
-        if old is new or isinstance(old, Unknown) or isinstance(new, Unknown):
+def differs(cx: Context, old: Value, new: Value) -> Expr:
+    """Return a formula that implies that a value of the state differs from another one."""
+    if old is new or isinstance(old, Unknown) or isinstance(new, Unknown):
+        return FALSE
+    if isinstance(old, Bag) and not all(isinstance(i.value, _SINGLE) for i in old.items):
+        # Comparing sets of records is slow, and a step seldom changes nothing else.
+        return FALSE
+    if isinstance(old, OptionalField):
+        if new is None:
+            return old.is_present
+        if not isinstance(new, RecordValue | Bag | tuple):
             return FALSE
-        if isinstance(old, Bag) and not all(isinstance(i.value, _SINGLE) for i in old.items):
-            # Comparing sets of records is slow, and a step seldom changes nothing else.
-            return FALSE
-        if isinstance(old, OptionalField):
-            if new is None:
-                return old.is_present
-            if not isinstance(new, RecordValue | Bag | tuple):
-                return FALSE
-            return logic.disjunction([z3.Not(old.is_present), self._differs(old.value, new)])
-        if isinstance(old, RecordValue) and isinstance(new, RecordValue) and old.cls is new.cls:
-            fields = old.fields.items()
-            return logic.disjunction(self._differs(each, new.fields[name]) for name, each in fields)
-        comparisons = self._cx.explore(partial(operators.equal, self._cx, old, new))
-        return logic.disjunction(
-            logic.conjunction([*path.conditions, logic.negation(is_equal)])
-            for path, is_equal in comparisons
-            if path.exact
-        )
+        return logic.disjunction([z3.Not(old.is_present), differs(cx, old.value, new)])
+    if isinstance(old, RecordValue) and isinstance(new, RecordValue) and old.cls is new.cls:
+        fields = old.fields.items()
+        return logic.disjunction(differs(cx, each, new.fields[name]) for name, each in fields)
+    comparisons = cx.explore(partial(operators.equal, cx, old, new))
+    return logic.disjunction(
+        logic.conjunction([*path.conditions, logic.negation(is_equal)])
+        for path, is_equal in comparisons
+        if path.exact
+    )

@@ -170,7 +170,8 @@ class Interpreter:
             return instance.nodes if self.cx.processes.is_complete else Arithmetic(logic.NODES)
         field = attrs.fields_dict(type(instance))[name]
         is_derived = getattr(field.default, "takes_self", False) or field.converter
-        if is_derived or not field.init or not is_stored(type(instance), name):
+        is_computed = (is_derived or not field.init) and not self.cx.processes.is_complete
+        if is_computed or not is_stored(type(instance), name):
             raise RefusedError(
                 self.cx.location,
                 f"the parameter {name} is computed, so it may depend on the number of nodes: compute"

@@ -49,8 +49,34 @@ def _len(cx: Context, value: Value, /) -> Value:
         return len(value)
     value = value.pairs if isinstance(value, Replies) else value
     if isinstance(value, Bag):
-        return sizes.size_of(cx, value)
+        return _size(cx, value)
     return cx.unknown(value, raises="by type")
+
+
+def _size(cx: Context, bag: Bag) -> Value:
+    """In a cluster of a given size, more collections can be counted."""
+    if cx.processes.is_complete and bag.joined:
+        lengths = [_len(cx, part) for part in bag.joined]
+        return reduce(partial(operators.binary, cx, operator.add), lengths)
+    if cx.processes.is_complete and is_set(bag) and bags.members_of(cx, bag) is None:
+        return _distinct_count(cx, bag) or sizes.size_of(cx, bag)
+    return sizes.size_of(cx, bag)
+
+
+def _distinct_count(cx: Context, bag: Bag) -> Arithmetic | None:
+    """Count a set of single values, each of which comes from at most one process."""
+    items = bags.written_out(cx, bag)
+    if items is None:
+        return None
+    is_first = []
+    for at, item in enumerate(items):
+        earlier = Bag(tuple, tuple(items[:at]))
+        tests = cx.explore(partial(operators.contains, cx, earlier, item.value))
+        if not all(path.exact for path, _ in tests):
+            return None
+        is_repeated = logic.disjunction(z3.And(path.condition, found) for path, found in tests)
+        is_first.append(z3.If(z3.And(item.condition, z3.Not(is_repeated)), 1, 0))
+    return Arithmetic(z3.Sum([z3.IntVal(0), *is_first]))
 
 
 def _any(cx: Context, values: Value, /) -> Value:
@@ -96,7 +122,10 @@ def _extreme(
     _check_order(cx, elements, key)
     choose = bags.pick if default is _ABSENT else bags.some_element
     if key is not None:
-        return choose(cx, elements)
+        best = choose(cx, elements)
+        if cx.is_extended:
+            _assume_unbeaten(cx, better, elements, key, best)
+        return best
     if isinstance(elements, tuple) and elements:
         if any(isinstance(each, Unknown) for each in elements):
             return cx.unknown(*elements, raises="by type")
@@ -112,6 +141,17 @@ def _extreme(
         is_beaten = bags.any_element(cx, elements, lambda v: operators.order(cx, better, v, best))
         cx.assume(logic.negation(is_beaten))
     return best
+
+
+def _assume_unbeaten(
+    cx: Context, better: operators.Operator, elements: Elements, key: Key, best: Value
+) -> None:
+    """Assume that no element certainly has a better key. A tie leaves the choice open."""
+
+    def if_better(value: Value) -> tuple[Value, ...]:
+        return (None,) if cx.branch(operators.order(cx, better, key(value), key(best))) else ()
+
+    bags.assume_empty(cx, bags.transform(cx, elements, if_better))
 
 
 def _sorted(cx: Context, values: Value, /, *, key: Key | None = None, reverse: Value = 0) -> Value:

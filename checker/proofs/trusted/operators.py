@@ -9,7 +9,6 @@ from collections.abc import Callable
 from enum import Enum
 from typing import Any
 
-import attrs
 import z3
 
 from splitbrain.proofs.trusted import bags, logic, sizes
@@ -242,6 +241,9 @@ def binary(cx: Context, op: Operator | None, left: Value, right: Value) -> Value
                 return (value,) if is_kept else ()
 
             return bags.collect(left.cls, bags.transform(cx, left, select))
+    are_replies = isinstance(left, Replies) and isinstance(right, Replies)
+    if cx.is_extended and are_replies and op is operator.or_:
+        return merged(cx, left, right)
     cls = class_of(left)
     if op is operator.add and cls in (tuple, list) and class_of(right) is cls:
         parts = [bags.elements_of(cx, left), bags.elements_of(cx, right)]
@@ -279,19 +281,39 @@ def _reply_from(cx: Context, replies: Replies, key: Value) -> Value:
         key = narrow(cx, key)
         if (term := bags.process_term(cx, key)) is not None:
             return bags.element_for(cx, replies.pairs, term)[1]
+    cx.may_raise()
     process, reply = bags.some_element(cx, replies.pairs)
     cx.require(equal(cx, process, key))
     return reply
 
 
-def with_reply(cx: Context, replies: Replies, process: Expr, reply: Value) -> Replies:
-    """Return `{**replies, process: reply}`."""
-    others = bags.transform(
-        cx, replies.pairs, lambda pair: () if cx.branch(pair[0].expr == process) else (pair,)
-    )
+def single_reply(cx: Context, process: Expr, reply: Value) -> Replies:
+    """Return `{process: reply}`."""
     only = bags.processes_where(cx, lambda each: each == process)
-    added = bags.transform(cx, only, lambda each: ((each, reply),))
-    return Replies(attrs.evolve(others, items=(*others.items, *added.items)))
+    return Replies(bags.transform(cx, only, lambda each: ((each, reply),)))
+
+
+def merged(cx: Context, left: Replies, right: Replies) -> Replies:
+    """Return `left | right`."""
+
+    def unless_replaced(pair: Value) -> tuple[Value, ...]:
+        return () if cx.branch(contains(cx, right, pair[0])) else (pair,)
+
+    kept = bags.transform(cx, left.pairs, unless_replaced)
+    added = right.pairs
+    items = (*kept.items, *added.items)
+    return Replies(Bag(object, items, kept.exact and added.exact, kept.keyed and added.keyed))
+
+
+def as_replies(pairs: bags.Elements) -> Replies | None:
+    """Return the dict of some pairs, if each is for the process from which it was made."""
+    if not (isinstance(pairs, Bag) and pairs.keyed):
+        return None
+    for item in pairs.items:
+        key, _ = item.value
+        if not (isinstance(key, Term) and key.expr.eq(item.variables[0])):
+            return None
+    return Replies(pairs)
 
 
 def sliced(cx: Context, container: Value, bounds: list[Value]) -> Value:

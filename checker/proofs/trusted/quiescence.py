@@ -6,16 +6,15 @@ none either, but omitting that condition only admits more states.
 """
 
 from collections.abc import Callable, Iterator
-from contextlib import suppress
 from itertools import combinations, count, permutations
-from typing import Any, Literal, NamedTuple
+from typing import Literal, NamedTuple
 
 import attrs
 import z3
 
-from splitbrain.errors import CallError, ModelError
 from splitbrain.proofs.trusted import logic
 from splitbrain.proofs.trusted.audit import Audit
+from splitbrain.proofs.trusted.beginnings import KnownBeginnings, roles_of_kinds
 from splitbrain.proofs.trusted.coverage import (
     check_property,
     check_records,
@@ -132,18 +131,18 @@ def encode_rest(
     table = covered_handlers(model)
     cache = ModelCache(model)
     processes = AllProcesses(cache.ids[0].kind, cache.ids)
-    roles = _roles(cache)
+    roles = roles_of_kinds(cache)
     messages = list(dict.fromkeys(handler.message for handler in table if handler.message))
     check_records(audit, (*roles.values(), *messages))
-    counts_sends = environment.network != "set"
     layout = FieldLayout()
     for _ in range(MAX_PASSES):
         layout.changed = False
         cx = Context(processes, interrupt, is_extended=True)
         interpreter = Interpreter(cx, audit, model)
         states = NestedStates(roles, layout, audit)
-        _check_beginnings(interpreter, states, _beginnings(cache, roles, messages))
-        encoder = HandlerEncoder(interpreter, states, messages, counts_sends=counts_sends)
+        beginnings = KnownBeginnings(interpreter, states, cache)
+        beginnings.check_writes(messages)
+        encoder = HandlerEncoder(interpreter, states, messages)
         paths = {
             (handler, kind): encoder.encode(handler, kind)
             for handler in table
@@ -154,50 +153,16 @@ def encode_rest(
             continue
         grounder = _Grounder(processes, states, table, environment)
         idle = grounder.idle(paths)
+        known = [grounder.expanded(fact) for fact in beginnings.facts(encoder.written)]
         witnesses, is_false = logic.refute(encode_goal(interpreter, states, prop))
         violation = z3.And(
             grounder.expanded(is_false),
             *grounder.closure(witnesses),
             *_required_faults(processes, states, as_declared(prop, model)),
         )
-        axioms = list(grounder.axioms(cx.numbers))
+        axioms = [*grounder.axioms(cx.numbers), *known]
         return RestEncoding(processes, states, cx.numbers, axioms, idle, violation, cx.notes)
     raise RefusedError(location_of(type(model)), "a field of type str has too many values")
-
-
-def _roles(cache: ModelCache) -> dict[str, type]:
-    roles: dict[str, type] = {}
-    for state in cache.beginnings.locals():
-        if roles.setdefault(state.id.kind, type(state)) is not type(state):
-            where = location_of(type(cache.protocol))
-            raise RefusedError(where, "each kind of process must have one class of state")
-    return roles
-
-
-def _beginnings(cache: ModelCache, roles: dict[str, type], messages: list[type]) -> list[Any]:
-    """Return the states and messages that no handler has made."""
-    found = list(cache.beginnings.locals())
-    for process in cache.ids:
-        # A model without `boot` and `initial` fails at a crash, and a proof excludes such steps.
-        with suppress(CallError, ModelError):
-            boots = cache.beginnings.boot(process)
-            found += [state for state in boots if type(state) is roles[process.kind]]
-    if type(cache.protocol).clusters is not Protocol.clusters:
-        for cluster in cache.beginnings.clusters():
-            if any(envelope.src is None for envelope in cluster.messages):
-                where = location_of(type(cache.protocol).clusters)
-                raise RefusedError(where, "an initial message must have a known sender")
-            found += [each.message for each in cluster.messages if type(each.message) in messages]
-    return list({id(each): each for each in found}.values())
-
-
-def _check_beginnings(interpreter: Interpreter, states: NestedStates, records: list[Any]) -> None:
-    def check() -> None:
-        for record in records:
-            interpreter.cx.location = location_of(type(record))
-            states.check_write(interpreter.cx, interpreter.load(record))
-
-    interpreter.cx.explore(check)
 
 
 def _required_faults(

@@ -102,11 +102,13 @@ class Bag:
     #: Each item has one variable, a process, and the collection has exactly one element for each
     #: process that satisfies the condition of some item.
     keyed: bool = False
+    #: The sequences that it consists of, if it was made by joining them.
+    joined: tuple[Value, ...] = ()
 
 
 @attrs.frozen(eq=False)
 class Replies:
-    """The dict that a poll receives, as its pairs of a process and a reply.
+    """A dict whose keys are processes, such as the replies to a poll, as its pairs.
 
     If the bag is keyed, the variable of each item is the process of its pair.
     """
@@ -207,7 +209,7 @@ def rename(value: Value, pairs: Sequence[tuple[Expr, Expr]]) -> Value:
         case RecordValue():
             return attrs.evolve(value, fields=rename(value.fields, pairs))
         case Bag():
-            return attrs.evolve(value, items=rename(value.items, pairs))
+            return attrs.evolve(value, items=rename(value.items, pairs), joined=())
         case Item(variables, condition, element):
             return Item(variables, substitute(condition, pairs), rename(element, pairs))
         case Replies(bag):
