@@ -310,3 +310,11 @@ def test_the_environment_of_a_late_mixin_is_named(capsys):
 
     sb.Simulation(Mixed())
     assert "list Faulty first" in capsys.readouterr().err
+
+
+def test_the_checker_reads_the_spread_of_epochs():
+    @attrs.frozen
+    class Shifted(Counting):
+        spread: int = sb.epoch_spread(1)
+
+    assert list(ignored_settings(Shifted)) == []

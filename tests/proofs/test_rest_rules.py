@@ -176,6 +176,11 @@ ILL_TYPED = {
 @pytest.mark.parametrize("place", ILL_TYPED)
 def test_each_write_is_checked_against_its_annotation(build, place):
     assert not is_proved(build(ILL_TYPED[place]))
+
+
+@pytest.mark.release
+@pytest.mark.parametrize("place", ILL_TYPED)
+def test_a_write_that_fits_keeps_the_proof(build, place):
     assert is_proved(build(ILL_TYPED[place].replace("None", "False")))
 
 
@@ -213,13 +218,22 @@ def test_a_cluster_that_comes_to_rest_only_after_a_crash_is_not_proved(build, mo
     assert "with all nodes up" in report.reason
 
 
+REPORTED = f"""{NEVER}@upon(Suspect)
+    def f(self, s, peer): return Outcome(evolve(s, leads=False))
+    @upon(Trust)
+    def g(self, s, peer): return Outcome(evolve(s, leads=False))"""
+
+
 def test_a_report_counts_only_if_there_is_a_detector(build):
-    resigns = "(self, s, peer): return Outcome(evolve(s, leads=False))"
-    model = build(
-        f"{NEVER}@upon(Suspect)\n    def f{resigns}\n    @upon(Trust)\n    def g{resigns}"
-    )
+    model = build(REPORTED)
     assert is_proved(model, detector="perfect")
     assert not is_proved(model)
+
+
+def test_a_detector_with_an_open_link_need_not_report_a_one_way_cut(build):
+    model = build(REPORTED, edits={"<= 1": "== 0"})
+    assert is_proved(model, detector="perfect")
+    assert not is_proved(model, detector="perfect", cuts=("one-way",))
 
 
 @pytest.mark.parametrize("event", ["Suspect", "Trust"])
@@ -242,6 +256,20 @@ def test_a_report_counts_only_where_it_is_true(build, event):
 )
 def test_only_a_certain_step_of_the_cluster_itself_ends_quiescence(build, member):
     assert not is_proved(build(NEVER + member))
+
+
+def test_a_set_that_is_not_known_exactly_may_be_unchanged(build):
+    keeps = "evolve(s, peers=frozenset(sorted(s.peers)[:9]))"
+    member = f"{NEVER}@timeout(when=lambda s: s.leads)\n    def f(self, s): return Outcome({keeps})"
+    edits = {"note: Note | None = None": "peers: frozenset[Id] = frozenset({Id('n', 1)})"}
+    edits["leads=True, ready=False"] = "leads=True, peers=frozenset({s.id})"
+    edits["node.up and"] = "node.up and bool(node.peers) and"
+    assert not is_proved(build(member, edits=edits))
+
+
+def test_each_node_breaks_a_tie_in_its_own_way(build):
+    first = "max(replies, key=lambda peer: 0)"
+    assert not is_proved(build(f"def should_lead(self, s, replies): return {first} != s.id"))
 
 
 def test_a_crashed_node_takes_no_step_and_keeps_only_its_durable_fields(build):
@@ -275,6 +303,11 @@ LOOP = """def elect(self, s, replies):
             if peer < s.id:
                 return Outcome(evolve(s, leads=False))
         return Outcome(evolve(s, leads=self.is_quorum(len(replies) + 1)))"""
+
+
+def test_a_loop_may_end_although_its_body_might_return(build):
+    member = LOOP.replace("BEFORE", "pass").replace("peer < s.id", "peer < s.id and not repr(s)")
+    assert not is_proved(build(member, nodes=3))
 
 
 def test_a_loop_that_may_break_has_not_seen_every_reply(build):

@@ -150,6 +150,7 @@ def test_the_correct_model_is_proved_and_the_proof_is_stored_again(build, write,
     assert read_lemmas(tmp_path / "again.proof") == read_lemmas(write())
 
 
+@pytest.mark.release(readme=1, ci=1)
 @pytest.mark.parametrize(
     "test", ["2 * len(votes) >= self.nodes", "2 * len(votes) > self.nodes or len(votes) >= 50"]
 )
