@@ -19,7 +19,7 @@ from splitbrain.proofs.trusted.coverage import check_property
 from splitbrain.proofs.trusted.quiescence import RestEncoding, encode_rest, verify_rest
 from splitbrain.runs.recording import trace_of
 from splitbrain.search.monitor import Monitor
-from splitbrain.search.shortening import shorten
+from splitbrain.search.shortening import Shortener, Symptom
 from splitbrain.semantics.state import ClusterState
 
 #: The fewest runs that are taken. They supply the states with which the translation is compared.
@@ -88,8 +88,8 @@ class RestAttempt(BaseAttempt):
         if runs.violation is None:
             return
         (prop,) = plan.properties
-        run = shorten(runs.system, prop, runs.violation)
         monitor = Monitor(runs.system, [prop])
+        run = Shortener(runs.system, runs.violation, Symptom(monitor)).prune(lambda: False)
         monitor.on_state(run[-1][1])
         trace = trace_of(plan, runs.system, prop, monitor.decided[prop.name], run)
         reason = f"a random run with {self._model.nodes} nodes violates it"
