@@ -1,8 +1,8 @@
 """One attempt to prove an invariant: a check, translation, real runs, lemmas and verification."""
 
 from collections import defaultdict
-from collections.abc import Callable, Mapping
 from contextlib import suppress
+from functools import cached_property
 from pathlib import Path
 from random import Random
 from typing import Any
@@ -26,7 +26,6 @@ from splitbrain.proofs.trusted.obligations import Obligation, Obligations, Verif
 from splitbrain.proofs.trusted.written import verify_written, written_formulas
 from splitbrain.proofs.validation import Validator
 from splitbrain.proofs.walks import InstanceWalker, Move
-from splitbrain.spec.properties import Property
 from splitbrain.spec.protocol import Protocol
 
 #: The number of random steps for each number of nodes: to test the translation, and to infer lemmas.
@@ -42,22 +41,19 @@ _UNEXERCISED = "the property was never exercised in sampling, so it may hold vac
 class Attempt(BaseAttempt):
     """An attempt to prove an invariant for any number of nodes."""
 
-    def __init__(
-        self,
-        model: Protocol,
-        prop: Property,
-        world: Mapping[str, Any],
-        time_limit: float | None,
-        progress: Callable[[str], None] | None,
-    ) -> None:
-        super().__init__(model, prop, world, time_limit, progress)
-        self._instances = scope.resized(model, TEST_STEPS) or [model]
-        scope.check_faults([model, *self._instances], world)
-        self._write_back = scope.uses_write_back([model, *self._instances], world)
-        self._is_exercised = False
+    _is_exercised = False
+
+    @cached_property
+    def _instances(self) -> list[Protocol]:
+        return scope.resized(self._model, TEST_STEPS) or [self._model]
+
+    @cached_property
+    def _write_back(self) -> bool:
+        return scope.uses_write_back([self._model, *self._instances], self._world)
 
     def run(self, proof: Path | None, infer: bool, seed: int) -> ProofReport:
         """Return the result. Raises RefusedError, UsageError and ModelError."""
+        scope.check_faults([self._model, *self._instances], self._world)
         name = self._property.name
         shipped = [] if infer else files.shipped_proofs(self._model, name, self._write_back)
         known = [files.read_lemmas(path) for path in ([proof] if proof else shipped)]
@@ -214,6 +210,8 @@ class Attempt(BaseAttempt):
         """Explain why the solver has not accepted the lemmas."""
         failed = verification.failed
         assert failed is not None
+        if failed.is_conclusion:
+            return self._not_proved("the lemmas were not shown to imply the property")
         obligations = Obligations(encoding)
         violation = None
         if source != "shipped" and not isinstance(lemmas, WrittenProof):
@@ -221,8 +219,6 @@ class Attempt(BaseAttempt):
             violation = counterexamples.Finder(obligations).find(failed, claims)
         is_false = violation is not None or verification.answer == "sat"
         reason = "the lemmas are not inductive" if is_false else "the solver gave up"
-        if failed.is_conclusion:
-            return self._not_proved("the lemmas were not shown to imply the property")
         return self._failed(obligations, InferenceFailure(failed, violation), reason)
 
     def _failed(

@@ -54,6 +54,11 @@ def covered_handlers(model: Protocol) -> list[Handler]:
     return table
 
 
+def message_classes(table: Iterable[Handler]) -> list[type]:
+    """Return the classes of the messages that these handlers take."""
+    return list(dict.fromkeys(handler.message for handler in table if handler.message))
+
+
 def check_records(audit: Audit, classes: Iterable[type]) -> None:
     """Raise RefusedError unless these classes of states and messages are plain records."""
     for cls in classes:
@@ -66,12 +71,14 @@ def may_cover_at_rest(model: Protocol, prop: Property) -> bool:
     """Whether an @at_rest property and its model pass those tests of a proof that need no solver."""
     try:
         check_property(prop, "at_rest")
+        table = covered_handlers(model)
+        # Only a poll relates the states of several processes, and few proofs succeed without that.
+        if not any(handler.kind == "poll" for handler in table):
+            return False
         audit = Audit(model)
         audit.check_property(prop)
-        table = covered_handlers(model)
         for handler in table:
             audit.source(getattr(type(model), handler.name))
     except RefusedError:
         return False
-    # Only a poll relates the states of several processes, and few proofs succeed without that.
-    return any(handler.kind == "poll" for handler in table)
+    return True

@@ -8,7 +8,12 @@ import z3
 
 from splitbrain.proofs.trusted import bags, logic, operators
 from splitbrain.proofs.trusted.audit import Audit
-from splitbrain.proofs.trusted.coverage import check_property, check_records, covered_handlers
+from splitbrain.proofs.trusted.coverage import (
+    check_property,
+    check_records,
+    covered_handlers,
+    message_classes,
+)
 from splitbrain.proofs.trusted.events import expect, kind_of
 from splitbrain.proofs.trusted.goal import encode_goal
 from splitbrain.proofs.trusted.histories import History, encode_history
@@ -26,7 +31,7 @@ from splitbrain.proofs.trusted.steps import (
     sent_messages,
 )
 from splitbrain.proofs.trusted.values import Term, Value
-from splitbrain.proofs.trusted.vocabulary import MAX_PASSES, FieldLayout, Symbol, Vocabulary
+from splitbrain.proofs.trusted.vocabulary import FieldLayout, Symbol, Vocabulary, settled
 from splitbrain.semantics.handlers import ModelCache
 from splitbrain.spec.properties import Property
 from splitbrain.spec.protocol import Cluster, Envelope, Handler, Protocol
@@ -93,11 +98,10 @@ def encode(
     table = covered_handlers(model)
     processes = _find_processes(model, audit)
     roles = _find_roles(model)
-    messages = list(dict.fromkeys(handler.message for handler in table if handler.message))
+    messages = message_classes(table)
     check_records(audit, (*roles.values(), *messages))
-    layout = FieldLayout()
-    for _ in range(MAX_PASSES):
-        layout.changed = False
+
+    def translate(layout: FieldLayout) -> Encoding | None:
         cx = Context(processes, interrupt, is_extended=is_extended)
         interpreter = Interpreter(cx, audit, model)
         vocabulary = Vocabulary(roles, messages, layout, write_back, is_extended=is_extended)
@@ -105,10 +109,10 @@ def encode(
         steps = tuple(encoder.encode(*event) for event in _events(roles, table, write_back))
         initial = _encode_initial(interpreter, vocabulary)
         if layout.changed:
-            continue
+            return None
         histories = tuple(encode_history(interpreter, vocabulary, fold) for fold in prop.folds)
         if layout.changed:
-            continue
+            return None
         for history in histories:
             initial = z3.And(initial, history.initial())
             steps = tuple(map(history.recorded_in, steps))
@@ -118,7 +122,8 @@ def encode(
         return Encoding(
             processes, vocabulary, cx.numbers, initial, steps, tallies, histories, goal, cx.notes
         )
-    raise RefusedError(location_of(type(model)), "a field of type str has too many values")
+
+    return settled(type(model), translate)
 
 
 def _events(

@@ -1,6 +1,7 @@
 """What a handler receives and what a property sees, in an arbitrary state of the cluster."""
 
-from collections.abc import Callable
+import inspect
+from collections.abc import Callable, Iterator
 from typing import Protocol
 
 from splitbrain.proofs.trusted import bags, operators
@@ -11,7 +12,7 @@ from splitbrain.proofs.trusted.paths import Context, DeadEndError
 from splitbrain.proofs.trusted.refusal import RefusedError
 from splitbrain.proofs.trusted.source import location_of
 from splitbrain.proofs.trusted.values import RecordValue, Replies, Term, Unknown, Value
-from splitbrain.spec.protocol import Handler
+from splitbrain.spec.protocol import Handler, Outcome
 from splitbrain.spec.roles import belongs, roles_of
 from splitbrain.spec.signatures import takes_model
 
@@ -90,6 +91,20 @@ def poll_replies(
         return ((peer, reply),)
 
     return Replies(bags.transform(cx, bags.processes_where(cx, is_heard), pair))
+
+
+def partner_outcomes(
+    interpreter: Interpreter, handler: Handler, outcome: RecordValue
+) -> Iterator[RecordValue]:
+    """Yield the outcome for the partner of a meeting, if there is one. Raises RefusedError."""
+    for name, result in outcome.fields["others"].items():
+        method = getattr(interpreter.model.instance, handler.name)
+        parameters = list(inspect.signature(method).parameters)
+        if handler.kind != "meet" or handler.reply or name != parameters[1]:
+            raise RefusedError(interpreter.cx.location, f"{handler.name} cannot change {name}")
+        if operators.class_of(result) is not Outcome:
+            result = RecordValue(Outcome, {**outcome.fields, "state": result, "sends": ()})
+        yield result
 
 
 def view_of(interpreter: Interpreter, states: LocalStates, process: Expr) -> RecordValue:

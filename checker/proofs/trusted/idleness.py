@@ -7,20 +7,23 @@ Only a change of the local state counts as an effect. If a message did too, two 
 heartbeats forever would never be at rest, and would pass.
 """
 
-import inspect
-from collections.abc import Iterator
 from functools import partial
 from typing import NamedTuple
 
 import z3
 
 from splitbrain.proofs.trusted import bags, logic, operators
-from splitbrain.proofs.trusted.events import expect, is_enabled, poll_replies, reply_of
+from splitbrain.proofs.trusted.events import (
+    expect,
+    is_enabled,
+    partner_outcomes,
+    poll_replies,
+    reply_of,
+)
 from splitbrain.proofs.trusted.interpreter import Interpreter
 from splitbrain.proofs.trusted.logic import BOOL, FALSE, NO_NODE, NODE, TRUE, Expr
 from splitbrain.proofs.trusted.nested_states import NestedStates
 from splitbrain.proofs.trusted.paths import Context
-from splitbrain.proofs.trusted.refusal import RefusedError
 from splitbrain.proofs.trusted.steps import PEER, SELF
 from splitbrain.proofs.trusted.values import (
     Bag,
@@ -92,7 +95,9 @@ class HandlerEncoder:
 
         def examine(outcome: Value) -> tuple[Value, ...]:
             outcome = expect(cx, outcome, Outcome, f"the result of {handler.name}")
-            self._check_writes(handler, old, event, outcome)
+            self._check_writes(old, outcome)
+            for result in partner_outcomes(self._interpreter, handler, outcome):
+                self._check_writes(event[0], result)
             new = outcome.fields["state"]
             acts = differs(cx, old, new) if handler.kind in SPONTANEOUS else FALSE
             return (Term(acts, bool),)
@@ -126,30 +131,13 @@ class HandlerEncoder:
             return [reply_of(interpreter, states, handler, PEER)]
         return [Term(PEER, Id)]
 
-    def _check_writes(
-        self, handler: Handler, old: RecordValue, event: list[Value], outcome: RecordValue
-    ) -> None:
+    def _check_writes(self, old: RecordValue, outcome: RecordValue) -> None:
         cx = self._cx
-        for before, effect in self._effects(handler, old, event, outcome):
-            new = expect(cx, effect.fields["state"], before.cls, "the next state")
-            self._states.check_write(cx, new, before)
-            fields = new.fields.items()
-            self.written |= {(new.cls, name) for name, v in fields if v is not before.fields[name]}
-            bags.transform(cx, bags.elements_of(cx, effect.fields["sends"]), self._check_send)
-
-    def _effects(
-        self, handler: Handler, old: RecordValue, event: list[Value], outcome: RecordValue
-    ) -> Iterator[tuple[RecordValue, RecordValue]]:
-        """Yield the state of each process that takes part, with its outcome."""
-        yield old, outcome
-        for name, result in outcome.fields["others"].items():
-            method = getattr(self._interpreter.model.instance, handler.name)
-            parameters = list(inspect.signature(method).parameters)
-            if handler.kind != "meet" or handler.reply or name != parameters[1]:
-                raise RefusedError(self._cx.location, f"{handler.name} cannot change {name}")
-            if operators.class_of(result) is not Outcome:
-                result = RecordValue(Outcome, {"state": result, "sends": ()})
-            yield event[0], result
+        new = expect(cx, outcome.fields["state"], old.cls, "the next state")
+        self._states.check_write(cx, new, old)
+        fields = new.fields.items()
+        self.written |= {(new.cls, name) for name, value in fields if value is not old.fields[name]}
+        bags.transform(cx, bags.elements_of(cx, outcome.fields["sends"]), self._check_send)
 
     def _check_send(self, send: Value) -> tuple[Value, ...]:
         cx = self._cx

@@ -19,6 +19,7 @@ from splitbrain.proofs.trusted.coverage import (
     check_property,
     check_records,
     covered_handlers,
+    message_classes,
 )
 from splitbrain.proofs.trusted.goal import encode_goal
 from splitbrain.proofs.trusted.idleness import SPONTANEOUS, HandlerEncoder, IdlePath, answers, link
@@ -35,11 +36,9 @@ from splitbrain.proofs.trusted.nested_states import (
 from splitbrain.proofs.trusted.obligations import Answer, SolverRun, discharge
 from splitbrain.proofs.trusted.paths import Context, Notes
 from splitbrain.proofs.trusted.processes import AllProcesses
-from splitbrain.proofs.trusted.refusal import RefusedError
 from splitbrain.proofs.trusted.shapes import ValueShape
-from splitbrain.proofs.trusted.source import location_of
 from splitbrain.proofs.trusted.steps import PEER, SELF
-from splitbrain.proofs.trusted.vocabulary import MAX_PASSES, FieldLayout
+from splitbrain.proofs.trusted.vocabulary import FieldLayout, settled
 from splitbrain.semantics.environment import Environment
 from splitbrain.semantics.excuses import as_declared
 from splitbrain.semantics.handlers import ModelCache
@@ -132,11 +131,10 @@ def encode_rest(
     cache = ModelCache(model)
     processes = AllProcesses(cache.ids[0].kind, cache.ids)
     roles = roles_of_kinds(cache)
-    messages = list(dict.fromkeys(handler.message for handler in table if handler.message))
+    messages = message_classes(table)
     check_records(audit, (*roles.values(), *messages))
-    layout = FieldLayout()
-    for _ in range(MAX_PASSES):
-        layout.changed = False
+
+    def translate(layout: FieldLayout) -> RestEncoding | None:
         cx = Context(processes, interrupt, is_extended=True)
         interpreter = Interpreter(cx, audit, model)
         states = NestedStates(roles, layout, audit)
@@ -150,7 +148,7 @@ def encode_rest(
             if belongs(cls, handler.roles) and not layout.changed
         }
         if layout.changed:
-            continue
+            return None
         grounder = _Grounder(processes, states, table, environment)
         idle = grounder.idle(paths)
         known = [grounder.expanded(fact) for fact in beginnings.facts(encoder.written)]
@@ -162,7 +160,8 @@ def encode_rest(
         )
         axioms = [*grounder.axioms(cx.numbers), *known]
         return RestEncoding(processes, states, cx.numbers, axioms, idle, violation, cx.notes)
-    raise RefusedError(location_of(type(model)), "a field of type str has too many values")
+
+    return settled(type(model), translate)
 
 
 def _required_faults(

@@ -3,14 +3,19 @@
 The network never forgets a message, so any message that was sent can be delivered at any time.
 """
 
-import inspect
 from functools import partial
 
 import attrs
 import z3
 
 from splitbrain.proofs.trusted import bags, logic, operators
-from splitbrain.proofs.trusted.events import expect, is_enabled, poll_replies, reply_of
+from splitbrain.proofs.trusted.events import (
+    expect,
+    is_enabled,
+    partner_outcomes,
+    poll_replies,
+    reply_of,
+)
 from splitbrain.proofs.trusted.interpreter import Interpreter
 from splitbrain.proofs.trusted.logic import BOOL, NO_NODE, NODE, Expr
 from splitbrain.proofs.trusted.paths import Context, DeadEndError
@@ -201,12 +206,7 @@ class StepEncoder:
         outcome = one_of(cx, interpreter.call_hook(handler.name, old, *event))
         outcome = expect(cx, outcome, Outcome, f"the result of {handler.name}")
         new = self._apply(updates, old, outcome)
-        for name, result in outcome.fields["others"].items():
-            parameters = list(inspect.signature(getattr(self._model, handler.name)).parameters)
-            if step.event != "meet" or handler.reply or name != parameters[1]:
-                raise RefusedError(cx.location, f"{handler.name} cannot change {name}")
-            if operators.class_of(result) is not Outcome:
-                result = RecordValue(Outcome, {**outcome.fields, "state": result, "sends": ()})
+        for result in partner_outcomes(interpreter, handler, outcome):
             self._apply(updates, event[0], result)
         # Written lemmas have variables for majorities instead.
         has_tally = step.event in ("deliver", "meet") and not cx.is_extended

@@ -7,8 +7,8 @@ a field. Every write is checked against it, and a field that receives anything e
 
 import re
 import typing
-from collections.abc import Iterable
-from typing import Any
+from collections.abc import Callable, Iterable
+from typing import Any, TypeVar
 
 import attrs
 import z3
@@ -40,8 +40,8 @@ from splitbrain.spec.values import Id, same, volatile_fields
 
 #: A field of a state or message, as its class and name.
 Field = tuple[type, str]
-#: The most translations of a model, each with the layout that the one before has found.
-MAX_PASSES = 20
+_MAX_PASSES = 20
+T = TypeVar("T")
 #: Stands for all fields in an extended translation, whose strings are of one sort.
 _ALL_FIELDS: Field = (object, "")
 
@@ -100,6 +100,17 @@ class FieldLayout:
         origin = value.origin if isinstance(value, Unknown) else ""
         self.untracked.setdefault(field, origin or cx.location)
         self.changed = True
+
+
+def settled(model_class: type, translate: Callable[[FieldLayout], T | None]) -> T:
+    """Repeat a translation, which returns None if it has changed the layout. Raises RefusedError."""
+    layout = FieldLayout()
+    for _ in range(_MAX_PASSES):
+        layout.changed = False
+        translation = translate(layout)
+        if translation is not None:
+            return translation
+    raise RefusedError(location_of(model_class), "a field of type str has too many values")
 
 
 class Vocabulary:
