@@ -99,6 +99,16 @@ def test_the_translation_includes_every_real_step(tmp_path, seeds):
     assert counts["rejected"] >= counts["forged"] / 3
 
 
+def holds_in_python(module, model, states, notes):
+    """Whether the property returns True. None stands for an error that a proof's scope excludes."""
+    try:
+        return module.checked.function(tuple(map(model.view, states))) is True
+    except (AttributeError, TypeError):
+        return None if notes.well_typed else False
+    except (ArithmeticError, AssertionError, LookupError, ValueError):
+        return False
+
+
 def compare_property(folder, seed):
     """Count the random states by their result in Python, and by whether the goal is false in them."""
     random = Random(seed)
@@ -114,14 +124,9 @@ def compare_property(folder, seed):
         state = WalkState(
             tuple(random_state(module, id, ids, random) for id in ids), frozenset(), ()
         )
-        try:
-            holds = module.checked.function(tuple(map(model.view, state.locals))) is True
-        except (AttributeError, TypeError):
-            if encoding.notes.well_typed:
-                continue  # The scope of the proof excludes this.
-            holds = False
-        except (ArithmeticError, AssertionError, LookupError, ValueError):
-            holds = False
+        holds = holds_in_python(module, model, state.locals, encoding.notes)
+        if holds is None:
+            continue
         is_detected = Validator(encoding, ids).detects_violation(state)
         counts["holds" if holds else "fails", is_detected] += 1
     return counts

@@ -22,6 +22,7 @@ from splitbrain.semantics.system import System
 from splitbrain.semantics.world import World
 from tests.proofs import test_differential as basic
 from tests.proofs.extended_programs import delivery_program, poll_program
+from tests.proofs.programs import property_program
 from tests.proofs.support import load
 from tests.tiers.markers import SOAK
 
@@ -159,3 +160,46 @@ def test_a_poll_without_an_effect_is_idle_in_the_translation(tmp_path, seeds):
     assert counts["idle"] >= 3 * counts["programs"]
     # A translation in which everything is idle would pass the tests above.
     assert counts["excluded"] >= counts["active"] / 3
+
+
+AT_REST = {
+    "import Id,": "import at_rest, request, Id,",
+    "@invariant(over=": "@at_rest(over=",
+    "    def view(": (
+        "    @request()\n    def change(self, s): return Outcome(State(s.id))\n    def view("
+    ),
+}
+
+
+def compare_violations(folder, seed):
+    """Count the random states by their result in Python, and by whether the solver sees a violation."""
+    random = Random(seed)
+    counts = Counter()
+    text = property_program(random)
+    for old, new in AT_REST.items():
+        text = text.replace(old, new)
+    module = load(folder, text)
+    model = module.Subject(nodes=random.randint(2, 3))
+    try:
+        encoding = encode_rest(model, module.checked, Environment())
+    except RefusedError:
+        return counts
+    validator = RestValidator(encoding, System(model, Environment()))
+    ids = model.processes()
+    for _ in range(INPUTS):
+        states = tuple(basic.random_state(module, id, ids, random) for id in ids)
+        holds = basic.holds_in_python(module, model, states, encoding.notes)
+        if holds is None:
+            continue
+        is_detected = validator.detects_violation(ClusterState(states, (), World(Budget())))
+        counts["holds" if holds else "fails", is_detected] += 1
+    return counts
+
+
+@pytest.mark.parametrize("seeds", [range(10), *SEEDS[2:]], ids=str)
+def test_a_property_at_rest_is_violated_if_python_raises_or_rejects(tmp_path, seeds):
+    results = {seed: compare_violations(tmp_path, seed) for seed in seeds}
+    counts = sum(results.values(), Counter())
+    print(dict(counts))
+    assert [seed for seed in seeds if results[seed]["fails", False]] == []
+    assert counts["fails", True] >= len(seeds)
