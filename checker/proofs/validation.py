@@ -46,6 +46,8 @@ class Validator:
 
     def __init__(self, encoding: Encoding, processes: Sequence[Id]) -> None:
         self._encoding = encoding
+        # In a new context, the solver's answers do not depend on earlier queries of this process.
+        self._context = z3.Context()
         #: Whether the solver has left the last question open, which then counts as a difference.
         self.has_given_up = False
         known = encoding.processes
@@ -113,11 +115,15 @@ class Validator:
         except MisfitError:
             return False
         facts += self._values.number_facts()
-        solver = z3.SimpleSolver()
-        solver.set(rlimit=EFFORTS[-1], ctrl_c=False)
-        solver.add(z3.And(self._cluster, *facts))
-        answer = solver.check()
-        self.has_given_up = answer == z3.unknown
+        # With tuples, matching can make new terms without end, and so never reach a model.
+        for matches in (False, True):
+            solver = z3.SimpleSolver(ctx=self._context)
+            solver.set(rlimit=EFFORTS[-1], ctrl_c=False, ematching=matches)
+            solver.add(z3.And(self._cluster, *facts).translate(self._context))
+            answer = solver.check()
+            self.has_given_up = answer == z3.unknown
+            if not self.has_given_up:
+                break
         return bool(answer == z3.sat)
 
     def _describe(self, locals_: Iterable[Any], down: frozenset[Id]) -> list[Expr]:
