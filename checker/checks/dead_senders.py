@@ -38,7 +38,8 @@ def settle_dead_senders(plan: Plan, report: Report, search: Callable[[Plan], Rep
     fading = fading.searched(checkpoints=None)
     if any(each.lasso and _repeats_dead_message(each.lasso) for each in report.results):
         return search(fading)
-    goals = tuple(each.property for each in report.results if _may_need_second_copy(each))
+    results = [r for r in report.results if r.property.name not in report.tally.need_no_second_copy]
+    goals = tuple(each.property for each in results if _may_need_second_copy(each))
     if report.exploration.failure or not goals:
         return report
     # The user has chosen these limits for the states that the report counts. Those were finite, so

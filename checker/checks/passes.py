@@ -90,11 +90,23 @@ def _concluded(
     refuted = exploration.halted or any([dead and dead.refine(), explorer and explorer.refine()])
     if refuted and not last:
         return None
+    if explorer and dead and exploration.complete and not refuted:
+        _note_second_copies(task, dead)
     _unreduce(task)
     if refuted:
         return found._replace(exploration=_unconfirmed(task, found, routes))
     lifted = _lifted(task, found, routes, had_dead_messages=bool(dead))
     return found._replace(exploration=lifted)
+
+
+def _note_second_copies(task: Task, dead: DeadMessages) -> None:
+    """Spare `dead_senders.py` its search if possible, because that one cannot defer replies."""
+    budget = task.system.environment.budget
+    # A last copy also rules out a restart of its sender, which a property could notice.
+    stays_down = budget.has_crashes and not (budget.restarts or budget.rollouts)
+    goals = {prop.name for prop in task.properties if prop.kind == "at_rest"}
+    if goals and stays_down and dead.ignores_second_copies():
+        task.tally.need_no_second_copy |= goals
 
 
 def _routes(task: Task, found: SearchResult, explorer: DeferringExplorer | None) -> Routes:

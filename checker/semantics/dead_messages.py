@@ -11,6 +11,7 @@ from collections.abc import Callable, Iterator, Sequence
 from itertools import islice
 from typing import Any
 
+from splitbrain.errors import CallError
 from splitbrain.semantics.environment import Environment
 from splitbrain.semantics.handlers import ModelCache
 from splitbrain.semantics.invoke import Effect
@@ -71,6 +72,46 @@ class DeadMessages:
             self._add(before, after)
         self._dead.clear()
         return not all(self._is_dead(local, envelope) for local, envelope in self._assumed.values())
+
+    def ignores_second_copies(self) -> bool:
+        """After a confirmed pass: whether no message that has changed something can do so again.
+
+        A second copy may repeat the replies to the first, which a set network still has.
+        """
+        receivers: dict[tuple[int, frozenset[int]], tuple[Envelope, dict[int, Any]]] = {}
+        for local, envelope, effects in self._model.deliver.results.values():
+            for effect in effects:
+                if effect.changes(local):
+                    key = id(envelope), frozenset(map(id, effect.sends))
+                    _, locals_ = receivers.setdefault(key, (envelope, {}))
+                    locals_[id(effect.local)] = effect.local
+        return all(
+            self._only_repeats(local, envelope, replies)
+            for (_, replies), (envelope, locals_) in receivers.items()
+            for local in self._following(locals_)
+        )
+
+    def _following(self, locals_: dict[int, Any]) -> Iterator[Any]:
+        """These local states, by `id()`, and all that can follow them."""
+        seen = set(locals_)
+        waiting = [*locals_.values()]
+        for local in waiting:
+            yield local
+            for key, successor in self._successors[id(local)].items():
+                if key not in seen:
+                    seen.add(key)
+                    waiting.append(successor)
+
+    def _only_repeats(self, local: Any, envelope: Envelope, replies: frozenset[int]) -> bool:
+        """Whether a delivery keeps the local state, and sends nothing but these replies."""
+        if not replies:
+            return bool(self._model.ignores(local, envelope))
+        try:
+            effects = self._model.deliver(local, envelope)
+        except CallError:
+            # Perhaps no run has this delivery.
+            return False
+        return all(e.local is local and replies.issuperset(map(id, e.sends)) for e in effects)
 
     def _is_dead(self, local: Any, envelope: Envelope) -> bool:
         known = self._dead[id(envelope)]
