@@ -10,7 +10,6 @@ from splitbrain.checks.task import Task
 from splitbrain.errors import NotApplicableError
 from splitbrain.search.api import Exploration
 from splitbrain.search.deferred.explorer import RELATIVE_STATE_COST, DeferringExplorer
-from splitbrain.search.deferred.steps import LoudChanges
 from splitbrain.search.fair_lassos import lasso_objection
 from splitbrain.search.lifting import lift, lift_lasso
 from splitbrain.search.livelock import Livelock
@@ -37,11 +36,11 @@ def search_in_passes(task: Task) -> SearchResult:
     if DEAD_MESSAGES in reduce:
         removal = DeadMessages if system.spread is None else DeadEpochs
         system.remove(removal(system.model_cache, system.environment, system.observed, renamings))
-    loud: LoudChanges = set()
+    explorer = None
     seconds = compiling = 0.0
     for passes in range(1, MOST_PASSES + 1):
         task.tally.begin_pass()
-        found, explorer = _one_pass(task, loud)
+        found, explorer = _one_pass(task, explorer)
         seconds += found.exploration.seconds
         compiling += found.compiling
         exploration = attrs.evolve(found.exploration, seconds=seconds)
@@ -57,14 +56,19 @@ def search_in_passes(task: Task) -> SearchResult:
     raise NotApplicableError(name, f"{MOST_PASSES} passes did not confirm it")
 
 
-def _one_pass(task: Task, loud: LoudChanges) -> tuple[SearchResult, DeferringExplorer | None]:
+def _one_pass(
+    task: Task, explorer: DeferringExplorer | None
+) -> tuple[SearchResult, DeferringExplorer | None]:
     if DEFERRED_REPLIES not in task.reductions:
         found = search(task)
         if found.exploration.failure and DEAD_MESSAGES in task.reductions:
             raise NotApplicableError(DEAD_MESSAGES, "the model fails")
         return found, None
-    monitor = task.monitor()
-    explorer = DeferringExplorer(task.system, monitor, task.request, task.symmetry, loud)
+    if explorer:
+        explorer.begin_next_pass()
+    else:
+        explorer = DeferringExplorer(task.system, task.monitor(), task.request, task.symmetry)
+    monitor = explorer.monitor
     explorer.counts.coverage.update(dict.fromkeys(task.coverage, 0))
     companion = task.companion(monitor, RELATIVE_STATE_COST)
     task.tally.counts = explorer.counts

@@ -41,6 +41,7 @@ class DeadMessages:
         self._sees_progress = Observes.PROGRESS in observed
         self._place = {id: at for at, id in enumerate(model.ids)}
         self._successors: dict[int, dict[int, Any]] = defaultdict(dict)
+        self._transition_count = 0
         #: How many results of each function are in `_successors`.
         self._read: dict[MemoisedCall, int] = defaultdict(int)
         #: The classes of the messages that are never removed.
@@ -48,6 +49,7 @@ class DeadMessages:
         #: By envelope, then by local state.
         self._dead: dict[int, dict[int, bool]] = defaultdict(dict)
         self._assumed: dict[tuple[int, int], tuple[Any, Envelope]] = {}
+        self._is_refuted = False
 
     def live(self, locals_: Sequence[Any], flight: Flight) -> Flight:
         """The messages in flight that are not dead."""
@@ -64,14 +66,20 @@ class DeadMessages:
         """End a pass and learn from it. Returns whether one of its assumptions was wrong."""
         is_refuted = self.is_refuted()
         self._assumed = {}
+        self._is_refuted = False
         return is_refuted
 
     def is_refuted(self) -> bool:
         """Learn from the pass so far. If that refutes nothing, all earlier answers stay the same."""
+        known = self._transition_count, len(self._pinned_classes)
         for before, after in self._new_transitions():
             self._add(before, after)
-        self._dead.clear()
-        return not all(self._is_dead(local, envelope) for local, envelope in self._assumed.values())
+        if known != (self._transition_count, len(self._pinned_classes)):
+            self._dead.clear()
+            self._is_refuted = self._is_refuted or not all(
+                self._is_dead(local, envelope) for local, envelope in self._assumed.values()
+            )
+        return self._is_refuted
 
     def ignores_second_copies(self) -> bool:
         """After a confirmed pass: whether no message that has changed something can do so again.
@@ -143,6 +151,7 @@ class DeadMessages:
         for old, new in waiting:
             if old is not new and id(new) not in self._successors[id(old)]:
                 self._successors[id(old)][id(new)] = new
+                self._transition_count += 1
                 waiting += [(rename(old), rename(new)) for rename in self._renamings]
 
     def _new_transitions(self) -> Iterator[tuple[Any, Any]]:

@@ -406,7 +406,7 @@ def test_a_pass_that_has_skipped_states_is_repeated():
     plan = choose("paxos", (), None, (), ["agreement"], all_properties=False).plan
     system = plan.system()
     monitor = Monitor(system, plan.properties, system.folds)
-    explorer = DeferringExplorer(system, monitor, plan.request, None, set())
+    explorer = DeferringExplorer(system, monitor, plan.request, None)
     assert not explorer.refine()
     explorer._is_refuted = True
     assert explorer.refine()

@@ -24,7 +24,7 @@ CONDITIONS = {
     "messages are not observed": Condition(CHOICE, "Observes.MESSAGES | ", "", 204),
     "stuttering is not observed": Condition(CHOICE, " | Observes.STUTTERING", "", 14),
     "no bound with progress": Condition(CHOICE, " or unconsumed", "", 41),
-    "dead messages are confirmed": Condition(DEAD, "return not all(", "return False and all(", 12),
+    "dead messages are confirmed": Condition(DEAD, " or not all(", " and not all(", 12),
     "crashes are transitions": Condition(DEAD, "self._environment.budget.restarts", "False", 13),
     "joint steps are transitions": Condition(DEAD, "    if effect.others:", "    if False:", 36),
     "transitions are renamed": Condition(

@@ -17,6 +17,6 @@ from tests.support.counting import Counting, low
 def test_the_search_stops_at_a_resource_limit_or_an_interrupt(reason):
     system = System.checking(Counting(nodes=2), Environment(), [low])
     monitor = Monitor(system, [low])
-    explorer = DeferringExplorer(system, monitor, SearchRequest(), symmetry=None, loud=set())
+    explorer = DeferringExplorer(system, monitor, SearchRequest(), symmetry=None)
     watchdog = SimpleNamespace(stop_reason=lambda: reason)
     assert explorer.explore(watchdog, progress=None, enough=None).stopped == reason

@@ -3,9 +3,10 @@
 from collections.abc import Callable
 from functools import cache, partial
 from operator import itemgetter
+from struct import Struct
 from typing import Any
 
-from splitbrain.search.deferred.cells import Cells, DeferredState, Leg, Memo, as_state, bits
+from splitbrain.search.deferred.cells import Cells, Key, Leg, Memo, bits
 from splitbrain.search.symmetry import InternedPermutation, Symmetry
 from splitbrain.spec.values import rename
 
@@ -28,6 +29,8 @@ class Canonical:
             for group, ids in enumerate(symmetry.groups)
             for at, id in enumerate(ids)
         ]
+        self._groups = [group for _, group, _ in self._members]
+        self._signatures = Struct(f"<{len(self._members)}Q")
         self._signed_local = self._signed(cells.locals.__getitem__)
         self._signed_message = self._signed(cells.messages.__getitem__)
         self._signed_world = self._signed(lambda world: cells.worlds[world].situation)
@@ -37,14 +40,13 @@ class Canonical:
         self._exchange = cache(self._make_exchange)
         self._tables = Memo[tuple[int, int], tuple[Table, Table, Table]](self._make_tables)
 
-    def __call__(self, state: DeferredState) -> tuple[DeferredState, Path]:
+    def __call__(self, state: Key) -> tuple[Key, Path]:
         """The least renaming in which each group is sorted by signature, and the path to it."""
-        total = self._signed_world[state.world] + self._signed_history[state.history]
-        total += sum(map(self._signed_cell.__getitem__, state.cells))
-        ranks = [
-            (group, total >> SIGNATURE_BITS * p & (1 << SIGNATURE_BITS) - 1)
-            for p, (_, group, _) in enumerate(self._members)
-        ]
+        *cells, world, history = self._cells.layout.unpack(state)
+        total = self._signed_world[world] + self._signed_history[history]
+        total += sum(map(self._signed_cell.__getitem__, cells))
+        signatures = self._signatures.unpack(total.to_bytes(self._signatures.size, "little"))
+        ranks = [*zip(self._groups, signatures, strict=True)]
         path: Path = ()
         for p, rank in enumerate(sorted(ranks)):
             if ranks[p] != rank:
@@ -52,9 +54,9 @@ class Canonical:
                 state = self.exchanged(state, p, q)
                 ranks[p], ranks[q] = ranks[q], ranks[p]
                 path += ((p, q),)
-        ties = [p for p in range(len(ranks) - 1) if ranks[p] == ranks[p + 1]]
-        if not ties:
+        if len(set(ranks)) == len(ranks):
             return state, path
+        ties = [p for p in range(len(ranks) - 1) if ranks[p] == ranks[p + 1]]
         paths = {state: path}
         waiting = [state]
         for state in waiting:
@@ -74,15 +76,15 @@ class Canonical:
         sent = cells[images[cells.number((cells[leg.cell][0], leg.sent))]][1]
         return Leg({a: b, b: a}.get(leg.process, leg.process), images[leg.cell], sent)
 
-    def exchanged(self, state: DeferredState, p: int, q: int) -> DeferredState:
+    def exchanged(self, state: Key, p: int, q: int) -> Key:
         """A state after two members have exchanged their names."""
         cells, worlds, histories = self._tables[p, q]
-        numbers, world, history = state
-        images = [*itemgetter(*numbers)(cells)]
+        layout = self._cells.layout
+        *numbers, world, history = layout.unpack(state)
         a = self._members[p][0]
         b = self._members[q][0]
-        images[a], images[b] = images[b], images[a]
-        return as_state((tuple(images), worlds[world], histories[history]))
+        numbers[a], numbers[b] = numbers[b], numbers[a]
+        return layout.pack(*itemgetter(*numbers)(cells), worlds[world], histories[history])
 
     def _signed(self, value: Callable[[int], Any]) -> Table:
         signatures = self._symmetry.orbits.signatures
@@ -101,9 +103,11 @@ class Canonical:
             self._exchange(kind, group, p, q) for kind in ("local", "message", "world", "history")
         )
 
+        inboxes = Table(lambda inbox: sum([1 << messages[m] for m in bits(inbox)]))
+
         def cell(number: int) -> int:
             local, inbox = self._cells.cells[number]
-            renamed = sum(1 << messages[m] for m in bits(inbox))
+            renamed = inboxes[inbox]
             return self._cells.cells.number((locals_[local], renamed))
 
         return Table(cell), worlds, histories

@@ -1,7 +1,8 @@
 """States as numbers. A cell is a local state with its inbox, and a set of messages is a bit mask."""
 
-from collections.abc import Callable, Hashable, Iterable, Iterator
-from functools import partial
+from collections.abc import Callable, Hashable, Iterable
+from functools import lru_cache, partial
+from struct import Struct
 from typing import Any, Generic, NamedTuple, TypeVar
 
 from splitbrain.semantics.state import ClusterState
@@ -22,10 +23,8 @@ class DeferredState(NamedTuple):
     history: int
 
 
-#: Makes a `DeferredState` from a tuple, in a third of the time of its constructor.
-as_state: Callable[[tuple[tuple[int, ...], int, int]], DeferredState] = partial(
-    tuple.__new__, DeferredState
-)
+#: A `DeferredState` as it is stored. Such keys have the same order, and are much faster in a dict.
+Key = bytes
 
 
 class Leg(NamedTuple):
@@ -47,6 +46,10 @@ class Memo(dict[K, V]):
         return value
 
 
+#: Pairs of a process and its next cell, by its present one.
+Arrivals = list[tuple[int, Memo[int, int]]]
+
+
 class Numbering(list[V], Generic[V]):
     """Values in the order of their first appearance."""
 
@@ -62,16 +65,19 @@ class Numbering(list[V], Generic[V]):
         return number
 
 
-def bits(mask: int) -> Iterator[int]:
+@lru_cache(maxsize=1 << 12)
+def bits(mask: int) -> tuple[int, ...]:
     """The members of a bit mask."""
+    members = []
     while mask:
         lowest = mask & -mask
-        yield lowest.bit_length() - 1
+        members.append(lowest.bit_length() - 1)
         mask ^= lowest
+    return tuple(members)
 
 
 class Cells:
-    """The numbers of one pass."""
+    """The numbers of one search."""
 
     def __init__(self, system: System) -> None:
         self.system = system
@@ -81,19 +87,27 @@ class Cells:
         self.histories = Numbering[tuple[Any, ...]](Exact)
         #: Pairs of a local state and an inbox.
         self.cells = Numbering[tuple[int, int]]()
+        #: The layout of a `Key`: the cells, the world and the history.
+        self.layout = Struct(f">{len(system.ids) + 2}I")
         #: For each process, the messages that are addressed to it.
         self.addressed = [0] * len(system.ids)
         #: The cell of a local state and an inbox, without the messages that are dead there.
         self.cell = Memo[tuple[int, int], int](self._cell)
         #: For messages to one process: its cell after their arrival, by its cell before.
         self._receiving = Memo[int, Memo[int, int]](lambda new: Memo(partial(self._received, new)))
-        self._arrivals = Memo[int, list[tuple[int, Memo[int, int]]]](self._by_receiver)
+        self._emptied = Memo[int, int](lambda cell: self.cells.number((self.cells[cell][0], 0)))
+        #: By the world and then by the messages sent: the processes whose cells change.
+        self._arrivals = Memo[int, Memo[int, Arrivals]](
+            lambda world: Memo(partial(self._by_receiver, world))
+        )
         self._place = {id: at for at, id in enumerate(system.ids)}
         #: For each local state, the messages that were tested, and those of them that are dead.
         self._tested: dict[int, tuple[int, int]] = {}
-        self._gone = Memo[int, list[int]](
-            lambda world: [self._place[id] for id in sorted(self.worlds[world].dead())]
-        )
+
+    def forget_dead_messages(self) -> None:
+        """The next pass must test each removal itself."""
+        for memo in self.cell, self._receiving, self._arrivals, self._tested:
+            memo.clear()
 
     def mask(self, envelopes: Iterable[Envelope]) -> int:
         """The set of these messages."""
@@ -120,27 +134,37 @@ class Cells:
         local, inbox = self.cells[cell]
         return self.cell[local, inbox | messages]
 
-    def _by_receiver(self, sent: int) -> list[tuple[int, Memo[int, int]]]:
-        parts = [sent & addressed for addressed in self.addressed]
-        return [(at, self._receiving[part]) for at, part in enumerate(parts) if part]
+    def _by_receiver(self, world: int, sent: int) -> Arrivals:
+        dead = self.worlds[world].dead()
+        arrivals = []
+        for at, id in enumerate(self.system.ids):
+            if id in dead:
+                arrivals.append((at, self._emptied))
+            elif messages := sent & self.addressed[at]:
+                arrivals.append((at, self._receiving[messages]))
+        return arrivals
 
-    def state(self, cells: list[int], sent: int, world: int, history: int) -> DeferredState:
+    def key(self, cells: list[int], sent: int, world: int, history: int) -> Key:
         """The state with these cells, after these messages were sent."""
-        for at, receiving in self._arrivals[sent]:
+        for at, receiving in self._arrivals[world][sent]:
             cells[at] = receiving[cells[at]]
-        for at in self._gone[world]:
-            cells[at] = self.cell[self.cells[cells[at]][0], 0]
-        return as_state((tuple(cells), world, history))
+        return self.layout.pack(*cells, world, history)
 
-    def encode(self, state: ClusterState) -> DeferredState:
-        """The numbers of a state."""
+    def state(self, key: Key) -> DeferredState:
+        """The numbers in a key."""
+        numbers = self.layout.unpack(key)
+        return DeferredState(numbers[:-2], numbers[-2], numbers[-1])
+
+    def encode(self, state: ClusterState) -> Key:
+        """The key of a state."""
         cells = [self.cell[self.locals.number(local), 0] for local in state.locals]
         world = self.worlds.number(state.world)
         history = self.histories.number(state.history)
-        return self.state(cells, self.mask(state.flight), world, history)
+        return self.key(cells, self.mask(state.flight), world, history)
 
-    def decode(self, state: DeferredState) -> ClusterState:
+    def decode(self, key: Key) -> ClusterState:
         """The inverse of `encode`."""
+        state = self.state(key)
         contents = [self.cells[cell] for cell in state.cells]
         locals_ = tuple(self.locals[local] for local, _ in contents)
         envelopes = [self.messages[m] for _, inbox in contents for m in bits(inbox)]

@@ -23,6 +23,8 @@ Closure = dict[int, list[int]]
 #: For each sender, the maximal sets of offers that it can make together. An offer is a message and its
 #: sender, and a set of them is a bit mask.
 Offers = tuple[tuple[int, ...], ...]
+#: Each process to which a closure sends, with the number of the outbox for it.
+Outputs = list[tuple[int, int]]
 
 
 class End(NamedTuple):
@@ -61,13 +63,15 @@ class Closures:
         self.offered = Numbering[tuple[int, int]]()
         self.closure = cache(self._closure)
         self.offers = cache(self._offers)
-        self.ways = cache(self._ways)
-        self.outputs = cache(self._outputs)
         #: The maximal sets of messages that a closure sends to one process.
         self._outboxes = Numbering[tuple[int, ...]]()
         self._steps_on = cache(self._list_steps)
         self._quiet_steps_on = cache(self._list_quiet_steps)
         self.reach = cache(self._make_reach)
+
+    def forget_dead_messages(self) -> None:
+        """Closures stay valid, because a cell has its whole inbox."""
+        self.offers.cache_clear()
 
     def own_steps(self, local: int, inbox: int, history: int) -> list[LocalStep]:
         """The deliveries from an inbox, and the timeouts."""
@@ -104,8 +108,8 @@ class Closures:
             _limit(waiting)
         return found
 
-    def _outputs(self, cell: int, history: int) -> list[tuple[int, int]]:
-        """Each process to which a closure sends, with the number of the outbox for it."""
+    def outputs(self, cell: int, history: int) -> Outputs:
+        """What a closure sends."""
         sets = _maximal(chain.from_iterable(self.closure(cell, history).values()))
         outputs = []
         for receiver, addressed in enumerate(self._cells.addressed):
@@ -113,17 +117,19 @@ class Closures:
                 outputs.append((receiver, self._outboxes.number(tuple(outbox))))
         return outputs
 
-    def _offers(self, sender: int, outbox: int, cell: int) -> tuple[int, ...]:
-        """The sets of messages in an outbox that are new to the process in this cell."""
+    def _offers(self, sender: int, outbox: int, cell: int) -> tuple[tuple[int, ...], int]:
+        """The sets of messages in an outbox that are new to the process in this cell, as offers. The
+        second result has all those messages."""
         local, inbox = self._cells.cells[cell]
         sets = self._outboxes[outbox]
         new = self._cells.live(local, reduce(or_, sets) & ~inbox)
-        return tuple(
+        offers = tuple(
             sum(1 << self.offered.number((sender, m)) for m in bits(each))
             for each in _maximal(sent & new for sent in sets)
         )
+        return offers, new
 
-    def _ways(self, process: int, cell: int, history: int, messages: int) -> list[Leg]:
+    def ways(self, process: int, cell: int, history: int, messages: int) -> list[Leg]:
         """The legs to the earliest points of a closure that have sent these messages."""
         inbox = self._cells.cells[cell][1]
         nodes = [
@@ -133,13 +139,19 @@ class Closures:
             if not messages & ~sent
         ]
 
-        def covers(early: tuple[int, int], late: tuple[int, int]) -> bool:
+        def covered(early: tuple[int, int]) -> set[tuple[int, int]]:
+            if len(nodes) == 1:
+                return set()
             later = self.closure(self._cells.cell[early[0], inbox], history)
-            return any(not self._lacks(early[1] | sent, late[1]) for sent in later.get(late[0], ()))
+            return {
+                late
+                for late in nodes
+                if any(not self._lacks(early[1] | sent, late[1]) for sent in later.get(late[0], ()))
+            }
 
         return [
             Leg(process, self._cells.cell[local, inbox], sent)
-            for local, sent in _earliest(nodes, covers)
+            for local, sent in _earliest(nodes, covered)
         ]
 
     def _make_reach(self, cell: int, history: int, offers: Offers) -> QuietReach:
@@ -159,14 +171,20 @@ class Closures:
             {local: [(s, 0) for s in sent] for local, sent in closure.items()}, [], {}
         )
         waiting = [(local, sent, 0) for local, outputs in closure.items() for sent in outputs]
-        for local, sent, needed in waiting:
-            moves = [(step, needed) for step in self.own_steps(local, inbox, history)]
+
+        @cache
+        def moves(local: int, needed: int) -> list[tuple[LocalStep, int]]:
+            """Each step, with the offers that are needed after it."""
+            found = [(step, needed) for step in self.own_steps(local, inbox, history)]
             for message in bits(steps.effective(local, messages)):
                 for offer, of_sender, sets in sources[message]:
                     more = needed | offer
                     if any(not more & of_sender & ~each for each in sets):
-                        moves += [(step, more) for step in steps.delivery(local, message, history)]
-            for step, more in moves:
+                        found += [(step, more) for step in steps.delivery(local, message, history)]
+            return found
+
+        for local, sent, needed in waiting:
+            for step, more in moves(local, needed):
                 for prop in step.broken:
                     reach.broken.setdefault(prop, more)
                 if step.volume == SILENT:
@@ -204,16 +222,20 @@ class Closures:
             end for end in ends if not (end[3:] == here[3:] and self._is_among(reach, here, end))
         ]
         new.sort(key=lambda end: (end.needed.bit_count(), end.local, -end.sent.bit_count()))
-        reaches: dict[End, QuietReach] = {}
+        # Deferred steps change neither the world nor the histories.
+        alike: dict[tuple[int, int], list[End]] = defaultdict(list)
+        for end in new:
+            alike[end.world, end.history].append(end)
 
-        def covers(early: End, late: End) -> bool:
-            if early[3:] != late[3:] or early.needed & ~late.needed:
-                return False
-            if early not in reaches:
-                reaches[early] = self._reach_after(early, inbox, offers)
-            return self._is_among(reaches[early], early, late)
+        def covered(early: End) -> set[End]:
+            group = alike[early.world, early.history]
+            rivals = [end for end in group if not early.needed & ~end.needed and end is not early]
+            if not rivals:
+                return set()
+            later = self._reach_after(early, inbox, offers)
+            return {e for e in rivals if e.local in later.nodes and self._is_among(later, early, e)}
 
-        return _earliest(new, covers), decided, len(reach.nodes)
+        return _earliest(new, covered), decided, len(reach.nodes)
 
     def _reach_after(self, end: End, inbox: int, offers: Offers) -> QuietReach:
         cells = self._cells
@@ -244,20 +266,23 @@ def _maximal(sets: Iterable[int]) -> list[int]:
     return kept
 
 
-def _earliest(items: Sequence[T], covers: Callable[[T, T], bool]) -> list[T]:
+def _earliest(items: Sequence[T], covered: Callable[[T], set[T]]) -> list[T]:
     """Some items that cover all. Covering is not transitive, so a dropped item may have to return."""
-    kept: list[T] = []
-    replaced = False
+    kept: dict[T, set[T]] = {}
+    all_covered: set[T] = set()
     for item in items:
-        if not any(covers(each, item) for each in kept):
-            rest = [each for each in kept if not covers(item, each)]
-            replaced |= len(rest) < len(kept)
-            kept = [*rest, item]
-    if replaced:
-        for item in items:
-            if item not in kept and not any(covers(each, item) for each in kept):
-                kept.append(item)
-    return kept
+        if item not in all_covered:
+            later = covered(item)
+            if not later.isdisjoint(kept):
+                kept = {each: kept[each] for each in kept if each not in later}
+                all_covered = set().union(*kept.values())
+            kept[item] = later
+            all_covered |= later
+    for item in items:
+        if item not in kept and item not in all_covered:
+            kept[item] = covered(item)
+            all_covered |= kept[item]
+    return [*kept]
 
 
 def _limit(nodes: Sequence[object]) -> None:

@@ -1,13 +1,18 @@
-"""The successors of a stored state, and the properties that the states it stands for decide."""
+"""The successors of a stored state, and the properties that the states it stands for decide.
+
+A message of a closure is *stale* in a stored state if its receiver already has it, or if it is dead.
+Steps that differ only in sending stale messages lead to the same successor, so only the first is taken.
+"""
 
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
-from functools import cache
-from itertools import combinations, compress, product, repeat
+from functools import cache, partial, reduce
+from itertools import chain, combinations, product, repeat
+from operator import or_
 from typing import Any, NamedTuple
 
-from splitbrain.search.deferred.cells import Cells, DeferredState, Leg, Numbering, bits
-from splitbrain.search.deferred.closures import Closures, End, Offers
+from splitbrain.search.deferred.cells import Cells, DeferredState, Key, Leg, Memo, Numbering, bits
+from splitbrain.search.deferred.closures import Closures, End, Offers, Outputs
 from splitbrain.search.deferred.quiescence import Quiescence
 from splitbrain.search.deferred.steps import Answers, LocalSteps, LoudChanges
 from splitbrain.search.monitor import Monitor
@@ -21,89 +26,181 @@ class DecisionPath(NamedTuple):
     actor: int | None = None
 
 
+class Process(NamedTuple):
+    """What one cell contributes to a stored state."""
+
+    outputs: Outputs
+    #: All messages that its closure sends.
+    sendable: int
+    #: The number of its replies to polls; None if it is down.
+    replies: int | None
+    #: The number of `option_sets`.
+    options: int
+    #: The results of `Expansion._list_options`.
+    option_sets: list[int]
+    choices: list[dict[int, int]]
+
+
+#: The transitions of one process, each with its leg.
+Moves = list[tuple[End, Leg]]
+#: The legs that supply a transition with its messages, and the leg that ends with its loud step.
+Route = tuple[Sequence[Leg], Leg]
+#: Such legs, the cells after them, and the messages that they have sent.
+Supplied = tuple[Sequence[Leg], list[int], int]
+
+
 class Expansion:
     """decision_paths: the first `DecisionPath` for each property or vacuity condition."""
 
     def __init__(self, cells: Cells, monitor: Monitor, loud: LoudChanges) -> None:
         self._cells = cells
         self.steps = LocalSteps(cells, monitor, loud)
-        resting = [prop for prop in monitor.properties if prop.kind == "at_rest"]
-        self._closures = Closures(cells, self.steps, is_exact=bool(resting))
+        self._monitor = monitor
+        self._resting = [prop for prop in monitor.properties if prop.kind == "at_rest"]
+        self._closures = Closures(cells, self.steps, is_exact=bool(self._resting))
+        self._up = cache(lambda w: [cells.worlds[w].steps(id) for id in cells.system.ids])
+        self._restartable = cache(self._list_restartable)
+        self._processes = Memo[tuple[int, bool, int], Process](self._describe)
+        self._answers = cache(_answers)
+        self._option_sets = Numbering[frozenset[int]]()
+        self._option_lists = Numbering[tuple[int, ...]]()
+        self._projections = cache(self._project)
+        self._needs = cache(self._by_sender)
+        self._views: dict[int, Any] = {}
+        self.begin_pass()
+
+    def begin_pass(self) -> None:
+        """Forget all findings, and all that rests on dead messages. The local steps stay."""
+        self._cells.forget_dead_messages()
+        self._closures.forget_dead_messages()
         self.quiescence: Quiescence | None = None
-        if resting:
-            self.quiescence = Quiescence(cells, self._closures, monitor.sharing(resting))
+        if self._resting:
+            monitor = self._monitor.sharing(self._resting)
+            self.quiescence = Quiescence(self._cells, self._closures, monitor)
         self.decision_paths: dict[Property, DecisionPath] = {}
         #: The changes of the histories that transitions have made.
         self.history_changes: set[tuple[int, int]] = set()
         #: The sum, over the expanded states, of an upper bound on the states that each stands for.
         self.represented = 0
-        self._up = cache(lambda w: [cells.worlds[w].steps(id) for id in cells.system.ids])
-        self._options = cache(self._make_options)
         self._turn = cache(self._take_turn)
-        self._option_sets = Numbering[frozenset[int]]()
-        self._projections = cache(self._project)
-        self._needs = cache(self._by_sender)
-        self._views: dict[int, Any] = {}
+        self._all_ways = cache(self._closures.ways)
+        self._ways = cache(self._list_distinct_ways)
         self._examined: set[tuple[Any, ...]] = set()
 
-    def successors(self, state: DeferredState) -> Iterator[tuple[DeferredState, Sequence[Leg]]]:
-        """Each successor, with the legs that lead there. The last one takes the loud step."""
-        cells = self._cells
-        closures = self._closures
+    def successors(self, state: DeferredState) -> dict[Key, Route]:
+        """Each successor, with the first route there."""
         numbers, world, history = state
-        self._examine(state)
         ups = self._up(world)
-        replies = []
-        offers: list[list[tuple[int, ...]]] = [[] for _ in numbers]
-        for sender, cell in compress(enumerate(numbers), ups):
-            replies.append((sender, self.steps.replies[cells.cells[cell][0]]))
-            for receiver, outbox in closures.outputs(cell, history):
-                is_peer = receiver != sender and ups[receiver]
-                if is_peer and (sets := closures.offers(sender, outbox, numbers[receiver])):
-                    offers[receiver].append(sets)
+        processes = [*map(self._processes.__getitem__, zip(numbers, ups, repeat(history)))]
+        outputs, sendable, replies, options, _, _ = zip(*processes, strict=True)
+        if (history, options) not in self._examined:
+            self._examined.add((history, options))
+            self._examine(state, processes)
+        offers, news = self._offers(state, outputs)
+        stale = [messages & ~news for messages in sendable]
         if self.quiescence:
-            self.quiescence.examine(state, ups, [*map(tuple, offers)])
+            self.quiescence.examine(state, ups, offers, stale)
+        found: dict[Key, Route] = {}
         represented = 1
-        for actor, cell in enumerate(numbers):
-            answers = tuple([reply for reply in replies if reply[0] != actor])
-            moves, decided, reached = self._turn(
-                actor, cell, world, history, tuple(offers[actor]), answers
-            )
+        for actor, answers in enumerate(self._answers(replies)):
+            turn = self._turn(actor, numbers[actor], world, history, offers[actor], answers)
+            moves, decided, reached = turn
             represented *= reached
-            for prop, needed in decided.items():
+            for prop in decided:
                 if prop not in self.decision_paths:
-                    supply = next(self._supplies(state, needed))
+                    supply = next(self._supplies(state, decided[prop], stale))
                     self.decision_paths[prop] = DecisionPath(supply, actor)
-            for end, last in moves:
-                if self.steps.joint_steps:
-                    self._examine_step(state, actor, end)
-                for supply in self._supplies(state, end.needed) if end.needed else [()]:
-                    legs = (*supply, last)
-                    following = list(numbers)
-                    sent = 0
-                    for process, after, messages in legs:
-                        following[process] = after
-                        sent |= messages
-                    yield cells.state(following, sent, end.world, end.history), legs
+            if moves is not None:
+                self._add_successors(state, actor, moves[stale[actor]], stale, found)
         self.represented += represented
+        return found
+
+    def _describe(self, key: tuple[int, bool, int]) -> Process:
+        cell, up, history = key
+        numbers, choices = self._list_options(cell, up, history)
+        options = self._option_lists.number(tuple(numbers))
+        if not up:
+            return Process([], 0, None, options, numbers, choices)
+        outputs = self._closures.outputs(cell, history)
+        sendable = reduce(or_, chain(*self._closures.closure(cell, history).values()))
+        replies = self.steps.replies[self._cells.cells[cell][0]]
+        return Process(outputs, sendable, replies, options, numbers, choices)
+
+    def _offers(self, state: DeferredState, outputs: Sequence[Outputs]) -> tuple[list[Offers], int]:
+        """What its peers offer to each process, and the messages whose arrival may change a cell."""
+        offered = self._closures.offers
+        cells = state.cells
+        ups = self._up(state.world)
+        offers: list[Offers] = [()] * len(cells)
+        news = 0
+        for sender, outboxes in enumerate(outputs):
+            for receiver, outbox in outboxes:
+                if ups[receiver]:
+                    sets, messages = offered(sender, outbox, cells[receiver])
+                    if sets:
+                        offers[receiver] += (sets,)
+                        news |= messages
+        for receiver in self._restartable(state.world):
+            news |= self._cells.addressed[receiver]
+        return offers, news
+
+    def _list_restartable(self, number: int) -> list[int]:
+        """The processes that are down, and keep their messages."""
+        world = self._cells.worlds[number]
+        ids = self._cells.system.ids
+        return [at for at, id in enumerate(ids) if not (world.steps(id) or id in world.dead())]
+
+    def _add_successors(
+        self,
+        state: DeferredState,
+        actor: int,
+        moves: Moves,
+        stale: Sequence[int],
+        found: dict[Key, Route],
+    ) -> None:
+        key = self._cells.key
+        joint_steps = self.steps.joint_steps
+        #: By the offers that are needed.
+        supplied: dict[int, list[Supplied]] = {0: [((), [*state.cells], 0)]}
+        for end, last in moves:
+            _, sends, needed, world, history = end
+            if joint_steps:
+                self._examine_step(state, actor, end, stale)
+            if needed not in supplied:
+                supplies = self._supplies(state, needed, stale)
+                supplied[needed] = [_after(legs, state.cells) for legs in supplies]
+            for legs, cells, sent in supplied[needed]:
+                following = cells.copy()
+                following[actor] = last.cell
+                found.setdefault(key(following, sent | sends, world, history), (legs, last))
 
     def _take_turn(
         self, actor: int, cell: int, world: int, history: int, offers: Offers, answers: Answers
-    ) -> tuple[list[tuple[End, Leg]], dict[Property, int], int]:
-        """`Closures.turn`, with the leg of each transition."""
+    ) -> tuple[Memo[int, Moves] | None, dict[Property, int], int]:
+        """`Closures.turn`, with the distinct moves by the stale messages; None if it has none."""
         cells = self._cells
         up = self._up(world)[actor]
         ends, decided, reached = self._closures.turn(cell, up, world, history, offers, answers)
         self.history_changes.update((history, e.history) for e in ends if e.history != history)
         inbox = cells.cells[cell][1]
         moves = [(end, Leg(actor, cells.cell[end.local, inbox], end.sent)) for end in ends]
-        return moves, decided, reached
+        return Memo(partial(_distinct_moves, moves)) if moves else None, decided, reached
 
-    def _supplies(self, state: DeferredState, needed: int) -> Iterator[Sequence[Leg]]:
+    def _supplies(
+        self, state: DeferredState, needed: int, stale: Sequence[int]
+    ) -> Iterator[Sequence[Leg]]:
         """The earliest ways in which the senders can make these offers."""
-        ways = self._closures.ways
-        numbers, _, history = state
-        return product(*[ways(at, numbers[at], history, sent) for at, sent in self._needs(needed)])
+        cells, _, history = state
+        needs = self._needs(needed)
+        return product(*[self._ways(at, cells[at], history, sent, stale[at]) for at, sent in needs])
+
+    def _list_distinct_ways(
+        self, process: int, cell: int, history: int, messages: int, stale: int
+    ) -> list[Leg]:
+        distinct: dict[tuple[int, int], Leg] = {}
+        for leg in self._all_ways(process, cell, history, messages):
+            distinct.setdefault((leg.cell, leg.sent & ~stale), leg)
+        return [*distinct.values()]
 
     def _by_sender(self, needed: int) -> list[tuple[int, int]]:
         messages: dict[int, int] = defaultdict(int)
@@ -111,11 +208,9 @@ class Expansion:
             messages[sender] |= 1 << message
         return sorted(messages.items())
 
-    def _examine(self, state: DeferredState) -> None:
+    def _examine(self, state: DeferredState, processes: Sequence[Process]) -> None:
         """Evaluate joint properties on every combination of the closures, which are independent."""
-        ups = self._up(state.world)
-        options = map(self._options, state.cells, ups, repeat(state.history))
-        numbers, choices = zip(*options, strict=True)
+        *_, numbers, choices = zip(*processes, strict=True)
         for index, column in enumerate(zip(*numbers, strict=True)):
             prop = self.steps.joint_states[index]
             history = state.history if prop.folds else -1
@@ -142,7 +237,7 @@ class Expansion:
                 self.decision_paths.setdefault(prop, DecisionPath(legs))
                 return
 
-    def _make_options(
+    def _list_options(
         self, cell: int, up: bool, history: int
     ) -> tuple[list[int], list[dict[int, int]]]:
         """For each property, the set of projected views in a closure: first as its number, and then
@@ -163,7 +258,9 @@ class Expansion:
         self._views.update((id(view), view) for view in views)
         return list(map(id, views))
 
-    def _examine_step(self, state: DeferredState, actor: int, end: End) -> None:
+    def _examine_step(
+        self, state: DeferredState, actor: int, end: End, stale: Sequence[int]
+    ) -> None:
         """Quiet steps change nothing that these properties read, so the stored views stand for all."""
         locals_ = [self._cells.cells[cell][0] for cell in state.cells]
         before = tuple(map(self.steps.view, locals_, self._up(state.world)))
@@ -174,5 +271,28 @@ class Expansion:
                 if prop in self.decision_paths:
                     continue
                 if self.steps.decides(prop, state.history, before, after):
-                    supply = next(self._supplies(state, end.needed))
+                    supply = next(self._supplies(state, end.needed, stale))
                     self.decision_paths[prop] = DecisionPath(supply, actor)
+
+
+def _answers(replies: tuple[int | None, ...]) -> list[Answers]:
+    """For each process, the answers of its peers to a poll."""
+    answers = [(peer, number) for peer, number in enumerate(replies) if number is not None]
+    return [tuple([each for each in answers if each[0] != at]) for at in range(len(replies))]
+
+
+def _distinct_moves(moves: Moves, stale: int) -> Moves:
+    distinct: dict[tuple[int, ...], tuple[End, Leg]] = {}
+    for move in moves:
+        local, sent, *rest = move[0]
+        distinct.setdefault((local, sent & ~stale, *rest), move)
+    return [*distinct.values()]
+
+
+def _after(legs: Sequence[Leg], cells: Sequence[int]) -> Supplied:
+    following = list(cells)
+    sent = 0
+    for process, cell, messages in legs:
+        following[process] = cell
+        sent |= messages
+    return legs, following, sent

@@ -1,16 +1,17 @@
-"""One breadth-first pass with deferred replies, and the runs to its findings."""
+"""The breadth-first passes with deferred replies, and the runs to their findings."""
 
 from collections import defaultdict
 from collections.abc import Callable, Sequence
 from functools import partial
 from itertools import islice, pairwise
+from math import inf
 from time import monotonic
 from typing import Any
 
 from splitbrain.errors import CallError, NotApplicableError, SplitbrainError
 from splitbrain.search.api import Counts, Enough, Exploration, Progress
 from splitbrain.search.deferred.canonical import Canonical
-from splitbrain.search.deferred.cells import Cells, DeferredState, Leg, Memo, bits
+from splitbrain.search.deferred.cells import Cells, Key, Leg, bits
 from splitbrain.search.deferred.expansion import DecisionPath, Expansion
 from splitbrain.search.deferred.steps import LoudChanges
 from splitbrain.search.graphs import breadth_first
@@ -41,32 +42,44 @@ class DeferringExplorer:
     """Stores canonical states only. A route to one is renamed whenever the search has renamed."""
 
     def __init__(
-        self,
-        system: System,
-        monitor: Monitor,
-        request: SearchRequest,
-        symmetry: Symmetry | None,
-        loud: LoudChanges,
+        self, system: System, monitor: Monitor, request: SearchRequest, symmetry: Symmetry | None
     ) -> None:
-        """loud: the changes that earlier passes found to be loud. `refine` adds to it."""
         self._system = system
-        self._monitor = monitor
+        #: That of the current pass. All share their memoised values, from which symmetry is verified.
+        self.monitor = monitor
         self._request = request
-        self._renamings = symmetry.renamings if symmetry else ()
-        self._cells = Cells(system)
-        orbits = self._orbits = Canonical(self._cells, symmetry) if symmetry else None
-        self._canonical = Memo[DeferredState, DeferredState](
-            lambda state: orbits(state)[0] if orbits else state
-        )
-        self._expansion = Expansion(self._cells, monitor, loud)
+        self._symmetry = symmetry
+        #: The changes that earlier passes found to be loud.
+        self._loud: LoudChanges = set()
+        self._begin_tables()
+        self._begin_states()
+
+    def _begin_tables(self) -> None:
+        self._cells = Cells(self._system)
+        self._orbits = Canonical(self._cells, self._symmetry) if self._symmetry else None
+        self._expansion = Expansion(self._cells, self.monitor, self._loud)
+        self._has_valid_steps = True
+
+    def _begin_states(self) -> None:
+        #: The successors so far whose orbit is stored under another key.
+        self._renamed: set[Key] = set()
         self.counts = Counts()
-        self._parents: dict[DeferredState, DeferredState | None] = {}
+        self._parents: dict[Key, Key | None] = {}
         #: For each decided property, the stored state that decides it.
-        self._deciding: dict[Property, DeferredState] = {}
+        self._deciding: dict[Property, Key] = {}
         #: Whether the pass has removed a message wrongly, so that it only prepares the next one.
         self._is_refuted = False
         #: Since then, the messages that each local state has had in its inbox.
         self._surveyed: dict[int, int] = defaultdict(int)
+
+    def begin_next_pass(self) -> None:
+        """Keep the local steps, unless `refine` has made some of them loud."""
+        self.monitor = self.monitor.sharing(self.monitor.properties)
+        if self._has_valid_steps:
+            self._expansion.begin_pass()
+        else:
+            self._begin_tables()
+        self._begin_states()
 
     def explore(
         self, watchdog: Watchdog, progress: Progress | None, enough: Enough | None
@@ -84,7 +97,7 @@ class DeferringExplorer:
         self.counts.coverage |= self._expansion.steps.coverage
         if quiescence := self._expansion.quiescence:
             # The others seem vacuous, so `checks.shortcuts` leaves them to another search.
-            self._monitor.non_vacuous |= quiescence.confirmed()
+            self.monitor.non_vacuous |= quiescence.confirmed()
         return Exploration(self.counts, stopped, monotonic() - begun, {})
 
     def _state_at(self, fraction: float) -> ClusterState:
@@ -96,16 +109,21 @@ class DeferringExplorer:
     ) -> StopReason | None:
         counts = self.counts
         parents = self._parents
-        canonical = self._canonical
+        renamed = self._renamed
         for initial in self._system.initial_states():
-            parents[canonical[self._cells.encode(initial)]] = None
+            parents[self._canonical(self._cells.encode(initial))] = None
         level = list(parents)
+        limit = self._request.limits.states
+        most_states = inf if limit is None else limit
+        has_decided = False
         while True:
-            following: list[DeferredState] = []
+            following: list[Key] = []
             for at, state in enumerate(level):
                 counts.distinct = len(parents)
                 counts.frontier = len(level) - at + len(following)
-                stopped = self._request.find_end(self._monitor, len(parents), level_done=True)
+                stopped = None
+                if has_decided or len(parents) >= most_states:
+                    stopped = self._request.find_end(self.monitor, len(parents), level_done=True)
                 if stopped := stopped or watchdog.stop_reason():
                     return stopped
                 if len(parents) > TRIAL_STATES and not self._is_refuted:
@@ -114,13 +132,19 @@ class DeferringExplorer:
                     progress(counts)
                 if self._is_refuted and not self._is_novel(state):
                     continue
-                for after in dict(self._expansion.successors(state)):
-                    if after != state:
-                        counts.transitions += 1
-                    if (key := canonical[after]) not in parents:
+                successors = self._expansion.successors(self._cells.state(state))
+                counts.transitions += len(successors) - (state in successors)
+                for after in successors:
+                    if after in parents or after in renamed:
+                        continue
+                    key = self._canonical(after)
+                    if key != after:
+                        renamed.add(after)
+                    if key not in parents:
                         parents[key] = state
                         following.append(key)
-                if len(self._expansion.decision_paths) > len(self._deciding):
+                has_decided = len(self._expansion.decision_paths) > len(self._deciding)
+                if has_decided:
                     self._decide(state)
             if not following:
                 counts.frontier = 0
@@ -133,10 +157,13 @@ class DeferringExplorer:
             if dead and len(parents) > STATES_BEFORE_SURVEY and not self._is_refuted:
                 self._is_refuted = dead.is_refuted()
 
-    def _is_novel(self, state: DeferredState) -> bool:
+    def _canonical(self, state: Key) -> Key:
+        return self._orbits(state)[0] if self._orbits else state
+
+    def _is_novel(self, state: Key) -> bool:
         """Whether a process meets a message for the first time, and so may make a new transition."""
         is_novel = False
-        for cell in state.cells:
+        for cell in self._cells.state(state).cells:
             local, inbox = self._cells.cells[cell]
             if local not in self._surveyed or inbox & ~self._surveyed[local]:
                 self._surveyed[local] |= inbox
@@ -155,19 +182,21 @@ class DeferringExplorer:
             DEFERRED_REPLIES, f"the compiled search is faster with so few {few}"
         )
 
-    def _decide(self, state: DeferredState) -> None:
+    def _decide(self, state: Key) -> None:
         for found in self._expansion.decision_paths:
             self._deciding.setdefault(found, state)
-        for prop in self._monitor.properties:
+        for prop in self.monitor.properties:
             if prop in self._deciding:
-                self._monitor.decide(prop)
+                self.monitor.decide(prop)
             if prop.about in self._deciding and prop.kind != "at_rest":
-                self._monitor.non_vacuous.add(prop.name)
+                self.monitor.non_vacuous.add(prop.name)
 
     def refine(self) -> bool:
         """End the pass and learn from it. Returns whether another pass is needed."""
         steps = self._expansion.steps
-        return steps.refine(self._expansion.history_changes, self._renamings) or self._is_refuted
+        renamings = self._symmetry.renamings if self._symmetry else ()
+        self._has_valid_steps = not steps.refine(self._expansion.history_changes, renamings)
+        return self._is_refuted or not self._has_valid_steps
 
     def route_to(self, prop: Property) -> Callable[[], Run]:
         """Plan the run that decides a property. Call the result once no messages are removed."""
@@ -175,11 +204,12 @@ class DeferringExplorer:
         while (parent := self._parents[line[-1]]) is not None:
             line.append(parent)
         start = line[-1]
-        hops = list[tuple[Leg, DeferredState]]()
+        hops = list[tuple[Leg, Key]]()
         for state, key in pairwise(reversed(line)):
-            moves = self._expansion.successors(state)
-            after, legs = next(move for move in moves if self._canonical[move[0]] == key)
-            hops += [*((leg, state) for leg in legs[:-1]), (legs[-1], after)]
+            moves = self._expansion.successors(self._cells.state(state))
+            after = next(after for after in moves if self._canonical(after) == key)
+            supply, last = moves[after]
+            hops += [*((leg, state) for leg in supply), (last, after)]
             if orbits := self._orbits:
                 for pair in orbits(after)[1]:
                     start = orbits.exchanged(start, *pair)
@@ -194,8 +224,8 @@ class DeferringExplorer:
     def _walk(
         self,
         prop: Property,
-        start: DeferredState,
-        hops: Sequence[tuple[Leg, DeferredState]],
+        start: Key,
+        hops: Sequence[tuple[Leg, Key]],
         decision_path: DecisionPath,
     ) -> Run:
         begin = next((s for s in self._system.initial_states() if self._is_start(s, start)), None)
@@ -212,22 +242,23 @@ class DeferringExplorer:
                 return tuple(run[: at + 1])
         raise SplitbrainError(f"the deferred steps do not decide {prop.name}")
 
-    def _is_start(self, state: ClusterState, start: DeferredState) -> bool:
-        contents = [self._cells.cells[cell] for cell in start.cells]
+    def _is_start(self, state: ClusterState, start: Key) -> bool:
+        contents = [self._cells.cells[cell] for cell in self._cells.state(start).cells]
         locals_ = [self._cells.locals[local] for local, _ in contents]
         sent = self._cells.mask(state.flight)
         return same_items(state.locals, locals_) and not any(inbox & ~sent for _, inbox in contents)
 
     def _ends_leg(
-        self, leg: Leg, end: DeferredState, before: ClusterState | None, move: Move
+        self, leg: Leg, end: Key, before: ClusterState | None, move: Move
     ) -> bool:
         cells = self._cells
         state = move[1]
+        _, world, history = cells.state(end)
         sent = map(cells.messages.__getitem__, bits(leg.sent))
         return (
             state.locals[leg.process] is cells.locals[cells.cells[leg.cell][0]]
-            and state.world == cells.worlds[end.world]
-            and same_items(state.history, cells.histories[end.history])
+            and state.world == cells.worlds[world]
+            and same_items(state.history, cells.histories[history])
             and all(e in state.flight or e.dst in state.world.dead() for e in sent)
         )
 

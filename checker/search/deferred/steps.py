@@ -65,6 +65,10 @@ class LocalSteps:
         self.events = cache(self._events)
         self.decided = cache(self._decided)
         self._classified = cache(self._classify)
+        self._broken = cache(self._list_broken)
+        self._reads_history = any(prop.folds for prop in self._own_steps)
+        self._restarts = cache(lambda world: [*world.restarts(cells.system.ids)])
+        self._harms = cache(lambda world: [*cells.system.harms(world)])
         self._shown = cache(self._show)
         #: For each history, the changes of views that were deferred under it.
         self._deferred: dict[int, dict[tuple[int, int], tuple[Any, Any]]] = defaultdict(dict)
@@ -140,10 +144,10 @@ class LocalSteps:
         old = self.view(before, was_up)
         new = self.view(after, up)
         following = history
-        broken = []
+        broken: tuple[Property, ...] = ()
         if old is not new:
             following = self._cells.histories.number(self._remember(history, old, new))
-            broken = [p for p in self._own_steps if self.decides(p, history, (old,), (new,))]
+            broken = self._broken(before, was_up, after, up, history if self._reads_history else 0)
         volume = LOUD
         if was_up and up and following == history and (id(old), id(new)) not in self._loud:
             read, seen = self._shown(before)
@@ -152,7 +156,14 @@ class LocalSteps:
                 volume = SILENT if seen == seen_after else QUIET
                 if old is not new:
                     self._deferred[history][id(old), id(new)] = old, new
-        return following, volume, tuple(broken)
+        return following, volume, broken
+
+    def _list_broken(
+        self, before: int, was_up: bool, after: int, up: bool, history: int
+    ) -> tuple[Property, ...]:
+        old = self.view(before, was_up)
+        new = self.view(after, up)
+        return tuple([p for p in self._own_steps if self.decides(p, history, (old,), (new,))])
 
     def _show(self, local: int) -> tuple[list[int], list[int]]:
         """The inputs from a local state to peers and joint step properties, and to other joint ones."""
@@ -190,14 +201,13 @@ class LocalSteps:
         self, state: Any, world: World, answers: Answers
     ) -> Iterator[tuple[str, Sequence[Effect], World]]:
         model = self._model
-        ids = self._system.ids
         if world.steps(state.id):
             for name, effects, later in self._own(state, world, answers):
                 yield name, [effect for effect in effects if effect.changes(state)], later
-        for id, later in world.restarts(ids):
+        for id, later in self._restarts(world):
             if id == state.id:
                 yield "restart", model.restart(state), later
-        for kind, id, later in self._system.harms(world):
+        for kind, id, later in self._harms(world):
             if id == state.id:
                 yield kind, model.harmed(kind, state), later
 
