@@ -24,6 +24,7 @@ if TYPE_CHECKING:
     from splitbrain.search.reference import ReferenceSearch
     from splitbrain.table.explorer import TableExplorer
     from splitbrain.table.search.table_files import TableFile
+    from splitbrain.table.tabulate.tables import SystemTables
 
 #: The states, or random steps, before the table engine takes over. Loading it takes about as long.
 STATES_BEFORE_TABLE_ENGINE = 200
@@ -46,6 +47,8 @@ class SearchResult(NamedTuple):
     compiling: float = 0.0
     #: See `splitbrain.checks.passes`.
     passes: int = 1
+    #: For the next of those passes.
+    tables: "SystemTables | None" = None
 
 
 def search(task: Task) -> SearchResult:
@@ -106,6 +109,9 @@ def _large_search(task: Task, begun: float, either: bool) -> SearchResult:
         spent -= waited
         compiling += waited
     except TableLimitError as error:
+        if task.earlier_tables:
+            # New tables lack what only the earlier passes have needed.
+            return _large_search(task._replace(earlier_tables=None), begun, either)
         if task.request.checkpoints:
             raise TableLimitError(
                 f"{error}. The reference engine has no checkpoints: omit --checkpoint and --resume"
@@ -211,10 +217,13 @@ def _search_tables(task: Task, file: "TableFile | None") -> SearchResult:
         watchdog=task.watchdog,
         enough=_after_level(task, companion),
         file=file,
+        earlier_tables=task.earlier_tables,
     )
     if task.unsaved is not None:
         task.unsaved.append(explorer.save)
-    return SearchResult(_explored(task, explorer, companion), monitor, "table", workers)
+    exploration = _explored(task, explorer, companion)
+    tables = explorer.tables if task.needs_passes else None
+    return SearchResult(exploration, monitor, "table", workers, tables=tables)
 
 
 def _explored(

@@ -44,7 +44,10 @@ def search_in_passes(task: Task) -> SearchResult:
         seconds += found.exploration.seconds
         compiling += found.compiling
         exploration = attrs.evolve(found.exploration, seconds=seconds)
-        found = found._replace(exploration=exploration, compiling=compiling, passes=passes)
+        task = task._replace(earlier_tables=found.tables)
+        found = found._replace(
+            exploration=exploration, compiling=compiling, passes=passes, tables=None
+        )
         try:
             if result := _concluded(task, found, explorer):
                 return result

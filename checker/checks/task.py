@@ -20,6 +20,7 @@ from splitbrain.spec.properties import Property
 
 if TYPE_CHECKING:
     from splitbrain.table.search.table_files import TableFile
+    from splitbrain.table.tabulate.tables import SystemTables
 
 T = TypeVar("T")
 
@@ -43,6 +44,8 @@ class Task(NamedTuple):
     scout: Scout | None = None
     #: Given the number of states after each level, whether reductions should take over.
     is_large: Callable[[Sequence[int]], bool] | None = None
+    #: Those of the previous pass.
+    earlier_tables: "SystemTables | None" = None
 
     @property
     def code(self) -> str:

@@ -137,6 +137,10 @@ class System:
         """Start or stop removing dead messages from the states that are made from now on."""
         self.dead_messages = self._steps.dead_messages = dead_messages
 
+    def has_removed_wrongly(self) -> bool:
+        """Whether a removed message has proved not to be dead. The pass will then be repeated."""
+        return self.dead_messages is not None and self.dead_messages.is_refuted()
+
     def assume_fields(
         self, guesses: Mapping[Declaration, tuple[str, ...]], review: Review | None = None
     ) -> None:

@@ -18,6 +18,7 @@ from splitbrain.table.search.base import SearchContext, TableSearch, Workspace, 
 from splitbrain.table.search.rest import find_rest
 from splitbrain.table.search.table_files import TableFile
 from splitbrain.table.tabulate.properties import PropertyTables
+from splitbrain.table.tabulate.tables import SystemTables
 
 if TYPE_CHECKING:
     from splitbrain.table.shards.search import ShardedSearch
@@ -58,8 +59,14 @@ class TableExplorer:
         enough: Callable[[int], StopReason | None] | None = None,
         capacities: Capacities = NORMAL,
         file: TableFile | None = None,
+        earlier_tables: SystemTables | None = None,
     ) -> None:
-        """file: the table cache, if any. For the rest, see the reference `Explorer`."""
+        """For the other arguments, see the reference `Explorer`.
+
+        Args:
+            file: The table cache, if any.
+            earlier_tables: Those of an earlier pass of the same search.
+        """
         limits = request.limits
         self.monitor = monitor
         self.counts = Counts()
@@ -67,8 +74,13 @@ class TableExplorer:
         self._tables: PropertyTables | None = None
         self._context = SearchContext(
             system, monitor, request, symmetry, progress,
-            watchdog or Watchdog(limits.seconds, limits.memory), enough, capacities,
+            watchdog or Watchdog(limits.seconds, limits.memory), enough, capacities, earlier_tables,
         )  # fmt: skip
+
+    @property
+    def tables(self) -> SystemTables | None:
+        """The tables, once the search has run."""
+        return self._tables.tables if self._tables else None
 
     def begin(self) -> TableSearch:
         """Create the search without running it."""
@@ -106,7 +118,9 @@ class TableExplorer:
             stopped = stopped or find_rest(search.workspace)
             if stopped is None:
                 self.counts.bounded = search.workspace.count_bounded()
-            if request.livelocks and request.has_levels and stopped is None:
+            seeks_livelock = request.livelocks and request.has_levels and stopped is None
+            # Only the livelock of the last pass is reported.
+            if seeks_livelock and not self._context.system.has_removed_wrongly():
                 from splitbrain.table.search.livelock import find_livelock
 
                 livelock = find_livelock(search)

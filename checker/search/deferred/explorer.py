@@ -248,9 +248,7 @@ class DeferringExplorer:
         sent = self._cells.mask(state.flight)
         return same_items(state.locals, locals_) and not any(inbox & ~sent for _, inbox in contents)
 
-    def _ends_leg(
-        self, leg: Leg, end: Key, before: ClusterState | None, move: Move
-    ) -> bool:
+    def _ends_leg(self, leg: Leg, end: Key, before: ClusterState | None, move: Move) -> bool:
         cells = self._cells
         state = move[1]
         _, world, history = cells.state(end)

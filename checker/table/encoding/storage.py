@@ -111,6 +111,12 @@ class Combinations:
         """Omit a pair from `contents`. Call this only after the last kernel has run."""
         self._values.pop(a.memo_key(kind, x, y), None)
 
+    def forget(self, *kinds: int) -> None:
+        """Remove all entries of these kinds. No kernel may be running."""
+        self._values = {k: v for k, v in self._values.items() if a.kind_of(k) not in kinds}
+        self._pending = list(chain.from_iterable(self._values.items()))
+        self._block = Block("int64", len(self._block), 2)
+
     def lookup(self, key: int) -> int:
         """The value of an encoded key, or -1."""
         return self._values.get(key, -1)

@@ -54,6 +54,7 @@ class SearchContext:
     watchdog: Watchdog
     enough: Callable[[int], StopReason | None] | None = None
     capacities: Capacities = NORMAL
+    earlier_tables: SystemTables | None = None
 
 
 class TableSearch(Protocol):
@@ -98,8 +99,10 @@ class Workspace:
         self.symmetry = context.symmetry
         self.capacities = context.capacities
         self.counts = counts
-        property_tables = self._begin_tables()
-        self.tables = property_tables.tables
+        if context.earlier_tables:
+            context.earlier_tables.begin_pass()
+        self.tables = context.earlier_tables or self._new_tables()
+        property_tables = PropertyTables(self.tables, self.monitor, keep=self.symmetry is not None)
         #: Whether a breadth-first search may use sleep sets.
         self.steps_may_sleep = may_sleep(self.system, self.monitor.properties, self.request)
         layout = self.tables.layout
@@ -133,7 +136,7 @@ class Workspace:
             self.retries,
         )  # fmt: skip
 
-    def _begin_tables(self) -> PropertyTables:
+    def _new_tables(self) -> SystemTables:
         properties = self.monitor.properties
         tells_events = any("action" in prop.words for prop in properties)
         whole = [p for prop in properties for p in (prop, prop.about) if p and not p.is_local]
@@ -144,7 +147,7 @@ class Workspace:
             and bool(whole or self.system.bounds)
             and can_track_reads(properties, self.system.folds)
         )
-        tables = SystemTables(
+        return SystemTables(
             self.system,
             self.symmetry,
             self.capacities,
@@ -152,7 +155,6 @@ class Workspace:
             narrows_views,
             view_fields=None if whole else self._history_fields(),
         )
-        return PropertyTables(tables, self.monitor, keep=self.symmetry is not None)
 
     def _history_fields(self) -> Fields:
         """The fields that histories read; None if some part of the search needs whole views."""
