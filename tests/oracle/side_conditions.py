@@ -80,6 +80,12 @@ CONDITIONS = {
     "histories are confirmed": Condition(
         STEPS, "return bool(wrong)", "return False", witnesses.history_of_an_order
     ),
+    "loud steps are classified again": Condition(
+        "search.deferred.explorer",
+        "if self._has_valid_steps",
+        "if True",
+        witnesses.history_of_an_order,
+    ),
     "offers are made together": Condition(
         CLOSURES, "not more & of_sender & ~each", "True", witnesses.exclusive_offers
     ),

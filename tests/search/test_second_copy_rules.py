@@ -165,3 +165,63 @@ def test_a_repeated_run_keeps_its_last_copy():
     assert not run[-1][1].flight
     assert lift(system, run) == tuple(run)
     assert retrace(Position.initial(Recorder(system, ())), run).state == run[-1][1]
+
+
+@frozen
+class Lost:
+    pass
+
+
+@sb.invariant(over="process")
+def is_valid(node):
+    return node.id in (N1, N2)
+
+
+@sb.at_rest(over="process")
+def keeps_its_job(node):
+    return node.has_job or not node.saved_job
+
+
+@frozen
+class Forgetful(Handover):
+    """n2 may drop its job once. `saved_job` says that it has."""
+
+    #: What a later copy of the job then does.
+    remedy: str = "restores"
+
+    environment = sb.Environment(network="set", budget=sb.Budget(crashes={"n1": 1}))
+    properties = (is_valid, keeps_its_job)
+
+    @sb.timeout(when=lambda s: s.has_job and not s.saved_job)
+    def forget(self, s):
+        return sb.Outcome(evolve(s, has_job=self.remedy == "needless", saved_job=True))
+
+    @sb.upon(Job)
+    def job(self, s, msg):
+        if self.remedy == "reminds" and s.saved_job:
+            return sb.Outcome(s, [sb.Send(N2, Lost())])
+        return sb.Outcome(evolve(s, has_job=True), [sb.Send(N1, Lost())])
+
+    @sb.upon(Lost)
+    def lost(self, s, msg):
+        return sb.Outcome(evolve(s, has_job=s.id == N2))
+
+
+@frozen
+class SilentlyForgetful(Forgetful):
+    @sb.upon(Job)
+    def job(self, s, msg):
+        return sb.Outcome(evolve(s, has_job=True))
+
+
+@pytest.mark.parametrize("model", [Forgetful(), Forgetful(remedy="reminds"), SilentlyForgetful()])
+def test_deferred_replies_notice_a_second_copy_with_an_effect(model):
+    assert sb.check(model, reduce=True).verdict == "violated"
+
+
+def test_deferred_replies_need_no_second_search_if_a_copy_only_repeats_its_reply(monkeypatch):
+    def without_second_search(plan, report, search):
+        return dead_senders.settle_dead_senders(plan, report, search=None)
+
+    monkeypatch.setattr("splitbrain.checks.check.settle_dead_senders", without_second_search)
+    sb.check(Forgetful(remedy="needless"), reduce=True).assert_holds()
