@@ -72,13 +72,13 @@ class CheckReport:
 
     def _repr_html_(self) -> str:
         """The verdicts and diagrams, for Jupyter."""
-        from splitbrain.checks.summary import conclusion, remarks
+        from splitbrain.checks.assumptions import assumptions
+        from splitbrain.checks.summary import headline, remarks
 
         report = self.report
         traces = [self._trace(run) for run in (*report.shown, report.endless) if run]
-        return fragment(
-            "report", self.verdict, conclusion(report), report.results, remarks(report), traces
-        )
+        facts = report.results, remarks(report), assumptions(report)
+        return fragment("report", self.verdict, headline(report), *facts, traces)
 
     @property
     def verdict(self) -> Verdict:
@@ -196,13 +196,13 @@ class CheckReport:
 
     def _raise_violation(self) -> None:
         if self.verdict is Verdict.VIOLATED:
+            from splitbrain.checks.assumptions import NO_DETECTOR
             from splitbrain.checks.diagnosis.outages import outage_exemption
-            from splitbrain.checks.summary import NO_DETECTOR
 
             trace = trace_text(next(iter(self.traces.values())))
             advice = [*outage_exemption(self.report, self.report.decisive[0])]
             if self.report.plan.lacks_detector:
-                advice.append(NO_DETECTOR)
+                advice.append(NO_DETECTOR.sentence)
             raise AssertionError("\n".join([trace, *advice]))
 
 

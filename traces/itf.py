@@ -124,6 +124,8 @@ def _optional_metadata(trace: Trace) -> dict[str, Any]:
     metadata: dict[str, Any] = {}
     if trace.ending != "violated":
         metadata["ending"] = trace.ending
+    if trace.expression:
+        metadata["expression"] = trace.expression
     if trace.trap:
         metadata["trapped"] = trace.trap.first
         if trace.trap.bounds:
@@ -214,6 +216,7 @@ def _trace(document: ItfNode) -> Trace:
     if not states:
         raise document.at("states").wrong("must hold at least the initial state")
     ending = meta.maybe("ending")
+    expression = meta.maybe("expression")
     operations = meta.maybe("operations")
     recovery = meta.maybe("recovery")
     calls = operations.items() if operations else ()
@@ -239,6 +242,7 @@ def _trace(document: ItfNode) -> Trace:
         operations=tuple(_read_operation(node, len(states) - 1) for node in calls),
         recovery=None if recovery is None else _read_recovery(recovery),
         harness=read_harness(meta.maybe("harness")),
+        expression="" if expression is None else expression.string(),
     )
 
 

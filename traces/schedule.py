@@ -48,6 +48,7 @@ _KEYS = (
     "world",
     "harness",
     "property",
+    "expression",
     "reason",
     "symptom",
     "trapped",
@@ -79,6 +80,8 @@ class Schedule:
     harness: Mapping[str, Any] = field(factory=dict)
     #: In a folder of findings: what a hunt compares besides the reason.
     symptom: str = ""
+    #: As in `Trace`.
+    expression: str = ""
 
     @builtins.property
     def length(self) -> int:
@@ -181,6 +184,8 @@ def _head(trace: Trace, symptom: str) -> dict[str, Any]:
         head["harness"] = dict(trace.harness)
     if trace.property:
         head |= {"property": trace.property, "reason": trace.reason}
+    if trace.expression:
+        head["expression"] = trace.expression
     if symptom:
         head["symptom"] = symptom
     if trace.trap is not None:
@@ -254,6 +259,7 @@ def load(text: str, name: str = "the trace") -> Schedule:
         ),
         harness=read_harness(document.maybe("harness")),
         symptom=document.at("symptom").string() if "symptom" in document.value else "",
+        expression=document.at("expression").string() if "expression" in document.value else "",
     )
 
 

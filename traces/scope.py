@@ -4,9 +4,10 @@ A scope may come from a file. An entry that has no words here is written as `nam
 """
 
 import re
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
+from splitbrain.traces.assumptions import Assumption
 from splitbrain.traces.plain import short
 
 _BUDGETS = {
@@ -63,6 +64,16 @@ _RULES = {
     },
     "storage": {"write-through": "", "write-back": "a crash may lose unflushed writes"},
 }
+#: The rules that exclude runs. The others add some.
+_RESTRICTIONS = {
+    ("heal", "at-rest"),
+    ("heal", "never"),
+    ("gate", "rejoined"),
+    ("network", "fifo"),
+    ("timing", "synchronous"),
+    ("detector", "perfect"),
+    ("detector", "eventually-perfect"),
+}
 _CUTS = {
     "symmetric": "split the cluster in two",
     "one-way": "cut one direction of a link",
@@ -73,21 +84,48 @@ _CUTS = {
 }
 
 
-def scope_text(scope: Mapping[str, Any], size: str = "") -> str:
-    """Describe the nodes, faults and rules of a scope.
+def scope_text(scope: Mapping[str, Any], size: str = "", *, has_own_crashes: bool = False) -> str:
+    """Describe the nodes, faults and rules of a scope in one line.
 
     Args:
         size: Replaces the number of nodes.
+        has_own_crashes: Whether handlers of the model may stand for crashes.
     """
-    parts = [size or (amount(scope["nodes"], "nodes") if "nodes" in scope else ""), _faults(scope)]
+    absent = [name for name in absent_faults(scope) if name != "crashes" or not has_own_crashes]
+    faults = [*_budgets(scope), *([f"no {listed(absent, 'or')}"] if absent else [])]
+    rules = [rule.text for rule in _rules(scope)]
+    return "; ".join(filter(None, [size or _size(scope), ", ".join(faults), *rules]))
+
+
+def scope_assumptions(scope: Mapping[str, Any], size: str) -> list[Assumption]:
+    """The same as a list, without the faults that are absent."""
+    return [Assumption("scope", ", ".join([size, *_budgets(scope)])), *_rules(scope)]
+
+
+def absent_faults(scope: Mapping[str, Any]) -> list[str]:
+    """The budgets whose absence a reader would not expect."""
+    return [name for name in ("crashes", "partitions") if scope.get(name) == 0]
+
+
+def may_model_a_crash(handler: str) -> bool:
+    """Whether a handler's name suggests that. Only the wording of a scope depends on it."""
+    return bool(re.search(r"(^|_)(crash(es)?|dies?|kill|reboot|fail(s|ure)?)$|^crash_", handler))
+
+
+def _size(scope: Mapping[str, Any]) -> str:
+    return amount(scope["nodes"], "nodes") if "nodes" in scope else ""
+
+
+def _rules(scope: Mapping[str, Any]) -> Iterator[Assumption]:
     if cuts := scope.get("cuts"):
         shapes = map(short, cuts if isinstance(cuts, list) else [cuts])
-        parts.append(f"a partition may {listed([_CUTS.get(cut, cut) for cut in shapes], 'or')}")
+        ways = listed([_CUTS.get(cut, cut) for cut in shapes], "or")
+        yield Assumption("scope", f"a partition may {ways}")
     for name in dict.fromkeys((*_RULES, *scope)):
         if scope.get(name) and name not in ("nodes", "cuts", *_BUDGETS):
             value = short(scope[name])
-            parts.append(_RULES.get(name, {}).get(value, f"{name} = {value}"))
-    return "; ".join(filter(None, parts))
+            if text := _RULES.get(name, {}).get(value, f"{name} = {value}"):
+                yield Assumption("assumes" if (name, value) in _RESTRICTIONS else "scope", text)
 
 
 def budget_words(scope: Mapping[str, Any]) -> tuple[list[str], list[str]]:
@@ -110,11 +148,9 @@ def beyond_budget(name: str, times: int) -> str:
     return f"more than {amount(times, _BUDGETS[name])}" if times else _BUDGETS[name]
 
 
-def _faults(scope: Mapping[str, Any]) -> str:
+def _budgets(scope: Mapping[str, Any]) -> list[str]:
     limited, unlimited = budget_words(scope)
-    absent = [name for name in ("crashes", "partitions") if scope.get(name) == 0]
-    parts = [f"up to {listed(limited)}"] if limited else []
-    return ", ".join([*parts, *unlimited, *([f"no {listed(absent, 'or')}"] if absent else [])])
+    return [*([f"up to {listed(limited)}"] if limited else []), *unlimited]
 
 
 def amount(number: object, plural: str) -> str:

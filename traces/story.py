@@ -23,7 +23,7 @@ from splitbrain.traces.naming import with_roles, without_folder
 from splitbrain.traces.partitions import Link, Pair, Partition, cut_links, order_lanes, partitions
 from splitbrain.traces.partitions import label as cut_label
 from splitbrain.traces.plain import short
-from splitbrain.traces.scope import scope_text
+from splitbrain.traces.scope import may_model_a_crash, scope_text
 from splitbrain.traces.trace import (
     Action,
     ClientOperation,
@@ -232,7 +232,9 @@ def _settings(trace: Trace) -> tuple[str, ...]:
     )
     if trace.timeline:
         return trace.timeline.caption
-    return tuple(filter(None, (", ".join(chosen), scope_text(trace.scope))))
+    has_crashed = any(step.action and may_model_a_crash(step.action.name) for step in trace.steps)
+    scope = scope_text(trace.scope, has_own_crashes=has_crashed)
+    return tuple(filter(None, (", ".join(chosen), scope)))
 
 
 def _spans(

@@ -400,6 +400,8 @@ class Trace:
     code: Mapping[int, tuple[Listing, ...]] = field(factory=dict, eq=False, repr=False)
     #: The catalogued bug that the run shows, which becomes the title of a diagram.
     bug: KnownBug | None = field(default=None, eq=False, repr=False)
+    #: The text of the property, if it comes from `--invariant`.
+    expression: str = field(default="", repr=False)
 
     @builtins.property
     def claim(self) -> Claim:

@@ -4,19 +4,18 @@ from collections.abc import Iterable, Iterator
 
 from splitbrain.checks.plan import Plan
 from splitbrain.spec.properties import Property
+from splitbrain.traces.assumptions import Assumption
 from splitbrain.traces.scope import listed
 
-NO_LOSS = "No message is lost in a crash or a partition; to check that too, use --links lossy."
-NO_OTHER_LOSS = (
-    "Only a crash loses messages; to check that in other outages too, use --links lossy."
+NO_LOSS = Assumption("not checked", "messages lost in a crash or a partition", "--links lossy")
+NO_OTHER_LOSS = Assumption(
+    "not checked", "messages lost in outages other than crashes", "--links lossy"
 )
-RESENT_MESSAGES = (
-    "Only a node that never returns loses messages; to check that in other outages too, use"
-    " --links lossy."
+RESENT_MESSAGES = Assumption(
+    "not checked", "lost messages, except from a node that never returns", "--links lossy"
 )
-CLEAN_CRASHES = (
-    "Crashes are clean: they do not lose what the node has already sent; to check that too, use"
-    " --crash-mode abrupt."
+CLEAN_CRASHES = Assumption(
+    "not checked", "crashes that lose what the node has sent", "--crash-mode abrupt"
 )
 
 
@@ -37,8 +36,8 @@ def assumes_clean_crashes(plan: Plan) -> bool:
     return is_clean and plan.depends_on_crash_mode
 
 
-def untried_losses(plan: Plan) -> Iterator[str]:
-    """The sentences that name an option with which an outage loses further messages."""
+def untried_losses(plan: Plan) -> Iterator[Assumption]:
+    """Each names an option with which an outage loses further messages."""
     environment = plan.environment
     if assumes_reliable_links(plan):
         if not environment.has_abrupt_crashes:
@@ -51,25 +50,21 @@ def untried_losses(plan: Plan) -> Iterator[str]:
         yield CLEAN_CRASHES
 
 
-def spared_messages(plan: Plan) -> list[str]:
-    """The limits of lossy links and abrupt crashes that can affect a verdict, as sentences."""
+def spared_messages(plan: Plan) -> Iterator[Assumption]:
+    """The limits of lossy links and abrupt crashes that can affect a verdict."""
     environment = plan.environment
     outages = plan.outages()
-    sentences = []
     if outages.are_noticed:
-        outage = "An outage other than a crash" if outages.crashes_lose else "An outage"
-        sentences.append(
-            f"{outage} loses messages only after the failure detector has reported it."
-        )
+        outage = "an outage other than a crash" if outages.crashes_lose else "an outage"
+        text = f"{outage} loses messages only after the failure detector has reported it"
+        yield Assumption("assumes", text)
     # Otherwise the loss can wait until the channel's other messages have arrived.
     is_urgent = environment.timing == "synchronous" or (
         environment.budget.restarts and environment.links != "reliable"
     )
     if outages.crashes_lose and environment.network != "bag" and is_urgent:
-        sentences.append(
-            "A crashed node loses all its pending messages to a peer at once, or none."
-        )
-    return sentences
+        text = "a crashed node loses all its pending messages to a peer at once, or none"
+        yield Assumption("assumes", text)
 
 
 def blind_to_loss(plan: Plan, properties: Iterable[Property]) -> list[str]:
@@ -83,12 +78,8 @@ def blind_to_loss(plan: Plan, properties: Iterable[Property]) -> list[str]:
     return [prop.name for prop in properties if prop.is_progress or prop.kind == "at_rest"]
 
 
-def loss_caveats(plan: Plan, properties: Iterable[Property]) -> list[str]:
-    """The sentence that names the properties which are `blind_to_loss`, if there are any."""
-    names = blind_to_loss(plan, properties)
-    if not names:
-        return []
-    return [
-        f"For {listed(names)}, a message between running, connected nodes is never lost;"
-        " to check loss, use --network bag --drops 1."
-    ]
+def loss_caveats(plan: Plan, properties: Iterable[Property]) -> Iterator[Assumption]:
+    """Names the properties which are `blind_to_loss`, if there are any."""
+    if names := blind_to_loss(plan, properties):
+        text = f"messages lost between running, connected nodes, for {listed(names)}"
+        yield Assumption("not checked", text, "--network bag --drops 1")

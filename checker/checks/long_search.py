@@ -180,7 +180,9 @@ def identity(plan: Plan) -> Mapping[str, Any]:
         "model": plan.model.name,
         "knobs": {name: str(value) for name, value in plan.knobs().items()},
         "scope": {name: str(value) for name, value in plan.scope().items()},
-        "properties": [_name_with_voters(plan, prop) for prop in plan.properties],
+        "properties": [
+            prop.expression or _name_with_voters(plan, prop) for prop in plan.properties
+        ],
         "symmetry": plan.request.symmetry,
         "depth": plan.request.limits.depth,
     }

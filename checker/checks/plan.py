@@ -280,9 +280,14 @@ def select_properties(
     protocol: Protocol,
     names: Sequence[str | Property],
     which: Literal["promised", "all"] = "promised",
+    invariants: tuple[Property, ...] = (),
 ) -> tuple[Property, ...]:
-    """The named properties or, without names, the default ones or all."""
-    lists = (protocol.properties, protocol.promises())
+    """The named properties or, without names, the default ones or all.
+
+    Args:
+        invariants: See `Model.invariants`.
+    """
+    lists = (protocol.properties, protocol.promises(), invariants)
     known: dict[str, Property] = {}
     for offered in lists:
         _declared(protocol, offered)

@@ -1,7 +1,7 @@
 """Decides which searches a check runs, and with which reductions. It has no side effects."""
 
 from collections.abc import Collection, Iterable, Mapping, Sequence
-from typing import Any, NamedTuple
+from typing import Any, Literal, NamedTuple
 
 import attrs
 
@@ -75,7 +75,8 @@ def requested_plan(
     if request.engine == "auto" and not subject_of(protocol).nodes_are_processes:
         # No call of the model recurs, so tables would only add the time to compile.
         request = attrs.evolve(request, engine="reference")
-    wanted = select_properties(protocol, names, "all" if all_properties else "promised")
+    which: Literal["all", "promised"] = "all" if all_properties else "promised"
+    wanted = select_properties(protocol, names, which, model.invariants)
     plan = Plan(model, protocol, Environment(), wanted, request)
     given = [*given, "properties"] if names else given
     plan = kind_of(plan).scoped(plan, with_implied_faults(protocol, rules), given)

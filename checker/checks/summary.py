@@ -1,199 +1,88 @@
-"""The scope and the outcome of a check in plain words."""
+"""The outcome of a check in plain words."""
 
-import re
 from collections import Counter
 from collections.abc import Iterator, Sequence
-
-import attrs
+from functools import partial
 
 from splitbrain.checks.diagnosis.inactivity import few, inactivity
 from splitbrain.checks.diagnosis.stuck_messages import stuck_message
 from splitbrain.checks.diagnosis.unrun_lines import unrun_lines
-from splitbrain.checks.link_caveats import (
-    loss_caveats,
-    spared_messages,
-    untried_losses,
-)
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.report import Report, Result
 from splitbrain.checks.vacuity import NO_STEP, why_infallible
-from splitbrain.loading.scope import has_fixed_processes
 from splitbrain.search.monitor import Verdict
 from splitbrain.search.request import SYMMETRY
 from splitbrain.search.sources import is_shipped
-from splitbrain.semantics.system import System
 from splitbrain.spec.default_properties import default_properties
-from splitbrain.spec.epochs import spread_of
-from splitbrain.spec.knobs import Knob
-from splitbrain.spec.properties import REACHABLE_SUFFIX, Property, bounds_of
-from splitbrain.spec.stored_values import stored_value
-from splitbrain.traces.plain import short
-from splitbrain.traces.scope import amount, counted, listed, scope_text
+from splitbrain.spec.properties import Property
+from splitbrain.traces.scope import amount, counted, listed
 
-NO_DETECTOR = (
-    "The model handles Suspect, but the failure detector is off, so no node notices a fault; to turn"
-    " it on, use --detector perfect."
-)
 #: More properties than this are counted instead of named.
 _MAX_NAMED_PROPERTIES = 3
-#: The comment of a parameter that is a maximum for the whole cluster. Other numbers may be exact.
-_MAXIMUM = r"(?i)(the )?(highest|maximum)\b(?!.*\b(per|each|a process)\b)"
+#: The most characters of a line that begins with "verdict: ".
+MAX_VERDICT_LENGTH = 160
 
 
-def size_text(plan: Plan) -> str:
-    """The number of nodes, or the processes if that number has no effect."""
-    if text := plan.subject.size_text():
-        return text
-    if has_fixed_processes(plan.protocol):
-        return " ".join(map(str, plan.protocol.processes()))
-    sizes = sorted(set(plan.options.get("nodes", [plan.protocol.nodes])))
-    return amount(listed([str(size) for size in sizes], "or"), "nodes")
+def headline(report: Report, label: str = "") -> str:
+    """The sentence after the verdict. The assumptions say what "this scope" is.
+
+    Args:
+        label: Replaces the verdict before it.
+    """
+    text = _outcome(report, is_brief=False)
+    return text if is_short(label or report.verdict, text) else _outcome(report, is_brief=True)
 
 
-def bounding_knobs(plan: Plan) -> list[Knob]:
-    """The parameters that bound the scope, other than the number of nodes."""
-    return [knob for knob in plan.model.knobs() if knob.bounds and knob.name != "nodes"]
+def is_short(verdict: str, text: str) -> bool:
+    """Whether the line of a verdict with this text is short enough."""
+    return len(f"verdict: {verdict}. {text}") <= MAX_VERDICT_LENGTH
 
 
-def is_maximum(knob: Knob) -> bool:
-    """Whether a parameter bounds the runs of the whole cluster, and is no exact number."""
-    return bool(re.match(_MAXIMUM, knob.doc))
-
-
-def scope_line(plan: Plan, keeps_spread: bool = True) -> str:
-    """The nodes, the bounds of the model and the fault model. Every command describes a scope so."""
-    if text := plan.subject.scope_text():
-        return text
-    values = plan.values()
-    knobs = [k for k in bounding_knobs(plan) if values[k.name] or k.default]
-    bounds = [_bound(plan, knob, keeps_spread) for knob in knobs]
-    bounds += [f"within the bound {bound.name}" for bound in bounds_of(plan.protocol)]
-    return scope_text(plan.scope(), ", ".join([size_text(plan), *bounds]))
-
-
-def _bound(plan: Plan, knob: Knob, keeps_spread: bool) -> str:
-    value = getattr(plan.protocol, knob.name)
-    if spread_of(plan.protocol) == (knob.name, value):
-        distance = f"at most {amount(value, 'rounds')}" if keeps_spread else "any number of rounds"
-        return f"terms or ballots {distance} apart"
-    # Zero often means "no bound".
-    is_count = type(value) is int and value > 0 and re.fullmatch(r"(?!max_)\w+[^su]s", knob.name)
-    if is_count and is_maximum(knob):
-        return f"up to {amount(value, knob.name.replace('_', ' '))}"
-    return f"{knob.name}={short(stored_value(value))}"
-
-
-def searched_scope(report: Report) -> str:
-    """The scope in which the results lie. Walks ignore the bound on the spread of epochs."""
-    plan = report.plan
-    # A violation shows nothing about the other sizes that a hunt has tried.
-    sizes = tuple(result.system.protocol.nodes for result in report.decisive if result.system)
-    if sizes and plan.options:
-        plan = attrs.evolve(plan, options={"nodes": sizes})
-    return scope_line(plan, report.kind.is_exhaustive and not report.exploration.walked)
-
-
-def conclusion(report: Report) -> str:
-    """The verdict, its scope and its caveats, in words."""
-    return " ".join([f"{_outcome(report)} {searched_scope(report)}.", *caveats(report)])
-
-
-def _outcome(report: Report) -> str:
-    """The start of a sentence that ends with the scope."""
+def _outcome(report: Report, *, is_brief: bool) -> str:
     worst = [result for result in report.results if result.verdict is report.verdict]
+    subject = partial(_subject, is_brief=is_brief)
     if report.exploration.failure:
-        return "An error in the checked code ended the search of"
+        return "An error in the checked code ended the search."
     hunt = report.exploration.hunt
     if hunt.unrepeated and report.verdict is not Verdict.VIOLATED:
         names = listed(list(dict.fromkeys(each.property_name for each in hunt.unrepeated)))
-        return f"A walk violated {names}, but that did not repeat on fresh nodes. The hunt sampled"
+        which = "a property" if is_brief else names
+        return f"A walk violated {which}, but that did not repeat on fresh nodes."
     if not worst:
-        return "No property was checked for"
+        return "No property was checked."
     if report.verdict is Verdict.VIOLATED:
-        return f"{_subject(worst, 'fails', 'fail')} for"
+        return f"{subject(worst, 'fails', 'fail')} in this scope."
     if report.verdict is Verdict.HOLDS:
-        prefix = "All " if len(worst) > _MAX_NAMED_PROPERTIES else ""
-        return f"{prefix}{_subject(worst, 'holds', 'hold')} for"
+        text = subject(worst, "holds", "hold")
+        prefix = "All " if worst[1:] and text[0].isdigit() else ""
+        states = counted(report.exploration.counts.distinct, "states")
+        return f"{prefix}{text} in this scope ({states})."
     if report.verdict is Verdict.VACUOUS:
         if any(result.reason == NO_STEP for result in worst):
-            return "No handler of the model ever took a step, so nothing is shown for"
+            return "No handler of the model ever took a step, so nothing is shown."
         if faulty := [each for each in worst if why_infallible(report.plan, each.property)]:
-            subject = _subject(faulty, "has", "have")
-            return f"{subject} a condition that cannot fail, so nothing is shown for"
-        subject = _subject(
+            text = subject(faulty, "has", "have")
+            return f"{text} a condition that cannot fail, so nothing is shown."
+        text = subject(
             worst, "describes a situation that never arises", "describe situations that never arise"
         )
-        return f"Nothing fails, but {subject} for"
+        return f"Nothing fails, but {text} in this scope."
     if hunt.accepted:
-        return "Only accepted violations were found. A hunt only samples the runs of"
+        return "Only accepted violations were found. A hunt only samples the runs of this scope."
     if not report.kind.counts_states:
-        return "No violation was found, which proves nothing: a hunt only samples the runs of"
-    why = "; ".join(dict.fromkeys(result.reason for result in worst))
-    return f"No violation was found, but {_subject(worst, 'is', 'are')} undecided ({why}) for"
+        return "No violation was found, which proves nothing: a hunt only samples the runs."
+    # The table of properties has each reason too.
+    why = "" if is_brief else f" ({'; '.join(dict.fromkeys(each.reason for each in worst))})"
+    return f"No violation was found, but {subject(worst, 'is', 'are')} undecided{why}."
 
 
-def _subject(results: Sequence[Result], singular: str, plural: str) -> str:
-    names = [result.property.name for result in results]
-    subject = listed(names) if len(names) <= _MAX_NAMED_PROPERTIES else f"{len(names)} properties"
+def _subject(results: Sequence[Result], singular: str, plural: str, *, is_brief: bool) -> str:
+    props = [result.property for result in results]
+    names = [f"`{prop.sentence}`" if prop.expression else prop.name for prop in props]
+    subject = listed(names)
+    if is_brief or len(names) > _MAX_NAMED_PROPERTIES:
+        subject = amount(len(names), "properties")
     return f"{subject} {plural if names[1:] else singular}"
-
-
-def _fairness(system: System) -> str:
-    declared = {handler.fairness for handler in system.model_cache.table}
-    if system.protocol.fairness() or declared - {"weak"}:
-        text = "Liveness assumes the model's own fairness conditions, and weak fairness for other steps"
-    else:
-        text = "Liveness assumes weak fairness: a step that stays enabled eventually occurs"
-    return f"{text}."
-
-
-def caveats(report: Report) -> Iterator[str]:
-    """The sentences that limit a verdict."""
-    system = report.system
-    if report.plan.lacks_detector:
-        yield NO_DETECTOR
-    if any(r.property.is_liveness and r.verdict is report.verdict for r in report.results):
-        yield _fairness(system)
-    if report.verdict is not Verdict.VIOLATED:
-        yield from untried_losses(report.plan)
-        yield from spared_messages(report.plan)
-        yield from loss_caveats(report.plan, report.plan.properties)
-    is_idle = system.model_cache.of("request") and not system.environment.budget.requests
-    if is_idle and report.verdict is not Verdict.VIOLATED:
-        yield "No client acted, because --requests is 0."
-    if report.verdict is Verdict.HOLDS and report.exploration.complete and not report.handlers[0]:
-        yield "No handler of the model ever took a step, so this says nothing about them."
-    why = report.exploration.hunt.untested_failover
-    if why and report.verdict is not Verdict.VIOLATED:
-        yield f"Failover was not tested: {why}."
-    yield from declared_conditions(report.plan.properties)
-    if report.limits:
-        events = listed(report.limits)
-        yield f"The model limits how often {events} may happen; longer runs were not checked."
-        yield from _retry_test(report)
-    if report.silent:
-        yield f"Some runs never settle, which {listed(report.silent)} cannot detect."
-    if report.notes and report.verdict is Verdict.HOLDS:
-        yield "The notes above limit this verdict."
-
-
-def _retry_test(report: Report) -> Iterator[str]:
-    """A run that a `limit` cuts short never comes to rest."""
-    properties = report.plan.properties
-    goals = [prop for prop in properties if prop.kind == "at_rest" and not prop.declared.is_shipped]
-    if goals and report.verdict is Verdict.HOLDS and report.plan.subject.has_plain_states:
-        options = " ".join(f"--property {prop.name}{REACHABLE_SUFFIX}" for prop in goals)
-        yield f"A retry may therefore never succeed; to test that, use {options}."
-
-
-def declared_conditions(properties: Sequence[Property]) -> Iterator[str]:
-    """Says of the properties that declare a need for nodes when they are required."""
-    names: dict[str, list[str]] = {}
-    for prop in properties:
-        if prop.excuse and prop.name == prop.declared.name:
-            names.setdefault(str(prop.excuse.quorum), []).append(prop.name)
-    for condition, each in names.items():
-        yield f"{listed(each)} must hold only {condition}."
 
 
 def coverage(report: Report) -> Iterator[str]:

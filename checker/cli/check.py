@@ -27,7 +27,14 @@ from splitbrain.cli.compare import compare_option, named_control
 from splitbrain.cli.failure import listing_all_errors
 from splitbrain.cli.hunt_options import hunt_options
 from splitbrain.cli.long_check import LongCheck
-from splitbrain.cli.options import GROUPS, choose, model_options, single_plan, table_options
+from splitbrain.cli.options import (
+    GROUPS,
+    choose,
+    invariant_option,
+    model_options,
+    single_plan,
+    table_options,
+)
 from splitbrain.cli.output import json_option
 from splitbrain.cli.pictures import write_pictures
 from splitbrain.cli.progress import Ticker
@@ -50,9 +57,10 @@ Search = Callable[..., Report]
     cls=Command,
     groups=GROUPS,
     common="--nodes --set --config --deep --crashes --restarts --partitions --drops --property"
-    " --search --continue --time-limit --out --json --verbose",
+    " --invariant --search --continue --time-limit --out --json --verbose",
 )
 @model_options
+@invariant_option
 @click.option(
     "--from",
     "start",
@@ -187,7 +195,8 @@ def _continued(
 
     selected, simulation = stored_run(file, **options)
     plan = selected.plan
-    if request.search == "hunt" and plan.subject.recovery and not options["properties"]:
+    is_chosen = options["properties"] or options["invariants"]
+    if request.search == "hunt" and plan.subject.recovery and not is_chosen:
         # The stored run sets the scope, so the hunt has not added its default property.
         plan = attrs.evolve(plan, properties=(*plan.properties, RECOVERS))
         selected = selected._replace(plan=plan)

@@ -13,6 +13,7 @@ from splitbrain.cli.hunt_options import HuntOptions
 from splitbrain.cli.named_bug import refuse_other_parameters
 from splitbrain.cli.options import GROUPS, writable_place
 from splitbrain.cli.search_options import take_request
+from splitbrain.errors import UsageError
 from splitbrain.search.request import SearchRequest
 
 
@@ -111,6 +112,10 @@ def parse_arguments(
     storage = StorageOptions(*map(options.pop, StorageOptions._fields))
     hunting = HuntOptions(*map(options.pop, HuntOptions._fields))
     hunting.refuse_conflicts(request, start, options["config"])
+    if options["invariants"] and hunting.findings:
+        raise UsageError(
+            "--findings stores runs by the name of their property: move --invariant into the model"
+        )
     named |= storage.options
     if quiescent_faults:
         named.add("--quiescent-faults")

@@ -15,7 +15,8 @@ from rich.text import Text
 from splitbrain.checks.diagnosis.outages import outage_exemption
 from splitbrain.checks.diagnosis.undecided import ways_to_decide
 from splitbrain.checks.grades import Grade
-from splitbrain.checks.summary import scope_line, unlisted_text
+from splitbrain.checks.scope_words import scope_line
+from splitbrain.checks.summary import unlisted_text
 from splitbrain.cli.check_arguments import CheckArguments
 from splitbrain.cli.output import print_json
 from splitbrain.cli.pictures import Pictures, has_diagram
@@ -26,10 +27,10 @@ from splitbrain.cli.table_parts import (
     CELLS,
     NamedTrace,
     new_grid,
-    print_verdict_line,
     print_written,
     write_traces,
 )
+from splitbrain.cli.verdict import print_assumptions, print_verdict_line
 from splitbrain.deep.findings import DeepFinding
 from splitbrain.deep.ledger import DeepListener, Effort
 from splitbrain.deep.next_steps import next_steps
@@ -184,7 +185,13 @@ def _print_text(
         console.print(Text(printable(advice)), soft_wrap=True)
     print_written(console, pictures)
     colour = _COLOURS.get(table.verdict, "yellow")
-    print_verdict_line(console, table.verdict, colour, table.conclusion())
+    headline = table.headline()
+    # Failures and doubts are already shown in full.
+    is_shown = table.failures or table.blocking_doubts or headline == table.outcome()
+    print_assumptions(
+        console, table.assumptions(), [] if is_shown else [("result", table.outcome())]
+    )
+    print_verdict_line(console, table.verdict, colour, headline)
 
 
 def _goal_advice(table: Table) -> list[str]:
@@ -249,6 +256,7 @@ def _facts(table: Table, pictures: Pictures, traces: dict[DeepFinding, Trace]) -
         "deep": True,
         "verdict": table.verdict,
         "conclusion": table.conclusion(),
+        "assumptions": [each._asdict() for each in table.assumptions()],
         "interrupted": table.is_interrupted,
         "base": _scope_facts(table.space, TrialScope()),
         "checked": table.properties,

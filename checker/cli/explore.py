@@ -13,7 +13,7 @@ import click
 from attrs import evolve
 
 from splitbrain.catalogue import catalogue
-from splitbrain.checks.summary import scope_line
+from splitbrain.checks.scope_words import scope_line
 from splitbrain.cli.commands import Command
 from splitbrain.cli.completion import complete_model
 from splitbrain.cli.named_bug import find_bug, is_bug_name

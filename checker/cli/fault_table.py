@@ -20,11 +20,11 @@ from splitbrain.cli.table_parts import (
     CELLS,
     NamedTrace,
     new_grid,
-    print_verdict_line,
     print_written,
     write_traces,
 )
 from splitbrain.cli.text_report import COLOURS
+from splitbrain.cli.verdict import print_verdict_line
 from splitbrain.locks.fault_table import COLUMNS, Cell, FaultTable, Grade
 from splitbrain.locks.scope import PAUSE_CAVEAT, bounds_text
 from splitbrain.search.monitor import Verdict

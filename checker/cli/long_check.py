@@ -5,16 +5,13 @@ from collections.abc import Iterator, Mapping
 from contextlib import redirect_stdout
 from inspect import ismethod, signature
 from time import monotonic
-from typing import TYPE_CHECKING, Any
-
-import attrs
-import click
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from splitbrain.checks.plan import Plan
-from splitbrain.checks.planner import is_allowed
 from splitbrain.checks.reduction_hint import ReductionHint
 from splitbrain.checks.report import Report
 from splitbrain.checks.summary import coverage
+from splitbrain.cli.next_step import NextStep
 from splitbrain.search.api import Counts
 from splitbrain.search.monitor import Verdict
 from splitbrain.spec.majority import asks_for_progress
@@ -24,13 +21,21 @@ if TYPE_CHECKING:
     from splitbrain.checks.diagnosis.advisor import Advisor
 
 
+class WaysOn(NamedTuple):
+    """The advice after a check."""
+
+    #: Facts, and advice on the model's code.
+    lines: list[str]
+    #: The best comes first.
+    steps: list[NextStep]
+
+
 class LongCheck:
     """Give `hint`, `diagnose` and `reduction_hint.tick` to the `Ticker`."""
 
     def __init__(self, plan: Plan, named: set[str], options: Mapping[str, Any] | None) -> None:
         """named: see `plan_searches`. options: those of `choose`, unless a file sets the scope."""
         self._plan = plan
-        self._named = named
         self._options = options
         self._begun = monotonic()
         self._advisor: Advisor | None = None
@@ -53,53 +58,39 @@ class LongCheck:
             self._advisor = Advisor(plan, self._begun, _tell)
         self._advisor.tick(counts)
 
-    def print_ways_on(self, report: Report) -> None:
+    def ways_on(self, report: Report) -> WaysOn:
         """Unless the properties hold: what the search has covered, and what to try next."""
         # Keep the model's own output out of the result.
         with redirect_stdout(sys.stderr):
-            lines = [*_goal_advice(report), *self._ways_on(report)]
-        for line in lines:
-            click.echo(printable(line))
+            found = WaysOn([*_goal_advice(report)], [])
+            if report.verdict is Verdict.UNDETERMINED and not report.exploration.complete:
+                self._add_for_unfinished(report, found)
+        return found
 
-    def _ways_on(self, report: Report) -> Iterator[str]:
-        """The advice that keeps the faults comes first, because a bug may need them."""
-        if report.exploration.complete or report.verdict is not Verdict.UNDETERMINED:
-            return
+    def _add_for_unfinished(self, report: Report, found: WaysOn) -> None:
+        """The step that keeps the faults comes first, because a bug may need them."""
         if not report.kind.is_exhaustive:
-            yield from filter(None, [self._model_advice()])
+            found.lines.extend(filter(None, [self._model_advice()]))
             return
         # Only an incomplete search needs these imports.
         from splitbrain.checks.diagnosis.growth import growing
         from splitbrain.cli.next_command import next_commands
         from splitbrain.cli.proof_advice import proof_advice
 
-        yield from coverage(report)
+        found.lines.extend(coverage(report))
         advisor = self._advisor
         growth = advisor.growth if advisor else None
         if growth is None:
             growth = [*growing(report.system, self._plan.properties)]
         for each in growth:
-            yield from each.text.splitlines()
-        if self._options is not None:
-            yield from proof_advice(report, self._options)
-        yield from filter(None, [self._model_advice(), self._hunt_advice(report)])
+            found.lines.extend(each.text.splitlines())
+        found.lines.extend(filter(None, [self._model_advice()]))
         if advisor:
-            yield from advisor.advice
+            found.lines.extend(advisor.advice)
         if self._options is not None:
+            found.steps.extend(proof_advice(report, self._options))
             budgets = advisor.variety.costly_budgets() if advisor else []
-            yield from next_commands(report, self._options, growth, budgets)
-
-    def _hunt_advice(self, report: Report) -> str:
-        limits = attrs.evolve(self._plan.request.limits, states=None)
-        hunt = self._plan.searched(search="hunt", limits=limits, reduce_when_large=frozenset())
-        undecided = [r.property for r in report.results if r.verdict is Verdict.UNDETERMINED]
-        # A hunt looks for no fair cycle and no trap.
-        if all(prop.is_progress for prop in undecided) or not is_allowed(hunt, self._named):
-            return ""
-        option = "--search hunt"
-        if self._plan.request.limits.states is not None:
-            option += " without --max-states"
-        return f"to search deeper: {option} (finds counterexamples, and never reports holds)"
+            found.steps.extend(next_commands(report, self._options, growth, budgets))
 
     def _model_advice(self) -> str:
         """A model that is older than this method may use its name for a parameter or a handler."""

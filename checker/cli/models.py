@@ -14,7 +14,7 @@ from rich.text import Text
 
 from splitbrain.catalogue.catalogue import read
 from splitbrain.checks.plan import Plan, environment_with, select_properties
-from splitbrain.checks.summary import scope_line
+from splitbrain.checks.scope_words import scope_line
 from splitbrain.cli.bugs import bug_facts, show_bug
 from splitbrain.cli.completion import complete_model
 from splitbrain.cli.json_report import plain_value

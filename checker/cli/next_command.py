@@ -14,9 +14,10 @@ from splitbrain.checks.diagnosis.variety import smaller_budget
 from splitbrain.checks.diagnosis.walks import STYLE_COUNT, finish, monitored_walks
 from splitbrain.checks.plan import Plan, change_environment
 from splitbrain.checks.report import Report
-from splitbrain.checks.summary import bounding_knobs, is_maximum
+from splitbrain.checks.scope_words import bounding_knobs, is_maximum
 from splitbrain.cli.checkpoint import LIMIT_OPTIONS, without_options
 from splitbrain.cli.commands import WORDS
+from splitbrain.cli.next_step import NextStep
 from splitbrain.cli.options import choose
 from splitbrain.errors import ModelError
 from splitbrain.loading.scope import has_fixed_processes, without_effect
@@ -41,19 +42,19 @@ class _SmallerScope(NamedTuple):
 
 def next_commands(
     report: Report, options: Mapping[str, Any], growth: Sequence[Growth], budgets: Sequence[str]
-) -> Iterator[str]:
-    """The lines that offer commands. budgets: those that a sample has shown to be costly."""
+) -> Iterator[NextStep]:
+    """At most one command. budgets: those that a sample has shown to be costly."""
     plan = report.plan
     words = without_options(click.get_current_context().meta[WORDS], _STORAGE_OPTIONS)
     resends = any(each.needs_set_network for each in growth)
     if resends and _is_valid(plan, options, {"network": "set"}):
-        yield f"to keep one copy of each message: {_command(words, {'network': 'set'})}"
+        yield NextStep(_command(words, {"network": "set"}), "to keep one copy of each message")
         return
     for changes, missed in _smaller_scopes(plan, options, budgets):
         if _is_valid(plan, options, changes):
             when = " once the model is bounded" if growth else ""
-            yield f"to check a smaller scope{when}: {_command(words, changes)}"
-            yield f"  It misses any bug that needs {missed}."
+            purpose = f"to check a smaller scope{when}, which misses any bug that needs {missed}"
+            yield NextStep(_command(words, changes), purpose)
             return
     stopped = report.exploration.stopped
     if not growth and stopped and stopped.amount and stopped.kind in ("time", "states", "depth"):
@@ -63,7 +64,7 @@ def next_commands(
         if stopped.kind == "depth" and any(prop.kind == "recoverable" for prop in plan.properties):
             # No search with a limit on depth decides it.
             further = {"depth": None, "max_states": _FURTHER * report.exploration.counts.distinct}
-        yield f"to search further: {_command(words, further)}"
+        yield NextStep(_command(words, further), "to search further")
 
 
 def _smaller_scopes(

@@ -2,6 +2,7 @@
 
 import os
 from collections.abc import Callable, Mapping, Sequence
+from itertools import islice
 from pathlib import Path
 from typing import Any, TypeVar
 
@@ -18,6 +19,7 @@ from splitbrain.cli.search_options import SEARCH_GROUPS
 from splitbrain.cli.selection import Selection, split_assignments
 from splitbrain.configuration.scenarios import QUESTIONS
 from splitbrain.errors import ConfigurationError, UsageError
+from splitbrain.loading.expressions import check_names, invariants_of
 from splitbrain.loading.registry import Model, find_with_settings
 from splitbrain.search.request import SearchRequest
 from splitbrain.semantics.environment import CUTS, Budget
@@ -42,7 +44,7 @@ GROUPS = {
         "heal",
         "gate",
     ),
-    "Properties": ("properties", "all_properties"),
+    "Properties": ("properties", "invariants", "all_properties"),
     **SEARCH_GROUPS,
     "Hunts in CI": ("ci", "findings", "accept"),
     "Long searches": ("checkpoint", "checkpoint_every", "resume", "spill", "cluster"),
@@ -141,6 +143,16 @@ def model_options(function: F) -> F:
     return function
 
 
+invariant_option = click.option(
+    "--invariant",
+    "invariants",
+    multiple=True,
+    metavar="EXPRESSION",
+    help="Check a Python expression over `nodes`, such as 'sum(n.leads for n in nodes) <= 1'"
+    " (repeatable).",
+)
+
+
 def table_options(function: F) -> F:
     """Add the options of the failure table."""
     options = [
@@ -176,6 +188,7 @@ def choose(
     properties: Sequence[str],
     all_properties: bool,
     request: SearchRequest | None = None,
+    invariants: Sequence[str] = (),
     **changes: Any,
 ) -> Selection:
     """The plan that the options ask for. Raises UsageError, ConfigurationError."""
@@ -189,14 +202,20 @@ def choose(
         correct, bug = find_bug(name)
         model = correct.variant(bug.variant).name if bug.variant else correct.name
         rules = rules_of(bug, rules)
-        if not (properties or all_properties):
+        if not (properties or all_properties or invariants):
             properties = [bug.property]
     found, settings = find_with_settings(model, settings)
+    given_invariants = invariants_of(invariants, found.protocol)
+    if not all_properties:
+        properties = (*properties, *(prop.name for prop in given_invariants))
 
     def plan(found: Model, values: Mapping[str, Any]) -> Plan:
         protocol = found.build(values)
         search = request or SearchRequest()
-        return requested_plan(found, protocol, search, rules, properties, all_properties, values)
+        found = attrs.evolve(found, invariants=given_invariants)
+        made = requested_plan(found, protocol, search, rules, properties, all_properties, values)
+        check_invariants(made)
+        return made
 
     if config:
         # Only a check of files needs the systems layer.
@@ -215,6 +234,18 @@ def choose(
     origins = dict.fromkeys(preset, name) | origins
     selected = Selection(plan(found, preset | values), None, origins, rules=rules, names=properties)
     return selected._replace(controls=fix_of(correct, bug))
+
+
+def check_invariants(plan: Plan) -> None:
+    """Raise UsageError if an expression of --invariant does not fit the views of the model."""
+    if not plan.model.invariants:
+        return
+    if not plan.subject.nodes_are_processes:
+        raise UsageError("--invariant needs the views of nodes: give a lock a property instead")
+    system = plan.system()
+    for state in islice(system.initial_states(), 1):
+        for prop in plan.model.invariants:
+            check_names(prop, plan.protocol, system.views(state))
 
 
 def single_plan(selected: Selection) -> Plan:

@@ -9,6 +9,7 @@ from typing import Any
 
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.report import Report
+from splitbrain.cli.next_step import NextStep
 from splitbrain.proofs.trusted.coverage import DISK_BUDGETS, may_cover_at_rest
 from splitbrain.search.monitor import Verdict
 from splitbrain.semantics.environment import Environment
@@ -17,7 +18,7 @@ from splitbrain.semantics.environment import Environment
 _RULES = ("cuts", "detector")
 
 
-def proof_advice(report: Report, options: Mapping[str, Any]) -> Iterator[str]:
+def proof_advice(report: Report, options: Mapping[str, Any]) -> Iterator[NextStep]:
     """The command for the first such property, if there is one. options: those of `choose`."""
     plan = report.plan
     if not _has_provable_faults(plan):
@@ -27,7 +28,7 @@ def proof_advice(report: Report, options: Mapping[str, Any]) -> Iterator[str]:
         is_open = result.verdict is Verdict.UNDETERMINED and result.property.name == prop.name
         if is_open and may_cover_at_rest(plan.protocol, prop):
             command = _command(plan, prop.name, options)
-            yield f"to try a proof for this size (needs the extra `proofs`): {command}"
+            yield NextStep(command, "to try a proof for this size (needs the extra `proofs`)")
             return
 
 

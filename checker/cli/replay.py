@@ -1,5 +1,7 @@
 """`splitbrain replay`: run a stored trace again, step by step."""
 
+import re
+import shlex
 import sys
 from contextlib import redirect_stdout
 from functools import partial
@@ -16,11 +18,13 @@ from splitbrain.cli.failure import attempt
 from splitbrain.cli.options import writable_place
 from splitbrain.cli.output import json_option, print_json
 from splitbrain.errors import UsageError
+from splitbrain.loading.expressions import invariant_of
 from splitbrain.loading.registry import Model, find, find_named_by_trace
 from splitbrain.runs.recording import plan_of, replayed, upgraded
 from splitbrain.runs.rerun import explained, rerun
 from splitbrain.runs.stored import plan_of as plan_of_schedule
 from splitbrain.traces.console import open_console
+from splitbrain.traces.plain import MODEL_ERROR
 from splitbrain.traces.render import render, writable
 from splitbrain.traces.schedule import Schedule, read
 from splitbrain.traces.scope import counted
@@ -47,6 +51,11 @@ DEPARTS = 30
 )
 @compare_option
 @click.option(
+    "--invariant",
+    metavar="EXPRESSION",
+    help="The expression that the trace claims to violate. Its stored copy is never evaluated.",
+)
+@click.option(
     "--all-fields", is_flag=True, help="Draw every change, also in crowded or folded steps."
 )
 @click.option("--quiet", is_flag=True, help="Do not print the steps.")
@@ -56,6 +65,7 @@ def replay(
     model: str | None,
     out: tuple[str, ...],
     compare: tuple[str, ...],
+    invariant: str | None,
     all_fields: bool,
     quiet: bool,
     as_json: bool,
@@ -71,6 +81,7 @@ def replay(
     stored = read(trace)
     with redirect_stdout(sys.stderr):
         found = find(model) if model else find_named_by_trace(trace, stored.model)
+    found = _with_invariant(found, stored, invariant)
     with_log = not (quiet or as_json)
     controls = (
         named_control(_plan(stored, found), compare, catalogued_fixes)
@@ -130,6 +141,37 @@ def replay(
         rest = f"at step {outcome.departs}: {outcome.why}"
         console.print(f"[bold red]departs[/]  {escape(rest)}", soft_wrap=True)
     return code
+
+
+def _with_invariant(model: Model, stored: Schedule | Trace, expression: str | None) -> Model:
+    """The model with the invariant of a trace, in the words that the user has passed."""
+    if expression is None and stored.expression:
+        raise UsageError(
+            "the property of this trace is Python code, which is evaluated only if you pass it"
+            f" again. Read it, and add: --invariant {shlex.quote(stored.expression)}"
+        )
+    if expression is None:
+        return model
+    if expression.strip() != stored.expression:
+        claim = repr(stored.expression) if stored.expression else stored.property or "no property"
+        raise UsageError(
+            f"--invariant: the trace is about {claim}. To test another, use check --from"
+        )
+    # The name is part of the compiled source, so it must not be arbitrary text from the file.
+    name = re.search(r"\binvariant(_[0-9]+)?\b", _claimed_name(stored))
+    if name is None:
+        raise UsageError(f"the trace has an expression, but its property is {stored.property!r}")
+    return evolve(model, invariants=(invariant_of(stored.expression, name[0], model.protocol),))
+
+
+def _claimed_name(stored: Schedule | Trace) -> str:
+    """A text with the name of the property. If that has raised, the last step names it."""
+    if stored.property != MODEL_ERROR:
+        return stored.property
+    if isinstance(stored, Schedule):
+        return stored.steps[-1]
+    action = stored.steps[-1].action
+    return action.name if action else ""
 
 
 def _plan(stored: Schedule | Trace, model: Model) -> Plan:

@@ -1,13 +1,14 @@
 """The search options, each named after the field of `SearchRequest` or `Limits` that it sets."""
 
 import re
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from typing import Any, TypeVar, get_args
 
 import attrs
 import click
 
 from splitbrain.checks.planner import options_of, refuse
+from splitbrain.cli.checkpoint import without_options
 from splitbrain.host.memory import obtainable, resident
 from splitbrain.host.processors import cores
 from splitbrain.search.api import DEFAULT_WALKS, ENDLESS, HUNT_SECONDS, WALK_DEPTH, Limits, Search
@@ -213,6 +214,19 @@ def single_search_options() -> list[str]:
     parameters = click.get_current_context().command.params
     flags = {parameter.name or "": parameter.opts[0] for parameter in parameters}
     return [flags[name] for name in flags if name in _SINGLE_SEARCH_OPTIONS and is_given(name)]
+
+
+def without_single_search_options(words: Sequence[str]) -> list[str]:
+    """The words of the current command without its `single_search_options`."""
+    for option in click.get_current_context().command.params:
+        if option.name not in _SINGLE_SEARCH_OPTIONS:
+            continue
+        spellings = (*option.opts, *option.secondary_opts)
+        if getattr(option, "is_flag", False):
+            words = [word for word in words if word not in spellings]
+        else:
+            words = without_options(words, spellings)
+    return [*words]
 
 
 def is_given(name: str) -> bool:

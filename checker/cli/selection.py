@@ -40,6 +40,11 @@ class Selection(NamedTuple):
     rules: Mapping[str, Any] = MappingProxyType({})
     names: Sequence[str] = ()
 
+    @property
+    def start_file(self) -> str | None:
+        """The file in `start`."""
+        return self.start[0] if self.start else None
+
 
 def split_assignments(texts: Sequence[str], option: str = "--set") -> list[tuple[str, str]]:
     """Split each NAME=VALUE. Raises UsageError."""

@@ -6,9 +6,10 @@ from typing import Any
 import attrs
 
 from splitbrain.checks.plan import environment_with, requested_environment, select_properties
-from splitbrain.cli.options import given_knobs, given_rules
+from splitbrain.cli.options import check_invariants, given_knobs, given_rules
 from splitbrain.cli.selection import Selection
 from splitbrain.errors import UsageError
+from splitbrain.loading.expressions import invariants_of
 from splitbrain.loading.registry import find_with_settings
 from splitbrain.runs.simulation import Simulation
 from splitbrain.spec.stored_values import restored
@@ -23,6 +24,7 @@ def stored_run(
     settings: Sequence[str],
     properties: Sequence[str],
     all_properties: bool,
+    invariants: Sequence[str] = (),
     **changes: Any,
 ) -> tuple[Selection, Simulation]:
     """The run in a file, and its plan. The options override the file's parameters and fault model.
@@ -59,7 +61,13 @@ def stored_run(
         simulation = Simulation.from_stored(changed, found, prefers_claim=False)
     if properties and all_properties:
         raise UsageError("--all-properties and --property cannot be combined: omit one")
-    wanted = select_properties(protocol, properties, "all" if all_properties else "promised")
+    found = attrs.evolve(found, invariants=invariants_of(invariants, found.protocol))
+    if all_properties:
+        wanted = select_properties(protocol, (), "all", found.invariants)
+    else:
+        names = (*properties, *found.invariants)
+        wanted = select_properties(protocol, names, invariants=found.invariants)
     origins = dict.fromkeys(trace.chosen, file) | {k: option for k, (_, option) in given.items()}
-    plan = attrs.evolve(simulation.plan, properties=wanted)
+    plan = attrs.evolve(simulation.plan, model=found, properties=wanted)
+    check_invariants(plan)
     return Selection(plan, None, origins, start=(file, simulation.length)), simulation

@@ -15,10 +15,12 @@ import click
 from attrs import evolve
 
 from splitbrain.catalogue.grid import Grid, GridPoint
+from splitbrain.checks.assumptions import caveats
 from splitbrain.checks.check import EXIT, Report, check
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.planner import further_reductions, named_reductions
-from splitbrain.checks.summary import caveats, searched_scope, unlisted_text
+from splitbrain.checks.scope_words import scope_line, searched_plan
+from splitbrain.checks.summary import unlisted_text
 from splitbrain.cli.commands import Command
 from splitbrain.cli.failure import INTERRUPTED, attempt
 from splitbrain.cli.options import (
@@ -43,6 +45,7 @@ from splitbrain.search.monitor import Verdict
 from splitbrain.search.request import SearchRequest
 from splitbrain.semantics.environment import LOSS_RULES
 from splitbrain.semantics.stop_reason import StopReason
+from splitbrain.traces.assumptions import prose
 from splitbrain.traces.files import write_whole
 from splitbrain.traces.scope import counted
 
@@ -217,7 +220,7 @@ def _point(
     if exploration.failure:
         raise ModelError(exploration.failure.message)
     command = Job.of(plan.model, plan, plan.request.symmetry, bool(plan.request.reduce)).command
-    scope = " ".join([f"{searched_scope(report)}.", *caveats(report)])
+    scope = f"{scope_line(*searched_plan(report))}. {prose(caveats(report))}".rstrip()
     point = GridPoint(
         values,
         str(report.verdict),

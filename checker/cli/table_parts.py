@@ -11,7 +11,6 @@ from rich.text import Text
 from splitbrain.checks.grades import Grade
 from splitbrain.cli.failure import failure_of
 from splitbrain.cli.pictures import Pictures
-from splitbrain.traces.characters import printable
 from splitbrain.traces.errors import TraceError
 from splitbrain.traces.render import render
 from splitbrain.traces.trace import Trace
@@ -64,9 +63,3 @@ def print_written(console: Console, pictures: Pictures) -> None:
     for paths in pictures.files.values():
         for path in paths:
             console.print(Text(f"written: {path}"), soft_wrap=True)
-
-
-def print_verdict_line(console: Console, verdict: str, colour: str, words: str) -> None:
-    """Print the last line. In a pipe it is not wrapped, so `tail -1` gets all of it."""
-    line = Text.assemble((f"\nverdict: {verdict}. ", f"bold {colour}"), printable(words))
-    console.print(line, soft_wrap=not console.is_terminal)

@@ -1,6 +1,7 @@
 """The text output of `check`."""
 
 import os
+import shlex
 from collections.abc import Mapping
 from typing import TYPE_CHECKING
 
@@ -10,14 +11,18 @@ from rich.markup import escape
 from rich.table import Table
 from rich.text import Text
 
+from splitbrain.checks.assumptions import assumptions
 from splitbrain.checks.check import Report, Result
 from splitbrain.checks.gate import Gate
 from splitbrain.checks.kinds import Figures
-from splitbrain.checks.summary import bounding_knobs, conclusion, remarks, size_text
+from splitbrain.checks.scope_words import bounding_knobs, size_text
+from splitbrain.checks.summary import headline, remarks
 from splitbrain.cli.answers import hosts, print_answer
 from splitbrain.cli.json_report import settings_of
+from splitbrain.cli.next_step import NextStep
 from splitbrain.cli.pictures import has_diagram
 from splitbrain.cli.selection import Selection
+from splitbrain.cli.verdict import print_assumptions, print_verdict_line
 from splitbrain.search.livelock import Livelock, Unsought
 from splitbrain.search.monitor import Verdict
 from splitbrain.search.request import SYMMETRY
@@ -87,7 +92,7 @@ def print_report(
         knob.name: value_text(getattr(plan.protocol, knob.name)) for knob in bounding_knobs(plan)
     }
     bounds = ", ".join(f"{name}={value}" for name, value in values.items() if value)
-    if bounds and report.verdict is not Verdict.VIOLATED:
+    if bounds and verbose and report.verdict is not Verdict.VIOLATED:
         console.print(f"bounds that --set can change: {escape(bounds)}")
 
 
@@ -102,31 +107,39 @@ def print_gate(gate: Gate) -> None:
 
 
 def print_verdict(
-    report: Report, selected: Selection, sweep: "Sweep | None", look: "Look | None" = None
+    report: Report,
+    selected: Selection,
+    sweep: "Sweep | None",
+    look: "Look | None",
+    next_step: NextStep | None,
 ) -> None:
-    """Print the last line of a check. In a pipe it is not wrapped, so `tail -1` gets all of it."""
-    verdict = report.verdict
-    words = conclusion(report)
-    if sweep and (sweep.choices or sweep.verdict is not verdict or sweep.shown.smaller):
-        verdict = sweep.verdict
-        shown = sweep.shown
-        doubt = selected.reason(shown) if shown.case.doubt else ""
-        reasons = sweep.answer(), doubt, shown.smaller.why if shown.smaller else ""
-        if why := "; ".join(reason.rstrip(".") for reason in reasons if reason):
-            words = f"For these files: {why}. In the search shown: {words}"
-    if selected.start:
-        words += f" Only continuations of {selected.start[0]} were checked."
+    """Print the assumptions, the next step and the last line of a check."""
+    verdict = sweep.verdict if sweep else report.verdict
     label = "error" if report.exploration.failure else verdict
     colour = COLOURS[verdict]
-    if look:
-        words += f" {look.advice}"
     if look and look.verdict:
-        label = printable(look.verdict)
+        label = look.verdict
         colour = "yellow"
-    line = Text.assemble((f"verdict: {label}.", f"bold {colour}"), " ", printable(words))
+    words = headline(report, label)
+    rows = [("short look", text) for text in look.remarks] if look else []
+    if look and look.verdict:
+        words = look.sentence
+    if sweep and (why := _answer_for_files(report, selected, sweep)):
+        rows += [("these files", why), ("this search", words)]
+        words = "That is the answer for these files, and the lines above give the reason."
     console = open_console()
-    console.print()
-    console.print(line, soft_wrap=not console.is_terminal)
+    print_assumptions(console, assumptions(report, selected.start_file), rows, next_step)
+    print_verdict_line(console, label, colour, words)
+
+
+def _answer_for_files(report: Report, selected: Selection, sweep: "Sweep") -> str:
+    """Why the search that is shown does not give the verdict alone; "" if it does."""
+    shown = sweep.shown
+    if not (sweep.choices or sweep.verdict is not report.verdict or shown.smaller):
+        return ""
+    doubt = selected.reason(shown) if shown.case.doubt else ""
+    reasons = sweep.answer(), doubt, shown.smaller.why if shown.smaller else ""
+    return "; ".join(reason.rstrip(".") for reason in reasons if reason)
 
 
 def _print_verdicts(console: Console, report: Report, names: Mapping[str, str]) -> None:
@@ -219,7 +232,7 @@ def _print_runs(
         console.print()
     for result in [run for run in runs if run not in whole]:
         name = result.property.name
-        option = "--verbose" if name in similar else f"--property {name}"
+        option = "--verbose" if name in similar else shlex.join(result.property.options)
         where = written[name][0] if name in written else f"{option} shows them"
         console.print(f"{name}: {_steps(result)}; {escape(where)}", soft_wrap=True)
 

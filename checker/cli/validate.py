@@ -9,7 +9,7 @@ import attrs
 import click
 
 from splitbrain.checks.link_caveats import untried_losses
-from splitbrain.checks.summary import scope_line
+from splitbrain.checks.scope_words import scope_line
 from splitbrain.cli.commands import Command
 from splitbrain.cli.failure import attempt
 from splitbrain.cli.options import GROUPS, choose, model_options, writable_place
@@ -98,7 +98,7 @@ def validate_command(
         return code
     lines = [f"{plan.model.name}  {scope_line(plan)}", "", *_text(found, verdict)]
     if found.blocked:
-        lines += untried_losses(plan)
+        lines += [each.sentence for each in untried_losses(plan)]
     for line in (*lines, *(f"written: {name}" for name in written)):
         click.echo(printable(line))
     return code

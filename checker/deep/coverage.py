@@ -3,10 +3,10 @@
 from collections import defaultdict
 from collections.abc import Collection, Iterator, Sequence
 
+from splitbrain.checks.assumptions import beyond_limits, declared_conditions
 from splitbrain.checks.grades import Grade
 from splitbrain.checks.link_caveats import loss_caveats
 from splitbrain.checks.plan import Plan
-from splitbrain.checks.summary import declared_conditions
 from splitbrain.deep.excuses import can_be_excused
 from splitbrain.deep.faults import FAULTS
 from splitbrain.deep.rows import BASE, COMBINATIONS, NO_MAJORITY, DeepRow
@@ -16,40 +16,48 @@ from splitbrain.deep.wording import changes_in, cluster_text, has_faults
 from splitbrain.spec.knobs import value_text
 from splitbrain.spec.majority import Quorum, claimed_crashes
 from splitbrain.spec.properties import Property
+from splitbrain.traces.assumptions import Assumption, Kind
 from splitbrain.traces.scope import amount, listed
 
 _FAULT_NAMES = {OWN_FAULTS.name, "max_crashes", "max_restarts", *(fault.name for fault in FAULTS)}
-#: The clause of each other grade.
-_CLAUSES = {
-    Grade.SAMPLED: "only sampled",
-    Grade.UNDETERMINED: "could not decide",
-    Grade.VACUOUS: "had nothing to test with",
-    Grade.REFUSED: "could not try",
-    Grade.LIMIT: "found failures beyond the model's claim with",
-    Grade.ERROR: "found errors beyond the model's claim with",
+#: What the rows of each other grade leave open.
+_OPEN = {
+    Grade.UNDETERMINED: "undecided",
+    Grade.VACUOUS: "had nothing to test",
+    Grade.REFUSED: "could not be tried",
+    Grade.LIMIT: "failures beyond the model's claim",
+    Grade.ERROR: "errors beyond the model's claim",
 }
 
 
-def coverage_text(space: Space, rows: Sequence[DeepRow]) -> str:
+def coverage(space: Space, rows: Sequence[DeepRow]) -> Iterator[Assumption]:
     """The faults and sizes of these rows by their results. The base scope must hold."""
-    rows = [row for row in rows if row.name not in (BASE, NO_MAJORITY)]
-    # An unclaimed fault without a failure has no part in the verdict.
-    rows = [row for row in rows if row.is_claimed or row.grade in (Grade.LIMIT, Grade.ERROR)]
+    rows = _relevant(rows)
     held = [row for row in rows if row.grade is Grade.HOLDS]
-    clauses = [f"searched every run {listed([*_complete_scopes(space, held)])}"]
-    for grade, words in _CLAUSES.items():
-        if titles := [_title(row) for row in rows if row.grade is grade and not row.is_unsearched]:
-            clauses.append(f"{words} {', '.join(titles)}")
-    if titles := [_title(row) for row in rows if row.is_unsearched]:
-        clauses.append(f"did not search {', '.join(titles)}")
+    for text in _complete_scopes(space, held):
+        yield Assumption("scope", f"every run {text}")
+    searched = [row for row in rows if not row.is_unsearched]
+    if titles := [row_title(row) for row in searched if row.grade is Grade.SAMPLED]:
+        yield Assumption("sampled", ", ".join(titles))
+    for grade, words in _OPEN.items():
+        if titles := [row_title(row) for row in searched if row.grade is grade]:
+            kind: Kind = "excused" if grade in (Grade.LIMIT, Grade.ERROR) else "not checked"
+            yield Assumption(kind, f"{', '.join(titles)} ({words})")
+    if titles := [row_title(row) for row in rows if row.is_unsearched]:
+        yield Assumption("not checked", f"{', '.join(titles)} (not searched)")
     if options := [name for name, value in space.rules.items() if value == 0]:
-        clauses.append(f"left out {listed(options).replace('_', ' ')} as requested")
+        yield Assumption("not checked", f"{listed(options).replace('_', ' ')}, as requested")
     most = claimed_crashes(space.protocol)
     crashes = space.environment.budget.crashes
     # The claim is about any nodes, so a budget for some of them does not cover it.
     if most and space.rules.get("crashes") and not (isinstance(crashes, int) and crashes >= most):
-        clauses.append(f"left out the claimed {amount(most, 'crashes')} as requested")
-    return f"{_opening(space, held)} check {'; it '.join(clauses)}."
+        yield Assumption("not checked", f"the claimed {amount(most, 'crashes')}, as requested")
+
+
+def _relevant(rows: Sequence[DeepRow]) -> list[DeepRow]:
+    rows = [row for row in rows if row.name not in (BASE, NO_MAJORITY)]
+    # An unclaimed fault without a failure has no part in the verdict.
+    return [row for row in rows if row.is_claimed or row.grade in (Grade.LIMIT, Grade.ERROR)]
 
 
 def caveats(
@@ -57,8 +65,8 @@ def caveats(
     properties: Sequence[Property],
     weakened: Sequence[Property],
     limited: Collection[str],
-) -> Iterator[str]:
-    """The sentences on what a pass does not show.
+) -> Iterator[Assumption]:
+    """What a pass does not show.
 
     Args:
         weakened: The properties that a search may have excused.
@@ -68,24 +76,28 @@ def caveats(
     excused = [prop.name for prop in weakened if can_be_excused(plan, prop)]
     if excused and quorum.groups:
         beyond = f" and beyond {amount(quorum.crashes, 'crashes')}" if quorum.crashes else ""
-        yield f"Without a majority{beyond}, {listed(excused)} may fail."
+        yield Assumption("assumes", f"without a majority{beyond}, {listed(excused)} may fail")
     yield from declared_conditions(properties)
     yield from loss_caveats(plan, properties)
     if limited:
-        yield f"Runs beyond the limit= of {listed(sorted(limited))} were not checked."
+        yield beyond_limits(sorted(limited))
 
 
-def _opening(space: Space, held: Sequence[DeepRow]) -> str:
-    faults = [row for row in held if row.name in _FAULT_NAMES]
+def pass_text(space: Space, rows: Sequence[DeepRow]) -> str:
+    """The sentences after "passed". They say so if the pass rests on samples alone."""
+    rows = _relevant(rows)
+    faults = [row for row in rows if row.grade is Grade.HOLDS and row.name in _FAULT_NAMES]
     # A set network loses messages in every scope, which says nothing about a failing node.
-    implied = [row.title for row in faults if row.held == TrialScope()]
+    has_implied = any(row.held == TrialScope() for row in faults)
     added = [row for row in faults if row.held != TrialScope()]
     has_base_faults = has_faults(space.plan(TrialScope())) and not _lacks_detector(space)
+    text = "No violation was found within the model's claim."
     if has_base_faults or any(row.is_exhausted for row in added):
-        return "The"
-    subject = f"No fault other than {listed(implied)}" if implied else "No fault"
+        has_samples = any(row.grade is Grade.SAMPLED for row in rows)
+        return f"{text} Some scopes were only sampled." if has_samples else text
+    subject = "No fault of a node" if has_implied else "No fault"
     where = " at the model's own size" if added else ""
-    return f"{subject} was searched completely{where}: the"
+    return f"{text} {subject} was searched completely{where}."
 
 
 def _lacks_detector(space: Space) -> bool:
@@ -101,7 +113,7 @@ def _complete_scopes(space: Space, held: Sequence[DeepRow]) -> Iterator[str]:
     titles[cluster_text(space.protocol)].append(_base_faults(space) + suffix)
     for row in held:
         assert row.held is not None
-        title = _title(row)
+        title = row_title(row)
         if row.name.startswith("nodes="):
             title = _base_faults(space) if has_faults(space.plan(row.held)) else "no faults"
         if row.undecided:
@@ -129,6 +141,7 @@ def _size_text(space: Space, scope: TrialScope) -> str:
     return f"{cluster} at {listed(lower)}" if lower else cluster
 
 
-def _title(row: DeepRow) -> str:
+def row_title(row: DeepRow) -> str:
+    """The name of a row within a list."""
     titles = {COMBINATIONS: "combined faults and sizes", OWN_FAULTS.name: "losses in outages"}
     return titles.get(row.name, row.title)

@@ -145,7 +145,7 @@ class DeepFinding:
         # A walk depends on all properties of its search, and an error may lie in any of them.
         needs_all = trial.takes_walks or self.is_error
         for prop in self.report.plan.properties if needs_all else [self.result.property]:
-            options += ["--property", prop.name]
+            options += prop.options
         if trial.takes_walks:
             options += ["--search", trial.search]
         if trial.seed:

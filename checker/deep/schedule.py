@@ -6,7 +6,13 @@ from typing import NamedTuple
 import attrs
 
 from splitbrain.checks.check import Report, check
-from splitbrain.checks.link_caveats import CLEAN_CRASHES, assumes_clean_crashes, spared_messages
+from splitbrain.checks.link_caveats import (
+    CLEAN_CRASHES,
+    NO_LOSS,
+    RESENT_MESSAGES,
+    assumes_clean_crashes,
+    spared_messages,
+)
 from splitbrain.checks.plan import Plan
 from splitbrain.deep.coverage import caveats
 from splitbrain.deep.exhaustive import ExhaustiveSearches
@@ -23,6 +29,7 @@ from splitbrain.host.undo import freeze_present_objects, restoring
 from splitbrain.search.api import Limits
 from splitbrain.search.request import SearchRequest
 from splitbrain.spec.majority import declared_name
+from splitbrain.traces.assumptions import Assumption
 
 
 class StageWork(NamedTuple):
@@ -203,7 +210,8 @@ class _Schedule:
         table = Table(self._space, base, rows, [*ledger.names], is_interrupted=is_interrupted)
         if livelocks := self._ledger.livelocks:
             table.livelock_scopes = {trial.scope for trial in livelocks}
-            options = [f"--property={name}" for name in livelocks[0].properties]
+            plan = self._space.plan(livelocks[0].scope, livelocks[0].properties)
+            options = ["=".join(prop.options) for prop in plan.properties]
             command = self._space.command(livelocks[0].scope, options)
             table.notes.append(f"to see a possible livelock: {command}")
         properties = self._ledger.claim.properties(base.plan)
@@ -211,10 +219,12 @@ class _Schedule:
         weakened = [prop for prop in properties if not ledger.is_strict(prop.name)]
         table.caveats += caveats(base.plan, properties, weakened, ledger.limited)
         if ledger.has_untested_retries:
-            table.caveats.append("In some scopes, a retry that never succeeds would go unnoticed.")
+            table.caveats.append(
+                Assumption("not checked", "in some scopes, a retry that never succeeds")
+            )
         if len(rows) > 1:
             table.notes += majority_notes(base.plan, weakened)
-        table.notes += self._link_notes(table)
+        table.caveats += self._link_caveats(table)
         optional = self._space.optional_properties(base.plan)
         if omitted := [prop.name for prop in optional if self._ledger.claim.is_left_out(prop)]:
             table.notes.append(f"not claimed with these options, so left out: {', '.join(omitted)}")
@@ -226,7 +236,7 @@ class _Schedule:
             table.notes.append(f"bounds that were not varied: {', '.join(unvaried)}")
         return table
 
-    def _link_notes(self, table: Table) -> list[str]:
+    def _link_caveats(self, table: Table) -> list[Assumption]:
         """The losses that the rows without a violation leave out."""
         base = self._space.environment
         scopes = [row.held for row in table.rows if row.held is not None]
@@ -237,9 +247,9 @@ class _Schedule:
         if is_clean and any(map(assumes_clean_crashes, plans)):
             notes.add(CLEAN_CRASHES)
         if base.links == "reliable" and is_clean:
-            notes.add("The links are reliable, so no crash or partition loses a message.")
+            notes.add(NO_LOSS)
         elif base.links == "reliable":
-            notes.add("The links are reliable, so only a node that never returns loses messages.")
+            notes.add(RESENT_MESSAGES)
         return sorted(notes)
 
     def _search_base(self, plan: Plan) -> Report:

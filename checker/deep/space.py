@@ -187,7 +187,7 @@ class Space:
     ) -> Plan:
         environment = environment_with(protocol, {**self.rules, **rules})
         which: Any = "all" if self.all_properties else "promised"
-        properties = select_properties(protocol, names or self.names, which)
+        properties = select_properties(protocol, names or self.names, which, self.model.invariants)
         return Plan(self.model, protocol, environment, properties)
 
     def optional_properties(self, plan: Plan) -> list[Property]:

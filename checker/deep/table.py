@@ -4,19 +4,21 @@ from typing import Literal
 
 import attrs
 
+from splitbrain.checks.assumptions import NO_DETECTOR, scope_of, unsettled_runs
 from splitbrain.checks.grades import Grade
 from splitbrain.checks.report import EXIT, STUCK, Report
-from splitbrain.checks.summary import NO_DETECTOR
+from splitbrain.checks.summary import is_short
 from splitbrain.checks.vacuity import NO_STEP
 from splitbrain.checks.verdicts import ENDLESS_REPORTS
-from splitbrain.deep.coverage import coverage_text
+from splitbrain.deep.coverage import coverage, pass_text
 from splitbrain.deep.findings import DeepFinding
 from splitbrain.deep.rows import COMBINATIONS, DeepRow
 from splitbrain.deep.space import Space, TrialScope
 from splitbrain.deep.wording import failure_text, row_detail
 from splitbrain.errors import ModelError
 from splitbrain.search.monitor import Verdict
-from splitbrain.traces.scope import listed
+from splitbrain.traces.assumptions import Assumption, in_order, prose
+from splitbrain.traces.scope import amount, listed
 
 Conclusion = Literal["passed", "violated", "error", "vacuous", "undetermined"]
 
@@ -33,8 +35,8 @@ class Table:
     #: The names of the properties that can be violated, including optional ones.
     properties: list[str]
     notes: list[str] = attrs.field(factory=list)
-    #: The sentences on what a pass does not show.
-    caveats: list[str] = attrs.field(factory=list)
+    #: What the rows without a violation do not show.
+    caveats: list[Assumption] = attrs.field(factory=list)
     is_interrupted: bool = False
     #: The scopes in which some runs never become quiescent.
     livelock_scopes: set[TrialScope] = attrs.field(factory=set)
@@ -124,14 +126,43 @@ class Table:
             return f"{text}; some runs never settle"
         return text
 
-    def conclusion(self) -> str:
-        """The sentences after the verdict."""
+    def assumptions(self) -> list[Assumption]:
+        """The conditions of the verdict."""
         if self.failures:
-            text = "; ".join(map(self.failure_text, self.failures))
-            text = f"{text[0].upper()}{text[1:]}." if text.startswith("the ") else f"{text}."
             # Beyond the base scope, the check turns the detector on unless that was ruled out.
             is_unnoticed = self.rows[0].has_violation and self.base.plan.lacks_detector
-            return f"{text} {NO_DETECTOR}" if is_unnoticed else text
+            return [NO_DETECTOR] if is_unnoticed else []
+        if self.base_verdict is not Verdict.HOLDS:
+            return []
+        rules = [each for each in scope_of(self.base.plan) if each.kind == "assumes"]
+        found = [*coverage(self.space, self.rows), *rules, *self.caveats]
+        if self.livelock_scopes:
+            found.append(unsettled_runs("@at_rest properties"))
+        return in_order(found)
+
+    def conclusion(self) -> str:
+        """The outcome and its conditions in sentences, where no table shows them."""
+        conditions = self.assumptions() if self.verdict in ("passed", "violated") else []
+        return f"{self.outcome()} {prose(conditions)}".rstrip()
+
+    def headline(self) -> str:
+        """The sentences after the verdict. If they would be long, they refer to the report."""
+        text = self.outcome()
+        if is_short(self.verdict, text):
+            return text
+        if self.failures:
+            return f"The check found {amount(len(self.failures), 'failures')}, as shown above."
+        if self.verdict == "error":
+            return "The model is invalid in some scope, as shown above."
+        if self.blocking_doubts:
+            return "No violation was confirmed, but a property may fail, as shown above."
+        return "No violation was found, but some scopes are undecided or untested, as shown above."
+
+    def outcome(self) -> str:
+        """The result in full sentences."""
+        if self.failures:
+            text = "; ".join(map(self.failure_text, self.failures))
+            return f"{text[0].upper()}{text[1:]}." if text.startswith("the ") else f"{text}."
         if errors := [row for row in self.rows if row.error and row.is_error_claimed]:
             return f"The model is invalid in the row {errors[0].title!r}: {errors[0].error}"
         if self.is_interrupted:
@@ -151,7 +182,4 @@ class Table:
         if self.unsearched:
             titles = listed([row.title for row in self.unsearched])
             return f"No violation was found, but these were not searched: {titles}. Raise --time-limit."
-        text = " ".join([coverage_text(self.space, self.rows), *self.caveats])
-        if self.livelock_scopes:
-            text += " Some runs never settle, which an @at_rest property cannot detect."
-        return text
+        return pass_text(self.space, self.rows)

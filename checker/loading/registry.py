@@ -32,6 +32,7 @@ from splitbrain.spec.knobs import Knob, check_value, knobs_of, parse_value
 from splitbrain.spec.locations import class_location, has_location
 from splitbrain.spec.missing_imports import import_advice
 from splitbrain.spec.options import options_of
+from splitbrain.spec.properties import Property
 from splitbrain.spec.protocol import LATER_METHODS, Protocol, declared_handlers, handlers
 from splitbrain.spec.signatures import check_signatures
 from splitbrain.spec.subject import subject_class
@@ -49,6 +50,8 @@ class Model:
 
     name: str
     protocol: type[Protocol]
+    #: Those that the user has given with `--invariant`. They can be selected like its own properties.
+    invariants: tuple[Property, ...] = attrs.field(default=(), repr=False)
 
     @property
     def story(self) -> str:
@@ -71,7 +74,7 @@ class Model:
     def variant(self, name: str) -> "Model":
         """A subclass from `bugs.py`, or from the file of a user's model. Raises UsageError."""
         base = self.name.rpartition(":")[0] or self.name
-        return find(f"{base}:{name}")
+        return attrs.evolve(find(f"{base}:{name}"), invariants=self.invariants)
 
     def upgrade(self, values: Mapping[str, Any]) -> tuple["Model", Mapping[str, Any]]:
         """Translate removed parameters into variants. Raises UsageError."""

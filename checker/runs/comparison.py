@@ -80,7 +80,8 @@ def compared(
 
 
 def _comparison(trace: Trace, plan: Plan, system: System, run: Run, chosen: Control) -> Comparison:
-    control = chosen.plan
+    model = evolve(chosen.plan.model, invariants=plan.model.invariants)
+    control = evolve(chosen.plan, model=model)
     changes = chosen.description or changes_text(plan, control)
     named = Comparison(changes, variant_text(plan, control), is_fix=not chosen.removes_fault)
     if chosen.is_borrowed:
@@ -116,7 +117,8 @@ class _Runs:
         self._trace = trace
         self._origin = origin
         self._run = run
-        [self._prop] = select_properties(control.protocol, [trace.property])
+        invariants = control.model.invariants
+        [self._prop] = select_properties(control.protocol, [trace.property], invariants=invariants)
         folds = folds_of([self._prop])
         self._system = System(
             control.protocol, control.environment, folds, resting=False, observed=origin.observed

@@ -103,6 +103,7 @@ def trace_with(
         scope=plan.scope(),
         property=prop.name if prop else "",
         sentence=prop.sentence if prop else "",
+        expression=_expression(plan, prop, steps[-1]),
         reason=reason,
         culprits=culprits(reason, lanes),
         lanes=lanes,
@@ -116,6 +117,14 @@ def trace_with(
         auxiliary=getattr(plan.protocol, "_auxiliary_fields", ()),
         harness=plan.subject.harness.stored(),
     )
+
+
+def _expression(plan: Plan, prop: Property | None, last: plain_trace.Step) -> str:
+    """The text of the `--invariant` that a run violates, or that raises at its end."""
+    name = prop.name if prop else ""
+    if name == MODEL_ERROR and last.action and last.action.kind == "property":
+        name = last.action.name
+    return next((each.expression for each in plan.model.invariants if each.name == name), "")
 
 
 def _ending(prop: Property | None) -> Ending:
@@ -134,7 +143,7 @@ def plan_of(trace: Trace, model: Model) -> Plan:
     if not scope.get("cuts"):
         scope.pop("cuts", None)
     environment = environment_with(protocol, scope)
-    plan = Plan(model, protocol, environment, _claimed(protocol, trace))
+    plan = Plan(model, protocol, environment, _claimed(model, protocol, trace))
     return plan.with_harness(Harness(**trace.harness))
 
 
@@ -154,16 +163,16 @@ def claimed(plan: Plan) -> Property:
     return plan.properties[0] if plan.properties else COMING_TO_REST
 
 
-def _claimed(protocol: Protocol, trace: Trace) -> tuple[Property, ...]:
+def _claimed(model: Model, protocol: Protocol, trace: Trace) -> tuple[Property, ...]:
     """The properties needed to check the trace's claim."""
     if trace.property in ("", COMING_TO_REST.name):
         return ()
     last = trace.steps[-1].action
     if trace.property != MODEL_ERROR or last is None:
-        [prop] = select_properties(protocol, [trace.property])
+        [prop] = select_properties(protocol, [trace.property], invariants=model.invariants)
         return (subject_of(protocol).stored_property(prop, trace.reason),)
     if last.kind == "property":
-        return select_properties(protocol, [last.name])
+        return select_properties(protocol, [last.name], invariants=model.invariants)
     if last.kind != "history":
         return ()
     # The note begins with the function that failed: "votes_given raised ...".

@@ -69,7 +69,7 @@ def claimed_property(schedule: Schedule, plan: Plan) -> Property | None:
 def unclaimed(schedule: Schedule) -> Schedule:
     """The schedule without its claim, and without an event on which the model fails."""
     steps = schedule.steps[:-1] if schedule.property == MODEL_ERROR else schedule.steps
-    return attrs.evolve(schedule, property="", reason="", trap=None, steps=steps)
+    return attrs.evolve(schedule, property="", reason="", trap=None, steps=steps, expression="")
 
 
 def _is_stored_as(end: Position, stored: State) -> bool:

@@ -179,6 +179,9 @@ class Simulation:
             trace, model = upgraded(trace, model)
             end = trace.steps[-1].state
             trace = schedules.load(schedules.dump(trace), name)
+        if trace.expression:
+            # The file may be untrusted, so its expression is not evaluated.
+            trace = unclaimed(trace)
         plan = plan_of(trace, model)
         wanted = _selected(plan.protocol, properties)
         if properties is None:

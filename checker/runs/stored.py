@@ -36,22 +36,22 @@ def plan_of(schedule: Schedule, model: Model) -> Plan:
     protocol = model.build(restored(model.protocol, stored_knobs(schedule.knobs, model)))
     budgets = dict.fromkeys(attrs.fields_dict(Budget), 0)
     environment = environment_with(protocol, budgets | dict(schedule.world))
-    plan = Plan(model, protocol, environment, _claimed(protocol, schedule))
+    plan = Plan(model, protocol, environment, _claimed(model, protocol, schedule))
     plan = plan.with_harness(Harness(**schedule.harness))
     # Only live nodes have a state after a panic.
     return plan.for_single_runs() if is_panic_name(schedule.property) else plan
 
 
-def _claimed(protocol: Protocol, schedule: Schedule) -> tuple[Property, ...]:
+def _claimed(model: Model, protocol: Protocol, schedule: Schedule) -> tuple[Property, ...]:
     """The properties that are needed to check the claim."""
     if schedule.property in ("", COMING_TO_REST.name):
         return ()
     if schedule.property != MODEL_ERROR:
-        [prop] = select_properties(protocol, [schedule.property])
+        [prop] = select_properties(protocol, [schedule.property], invariants=model.invariants)
         return (subject_of(protocol).stored_property(prop, schedule.reason),)
     # If a property or a history fails, the last step names it.
     words = {*re.findall(r"\w+", schedule.steps[-1])}
-    for prop in select_properties(protocol, (), "all"):
+    for prop in select_properties(protocol, (), "all", model.invariants):
         if prop.name in words or any(fold.name in words for fold in prop.folds):
             return (prop,)
     return ()

@@ -167,6 +167,7 @@ class Property:
             failed disks, which no argument shows.
         holds: Its declaration, if it has one.
         origin: The property from which the checker has derived this form; see `semantics/forms.py`.
+        expression: Its text, if it comes from `--invariant`.
     """
 
     name: str
@@ -189,6 +190,7 @@ class Property:
     excuse: Excuse | None = attrs.field(default=None, repr=False)
     holds: Holds | None = None
     origin: "Property | None" = attrs.field(default=None, repr=False)
+    expression: str = attrs.field(default="", repr=False)
 
     def __attrs_post_init__(self) -> None:
         if self.decorated != (self.function, self.fields):
@@ -206,6 +208,11 @@ class Property:
     def declared(self) -> "Property":
         """The property as the model lists it."""
         return self.origin.declared if self.origin else self
+
+    @property
+    def options(self) -> tuple[str, str]:
+        """The words that select it on the command line."""
+        return ("--invariant", self.expression) if self.expression else ("--property", self.name)
 
     @property
     def tests_retries(self) -> bool:

@@ -56,6 +56,9 @@ class _Copy:
             # A shortcut checks a shipped property that the model does not list.
             declared = (prop.declared for prop in monitor.properties)
             counterparts = {p: p for p in declared if p.is_shipped} | counterparts
+            for prop in monitor.properties:
+                if prop.expression:
+                    counterparts[prop] = self._modules.invariant(prop)
             by_name = {prop.name: copy for prop, copy in counterparts.items()}
             for prop in monitor.properties:
                 if prop.origin:

@@ -6,6 +6,7 @@ The copies are private: `sys.modules` does not change.
 import ast
 import builtins
 import dis
+import re
 import sys
 from collections.abc import Mapping, Sequence
 from enum import Enum
@@ -15,6 +16,8 @@ from pathlib import Path
 from types import CodeType, ModuleType
 from typing import Any
 
+import attrs
+
 from splitbrain.checks.confirmation.set_order.calls import given_parameters
 from splitbrain.checks.confirmation.set_order.libraries import (
     NotCopyable,
@@ -23,8 +26,10 @@ from splitbrain.checks.confirmation.set_order.libraries import (
 )
 from splitbrain.checks.confirmation.set_order.model_source import ModelSource
 from splitbrain.checks.confirmation.set_order.orders import reordered
+from splitbrain.loading.expressions import function_source
 from splitbrain.loading.local_classes import LOCALS, SCALARS
 from splitbrain.search.determinism import Copies
+from splitbrain.spec.properties import Property
 from splitbrain.spec.protocol import Protocol
 from splitbrain.spec.values import SET_ORDER, Id, value_type
 
@@ -61,6 +66,16 @@ class ModuleCopies(Copies):
         }  # fmt: skip
         #: The source of each module or excerpt that has been copied.
         self.sources: list[bytes] = []
+
+    def invariant(self, prop: Property) -> Property:
+        """The copy of an `--invariant`, which no module defines."""
+        original = prop.function.__globals__
+        used = original.keys() & set(re.findall(r"\w+", prop.expression))
+        variables = {name: self._class(original[name]) for name in used if name != prop.name}
+        variables |= {"__builtins__": self._builtins, "__name__": original["__name__"]}
+        source = function_source(prop.expression, prop.name)
+        self._run(source.encode(), original["__name__"], variables)
+        return attrs.evolve(prop, function=variables[prop.name])
 
     def _is_own(self, module: str) -> bool:
         """Whether a module must be copied. A model's file may have the name of a standard module."""

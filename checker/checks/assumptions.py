@@ -1,0 +1,148 @@
+"""What the verdict of a check rests on: its scope, what it assumes, and what it has not checked."""
+
+from collections.abc import Iterator, Sequence
+
+import attrs
+
+from splitbrain.checks.link_caveats import loss_caveats, spared_messages, untried_losses
+from splitbrain.checks.plan import Plan
+from splitbrain.checks.planner import is_allowed
+from splitbrain.checks.report import Report
+from splitbrain.checks.scope_words import own_crashes, searched_plan, size_and_bounds
+from splitbrain.search.monitor import Verdict
+from splitbrain.semantics.system import System
+from splitbrain.spec.properties import REACHABLE_SUFFIX, Property
+from splitbrain.traces.assumptions import Assumption, in_order
+from splitbrain.traces.scope import absent_faults, listed, scope_assumptions
+
+NO_DETECTOR = Assumption(
+    "assumes", "no node notices a fault, although the model handles Suspect", "--detector perfect"
+)
+
+
+def assumptions(report: Report, start: str | None = None) -> list[Assumption]:
+    """All conditions of the verdict.
+
+    Args:
+        start: The file of the run from whose end the search has started.
+    """
+    plan, keeps_spread = searched_plan(report)
+    found = scope_of(plan, keeps_spread=keeps_spread)
+    if start:
+        found.append(Assumption("not checked", f"runs that do not continue {start}"))
+    if report.verdict is not Verdict.VIOLATED:
+        found += _untried_faults(plan)
+    return in_order([*found, *caveats(report)])
+
+
+def scope_of(plan: Plan, *, keeps_spread: bool = True) -> list[Assumption]:
+    """The nodes, the bounds, the budgets and the rules of the fault model."""
+    if text := plan.subject.scope_text():
+        return [Assumption("scope", text)]
+    return scope_assumptions(plan.scope(), size_and_bounds(plan, keeps_spread=keeps_spread))
+
+
+def _untried_faults(plan: Plan) -> Iterator[Assumption]:
+    if plan.subject.scope_text():
+        return
+    for name in absent_faults(plan.scope()):
+        text = name
+        if name == "crashes" and (handlers := own_crashes(plan)):
+            text = f"crashes, apart from what {listed(handlers, 'or')} models"
+        yield Assumption("not checked", text, f"--{name} 1")
+
+
+def caveats(report: Report) -> Iterator[Assumption]:
+    """The conditions that the scope does not show."""
+    plan = report.plan
+    system = report.system
+    if plan.lacks_detector:
+        yield NO_DETECTOR
+    if any(r.property.is_liveness and r.verdict is report.verdict for r in report.results):
+        yield _fairness(system)
+    yield from declared_conditions(plan.properties)
+    if report.verdict is not Verdict.VIOLATED:
+        yield from untried_losses(plan)
+        yield from spared_messages(plan)
+        yield from loss_caveats(plan, plan.properties)
+        yield from _untried_events(report)
+        yield from _unreached(report)
+    if report.limits:
+        yield beyond_limits(report.limits)
+        yield from _retry_test(report)
+    if report.silent:
+        yield unsettled_runs(listed(report.silent))
+    if report.notes and report.verdict is Verdict.HOLDS:
+        yield Assumption("assumes", "what the notes above say")
+
+
+def _untried_events(report: Report) -> Iterator[Assumption]:
+    system = report.system
+    if system.model_cache.of("request") and not system.environment.budget.requests:
+        yield Assumption("not checked", "client requests", "--requests 1")
+    if report.verdict is Verdict.HOLDS and report.exploration.complete and not report.handlers[0]:
+        yield Assumption("not checked", "the handlers of the model, because none ever took a step")
+    if why := report.exploration.hunt.untested_failover:
+        yield Assumption("not checked", f"failover, because {why}")
+
+
+def _unreached(report: Report) -> Iterator[Assumption]:
+    if report.exploration.complete or report.verdict is not Verdict.UNDETERMINED:
+        return
+    if not report.kind.is_exhaustive:
+        yield Assumption("not checked", "the runs that no walk took")
+    elif option := _hunt_option(report):
+        yield Assumption("not checked", "the rest of this scope, which a hunt samples", option)
+    else:
+        yield Assumption("not checked", "the rest of this scope")
+
+
+def _hunt_option(report: Report) -> str:
+    request = report.plan.request
+    limits = attrs.evolve(request.limits, states=None)
+    hunt = report.plan.searched(search="hunt", limits=limits, reduce_when_large=frozenset())
+    undecided = [r.property for r in report.results if r.verdict is Verdict.UNDETERMINED]
+    # A hunt looks for no fair cycle and no trap.
+    if all(prop.is_progress for prop in undecided) or not is_allowed(hunt, ()):
+        return ""
+    return (
+        "--search hunt" if request.limits.states is None else "--search hunt without --max-states"
+    )
+
+
+def _fairness(system: System) -> Assumption:
+    declared = {handler.fairness for handler in system.model_cache.table}
+    if system.protocol.fairness() or declared - {"weak"}:
+        text = "the model's own fairness conditions, and weak fairness for other steps"
+    else:
+        text = "weak fairness: a step that stays enabled eventually occurs"
+    return Assumption("assumes", text)
+
+
+def beyond_limits(handlers: Sequence[str]) -> Assumption:
+    """These handlers have been stopped by their `limit`."""
+    return Assumption("not checked", f"longer runs: the model limits {listed(handlers)}")
+
+
+def unsettled_runs(properties: str) -> Assumption:
+    """A livelock has been found, and these properties speak only of quiescent states."""
+    return Assumption("not checked", f"{properties} in the runs that never settle; some exist")
+
+
+def _retry_test(report: Report) -> Iterator[Assumption]:
+    """A run that a `limit` cuts short never comes to rest."""
+    properties = report.plan.properties
+    goals = [prop for prop in properties if prop.kind == "at_rest" and not prop.declared.is_shipped]
+    if goals and report.verdict is Verdict.HOLDS and report.plan.subject.has_plain_states:
+        options = " ".join(f"--property {prop.name}{REACHABLE_SUFFIX}" for prop in goals)
+        yield Assumption("not checked", "a retry that never succeeds", options)
+
+
+def declared_conditions(properties: Sequence[Property]) -> Iterator[Assumption]:
+    """Says of the properties that declare a need for nodes when they are required."""
+    names: dict[str, list[str]] = {}
+    for prop in properties:
+        if prop.excuse and prop.name == prop.declared.name:
+            names.setdefault(str(prop.excuse.quorum), []).append(prop.name)
+    for condition, each in names.items():
+        yield Assumption("assumes", f"{listed(each)} must hold only {condition}")

@@ -1,0 +1,83 @@
+"""The scope of a check in plain words."""
+
+import re
+
+import attrs
+
+from splitbrain.checks.plan import Plan
+from splitbrain.checks.report import Report
+from splitbrain.loading.scope import has_fixed_processes
+from splitbrain.spec.epochs import spread_of
+from splitbrain.spec.knobs import Knob
+from splitbrain.spec.properties import bounds_of
+from splitbrain.spec.stored_values import stored_value
+from splitbrain.traces.plain import short
+from splitbrain.traces.scope import amount, listed, may_model_a_crash, scope_text
+
+#: The comment of a parameter that is a maximum for the whole cluster. Other numbers may be exact.
+_MAXIMUM = r"(?i)(the )?(highest|maximum)\b(?!.*\b(per|each|a process)\b)"
+
+
+def size_text(plan: Plan) -> str:
+    """The number of nodes, or the processes if that number has no effect."""
+    if text := plan.subject.size_text():
+        return text
+    if has_fixed_processes(plan.protocol):
+        return " ".join(map(str, plan.protocol.processes()))
+    sizes = sorted(set(plan.options.get("nodes", [plan.protocol.nodes])))
+    return amount(listed([str(size) for size in sizes], "or"), "nodes")
+
+
+def bounding_knobs(plan: Plan) -> list[Knob]:
+    """The parameters that bound the scope, other than the number of nodes."""
+    return [knob for knob in plan.model.knobs() if knob.bounds and knob.name != "nodes"]
+
+
+def is_maximum(knob: Knob) -> bool:
+    """Whether a parameter bounds the runs of the whole cluster, and is no exact number."""
+    return bool(re.match(_MAXIMUM, knob.doc))
+
+
+def scope_line(plan: Plan, keeps_spread: bool = True) -> str:
+    """The nodes, the bounds of the model and the fault model, in one line."""
+    if text := plan.subject.scope_text():
+        return text
+    size = size_and_bounds(plan, keeps_spread=keeps_spread)
+    return scope_text(plan.scope(), size, has_own_crashes=bool(own_crashes(plan)))
+
+
+def size_and_bounds(plan: Plan, *, keeps_spread: bool) -> str:
+    """The nodes and the bounds of the model."""
+    values = plan.values()
+    knobs = [k for k in bounding_knobs(plan) if values[k.name] or k.default]
+    bounds = [_bound(plan, knob, keeps_spread) for knob in knobs]
+    bounds += [f"within the bound {bound.name}" for bound in bounds_of(plan.protocol)]
+    return ", ".join([size_text(plan), *bounds])
+
+
+def own_crashes(plan: Plan) -> list[str]:
+    """The handlers that may stand for a crash, although the fault model has none."""
+    events = [h for h in plan.subject.handlers() if h.kind in ("timeout", "poll", "request")]
+    return [handler.name for handler in events if may_model_a_crash(handler.name)]
+
+
+def _bound(plan: Plan, knob: Knob, keeps_spread: bool) -> str:
+    value = getattr(plan.protocol, knob.name)
+    if spread_of(plan.protocol) == (knob.name, value):
+        distance = f"at most {amount(value, 'rounds')}" if keeps_spread else "any number of rounds"
+        return f"terms or ballots {distance} apart"
+    # Zero often means "no bound".
+    is_count = type(value) is int and value > 0 and re.fullmatch(r"(?!max_)\w+[^su]s", knob.name)
+    if is_count and is_maximum(knob):
+        return f"up to {amount(value, knob.name.replace('_', ' '))}"
+    return f"{knob.name}={short(stored_value(value))}"
+
+
+def searched_plan(report: Report) -> tuple[Plan, bool]:
+    """The plan in which the results lie, and whether its bound on the spread of epochs has applied."""
+    plan = report.plan
+    # A violation shows nothing about the other sizes that a hunt has tried.
+    sizes = tuple(result.system.protocol.nodes for result in report.decisive if result.system)
+    if sizes and plan.options:
+        plan = attrs.evolve(plan, options={"nodes": sizes})
+    return plan, report.kind.is_exhaustive and not report.exploration.walked

@@ -1,0 +1,162 @@
+"""Turns the Python expressions of `--invariant` into ordinary invariants.
+
+Only text that the user has passed to the current command comes here. A stored trace may be untrusted,
+so its copy of the text is never evaluated.
+"""
+
+import ast
+import builtins
+import linecache
+import sys
+from collections.abc import Iterator, Sequence
+from enum import Enum
+from typing import Any
+
+import attrs
+
+from splitbrain.errors import UsageError, did_you_mean
+from splitbrain.spec.properties import Property, make_property
+from splitbrain.spec.protocol import Protocol
+from splitbrain.spec.values import Id
+
+OPTION = "--invariant"
+#: The variable that has the views.
+NODES = "nodes"
+_EXAMPLE = "sum(n.leads for n in nodes) <= 1"
+
+
+def invariants_of(expressions: Sequence[str], model: type[Protocol]) -> tuple[Property, ...]:
+    """One invariant for each distinct expression. Raises UsageError."""
+    texts = [*dict.fromkeys(text.strip() for text in expressions)]
+    names = [f"invariant_{number}" for number in range(1, len(texts) + 1)]
+    if len(texts) == 1:
+        names = ["invariant"]
+    return tuple(invariant_of(text, name, model) for text, name in zip(texts, names, strict=True))
+
+
+def invariant_of(expression: str, name: str, model: type[Protocol]) -> Property:
+    """The invariant with this name. Raises UsageError if the text is no expression."""
+    source = function_source(expression, name)
+    file = f"<{name}>"
+    # Errors and guards read the source of a function from this cache.
+    linecache.cache[file] = len(source), None, [source], file
+    namespace: dict[str, Any] = {**_enums(model), "__name__": file}
+    exec(compile(source, file, "exec"), namespace)
+    prop = make_property("invariant", namespace[name])
+    return attrs.evolve(prop, sentence=" ".join(expression.split()), expression=expression)
+
+
+def function_source(expression: str, name: str) -> str:
+    """The definition of a function that returns the expression."""
+    return f"def {name}({NODES}): return {ast.unparse(_parsed(expression))}\n"
+
+
+def check_names(prop: Property, model: Protocol, views: Sequence[Any]) -> None:
+    """Raise UsageError for an unknown name, or for a comparison that can never be true.
+
+    Args:
+        views: Those of some state.
+    """
+    tree = _parsed(prop.expression)
+    fields = [*dict.fromkeys(name for view in views for name in _fields_of(view))]
+    listing = f"each view in `{NODES}` has {', '.join(fields)}"
+    if any(prop.expression == each.name for each in model.properties):
+        raise _error(prop.expression, f"this is a property: write --property {prop.expression}")
+    variables = [node for node in ast.walk(tree) if isinstance(node, ast.Name)]
+    known = {NODES, *vars(builtins), *_enums(type(model)), *_bound_names(tree)}
+    for variable in variables:
+        if variable.id not in known:
+            example = _EXAMPLE.replace("leads", variable.id)
+            advice = f"; read one as in `{example}`" if variable.id in fields else ""
+            raise _error(prop.expression, f"`{variable.id}` is not defined: {listing}{advice}")
+    if all(variable.id != NODES for variable in variables):
+        raise _error(prop.expression, f"it does not use `{NODES}`, so it tests nothing: {listing}")
+    for read in _view_reads(tree):
+        if not any(hasattr(view, read.attr) for view in views):
+            meant = did_you_mean(read.attr, fields)
+            raise _error(prop.expression, f"no view has `{read.attr}`{meant}: {listing}")
+    if problem := next(_text_comparisons(tree, views, model.processes()), ""):
+        raise _error(prop.expression, problem)
+
+
+def _parsed(expression: str) -> ast.expr:
+    try:
+        tree = ast.parse(expression.strip(), mode="eval")
+        # The parser alone accepts `yield` and `await`.
+        compile(tree, OPTION, "eval")
+    except SyntaxError as error:
+        where = f" at column {error.offset}" if error.offset else ""
+        advice = f"write a Python expression in quotes, such as '{_EXAMPLE}'"
+        raise _error(expression, f"{error.msg}{where}: {advice}") from None
+    except (ValueError, RecursionError, MemoryError) as error:
+        raise _error(expression, f"Python cannot read it: {error}") from None
+    return tree.body
+
+
+def _error(expression: str, problem: str) -> UsageError:
+    return UsageError(f"{OPTION} {expression!r}: {problem}")
+
+
+def _enums(model: type[Protocol]) -> dict[str, type[Enum]]:
+    """The enums that the modules of a model know by name, because an expression cannot import."""
+    modules = [sys.modules.get(cls.__module__) for cls in reversed(model.__mro__)]
+    return {
+        name: member
+        for module in modules
+        for name, member in getattr(module, "__dict__", {}).items()
+        if issubclass(type(member), type) and issubclass(member, Enum)
+    }
+
+
+def _fields_of(view: Any) -> Iterator[str]:
+    """The stored fields, and then the computed ones."""
+    cls = type(view)
+    stored = attrs.fields_dict(cls) if attrs.has(cls) else getattr(cls, "_fields", ())
+    computed = [name for name in dir(cls) if isinstance(getattr(cls, name, None), property)]
+    return (name for name in (*stored, *computed) if not name.startswith("_"))
+
+
+def _bound_names(tree: ast.expr) -> Iterator[str]:
+    for node in ast.walk(tree):
+        if isinstance(node, ast.arg):
+            yield node.arg
+        elif isinstance(node, ast.Name) and isinstance(node.ctx, ast.Store):
+            yield node.id
+
+
+def _view_reads(tree: ast.expr) -> Iterator[ast.Attribute]:
+    """The attributes that are read from a view, as in `nodes[0].x` or `n.x for n in nodes`."""
+    loops = [node for node in ast.walk(tree) if isinstance(node, ast.comprehension)]
+    over_nodes = [ast.unparse(loop.target) for loop in loops if ast.unparse(loop.iter) == NODES]
+    bound = [*_bound_names(tree)]
+    # A name that is also bound elsewhere may hold anything.
+    names = {name for name in over_nodes if over_nodes.count(name) == bound.count(name)}
+    for node in ast.walk(tree):
+        match node:
+            case ast.Attribute(value=ast.Name(id=name)) if name in names:
+                yield node
+            case ast.Attribute(value=ast.Subscript(value=ast.Name(id=name))) if name == NODES:
+                yield node
+
+
+def _text_comparisons(tree: ast.expr, views: Sequence[Any], ids: Sequence[Id]) -> Iterator[str]:
+    """Reports print ids and enums as words, but neither is equal to its word."""
+    printed = {str(id) for id in ids}
+    for node in ast.walk(tree):
+        if not isinstance(node, ast.Compare):
+            continue
+        sides = [node.left, *node.comparators]
+        items = [item for side in sides for item in getattr(side, "elts", [side])]
+        words = [each.value for each in items if isinstance(each, ast.Constant)]
+        words = [word for word in words if isinstance(word, str)]
+        for read in [each for each in items if words and isinstance(each, ast.Attribute)]:
+            values = [getattr(view, read.attr) for view in views if hasattr(view, read.attr)]
+            if not values or any(isinstance(value, str) for value in values):
+                continue
+            text = ast.unparse(read)
+            enums = [type(value) for value in values if isinstance(value, Enum)]
+            if enums:
+                names = ", ".join(map(repr, enums[0].__members__))
+                yield f"`{text}` is an enum, and equals no text: compare `{text}.name` with {names}"
+            elif printed.intersection(words) or any(isinstance(value, Id) for value in values):
+                yield f"an id equals no text, so compare str(id) with {words[0]!r} in `{text}`"
