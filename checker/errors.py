@@ -7,6 +7,9 @@ from collections.abc import Iterable
 from contextlib import AbstractContextManager, nullcontext
 from typing import Any
 
+#: The exit code after Ctrl-C.
+INTERRUPTED = 130
+
 #: Surrounds each of several independent checks. One that catches ModelError lets the others run.
 Attempt = AbstractContextManager[None]
 STOP_AT_FIRST: Attempt = nullcontext()

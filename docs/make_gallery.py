@@ -8,7 +8,7 @@ from attrs import evolve
 
 from splitbrain.catalogue.catalogue import read
 from splitbrain.catalogue.fixes import fix_of
-from splitbrain.cli.bugs import bug_facts
+from splitbrain.cli.commands.bugs import bug_facts
 from splitbrain.loading.registry import find
 from splitbrain.runs.rerun import rerun
 from splitbrain.traces import schedule

@@ -30,9 +30,9 @@ from splitbrain.audit.rules import RULES
 from splitbrain.catalogue.catalogue import KINDS, read
 from splitbrain.checks.combinations import REFUSED, Rule
 from splitbrain.checks.combinations import RULES as COMBINATIONS
-from splitbrain.cli.bug_search import models_of
-from splitbrain.cli.bugs import bug_facts, catalogues
-from splitbrain.cli.guides import installed_guides
+from splitbrain.cli.commands.bug_search import models_of
+from splitbrain.cli.commands.bugs import bug_facts, catalogues
+from splitbrain.cli.commands.guides import installed_guides
 from splitbrain.cli.main import cli, run
 from splitbrain.configuration.guesses import GUESSES
 from splitbrain.configuration.rules.assumptions import DENIALS

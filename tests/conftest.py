@@ -12,7 +12,7 @@ from typing import Any
 
 import pytest
 
-import splitbrain.cli.audit  # noqa: F401  Its help must show the default that `patience` replaces.
+import splitbrain.cli.commands.audit  # noqa: F401  Its help must show the default that `patience` replaces.
 from splitbrain.checks import fallback
 from splitbrain.deep.schedule import StageWork
 from splitbrain.failures import result_cache
@@ -48,14 +48,14 @@ BRIEF_DEEP_WORK = StageWork(small_scope=16_000, row=16_000, pair=16_000, pairs=0
 TIME_LIMITS = (
     "checks.diagnosis.advisor.LARGE_SECONDS",
     "checks.diagnosis.walks._SECONDS",
-    "checks.hunt_team.SILENT_SECONDS",
-    "checks.scout_workers.SILENT_SECONDS",
-    "cli.deployment.SECONDS",
-    "cli.progress.HINT",
-    "cli.progress.PLAIN",
-    "cli.short_look.MAX_SECONDS",
-    "cli.status.PLAIN",
-    "cli.sweep.SECONDS",
+    "checks.hunts.team.SILENT_SECONDS",
+    "checks.hunts.scout_workers.SILENT_SECONDS",
+    "cli.commands.deployment.SECONDS",
+    "cli.reports.progress.HINT",
+    "cli.reports.progress.PLAIN",
+    "cli.reports.short_look.MAX_SECONDS",
+    "cli.reports.status.PLAIN",
+    "cli.commands.sweep.SECONDS",
     "configuration.platforms.render.MAX_SECONDS",
     "deep.workers.LATE_SECONDS",
     "failures.searcher.SECONDS",
@@ -123,7 +123,7 @@ def brief_checks(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch
     """Save seconds in each check of a test's own model, unless the test asks for `full_work`."""
     if "full_work" not in request.fixturenames:
         monkeypatch.setattr("splitbrain.deep.schedule.DEEP_WORK", BRIEF_DEEP_WORK)
-        monkeypatch.setattr("splitbrain.cli.short_look.short_look", lambda *arguments: None)
+        monkeypatch.setattr("splitbrain.cli.reports.short_look.short_look", lambda *arguments: None)
         monkeypatch.setattr("splitbrain.implementation.key_test.LEAST_STEPS", 200)
         monkeypatch.setattr("splitbrain.spec.recovery.SLOW_ELECTION_ROUNDS", 600)
 

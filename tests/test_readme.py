@@ -12,8 +12,8 @@ import pytest
 from splitbrain.catalogue.catalogue import read
 from splitbrain.checks.check import EXIT, STUCK
 from splitbrain.checks.report import UNREPEATED
+from splitbrain.cli.commands.lint import FOUND
 from splitbrain.cli.failure import KINDS
-from splitbrain.cli.lint import FOUND
 from splitbrain.cli.main import READER_GONE
 from splitbrain.loading.registry import installed
 from tests.support.cli_samples import Command

@@ -12,7 +12,7 @@ import click
 import pytest
 
 import splitbrain
-from splitbrain.cli import regress
+from splitbrain.cli.commands import regress
 from splitbrain.cli.main import cli
 from splitbrain.table.native.cache import compile_all
 from tests.support.cli_samples import Command, write_model

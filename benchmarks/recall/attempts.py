@@ -11,9 +11,10 @@ from benchmarks.recall.faults import VARIABLE
 from benchmarks.recall.known_bugs import resembles_known_bug
 from benchmarks.recall.launcher import REFRESH_SECONDS
 from benchmarks.recall.rows import NODES, plan_of
-from splitbrain.checks import hunting, planner
+from splitbrain.checks import planner
 from splitbrain.checks.check import check
-from splitbrain.checks.hunt_summary import HuntSummary
+from splitbrain.checks.hunts import hunting
+from splitbrain.checks.hunts.summary import HuntSummary
 from splitbrain.checks.plan import Plan
 from splitbrain.loading.registry import Model, find
 from splitbrain.runs.recording import record

@@ -6,14 +6,14 @@ A `Plan` (`plan.py`) holds a model, its fault model, the properties and the opti
 1. The planner (`planner.py`) refuses options that exclude each other (`combinations.py`), and groups
    the properties into searches by the reductions that they allow.
 2. A `SearchKind` (`kinds.py`) runs each search. `engines.py` starts on the reference engine, and
-   changes to the compiled one unless the search is small. `hunting.py` runs a hunt instead.
+   changes to the compiled one unless the search is small. `hunts/` runs a hunt instead.
 3. The check plans again if a plain search proves large (`auto_reduction.py`), or if a reduction turns
    out not to apply. `passes.py` repeats a reduced search until its assumptions are confirmed.
 4. `confirmation/` tests what the search has assumed: that handlers are deterministic, that the model
    is symmetric, and that each counterexample replays.
 5. `verdicts.py` gives each property a result. It holds only after a complete, confirmed search.
-6. The `Report` (`report.py`) merges the searches and has the exit code. `summary.py` puts its scope
-   into words.
+6. The `Report` (`report.py`) merges the searches and has the exit code. `summary.py` puts its outcome
+   into words, and `assumptions.py` lists the conditions of that verdict.
 
 To add a kind of search, subclass `SearchKind`, and return it from `kind_of` in the planner. Other code
 reads the attributes of a kind, never its name. Add that name to `Search` in `search/api.py`, from
@@ -23,11 +23,5 @@ Before a search, `field_inference.py` guesses the fields that a property reads, 
 tries cheaper ways to show that it holds. `refining.py` tests the initial states of a refinement.
 `compiling.py` decides when to optimise the kernels, and `fallback.py` does without them.
 
-In a hunt, `hunt_findings.py` divides the time for shortening, `hunt_groups.py` orders the findings,
-and `gate.py` decides `--ci`. `scout_workers.py` runs the hunt beside an exhaustive search.
-
-An exit code of 0 also rests on `report.py:merged` and `cli/pictures.py:exit_code`. That of a hunt
-rests on `hunt_summary.py`, `unevaluated.py`, `hunt_findings.py`, `hunt_queue.py`, `hunt_replays.py`,
-`hunt_team.py` and `implementation/adjusted_properties.py`, and in `search/hunt/` on `saved_runs.py`,
-`baseline.py` and `recovery/failover.py`.
+An exit code of 0 also rests on `report.py:merged` and `cli/reports/pictures.py:exit_code`.
 """

@@ -14,6 +14,7 @@ from splitbrain.checks.dead_senders import settle_dead_senders
 from splitbrain.checks.earlier_form import compared_with_earlier_form
 from splitbrain.checks.engines import SearchResult
 from splitbrain.checks.field_inference import FieldInference, review_guess
+from splitbrain.checks.hunts.unevaluated import unevaluated
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.planner import PlannedSearch, SearchSchedule, kind_of, plan_searches
 from splitbrain.checks.refining import with_refinements
@@ -30,7 +31,6 @@ from splitbrain.checks.report import (
 from splitbrain.checks.shortcuts import Shortcuts, without_shortcuts
 from splitbrain.checks.tally import Tally
 from splitbrain.checks.task import Task
-from splitbrain.checks.unevaluated import unevaluated
 from splitbrain.checks.verdicts import results_of
 from splitbrain.errors import NotApplicableError, SplitbrainError, UnsoundError
 from splitbrain.host.undo import restoring
@@ -83,7 +83,7 @@ def _scout(stack: ExitStack, plan: Plan) -> Scout:
 
 def _start_helpers(stack: ExitStack, plan: Plan) -> Helpers:
     # Imported late, because only a long search needs processes.
-    from splitbrain.checks.scout_workers import ScoutWorkers
+    from splitbrain.checks.hunts.scout_workers import ScoutWorkers
 
     return ScoutWorkers(stack, plan)
 

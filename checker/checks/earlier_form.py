@@ -1,7 +1,7 @@
 """Repeats a check of real code with the views of an earlier release, if a result may depend on that.
 
-The calls of the first search give the evidence; see `implementation/both_forms.py`. Only a search can
-give a run, or show the effect of a history that collects other values.
+The calls of the first search give the evidence; see `implementation/earlier_views/both_forms.py`.
+Only a search can give a run, or show the effect of a history that collects other values.
 """
 
 import sys

@@ -132,7 +132,7 @@ class GuidedWalks(SearchKind):
 
     def run(self, plan: Plan, task: Task) -> SearchResult:
         # Imported late, because no other search needs processes.
-        from splitbrain.checks.hunting import hunt
+        from splitbrain.checks.hunts.hunting import hunt
 
         return hunt(plan, task, **self._options(plan))
 

@@ -10,7 +10,7 @@ from splitbrain.checks.plan import Plan
 from splitbrain.checks.planner import PlannedSearch, kind_of
 from splitbrain.checks.tally import Tally
 from splitbrain.checks.vacuity import is_idle
-from splitbrain.errors import ModelError
+from splitbrain.errors import INTERRUPTED, ModelError
 from splitbrain.loading.scope import faults, without_effect
 from splitbrain.search.api import Exploration
 from splitbrain.search.lasso import Lasso
@@ -246,7 +246,7 @@ class Report:
         if self.exploration.failure is not None:
             return ModelError.exit_code
         if self.exploration.interrupted:
-            return 130
+            return INTERRUPTED
         failed = [r.property for r in self.results if r.verdict is Verdict.VIOLATED]
         if not failed and self.exploration.hunt.unrepeated:
             return UNREPEATED

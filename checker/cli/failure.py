@@ -11,12 +11,11 @@ from typing import Any, NamedTuple
 
 import click
 
-from splitbrain.errors import ModelError, SplitbrainError, UsageError
+from splitbrain.errors import INTERRUPTED, ModelError, SplitbrainError, UsageError
 from splitbrain.host.files import portable
 from splitbrain.spec.missing_imports import import_advice
 from splitbrain.traces.errors import TraceError
 
-INTERRUPTED = 130
 #: The exit code for any limit that ends a command early.
 OUT_OF_MEMORY = 20
 #: The kind of error, by exit code.
@@ -28,7 +27,7 @@ KINDS = {
     30: "catalogue",
     70: "fault",
     75: "model",
-    130: "interrupted",
+    INTERRUPTED: "interrupted",
 }
 #: The location that starts a message: "file: ", "file:line: " or "file:line:column: ".
 _PLACE = re.compile(r"(?P<file>[^\n]+?)(?::(?P<line>[0-9]+)(?::[0-9]+)?)?: ")

@@ -15,14 +15,12 @@ from splitbrain.deep.findings import DeepFinding
 from splitbrain.deep.rows import COMBINATIONS, DeepRow
 from splitbrain.deep.space import Space, TrialScope
 from splitbrain.deep.wording import failure_text, row_detail
-from splitbrain.errors import ModelError
+from splitbrain.errors import INTERRUPTED, ModelError
 from splitbrain.search.monitor import Verdict
 from splitbrain.traces.assumptions import Assumption, in_order, prose
 from splitbrain.traces.scope import amount, listed
 
 Conclusion = Literal["passed", "violated", "error", "vacuous", "undetermined"]
-
-INTERRUPTED = 130
 
 
 @attrs.define

@@ -4,11 +4,11 @@ from abc import ABC, abstractmethod
 from typing import Any, NamedTuple
 
 from splitbrain.errors import CallError, SplitbrainError
-from splitbrain.implementation.both_forms import BothForms
 from splitbrain.implementation.caches import BoundedCache
 from splitbrain.implementation.clients import NodeClients
 from splitbrain.implementation.cluster import ClusterSetup
 from splitbrain.implementation.declarations import Declarations
+from splitbrain.implementation.earlier_views.both_forms import BothForms
 from splitbrain.implementation.node import CodeNode, Input, InputHistory, Observation
 from splitbrain.spec.values import Id
 

@@ -13,12 +13,13 @@ from splitbrain.implementation.adjusted_properties import (
     current_wording,
     with_advice_on_terms,
 )
-from splitbrain.implementation.both_forms import field_combinations
 from splitbrain.implementation.cluster import ClusterSetup
 from splitbrain.implementation.declarations import Declarations
 from splitbrain.implementation.driver_runtime import DriverRuntime
 from splitbrain.implementation.driver_walk import DriverWalk
 from splitbrain.implementation.durability import VoterDurability
+from splitbrain.implementation.earlier_views.both_forms import field_combinations
+from splitbrain.implementation.earlier_views.stored_views import is_field_stored_as
 from splitbrain.implementation.histories import HistoryTable
 from splitbrain.implementation.inputs import exported_lines
 from splitbrain.implementation.key_test import check_keys
@@ -28,7 +29,6 @@ from splitbrain.implementation.logged_run import collect_log
 from splitbrain.implementation.parameters import default_bounds
 from splitbrain.implementation.shapes import field_types
 from splitbrain.implementation.steps import Local, StepTable
-from splitbrain.implementation.stored_views import is_field_stored_as
 from splitbrain.spec.harness import Harness
 from splitbrain.spec.panics import is_panic_name, no_panic
 from splitbrain.spec.properties import Property

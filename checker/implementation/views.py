@@ -10,7 +10,7 @@ import attrs
 
 from splitbrain.implementation.caches import BoundedCache
 from splitbrain.implementation.conversion import UNCHANGED_TYPES, Converter
-from splitbrain.implementation.earlier_enums import reading_of
+from splitbrain.implementation.earlier_views.earlier_enums import reading_of
 from splitbrain.implementation.log_capture import warn
 from splitbrain.implementation.shapes import UNDECLARED, AnnotationShape, FieldType, field_types
 from splitbrain.implementation.view_values import Number

@@ -6,6 +6,7 @@ from attrs import define, field
 
 from splitbrain.checks.grades import Grade as Grade
 from splitbrain.checks.report import EXIT
+from splitbrain.errors import INTERRUPTED
 from splitbrain.locks.faults import Fault
 from splitbrain.locks.state import Timing
 from splitbrain.search.monitor import Verdict
@@ -94,7 +95,7 @@ class FaultTable:
     @property
     def exit_code(self) -> int:
         """The exit code of `splitbrain check`."""
-        return 130 if self.is_interrupted else EXIT[self.verdict]
+        return INTERRUPTED if self.is_interrupted else EXIT[self.verdict]
 
     def assert_holds(self) -> None:
         """Assert that every cell holds or is a limit.

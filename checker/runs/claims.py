@@ -111,7 +111,7 @@ def _not_trapped(goal: Goal, trap: Trap, run: Sequence[ClusterState]) -> str:
     if trap.loop is not None:
         if run[trap.loop] != run[-1]:
             return f"after step {last} the state differs from that after step {trap.loop}"
-    elif goal.system.unaided(run[-1], limited=False, restarts=goal.restarts):
+    elif goal.system.fault_free_steps(run[-1], limited=False, restarts=goal.restarts):
         return "an event is still enabled after the last step"
     for path, is_new in breadth_first([run[trap.first]], goal.moves, limit=MOST_SEARCHED):
         if is_new and (way := _way_out(goal, path.state)):

@@ -156,7 +156,9 @@ class _Runs:
             return None
         if self._prop.kind != "at_rest":
             return True
-        paths = breadth_first(ends, lambda p: system.unaided(p.state), limit=MOST_FOLLOWING)
+        paths = breadth_first(
+            ends, lambda p: system.fault_free_steps(p.state), limit=MOST_FOLLOWING
+        )
         resting = [path.state for path, _ in paths if system.at_rest(path.state)]
         return not any(map(monitor.on_state, resting)) if resting else None
 

@@ -109,7 +109,7 @@ def holds_in(system: System, prop: Property, run: Run, trap: Trap | None) -> boo
 
 def _settled(system: System, state: ClusterState) -> ClusterState | None:
     for _ in range(MOST_FOLLOWING):
-        if not (moves := system.unaided(state)):
+        if not (moves := system.fault_free_steps(state)):
             return state
         state = moves[0][1]
     return None

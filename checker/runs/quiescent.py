@@ -33,7 +33,9 @@ def racing_steps(system: System, states: Sequence[ClusterState]) -> list[int]:
     """Return the numbers of the inputs that interrupt the cluster's own steps."""
     inputs = {0} | {n for n, (a, b) in enumerate(pairwise(states), 1) if a.world != b.world}
     return [
-        n for n in sorted(inputs) if n and n - 1 not in inputs and system.unaided(states[n - 1])
+        n
+        for n in sorted(inputs)
+        if n and n - 1 not in inputs and system.fault_free_steps(states[n - 1])
     ]
 
 
@@ -43,7 +45,7 @@ def _follows_input(path: StatePath) -> bool:
 
 def _moves(system: System, path: StatePath) -> Sequence[Move]:
     busy = not _follows_input(path) and system.is_within(path.state)
-    return (busy and system.unaided(path.state)) or system.successors(path.state)
+    return (busy and system.fault_free_steps(path.state)) or system.successors(path.state)
 
 
 def find_violation(

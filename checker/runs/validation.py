@@ -338,9 +338,9 @@ class _Search:
 
         if not system.is_within(state):
             return "a bound of the model ends a run: raise it with --set"
-        if system.held(state):
-            within = system.unaided(state)
-            for move in system.unaided(state, limited=False):
+        if system.is_blocked_by_limit(state):
+            within = system.fault_free_steps(state)
+            for move in system.fault_free_steps(state, limited=False):
                 if move not in within and is_allowed(move):
                     return f"the limit of {move[0].name} cuts a run short: raise it with --set"
         budgets = [

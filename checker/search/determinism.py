@@ -72,7 +72,7 @@ def ask_again(system: System, monitor: Monitor) -> None:
     that this takes a fraction of the search's time.
     """
     copies = Copies()
-    for prop, words in reversed([*system.bounds_said.items(), *monitor.values.items()]):
+    for prop, words in reversed([*system.bound_results.items(), *monitor.values.items()]):
         ask = partial(holds, system, monitor, prop)
         where = partial(place, prop.function)
         for copy, watched, args in _share(list(words)):

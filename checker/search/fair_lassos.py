@@ -91,7 +91,7 @@ def undecided(system: System, held: ClusterState | None) -> ProgressResult:
     if held is None:
         return ProgressResult(True, True)
     try:
-        names = system.exceeded_bounds(held) or system.holding(held)
+        names = system.exceeded_bounds(held) or system.limited_handlers(held)
     except CallError:
         names = ()
     return ProgressResult(True, True, stopped=StopReason("held", during=", ".join(names)))

@@ -61,7 +61,7 @@ def close(system: System, run: Run, *, restarts: bool = False) -> Lasso:
     # If neither is near, always taking the first step eventually reaches one.
     places = {run[-1][1]: trapped}
     while not cycle:
-        moves = system.unaided(run[-1][1], restarts=restarts)
+        moves = system.fault_free_steps(run[-1][1], restarts=restarts)
         if not moves:
             return Lasso(run, trapped, None)
         run = (*run, moves[0])
@@ -80,7 +80,7 @@ def _near(system: System, start: ClusterState, restarts: bool) -> tuple[Run | No
     resting: list[StatePath] = []
 
     def moves(path: StatePath) -> list[Move]:
-        if not (found := system.unaided(path.state, restarts=restarts)):
+        if not (found := system.fault_free_steps(path.state, restarts=restarts)):
             resting.append(path)
         return found
 

@@ -107,7 +107,7 @@ def _idle(system: System, state: ClusterState, reduced: ClusterState) -> list[Mo
     """The steps that only consume a dead message, or on a set network only send some."""
     return [
         (action, after)
-        for action, after in system.unaided(state)
+        for action, after in system.fault_free_steps(state)
         if _extends(after, reduced)
         if system.network.kind == "set"
         or (action.envelope and action.envelope not in reduced.flight and not action.sends)

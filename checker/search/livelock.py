@@ -1,6 +1,6 @@
 """Livelocks: states from which no run reaches quiescence, which `@at_rest` properties cannot see.
 
-Only fault-free steps are followed (`System.unaided`): deliveries, timeouts, polls without lost
+Only fault-free steps are followed (`System.fault_free_steps`): deliveries, timeouts, polls without lost
 replies, and correct reports of the failure detector. Faults, restarts, healing and client requests
 are not. These states, and all that can reach them, are never livelocks:
 
@@ -64,7 +64,7 @@ def find_livelock(
     for at, state in enumerate(states):
         after = []
         if not may_escape(system, state):
-            after = [s for _, s in (*system.unaided(state), *system.last_copies(state))]
+            after = [s for _, s in (*system.fault_free_steps(state), *system.last_copies(state))]
         for successor in after:
             before[number(successor)].append(at)
         if not after:
@@ -78,6 +78,6 @@ def may_escape(system: System, state: ClusterState) -> bool:
     return (
         state.world.is_transient
         or not system.undisturbed(state)
-        or system.held(state)
+        or system.is_blocked_by_limit(state)
         or not system.is_within(state)
     )

@@ -1,7 +1,7 @@
 """The semantics of recoverable properties.
 
 From each state in which the property applies, some run without faults or client requests
-(`System.unaided`) must reach the goal. A bound of the scope never causes a violation:
+(`System.fault_free_steps`) must reach the goal. A bound of the scope never causes a violation:
 
 - A state is *good* if some run from it reaches the goal. That run exists under any bounds.
 - A state is *held* if a `limit` or an exhausted budget of helpful restarts disables one of its
@@ -97,13 +97,13 @@ class Goal:
 
     def moves(self, path: StatePath) -> list[Move]:
         """The steps that recovery may take after a path."""
-        return self.system.unaided(path.state, restarts=self.restarts)
+        return self.system.fault_free_steps(path.state, restarts=self.restarts)
 
     def is_held(self, state: ClusterState) -> bool:
         """Whether only a bound disables some step in a state."""
         if self.is_spent(state.world) or not self.system.is_within(state):
             return True
-        return self.system.holding(state) != ()
+        return self.system.limited_handlers(state) != ()
 
 
 @attrs.frozen
@@ -137,7 +137,7 @@ def find_recovery(
     region: see `Goal.has_region`.
     """
     states = explored.states
-    steps = goal.system.unaided
+    steps = goal.system.fault_free_steps
     asked = [at for at, state in enumerate(states) if goal.is_asked(state.world)]
     good = {at for at in asked if goal.is_met_or_excused(states[at])}
     if region is not None:
@@ -185,7 +185,7 @@ class BeyondBounds:
         remember = lru_cache(maxsize=MAX_WALKS * MAX_WALK_STEPS)
         self._is_done = remember(goal.is_met_or_excused)
         self._arrivals = remember(system.arrivals)
-        self._unaided = remember(partial(system.unaided, restarts=goal.restarts))
+        self._fault_free_steps = remember(partial(system.fault_free_steps, restarts=goal.restarts))
 
     def reaches(self, state: ClusterState) -> bool:
         """Whether such a run was found."""
@@ -201,8 +201,8 @@ class BeyondBounds:
                 chance = draws.below(SHARE_DENOMINATOR)
                 moves = self._arrivals(state) if chance < DELIVERY_SHARE else []
                 if not moves and chance < WITHIN_BOUNDS_SHARE:
-                    moves = self._unaided(state)
-                moves = moves or self._unaided(state, limited=False)
+                    moves = self._fault_free_steps(state)
+                moves = moves or self._fault_free_steps(state, limited=False)
             except CallError:
                 return False
             if not moves:
@@ -219,7 +219,9 @@ class BeyondBounds:
                 return NO_RESTART_LEFT
             if not is_new:
                 continue
-            if names := goal.system.exceeded_bounds(path.state) or goal.system.holding(path.state):
+            if names := goal.system.exceeded_bounds(path.state) or goal.system.limited_handlers(
+                path.state
+            ):
                 return names
         return ()
 

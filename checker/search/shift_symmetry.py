@@ -19,7 +19,7 @@ def verify_shifts(system: System, monitor: Monitor) -> None:
     """Raise UnsoundError unless every call of the search commutes with raising all epochs."""
     model = system.model_cache
     shifted = system.model_cache.shifts.shifted
-    evaluated: dict[Property, Any] = {**monitor.values, **system.bounds_said}
+    evaluated: dict[Property, Any] = {**monitor.values, **system.bound_results}
     for rounds in (1, FAR):
 
         def commutes(

@@ -105,7 +105,7 @@ class Symmetry:
         if exhaustive and system.folds:
             self._verify_history_order()
         calls = [call for call in system.model_cache.all_calls() if not call.is_start]
-        evaluated: dict[Property, Any] = {**monitor.values, **system.bounds_said}
+        evaluated: dict[Property, Any] = {**monitor.values, **system.bound_results}
         tables = [*(call.results for call in calls), *evaluated.values()]
         agenda = _Agenda(tables, None if exhaustive else SAMPLED_CALLS, progress)
         for call in system.model_cache.calls:

@@ -78,7 +78,7 @@ def fair_steps(system: System, state: ClusterState) -> FairSteps:
         subject = action.envelope or action.peer
         return label_of(system, kind, name, process, subject, local)
 
-    moves = [(label(move[0]), move) for move in system.unaided(state)]
+    moves = [(label(move[0]), move) for move in system.fault_free_steps(state)]
     enabled = [each for each, _ in moves]
     timers = [label(action) for action, _ in system.spontaneous(state, limited=False)]
     if system.environment.timing == "synchronous" and system.arrivals(state):

@@ -17,8 +17,8 @@ from splitbrain.spec.protocol import Envelope, Handler, Outcome
 class LiveCalls(ModelCache):
     """Views and envelopes are interned, but local states are not."""
 
-    def __init__(self, *arguments: Any) -> None:
-        super().__init__(*arguments)
+    def __init__(self, *arguments: Any, **options: Any) -> None:
+        super().__init__(*arguments, **options)
         self._receive = getattr(self.protocol, self.of("deliver")[0].name)
         self._envelope = cache(lambda *parts: self.value(Envelope(*parts)))
         #: By `id()`: a local state or a view as the code gave it, and the interned view.

@@ -296,19 +296,19 @@ class Steps:
         """
         world = state.world
         budget = state.world.budget
-        befalling: list[tuple[str, World, Callable[[Flight, Envelope], Flight]]] = []
+        message_faults: list[tuple[str, World, Callable[[Flight, Envelope], Flight]]] = []
         if budget.drops and spends_drops:
-            befalling.append(("drop", self._spending(world, "drops"), self._network.lost))
+            message_faults.append(("drop", self._spending(world, "drops"), self._network.lost))
         if budget.duplicates:
             left = self._spending(world, "duplicates")
-            befalling.append(("duplicate", left, self._network.duplicated))
-        if not befalling:
+            message_faults.append(("duplicate", left, self._network.duplicated))
+        if not message_faults:
             return
         for envelope in self._network.deliverable(state.flight):
             if only and envelope != only:
                 continue
-            for kind, left, befall in befalling:
-                flight = befall(state.flight, envelope)
+            for kind, left, apply_fault in message_faults:
+                flight = apply_fault(state.flight, envelope)
                 action = Action(kind, kind, envelope=envelope, by_world=True)
                 yield action, attrs.evolve(state, flight=flight, world=left)
 
@@ -379,10 +379,12 @@ class Steps:
         peer = self._lanes[self._index[peer]]
         return not is_news(local, self._model_cache.report("suspect", local, peer, *shared))
 
-    def held(self, state: ClusterState) -> bool:
+    def is_blocked_by_limit(self, state: ClusterState) -> bool:
         """Whether only a `limit` disables some step."""
         lanes = (*self.reach(state.world).stepping, *self._model_cache.components)
-        return any(self._model_cache.held(state.locals[self._index[id]]) for id in lanes)
+        return any(
+            self._model_cache.is_blocked_by_limit(state.locals[self._index[id]]) for id in lanes
+        )
 
     # -- building successors ---------------------------------------------------------------
 

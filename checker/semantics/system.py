@@ -63,11 +63,11 @@ class System:
         self.model_cache = (ModelCache if self.subject.merges_states else LiveCalls)(
             protocol,
             environment.storage,
-            environment.looks_at_senders or self.outages.need_senders,
-            bool(environment.budget.failed_disks),
-            self.reductions.erases_senders,
-            environment.network == "fifo",
-            environment.has_one_way_cuts,
+            looks_at_senders=environment.looks_at_senders or self.outages.need_senders,
+            writes_fail=bool(environment.budget.failed_disks),
+            erases_senders=self.reductions.erases_senders,
+            in_order=environment.network == "fifo",
+            one_way=environment.has_one_way_cuts,
         )
         #: Selects the dead messages, while a search removes them.
         self.dead_messages: DeadMessages | None = None
@@ -78,7 +78,9 @@ class System:
         #: How far the epochs of a state may be apart, while a search identifies their shifts.
         self.spread: int | None = None
         #: The memoised values of the bounds, by their arguments.
-        self.bounds_said: dict[Property, dict[tuple[Any, ...], bool]] = {b: {} for b in self.bounds}
+        self.bound_results: dict[Property, dict[tuple[Any, ...], bool]] = {
+            b: {} for b in self.bounds
+        }
         #: By the `id()` of each envelope, which is retained to keep that id in use.
         self._keys: dict[int, tuple[Envelope, Any]] = {}
         ids = self.model_cache.ids
@@ -131,7 +133,7 @@ class System:
     ) -> "System":
         """The system with the histories that these properties need and the reductions they allow."""
         observed = observed_by((*properties, *bounds_of(protocol)))
-        return cls(protocol, environment, folds_of(properties), False, observed)
+        return cls(protocol, environment, folds_of(properties), resting=False, observed=observed)
 
     def remove(self, dead_messages: DeadMessages | None) -> None:
         """Start or stop removing dead messages from the states that are made from now on."""
@@ -151,7 +153,7 @@ class System:
         self.histories.forget_calls(guesses)
         for bound in self.bounds:
             if bound in guesses:
-                self.bounds_said[bound].clear()
+                self.bound_results[bound].clear()
 
     def bound_spread(self, name: str, spread: int) -> None:
         """Add the bound on the spread of epochs, under the name of its parameter."""
@@ -159,7 +161,7 @@ class System:
         # It reads more than a property can, so the engines test it themselves.
         bound = Property(name, "invariant", _is_spread_bound, "", "", words=("world",), blind=True)
         self.bounds += (bound,)
-        self.bounds_said[bound] = {}
+        self.bound_results[bound] = {}
 
     def _key(self, envelope: Envelope) -> Any:
         """Order of envelopes: destination, source, content."""
@@ -370,7 +372,7 @@ class System:
         """The deliveries that take a message out of a set network, but leave the fault state alone."""
         return [move for move in self._steps.last_copies(state) if move[1].world == state.world]
 
-    def unaided(
+    def fault_free_steps(
         self, state: ClusterState, *, limited: bool = True, restarts: bool = False
     ) -> list[Move]:
         """The successors without a fault, healing or request, which leave the fault state
@@ -386,7 +388,7 @@ class System:
         return moves + _leaving(state, self._steps.restarts(state) if restarts else ())
 
     def spontaneous(self, state: ClusterState, limited: bool, timers: bool = True) -> list[Move]:
-        """The unaided steps other than deliveries, whatever the timing."""
+        """The fault-free steps other than deliveries, whatever the timing."""
         moves: list[Move] = []
         if timers:
             moves += self._steps.timeouts(state, limited)
@@ -397,14 +399,16 @@ class System:
             state, chain(moves, self._steps.reports(state), self._steps.expiries(state))
         )
 
-    def holding(self, state: ClusterState) -> tuple[str, ...]:
+    def limited_handlers(self, state: ClusterState) -> tuple[str, ...]:
         """The handlers that a `limit` alone keeps from taking a step."""
         try:
-            steps = Counter(action.name for action, _ in self.unaided(state, limited=False))
+            steps = Counter(
+                action.name for action, _ in self.fault_free_steps(state, limited=False)
+            )
         except CallError:
             # The model fails beyond the bounds, so its steps there are unknown.
             return ("a handler that fails beyond its limit",)
-        return tuple(steps - Counter(action.name for action, _ in self.unaided(state)))
+        return tuple(steps - Counter(action.name for action, _ in self.fault_free_steps(state)))
 
     def is_within(self, state: ClusterState) -> bool:
         """Whether a state is within the bounds of the model."""
@@ -426,7 +430,7 @@ class System:
 
     def is_within_bound(self, bound: Property, *seen: Any) -> bool:
         """Evaluate a state constraint, with memoisation."""
-        said = self.bounds_said[bound]
+        said = self.bound_results[bound]
         if bound in self.merged_views.inferred:
             seen = self.merged_views.merged_arguments(bound, seen)
         seen = Exact(seen)
@@ -446,9 +450,9 @@ class System:
             error.about(bound, seen)
             raise
 
-    def held(self, state: ClusterState) -> bool:
+    def is_blocked_by_limit(self, state: ClusterState) -> bool:
         """Whether only a `limit` disables some step."""
-        return self._steps.held(state)
+        return self._steps.is_blocked_by_limit(state)
 
     def undisturbed(self, state: ClusterState) -> bool:
         """Whether no partition is in place."""

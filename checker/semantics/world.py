@@ -118,7 +118,7 @@ class World:
             budget, self.down, self.paused, self.blocked, self.rollout, self.detector, self.gone
         )
 
-    def befalling(self, kind: str, ids: Iterable[Id]) -> Iterator[tuple[Id, "World"]]:
+    def allowed_faults(self, kind: str, ids: Iterable[Id]) -> Iterator[tuple[Id, "World"]]:
         """Yield each of these processes whose budget allows this fault, with the budget spent."""
         times = getattr(self.budget, kind)
         if not times:
@@ -138,7 +138,7 @@ class World:
                 rollout = self.rollout.at(id, "starting") if gated else self.rollout.ready()
                 yield id, attrs.evolve(self, down=self.down - {id}, rollout=rollout)
                 continue
-            for _, left in self.befalling("restarts", [id]):
+            for _, left in self.allowed_faults("restarts", [id]):
                 yield id, attrs.evolve(left, down=self.down - {id})
 
     def harms(
@@ -151,14 +151,14 @@ class World:
             hooked: Those that handle `Terminate`.
         """
         up = [id for id in ids if id not in self.down]
-        for id, left in self.befalling("crashes", up):
+        for id, left in self.allowed_faults("crashes", up):
             yield "crash", id, left.without(id)
         # The disk of a process that never restarts is irrelevant.
         back = [id for id in ids if id in self.down - self.dead()]
         for kind in ("disk-lost", "disk-damaged"):
-            for id, left in self.befalling(HARMS[kind], back):
+            for id, left in self.allowed_faults(HARMS[kind], back):
                 yield kind, id, left
-        for id, left in self.befalling("failed_disks", filter(self.steps, ids)):
+        for id, left in self.allowed_faults("failed_disks", filter(self.steps, ids)):
             yield "disk-failed", id, left.without(id) if id in stopping else left
         steps = self._rollout_steps(ids, hooked)
         yield from sorted(steps, key=lambda step: [*HARMS].index(step[0]))
@@ -221,7 +221,7 @@ class World:
         """Yield all other steps that leave every process and message as it is, in a fixed order."""
         if self.blocked:
             yield self.heal()
-        for id, left in self.befalling("pauses", filter(self.steps, ids)):
+        for id, left in self.allowed_faults("pauses", filter(self.steps, ids)):
             yield Change("pause", attrs.evolve(left, paused=self.paused | {id}), id)
         for id in sorted(self.paused):
             yield Change("resume", attrs.evolve(self, paused=self.paused - {id}), id)

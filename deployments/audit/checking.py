@@ -14,7 +14,7 @@ from splitbrain.configuration.discovery.inventory import Inventory
 from splitbrain.configuration.grouping.clusters import group
 from splitbrain.configuration.isolation import CHECK_FAILED, Isolation
 from splitbrain.configuration.system import CheckSpec, SystemSpec
-from splitbrain.errors import SplitbrainError, UsageError
+from splitbrain.errors import INTERRUPTED, SplitbrainError, UsageError
 from splitbrain.failures.advice_order import in_safe_order
 from splitbrain.failures.batch import ErrorListener, search_batch
 from splitbrain.failures.damage import table_now
@@ -30,8 +30,6 @@ from splitbrain.failures.searcher import Searcher
 from splitbrain.failures.single_search import default_check, uses_reader
 from splitbrain.failures.step_search import StepSearch
 from splitbrain.failures.table import FailureTable
-
-INTERRUPTED = 130
 
 
 def prepare_all(

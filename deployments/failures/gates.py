@@ -2,6 +2,7 @@
 
 import re
 from collections import Counter
+from math import ceil
 
 from splitbrain.configuration.cluster import Cluster, Node
 from splitbrain.configuration.conclusions import Choice
@@ -54,8 +55,12 @@ def parallel_rollout(cluster: Cluster) -> str:
         if limit is None or size == 1:
             continue
         number = re.fullmatch(r"([0-9]{1,9})(%?)", limit.text)
-        # Kubernetes documents that a percentage is rounded up.
-        if not number or int(number[1]) * (size if number[2] else 100) > 100:
+        # An unreadable limit may allow all.
+        pods_stopped = size
+        if number:
+            # Kubernetes documents that a percentage is rounded up.
+            pods_stopped = ceil(int(number[1]) * size / 100) if number[2] else int(number[1])
+        if pods_stopped > 1:
             return (
                 f"{limit.name} ({limit.place}) lets a rollout stop several servers at once, but the"
                 " search stops one at a time"

@@ -8,8 +8,8 @@ from attrs import evolve
 from rich.console import Console
 
 from splitbrain.audit.judgement import Audit
-from splitbrain.cli.audit_report import print_audit
-from splitbrain.cli.table_report import TablePrinter
+from splitbrain.cli.reports.audit_report import print_audit
+from splitbrain.cli.reports.table_report import TablePrinter
 from splitbrain.configuration.settings import Guess
 from tests.failures import conftest as plugin
 from tests.failures.scripted import judged, ledger

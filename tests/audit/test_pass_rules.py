@@ -13,7 +13,7 @@ from splitbrain.audit.judgement import NO_VERDICT, Audit, Judgement, unread
 from splitbrain.audit.junit import to_junit
 from splitbrain.audit.projects import Project
 from splitbrain.audit.settings_file import Acceptance, AuditSettings, DeclaredScope
-from splitbrain.cli.audit import _exit_code, _write
+from splitbrain.cli.commands.audit import _exit_code, _write
 from splitbrain.configuration.diagnostics import Diagnostic, Place
 from splitbrain.configuration.discovery.inventory import Inventory
 from splitbrain.configuration.isolation import Isolation

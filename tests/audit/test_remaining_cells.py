@@ -10,7 +10,7 @@ from splitbrain.audit.judgement import Audit
 from splitbrain.audit.junit import to_junit
 from splitbrain.audit.sarif import to_sarif
 from splitbrain.audit.settings_file import read_settings
-from splitbrain.cli.audit import _exit_code
+from splitbrain.cli.commands.audit import _exit_code
 from splitbrain.configuration.health import outages
 from splitbrain.configuration.observations import Cause, Outage
 from tests.failures import conftest as plugin

@@ -177,7 +177,7 @@ def test_a_counterexample_after_the_change_replays(early, command, tmp_path):
 
 
 def test_a_sweep_obeys_no_reduce(command, monkeypatch):
-    monkeypatch.setattr("splitbrain.cli.sweep.STATES_BEFORE_REDUCTIONS", 8)
+    monkeypatch.setattr("splitbrain.cli.commands.sweep.STATES_BEFORE_REDUCTIONS", 8)
     assert command("sweep", "paxos", "--over=ballots=2", "--no-reduce", "--json") == 0
     assert "17593" in command.out
 

@@ -19,8 +19,8 @@ from splitbrain.checks.diagnosis.likeness import find_likeness
 from splitbrain.checks.diagnosis.variety import Variety
 from splitbrain.checks.plan import Plan, change_environment
 from splitbrain.checks.summary import coverage, remarks
-from splitbrain.cli import progress
-from splitbrain.cli.options import choose
+from splitbrain.cli.options.model_options import choose
+from splitbrain.cli.reports import progress
 from splitbrain.loading.registry import Model, installed
 from splitbrain.search.api import COMPILING, VERIFYING, Counts, Limits
 from splitbrain.search.request import REDUCTIONS

@@ -125,7 +125,7 @@ def test_histories_bounds_and_readers_of_the_fault_state_are_inferred(engine, gu
     report = checked(prop, Bounded, symmetry=True, engine=engine)
     assert report.verdict == "holds"
     assert guesses == [[("done", "id")] * 3]
-    assert [len(calls) for calls in report.system.bounds_said.values()] == [7]
+    assert [len(calls) for calls in report.system.bound_results.values()] == [7]
 
 
 @engines

@@ -9,16 +9,18 @@ from attrs import evolve
 
 import splitbrain as sb
 from splitbrain.api import CheckReport
-from splitbrain.checks import hunt_team, hunting, verdicts
+from splitbrain.checks import verdicts
 from splitbrain.checks.confirmation import confirm
-from splitbrain.checks.gate import gate
-from splitbrain.checks.hunt_summary import HuntSummary
-from splitbrain.checks.hunt_workers import WorkerReport
+from splitbrain.checks.hunts import hunting
+from splitbrain.checks.hunts import team as hunt_team
+from splitbrain.checks.hunts.gate import gate
+from splitbrain.checks.hunts.summary import HuntSummary
+from splitbrain.checks.hunts.unevaluated import unevaluated
+from splitbrain.checks.hunts.workers import WorkerReport
 from splitbrain.checks.report import Result, merged
 from splitbrain.checks.tally import Tally
 from splitbrain.checks.task import Task
-from splitbrain.checks.unevaluated import unevaluated
-from splitbrain.cli.options import choose
+from splitbrain.cli.options.model_options import choose
 from splitbrain.loading.fingerprint import fingerprint
 from splitbrain.properties.election import terms_never_fall
 from splitbrain.runs.continuation import _judged

@@ -6,7 +6,7 @@ import pytest
 
 from splitbrain.checks.combinations import REFUSED, RULES
 from splitbrain.checks.planner import refuse
-from splitbrain.cli import progress
+from splitbrain.cli.reports import progress
 from tests.support.places import ROOT
 
 SERVER = ROOT / "examples/implementations/server.py"

@@ -14,7 +14,8 @@ from splitbrain import check, invariant
 from splitbrain.catalogue import catalogue, regression
 from splitbrain.checks.check import check as check_plan
 from splitbrain.checks.planner import named_reductions
-from splitbrain.cli import progress, sweep
+from splitbrain.cli.commands import sweep
+from splitbrain.cli.reports import progress
 from splitbrain.errors import UnsoundError, UsageError
 from splitbrain.loading import registry
 from splitbrain.models.bully.model import Bully

@@ -10,7 +10,7 @@ from splitbrain.checks.check import check
 from splitbrain.checks.plan import Plan, change_environment
 from splitbrain.checks.planner import may_defer, plan_searches
 from splitbrain.checks.shortcuts import Shortcuts
-from splitbrain.cli.options import choose
+from splitbrain.cli.options.model_options import choose
 from splitbrain.loading.registry import Model
 from splitbrain.loading.transfer import MARK
 from splitbrain.properties.election import one_vote_per_term

@@ -12,8 +12,8 @@ import pytest
 import yaml
 
 from splitbrain.audit.judgement import Audit
-from splitbrain.cli.audit_report import print_audit
-from splitbrain.cli.table_report import TablePrinter
+from splitbrain.cli.reports.audit_report import print_audit
+from splitbrain.cli.reports.table_report import TablePrinter
 from splitbrain.configuration.diagnostics import Cause, unknown
 from splitbrain.configuration.sources import Place
 from tests.support.cli_samples import Command

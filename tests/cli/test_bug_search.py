@@ -7,9 +7,9 @@ from functools import cache
 import pytest
 
 from splitbrain.catalogue.catalogue import read
-from splitbrain.cli.bug_search import BugQuery, models_of, symptoms_of_row
-from splitbrain.cli.bugs import catalogues
-from splitbrain.cli.guides import installed_guides
+from splitbrain.cli.commands.bug_search import BugQuery, models_of, symptoms_of_row
+from splitbrain.cli.commands.bugs import catalogues
+from splitbrain.cli.commands.guides import installed_guides
 from splitbrain.configuration.rules.assumptions import APART, DENIALS
 from splitbrain.configuration.rules.causes import SPECIFIC
 from splitbrain.configuration.scenarios import Search
@@ -22,7 +22,7 @@ read_once = cache(read)
 @pytest.fixture(autouse=True)
 def cached_catalogues(monkeypatch):
     """Each command reads all catalogues, which no test here changes."""
-    monkeypatch.setattr("splitbrain.cli.bugs.read", read_once)
+    monkeypatch.setattr("splitbrain.cli.commands.bugs.read", read_once)
 
 
 def names(command, *terms):

@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from splitbrain.cli.progress import Ticker
+from splitbrain.cli.reports.progress import Ticker
 from splitbrain.search.api import Counts
 from splitbrain.traces.itf import read
 from tests.support.cli_samples import Command, write_model

@@ -6,7 +6,7 @@ import pytest
 from attrs import evolve
 
 from splitbrain import Budget, Id
-from splitbrain.cli import sweep
+from splitbrain.cli.commands import sweep
 from splitbrain.runs.event_log import matches
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.traces.errors import TraceError

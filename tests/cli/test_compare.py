@@ -4,8 +4,8 @@ import re
 
 import pytest
 
-from splitbrain.cli.explore import _open_bug
-from splitbrain.cli.options import choose
+from splitbrain.cli.commands.explore import _open_bug
+from splitbrain.cli.options.model_options import choose
 from splitbrain.explore.runs import Runs
 from splitbrain.runs.simulation import Simulation
 from tests.support.places import ROOT

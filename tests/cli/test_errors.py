@@ -4,7 +4,7 @@ from pathlib import Path
 
 import pytest
 
-import splitbrain.cli.check
+import splitbrain.cli.commands.check
 from splitbrain.loading.entry_points import GROUP
 from tests.support.cli_samples import Command, write_model
 
@@ -85,7 +85,7 @@ def test_a_usage_error_exits_with_2_and_suggests_a_fix(
 def test_where_no_file_can_be_written_the_search_does_not_begin(
     command: Command, monkeypatch: pytest.MonkeyPatch, name: str
 ) -> None:
-    monkeypatch.setattr(splitbrain.cli.check, "check", None)
+    monkeypatch.setattr(splitbrain.cli.commands.check, "check", None)
     assert command("check", "bully", "--out", name) == 2
     assert name in command.err
 
@@ -95,7 +95,7 @@ def test_a_directory_without_the_right_to_write_is_named_before_the_search(
 ) -> None:
     # Tests may run as root, which ignores the permissions of a directory.
     monkeypatch.setattr("os.access", lambda place, mode: False)
-    monkeypatch.setattr(splitbrain.cli.check, "check", None)
+    monkeypatch.setattr(splitbrain.cli.commands.check, "check", None)
     assert command("check", "bully", "--out", tmp_path / "x.svg") == 2
     assert f"the directory {tmp_path} is not writable" in command.err
 
@@ -328,7 +328,7 @@ def test_a_fault_of_ours_says_so(
     def broken(*_: object) -> None:
         raise RuntimeError("a [red] herring")
 
-    monkeypatch.setattr("splitbrain.cli.text_report.print_report", broken)
+    monkeypatch.setattr("splitbrain.cli.reports.text_report.print_report", broken)
     assert command("check", ring) == 70
     assert "internal error: RuntimeError: a [red] herring" in command.err
     assert "--debug" in command.err

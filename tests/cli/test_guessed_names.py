@@ -6,8 +6,8 @@ import pytest
 from splitbrain.cli.foreign_options import EQUIVALENTS
 from splitbrain.cli.guessed_commands import COMMAND_GUESSES
 from splitbrain.cli.main import cli
-from splitbrain.cli.nearby_bugs import nearby_bugs
-from splitbrain.cli.options import choose
+from splitbrain.cli.options.model_options import choose
+from splitbrain.cli.reports.nearby_bugs import nearby_bugs
 from tests.compatibility.interface import flags as all_flags
 
 

@@ -144,7 +144,7 @@ def test_an_error_is_an_object_too(
 def test_a_fault_of_ours_is_an_object_too(
     command: Command, ring: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("splitbrain.cli.check.check", None)
+    monkeypatch.setattr("splitbrain.cli.commands.check.check", None)
     assert checked(command, "check", ring)["error"]["kind"] == "fault"
 
 

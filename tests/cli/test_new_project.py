@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 import yaml
 
-from splitbrain.cli.projects import PROJECTS
+from splitbrain.cli.commands.projects import PROJECTS
 
 
 @pytest.fixture(autouse=True)

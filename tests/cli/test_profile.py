@@ -6,8 +6,8 @@ import signal
 import pytest
 
 from splitbrain import ids
-from splitbrain.cli import call_fields
-from splitbrain.cli.call_fields import CallLog, Field
+from splitbrain.cli.options import call_fields
+from splitbrain.cli.options.call_fields import CallLog, Field
 from splitbrain.semantics.invoke import HandlerCall
 from tests.support.counting import Node
 

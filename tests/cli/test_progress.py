@@ -8,7 +8,7 @@ from rich.console import Console
 
 from splitbrain.checks.check import check
 from splitbrain.checks.plan import Plan
-from splitbrain.cli.progress import PLAIN, Ticker, short
+from splitbrain.cli.reports.progress import PLAIN, Ticker, short
 from splitbrain.loading.registry import find
 from splitbrain.search.api import Counts, Limits
 from splitbrain.search.request import SearchRequest
@@ -19,7 +19,7 @@ FAR = Counts(distinct=4_144_275, transitions=25_028_915, depth=18, frontier=123_
 
 @pytest.fixture(autouse=True)
 def usual_interval(monkeypatch, patience):
-    monkeypatch.setattr("splitbrain.cli.progress.PLAIN", PLAIN)
+    monkeypatch.setattr("splitbrain.cli.reports.progress.PLAIN", PLAIN)
 
 
 class Clock:

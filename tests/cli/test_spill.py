@@ -186,7 +186,8 @@ def test_progress_counts_the_states_on_disk(command, tmp_path, early, monkeypatc
     seen = []
     monkeypatch.setattr("splitbrain.table.search.clock.REPORT_INTERVAL_SECONDS", 0)
     monkeypatch.setattr(
-        "splitbrain.cli.progress.Ticker.tick", lambda _, counts: seen.append(counts.distinct)
+        "splitbrain.cli.reports.progress.Ticker.tick",
+        lambda _, counts: seen.append(counts.distinct),
     )
     assert command(*CHECK, "--spill", tmp_path) == 0
     assert seen == sorted(seen) and seen[-1] == STATES

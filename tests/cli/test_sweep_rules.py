@@ -3,7 +3,7 @@
 import pytest
 
 from splitbrain import Simulation
-from splitbrain.cli import sweep
+from splitbrain.cli.commands import sweep
 from tests.support.counting import Counting
 
 

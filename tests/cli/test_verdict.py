@@ -1,4 +1,4 @@
-"""The last line of a check, and the words for a scope."""
+"""The assumptions and the last line of a check, and the words for a scope."""
 
 from typing import get_args
 
@@ -6,6 +6,7 @@ import attrs
 import pytest
 
 from splitbrain.semantics.environment import CUTS, Budget, Environment
+from splitbrain.traces.assumptions import Assumption, table_lines
 from splitbrain.traces.scope import scope_text
 from tests.support.cli_samples import Command, write_model
 
@@ -13,8 +14,8 @@ from tests.support.cli_samples import Command, write_model
 @pytest.mark.parametrize(
     ("options", "start"),
     [
-        ("", "holds. one_leader holds for 3 nodes"),
-        ("--set keep=true", "violated. one_leader fails for 3 nodes"),
+        ("", "holds. one_leader holds in this scope ("),
+        ("--set keep=true", "violated. one_leader fails in this scope."),
         ("--set start=nobody", "vacuous. Nothing fails, but one_leader describes"),
         ("--depth 1", "undetermined. No violation was found, but one_leader is undecided (depth"),
         ("--search hunt --walks 2", "undetermined. No violation was found, which proves nothing"),
@@ -28,12 +29,61 @@ def test_the_verdict_is_the_last_line(command: Command, tmp_path, options, start
 
 def test_only_a_maximum_is_called_one(command: Command):
     command("check", "paxos", "--depth", 1)
-    verdict = command.out.splitlines()[-1]
-    assert "3 nodes, proposers=2, up to 2 ballots;" in verdict
-    assert "messages may be lost, duplicated and reordered" in verdict
+    assert "\nscope        3 nodes, proposers=2, up to 2 ballots\n" in command.out
+    assert "messages may be lost, duplicated and reordered" in command.out
     # This maximum applies to each process.
     command("check", "bully", "--depth", 1)
-    assert "elections=1" in command.out.splitlines()[-1]
+    assert "\nscope        3 nodes, start=settled, elections=1," in command.out
+
+
+def test_the_text_and_the_json_have_the_same_assumptions(command: Command):
+    rows = command.json("check", "bully")["assumptions"]
+    assert {"kind": "not checked", "text": "client requests", "option": "--requests 1"} in rows
+    assert {"kind": "assumes", "text": "failure detection is never wrong", "option": ""} in rows
+    command("check", "bully")
+    *_, table, verdict = command.out.split("\n\n")
+    assert all(row["text"] in table and row["option"] in table for row in rows)
+    assert table.endswith("  splitbrain check bully --deep")
+    assert verdict == "verdict: holds. All 6 properties hold in this scope (1,893 states).\n"
+
+
+def test_a_model_with_its_own_failures_is_not_said_to_have_no_crashes(command: Command):
+    command("check", "kafka", "--depth", 1)
+    assert "crashes, apart from what broker_failure models  --crashes 1" in command.out
+    command("show", "kafka")
+    assert "no crashes" not in command.out
+
+
+def test_a_continuation_says_that_other_runs_were_not_checked(command: Command, tmp_path):
+    model = write_model(tmp_path)
+    trace = tmp_path / "run.trace"
+    command("simulate", model, "--steps", 1, "--out", trace)
+    row = {"kind": "not checked", "text": f"runs that do not continue {trace}", "option": ""}
+    assert row in command.json("check", model, "--from", trace)["assumptions"]
+
+
+def test_long_names_are_counted(command: Command, tmp_path):
+    expression = f"len(nodes) > 0 or {'nodes[0].leads or ' * 9}False"
+    command("check", write_model(tmp_path), "--invariant", expression, "--crashes=0")
+    assert command.out.splitlines()[-1].startswith("verdict: holds. 1 property holds in this scope")
+
+
+def test_the_short_look_says_what_it_has_tried(command: Command, tmp_path):
+    assert command("check", write_model(tmp_path), "--invariant", "len(nodes) > 0") == 0
+    assert "\nshort look   also tried crash" in command.out
+
+
+def test_a_text_wraps_and_an_option_stays_whole():
+    rows = [
+        Assumption("not checked", "crashes", "--crashes 1"),
+        Assumption("not checked", "a long text " * 4, "--network bag --drops 1"),
+    ]
+    assert [*table_lines(rows, 50)] == [
+        "not checked  crashes  --crashes 1",
+        "             a long text a long text a long text a",
+        "               long text",
+        "               --network bag --drops 1",
+    ]
 
 
 def test_every_fault_and_rule_has_words():

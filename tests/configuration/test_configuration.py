@@ -10,7 +10,7 @@ from attrs import evolve
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from splitbrain.cli.options import choose
+from splitbrain.cli.options.model_options import choose
 from splitbrain.configuration import foreign
 from splitbrain.configuration.conclusions import Configuration, Reader
 from splitbrain.configuration.diagnostics import InputError

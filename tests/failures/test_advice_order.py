@@ -12,8 +12,8 @@ from attrs import evolve
 
 from splitbrain.audit.html import to_html
 from splitbrain.audit.judgement import Audit
-from splitbrain.cli.audit_report import REPORTS
-from splitbrain.cli.table_report import TablePrinter
+from splitbrain.cli.reports.audit_report import REPORTS
+from splitbrain.cli.reports.table_report import TablePrinter
 from splitbrain.configuration.cluster import Cluster
 from splitbrain.configuration.health import outages
 from splitbrain.configuration.observations import Cause, Outage

@@ -7,8 +7,8 @@ from splitbrain.audit.html import to_html
 from splitbrain.audit.judgement import Audit
 from splitbrain.audit.markdown import to_markdown
 from splitbrain.audit.plain import table_data
-from splitbrain.cli.audit_report import print_audit
-from splitbrain.cli.table_report import TablePrinter
+from splitbrain.cli.reports.audit_report import print_audit
+from splitbrain.cli.reports.table_report import TablePrinter
 from splitbrain.configuration.diagnostics import Place
 from splitbrain.configuration.health import MEMBER_DOWN, Health
 from splitbrain.configuration.rules.assumptions import with_denial

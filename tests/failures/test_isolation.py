@@ -7,7 +7,7 @@ import pytest
 from attrs import evolve
 
 from splitbrain.audit import checking, rows
-from splitbrain.cli.audit_report import REPORTS
+from splitbrain.cli.reports.audit_report import REPORTS
 from splitbrain.failures import searcher
 from tests.failures.ledger import SYSTEM
 from tests.support.output_schema import VALIDATOR
@@ -47,7 +47,7 @@ def audit_with(project, command, monkeypatch):
             monkeypatch.setattr(module, stage, planted(getattr(module, stage)))
         else:
             system = evolve(system, **{stage: planted(getattr(system, stage))})
-        monkeypatch.setattr("splitbrain.cli.audit.installed_systems", lambda: [system])
+        monkeypatch.setattr("splitbrain.cli.commands.audit.installed_systems", lambda: [system])
         write(project, FILES)
         return command("audit", ".", "--jobs", 1, *options)
 

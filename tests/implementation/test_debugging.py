@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from splitbrain.checks import hunting
+from splitbrain.checks.hunts import hunting
 from splitbrain.implementation import driver, logged_run
 from splitbrain.implementation.log_capture import LogBuffer, capturing_python_log
 from splitbrain.implementation.views import ViewBuilder

@@ -12,7 +12,7 @@ from pathlib import Path
 import psutil
 import pytest
 
-from splitbrain.checks import hunting
+from splitbrain.checks.hunts import hunting
 from splitbrain.implementation import driver
 from splitbrain.implementation.subject import RealCode
 from splitbrain.loading.transfer import MARK

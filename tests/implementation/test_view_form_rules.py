@@ -7,7 +7,7 @@ from textwrap import dedent, indent
 import pytest
 
 from splitbrain import check
-from splitbrain.checks.hunt_workers import WorkerReport
+from splitbrain.checks.hunts.workers import WorkerReport
 from splitbrain.loading.registry import find
 from splitbrain.search.hunt.baseline import is_same_explanation
 from splitbrain.search.hunt.statistics import Statistics

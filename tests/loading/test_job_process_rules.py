@@ -6,7 +6,7 @@ from contextlib import ExitStack
 import pytest
 
 from splitbrain import check
-from splitbrain.checks import hunting, scout_workers
+from splitbrain.checks.hunts import hunting, scout_workers
 from splitbrain.loading.job_process import OTHER_MODEL
 from splitbrain.loading.registry import find_all
 from splitbrain.loading.transfer import MARK, TransferError

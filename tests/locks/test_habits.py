@@ -9,7 +9,7 @@ import time
 import pytest
 
 from splitbrain import check
-from splitbrain.cli.fault_table import _grid
+from splitbrain.cli.commands.fault_table import _grid
 from splitbrain.locks import deepening, polling
 from splitbrain.locks.scope import NO_THIRD, notes
 from splitbrain.stores import Plain, Redis

@@ -65,7 +65,7 @@ CONDITIONS = {
     ),
     "views only": Condition(CHOICE, "prop.words or (", "(", 111),
     "sending to oneself is loud": Condition(
-        STEPS, " and effect.local.id not in receivers", "", 172
+        STEPS, " and effect.local.id not in receivers", "", witnesses.message_to_itself
     ),
     "changing a history is loud": Condition(STEPS, " and following == history", "", 194),
     "changing a reply is loud": Condition(

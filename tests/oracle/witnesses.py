@@ -221,3 +221,18 @@ def history_of_an_order():
         return 1 if after.y else 2 if after.x and seen else seen
 
     return Case(Model, folds=[order])
+
+
+def message_to_itself():
+    """Only a node that has not sent the bit would take it."""
+
+    class Model(Pair):
+        @sb.timeout(when=is_first)
+        def choose(self, s):
+            return Outcome(evolve(s, x=1), [Send(N1, Bit(1))]), Outcome(evolve(s, x=2))
+
+        @sb.upon(Bit)
+        def receive(self, s, msg):
+            return Outcome(evolve(s, y=s.x))
+
+    return Case(Model)

@@ -183,7 +183,7 @@ def test_the_time_limit_proves_nothing(build, proof, monkeypatch):
 @pytest.mark.parametrize(("verdict", "code"), [(Verdict.NOT_PROVED, 20), (Verdict.VIOLATED, 12)])
 def test_only_a_proof_passes(command, ring, monkeypatch, verdict, code):
     report = ProofReport(verdict, "one_leader")
-    monkeypatch.setattr("splitbrain.cli.prove.prove", lambda *arguments, **options: report)
+    monkeypatch.setattr("splitbrain.cli.commands.prove.prove", lambda *arguments, **options: report)
     assert command("prove", ring) == code
     assert command.json("prove", ring)["exit_code"] == code
     with pytest.raises(AssertionError, match=verdict):

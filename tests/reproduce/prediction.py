@@ -51,7 +51,7 @@ class Prediction:
 
     def __init__(self, system: System, driver: Driver[Any], leaderless: bool = False) -> None:
         self._system, self._driver, self._leaderless = system, driver, leaderless
-        self._next = cache(lambda state: [after for _, after in system.unaided(state)])
+        self._next = cache(lambda state: [after for _, after in system.fault_free_steps(state)])
         self._moves = cache(system.successors)
         self._ends = cache(self._final_states)
         nodes = driver.data_nodes()
@@ -78,7 +78,7 @@ class Prediction:
     def _settle(self, starts: Iterable[_Candidate]) -> None:
         ends = {c._replace(state=state) for c in starts for state in self._ends(c.state)}
         # A run that has merely used up its terms would explain any outage.
-        unbounded = cache(lambda state: len(self._system.unaided(state, limited=False)))
+        unbounded = cache(lambda state: len(self._system.fault_free_steps(state, limited=False)))
         finished = {c for c in ends if unbounded(c.state) == len(self._next(c.state))}
         self._candidates = finished or ends
 

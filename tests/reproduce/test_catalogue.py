@@ -2,7 +2,7 @@
 
 import pytest
 
-from splitbrain.cli.bugs import catalogues
+from splitbrain.cli.commands.bugs import catalogues
 from splitbrain.reproduce.jobs import control_of, prepare
 from tests.reproduce.samples import bug
 from tests.support.servers import require

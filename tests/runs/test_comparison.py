@@ -9,8 +9,8 @@ from splitbrain.catalogue.catalogue import plan_of_bug, read
 from splitbrain.catalogue.fixes import catalogued_fixes
 from splitbrain.checks.check import check as check_plan
 from splitbrain.checks.plan import Plan, environment_with
-from splitbrain.cli.named_bug import find_bug
-from splitbrain.cli.options import choose
+from splitbrain.cli.options.model_options import choose
+from splitbrain.cli.options.named_bug import find_bug
 from splitbrain.errors import UsageError
 from splitbrain.loading.entry_points import entry_points
 from splitbrain.loading.registry import find, model_of

@@ -131,7 +131,7 @@ def compare(model: Any, environment: Any, workers: int, symmetry: bool) -> None:
     state = run[loop][1]
     assert run[-1][1] == state
     for action, after in run[loop + 1 :]:
-        assert (action, after) in system.unaided(state)
+        assert (action, after) in system.fault_free_steps(state)
         state = after
 
 

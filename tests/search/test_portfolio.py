@@ -8,9 +8,9 @@ import pytest
 
 import splitbrain
 from benchmarks.recall.rows import plan_of
-from splitbrain.checks import scout_workers
 from splitbrain.checks.auto_reduction import SizeTest
 from splitbrain.checks.check import Report, check
+from splitbrain.checks.hunts import scout_workers
 from splitbrain.checks.plan import Plan, requested_environment, select_properties
 from splitbrain.checks.planner import named_reductions
 from splitbrain.loading import job_process

@@ -61,7 +61,7 @@ class Expected:
 
 
 def expected(question: Question, prop: Property) -> Expected:
-    """The rules themselves, with neither the steps of `System.unaided` nor the engine's sweeps."""
+    """The rules themselves, with neither `System.fault_free_steps` nor the engine's sweeps."""
     system = System.checking(question.protocol, question.environment, question.properties)
     free = System.checking(question.protocol, question.environment, question.properties)
     # In this world no handler has a bound.
@@ -135,9 +135,9 @@ def assert_lasso(system: System, prop: Property, lasso: Lasso) -> None:
     for at in range(lasso.trapped, len(lasso.run)):
         assert prop.function(system.views(lasso.run[at][1])) is not True
         if at > lasso.trapped:
-            assert lasso.run[at] in system.unaided(lasso.run[at - 1][1], restarts=restarts)
+            assert lasso.run[at] in system.fault_free_steps(lasso.run[at - 1][1], restarts=restarts)
     if lasso.loop is None:
-        assert not system.unaided(lasso.run[-1][1], limited=False, restarts=restarts)
+        assert not system.fault_free_steps(lasso.run[-1][1], limited=False, restarts=restarts)
     else:
         assert lasso.trapped <= lasso.loop < len(lasso.run) - 1
         assert lasso.run[lasso.loop][1] == lasso.run[-1][1]
@@ -391,7 +391,7 @@ def test_a_trap_is_a_proof_before_the_search_has_ended() -> None:
     assert monitor.recoveries["everybody_is_there"].states == 1
 
 
-unaided = System.unaided
+unaided = System.fault_free_steps
 
 
 def lossy(self: System, state: ClusterState, **options: bool) -> list[Move]:
@@ -413,7 +413,7 @@ def bounded(self: System, state: ClusterState, limited: bool = True, **options: 
 
 @pytest.mark.parametrize("wrong", [lossy, faulty, bounded])
 def test_a_wrong_rule_is_caught(wrong: Any, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(System, "unaided", wrong)
+    monkeypatch.setattr(System, "fault_free_steps", wrong)
     said = {}
     for rule in RULES:
         question = question_of(rule)

@@ -2,7 +2,7 @@
 
 import pytest
 
-from splitbrain.cli.search_options import SizeType
+from splitbrain.cli.options.search_options import SizeType
 from splitbrain.semantics.stop_reason import StopReason
 
 

@@ -161,9 +161,7 @@ def test_a_limit_on_states_holds_within_one_state() -> None:
 
 
 @pytest.mark.parametrize("limits", [Limits(seconds=0.5), Limits(memory=1)], ids=["time", "memory"])
-def test_half_a_million_partitions_of_one_state_are_no_way_around(
-    limits: Limits, clock: Clock
-) -> None:
+def test_limits_apply_while_one_state_is_expanded(limits: Limits, clock: Clock) -> None:
     clock.step, calls = 0.01, count()
     sys.setprofile(lambda frame, event, _: event == "call" and next(calls))
     try:

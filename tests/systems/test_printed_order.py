@@ -15,8 +15,8 @@ import pytest
 from splitbrain.audit.html import to_html
 from splitbrain.audit.judgement import Audit
 from splitbrain.audit.plain import table_data
-from splitbrain.cli.audit_report import REPORTS
-from splitbrain.cli.table_report import TablePrinter
+from splitbrain.cli.reports.audit_report import REPORTS
+from splitbrain.cli.reports.table_report import TablePrinter
 from tests.support.systems import audited, judged, write
 from tests.systems.advice_fixtures import COMBINED, FLAG, edited, etcd, old_consul, sequence
 from tests.systems.pitfalls import CASES

@@ -141,7 +141,7 @@ def _is_lost(system: System, prop: Property, start: ClusterState) -> Generator[N
     """Return whether the runs from a state are known to miss the goal without further faults."""
     states = list[ClusterState]()
     resting = []
-    for path, is_new in breadth_first([start], lambda path: system.unaided(path.state)):
+    for path, is_new in breadth_first([start], lambda path: system.fault_free_steps(path.state)):
         yield
         if not is_new:
             continue

@@ -124,7 +124,7 @@ class _Search:
             refused = [e for e in refused if not system.moves_of(state, "deliver", "", e)]
             if not refused or len(seen) > _MAX_LATER_STATES:
                 return []
-            if not system.is_within(state) or system.holding(state):
+            if not system.is_within(state) or system.limited_handlers(state):
                 return []
             for after in self._counted(after for _, after in self._later_moves(state)):
                 if after not in seen:
@@ -135,7 +135,7 @@ class _Search:
     def _later_moves(self, state: ClusterState) -> Iterator[Move]:
         """The cluster's own steps, restarts, and requests, whose budget only bounds the scope."""
         system = self._system
-        yield from system.unaided(state, restarts=True)
+        yield from system.fault_free_steps(state, restarts=True)
         for handler in system.model_cache.of("request"):
             budget = evolve(state.world.budget, requests=1)
             with_request = evolve(state, world=evolve(state.world, budget=budget))
@@ -143,7 +143,7 @@ class _Search:
                 yield from system.moves_of(with_request, "request", handler.name, id)
 
     def _describe(self, state: ClusterState, envelope: Envelope) -> StuckMessage:
-        later = breadth_first([state], lambda path: self._system.unaided(path.state))
+        later = breadth_first([state], lambda path: self._system.fault_free_steps(path.state))
         return StuckMessage(
             type(envelope.message).__name__,
             str(envelope.dst),

@@ -84,7 +84,7 @@ def walk(
         if is_opening and number >= STYLE_COUNT and random.random() < _FAULT_PROBABILITY:
             moves = ()
         elif system.environment.timing == "synchronous":
-            moves = _delivery(system, state, random) or system.unaided(state)
+            moves = _delivery(system, state, random) or system.fault_free_steps(state)
         elif prefers_timer:
             moves = system.spontaneous(state, limited=True) or _delivery(system, state, random)
         else:

@@ -63,7 +63,7 @@ class RestingRuns:
                 self.settled.append(state)
                 if not state.world.down and self.system.at_rest(state):
                     self.has_rested_whole = True
-                if self.system.unaided(state):
+                if self.system.fault_free_steps(state):
                     # It would hardly settle after more steps.
                     break
                 if self._monitor.on_state(state):
@@ -89,7 +89,7 @@ class RestingRuns:
             _, state = run[-1]
             if not self.system.is_within(state):
                 return
-            moves = self.system.arrivals(state) or self.system.unaided(state)
+            moves = self.system.arrivals(state) or self.system.fault_free_steps(state)
             if not moves:
                 return
             run.append(self._random.choice(moves))

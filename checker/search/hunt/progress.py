@@ -63,7 +63,7 @@ class ProgressTest:
             if len(seen) > MAX_TRAP_STATES or self._may_escape(state):
                 self._escaping.add(start)
                 return 0
-            for _, after in self._system.unaided(state, restarts=goal.restarts):
+            for _, after in self._system.fault_free_steps(state, restarts=goal.restarts):
                 if after not in seen:
                     seen.add(after)
                     waiting.append(after)
@@ -77,7 +77,7 @@ class ProgressTest:
 
     def _is_at_bound(self, state: ClusterState) -> bool:
         self.expanded += 1
-        return not self._system.is_within(state) or bool(self._system.holding(state))
+        return not self._system.is_within(state) or bool(self._system.limited_handlers(state))
 
     def _fair_lasso(self, run: Run) -> Lasso | None:
         """The run stutters at its end, or repeats the steps since it was first in its last state."""

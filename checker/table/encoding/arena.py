@@ -8,6 +8,7 @@ from typing import Any
 from splitbrain.table.encoding import schema as a
 from splitbrain.table.encoding.capacities import Capacities
 from splitbrain.table.encoding.interning import TableLimitError
+from splitbrain.table.encoding.offsets import channel_field
 from splitbrain.table.encoding.schema import AWAKE, AXES, FLAGS, LAST_BIT, TABLES, Tables, bit_of
 from splitbrain.table.native.buffer import Block
 from splitbrain.table.native.kernel import device, kernel
@@ -71,9 +72,9 @@ def locate_units(tables: Tables) -> None:
         units[unit, a.LOCAL_MASK] = tables.mask[i]
         units[unit, a.LOCAL_OFFSET] = i * tables.live.shape[1]
         if unit >= timeouts:
-            units[unit, a.CONTENT_WORD] = tables.word[n + 2 + c]
-            units[unit, a.CONTENT_SHIFT] = tables.shift[n + 2 + c]
-            units[unit, a.CONTENT_MASK] = tables.mask[n + 2 + c]
+            units[unit, a.CONTENT_WORD] = tables.word[channel_field(n, c)]
+            units[unit, a.CONTENT_SHIFT] = tables.shift[channel_field(n, c)]
+            units[unit, a.CONTENT_MASK] = tables.mask[channel_field(n, c)]
             units[unit, a.LOCAL_OFFSET] = units[unit, a.LOCAL_OFFSET] * n + c - i * n
             units[unit, a.CONTENT_OFFSET] = c * tables.heads.shape[1]
 

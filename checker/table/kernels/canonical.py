@@ -5,6 +5,7 @@ renamed in place, by exchanging two processes at a time. Numbers and signatures 
 assigned, so the least image is the same whenever it is computed.
 """
 
+from splitbrain.table.encoding.offsets import channel_field, history_field, visible_fields
 from splitbrain.table.encoding.schema import (
     CONTENT_IMAGE,
     HISTORY_EXCHANGE,
@@ -47,7 +48,7 @@ def sign(tables: Tables, scratch: Scratch) -> bool:
     for p in range(tables.members.shape[0]):
         scratch.ranks[p, SIGNATURE] = 0
     world = fields[n]
-    history = fields[n + 1]
+    history = fields[history_field(n)]
     missing = add_signatures(tables, scratch, tables.world_images[world], WORLD_IMAGE, world)
     missing += add_signatures(
         tables, scratch, tables.history_images[history], HISTORY_SIGNATURE, history
@@ -57,7 +58,7 @@ def sign(tables: Tables, scratch: Scratch) -> bool:
         missing += add_signatures(tables, scratch, at, LOCAL_IMAGE, i, fields[i])
     for x in range(tables.channels):
         c = tables.used[x]
-        content = fields[n + 2 + c]
+        content = fields[channel_field(n, c)]
         if content:
             at = tables.content_images[c, content]
             missing += add_signatures(tables, scratch, at, CONTENT_IMAGE, c, content)
@@ -79,14 +80,16 @@ def exchange(tables: Tables, scratch: Scratch, p: int, q: int) -> None:
     a = tables.members[p]
     b = tables.members[q]
     swap = tables.swaps[p, q]
-    first = n + 2
+    first = visible_fields(n)
     for i in range(n):
         fields[i] = lists[tables.local_images[i, fields[i]] + swap]
     fields[n] = lists[tables.world_images[fields[n]] + swap]
-    history = fields[n + 1]
+    history = fields[history_field(n)]
     if tables.folds and history >= 0:
-        fields[n + 1] = memo_get(tables.combinations, memo_key(MEMO_EXCHANGE, history, swap))
-        if fields[n + 1] < 0:
+        fields[history_field(n)] = memo_get(
+            tables.combinations, memo_key(MEMO_EXCHANGE, history, swap)
+        )
+        if fields[history_field(n)] < 0:
             record_miss(scratch, HISTORY_EXCHANGE, history, swap)
     for x in range(tables.channels):
         c = tables.used[x]
@@ -125,7 +128,7 @@ def tie_end(tables: Tables, ranks: Int64_2D, p: int) -> int:
 def compare_to_best(tables: Tables, fields: Int64_1D) -> int:
     """Negative, zero or positive, as the state is less than, equal to or above the remembered one."""
     best = fields.shape[0] // 2
-    for x in range(tables.n + 2 + tables.channels):
+    for x in range(visible_fields(tables.n) + tables.channels):
         difference = fields[used_field(tables, x)] - fields[best + x]
         if difference:
             return difference
@@ -135,7 +138,7 @@ def compare_to_best(tables: Tables, fields: Int64_1D) -> int:
 @device
 def remember(tables: Tables, fields: Int64_1D) -> None:
     """Copy the fields in use to the second half of the array."""
-    for x in range(tables.n + 2 + tables.channels):
+    for x in range(visible_fields(tables.n) + tables.channels):
         fields[fields.shape[0] // 2 + x] = fields[used_field(tables, x)]
 
 
@@ -205,11 +208,11 @@ def write_canonical_form(
         if compare_to_best(tables, fields) < 0:
             remember(tables, fields)
         more = next_arrangement(tables, scratch)
-    if fields[tables.n + 1] < 0:
+    if fields[history_field(tables.n)] < 0:
         return False
     for x in range(tables.words):
         keys[at, x] = 0
-    for x in range(tables.n + 2 + tables.channels):
+    for x in range(visible_fields(tables.n) + tables.channels):
         f = used_field(tables, x)
         keys[at, tables.word[f]] |= fields[fields.shape[0] // 2 + x] << tables.shift[f]
     return True

@@ -3,6 +3,7 @@
 `expand` writes only to buffers, so it can be repeated after a miss.
 """
 
+from splitbrain.table.encoding.offsets import channel_field, state_fields
 from splitbrain.table.encoding.schema import (
     APART,
     AWAKE,
@@ -53,7 +54,9 @@ def add_deliveries(tables: Tables, scratch: Scratch) -> None:
         for x in range(begin, min(begin + 32, tables.channels)):
             c = tables.used[x]
             i = tables.target[c]
-            wanted = tables.heads[c, fields[n + 2 + c]] & tables.live[i, fields[i], c - i * n]
+            wanted = (
+                tables.heads[c, fields[channel_field(n, c)]] & tables.live[i, fields[i], c - i * n]
+            )
             active |= (wanted != 0) << (x - begin)
         while active != 0:
             c = tables.used[begin + lowest(active)]
@@ -70,7 +73,7 @@ def add_arrivals(tables: Tables, scratch: Scratch, c: int) -> None:
     fields = scratch.fields
     i = tables.target[c]
     world = fields[n]
-    content = fields[n + 2 + c]
+    content = fields[channel_field(n, c)]
     local = fields[i]
     j = c - i * n
     heads = tables.heads[c, content]
@@ -102,7 +105,7 @@ def add_timeouts(tables: Tables, scratch: Scratch, unlimited: int) -> None:
     n = tables.n
     fields = scratch.fields
     world = fields[n]
-    masks = n + 2 + n * n
+    masks = state_fields(n)
     wanted = 0
     for i in range(n):
         mask = tables.timed[unlimited, i, fields[i]] if tables.stepping[world, i] else 0
@@ -255,7 +258,7 @@ def add_faults(tables: Tables, scratch: Scratch) -> None:
     if dropped >= 0 or doubled >= 0:
         for x in range(tables.channels):
             c = tables.used[x]
-            content = fields[n + 2 + c]
+            content = fields[channel_field(n, c)]
             if content == 0:
                 continue
             at = tables.contents[c, content]

@@ -1,5 +1,6 @@
 """Compiled: the span of a state's epochs, and the state whose lowest round is 0."""
 
+from splitbrain.table.encoding.offsets import visible_fields
 from splitbrain.table.encoding.schema import (
     HALF,
     MEMO_SHIFT,
@@ -26,7 +27,7 @@ def is_within_spread(tables: Tables, rows: Int64_2D, at: int) -> int:
     """Whether the epochs of rows[at] are close enough; -1 if that is not known."""
     low = ROUNDS
     high = 0
-    for x in range(tables.n + 2 + tables.channels):
+    for x in range(visible_fields(tables.n) + tables.channels):
         f = used_field(tables, x)
         span = memo_get(tables.combinations, memo_key(MEMO_SPAN, f, field(tables, rows, at, f)))
         if span < 0:
@@ -40,7 +41,7 @@ def is_within_spread(tables: Tables, rows: Int64_2D, at: int) -> int:
 def lower_epochs(tables: Tables, scratch: Scratch) -> bool:
     """Lower all epochs in `Scratch.fields` by the lowest round. Returns False after a miss."""
     fields = scratch.fields
-    count = tables.n + 2 + tables.channels
+    count = visible_fields(tables.n) + tables.channels
     low = ROUNDS
     complete = True
     for x in range(count):

@@ -3,6 +3,7 @@
 Results are cached by the properties' inputs, which for most are the views and the history.
 """
 
+from splitbrain.table.encoding.offsets import history_field
 from splitbrain.table.encoding.schema import (
     LOCAL_STEPS,
     MEMO_STEP,
@@ -52,7 +53,7 @@ def plain_word(tables: Tables, rows: Int64_2D, at: int) -> int:
     views = views_of(tables, rows, at)
     if views < 0:
         return views
-    history = field(tables, rows, at, tables.n + 1)
+    history = field(tables, rows, at, history_field(tables.n))
     return memo_get(tables.combinations, memo_key(MEMO_WORD, views, history))
 
 

@@ -1,5 +1,6 @@
 """Compiled: access to the fields of a row."""
 
+from splitbrain.table.encoding.offsets import channel_field, visible_fields
 from splitbrain.table.encoding.schema import Tables
 from splitbrain.table.native.kernel import inlined
 from splitbrain.table.native.record import Int64_1D, Int64_2D
@@ -24,7 +25,7 @@ def unpack_field(tables: Tables, rows: Int64_2D, at: int, fields: Int64_1D, f: i
 @inlined
 def unpack_visible(tables: Tables, rows: Int64_2D, at: int, fields: Int64_1D) -> None:
     """Unpack the local states, world and history, but not the channels."""
-    for f in range(tables.n + 2):
+    for f in range(visible_fields(tables.n)):
         unpack_field(tables, rows, at, fields, f)
 
 
@@ -32,7 +33,7 @@ def unpack_visible(tables: Tables, rows: Int64_2D, at: int, fields: Int64_1D) ->
 def unpack(tables: Tables, rows: Int64_2D, at: int, fields: Int64_1D) -> None:
     unpack_visible(tables, rows, at, fields)
     for x in range(tables.channels):
-        unpack_field(tables, rows, at, fields, tables.n + 2 + tables.used[x])
+        unpack_field(tables, rows, at, fields, channel_field(tables.n, tables.used[x]))
 
 
 @inlined
@@ -48,4 +49,8 @@ def any_differs(rows: Int64_2D, at: int, others: Int64_2D, begin: int, end: int)
 @inlined
 def used_field(tables: Tables, x: int) -> int:
     """The x-th field in use, for x below `n + 2 + channels`."""
-    return x if x < tables.n + 2 else tables.n + 2 + tables.used[x - tables.n - 2]
+    return (
+        x
+        if x < visible_fields(tables.n)
+        else channel_field(tables.n, tables.used[x - visible_fields(tables.n)])
+    )

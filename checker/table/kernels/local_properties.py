@@ -8,6 +8,7 @@ result bits; the word of a state is the union over all processes or pairs. Colum
 A negative result reports a miss: `UNCLASSIFIED`, or the negated key of the missing edge of the trie.
 """
 
+from splitbrain.table.encoding.offsets import history_field
 from splitbrain.table.encoding.schema import HALF, Tables, memo_get, spread
 from splitbrain.table.kernels.fields import field
 from splitbrain.table.kernels.records import Scratch
@@ -34,7 +35,7 @@ def class_row(tables: Tables, rows: Int64_2D, at: int, i: int) -> int:
 @inlined
 def locate(tables: Tables, rows: Int64_2D, at: int, places: Int64_1D, begin: int) -> bool:
     """Write each process's row of `Tables.classes` to places[begin:]. Returns whether all is known."""
-    history = field(tables, rows, at, tables.n + 1)
+    history = field(tables, rows, at, history_field(tables.n))
     if tables.known[field(tables, rows, at, tables.n)] == 0:
         return False
     if history >= tables.roots.shape[0] or tables.roots[history, 0] == 0:
@@ -120,7 +121,7 @@ def local_word(tables: Tables, places: Int64_1D, rows: Int64_2D, at: int) -> int
     """
     if not locate(tables, rows, at, places, 0):
         return UNCLASSIFIED
-    return located_word(tables, places, field(tables, rows, at, tables.n + 1), 0)
+    return located_word(tables, places, field(tables, rows, at, history_field(tables.n)), 0)
 
 
 @inlined
@@ -149,7 +150,7 @@ def cached_word(tables: Tables, scratch: Scratch, rows: Int64_2D, at: int) -> in
     if bits >> width:
         return local_word(tables, scratch.places, rows, at)
     # A history is stored plus one, so that an empty line matches nothing.
-    history = field(tables, rows, at, n + 1) + 1
+    history = field(tables, rows, at, history_field(n)) + 1
     line = spread(spread(first + history) + second) & (cache.shape[0] - 1)
     if (cache[line, 0] ^ first) | (cache[line, 1] ^ second) | (cache[line, 2] ^ history) == 0:
         return cache[line, 3]
@@ -189,7 +190,7 @@ def step_word(
         differs = field(tables, rows, at, f) != field(tables, others, k, f)
         changed += differs
         process |= f * differs
-    history = field(tables, rows, at, n + 1)
+    history = field(tables, rows, at, history_field(n))
     change = 0
     line = 0
     if changed <= 1 and process < n:
@@ -224,7 +225,7 @@ def local_step_word(
     """The word of the step from rows[at] to others[k]."""
     if not (locate(tables, rows, at, places, 0) and locate(tables, others, k, places, tables.n)):
         return UNCLASSIFIED
-    return located_step_word(tables, places, field(tables, rows, at, tables.n + 1))
+    return located_step_word(tables, places, field(tables, rows, at, history_field(tables.n)))
 
 
 @kernel

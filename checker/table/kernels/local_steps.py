@@ -3,6 +3,7 @@
 It skips idle units and lists no events, but writes the same rows in the same order as the general path.
 """
 
+from splitbrain.table.encoding.offsets import channel_field
 from splitbrain.table.encoding.schema import (
     CONTENT,
     DELIVERY,
@@ -96,13 +97,13 @@ def apply_effect(
     for s in range(here + 2, here + 2 + 2 * lists[here + 1], 2):
         to = lists[s]
         group = lists[s + 1]
-        content = field(tables, out, k, n + 2 + to)
+        content = field(tables, out, k, channel_field(n, to))
         new = tables.pushes[to, content, group]
         if new < 0:
             record_miss(scratch, PUSH, to, content, group)
             complete = 0
         else:
-            change_field(tables, out, k, n + 2 + to, new ^ content)
+            change_field(tables, out, k, channel_field(n, to), new ^ content)
             touched |= (new != content) << tables.unit[to]
     return touched * complete
 
@@ -161,7 +162,13 @@ def write_effects(
         for x in range(words):
             out[k, x] = rows[at, x]
         if c >= 0:
-            change_field(tables, out, k, n + 2 + c, q ^ field(tables, rows, at, n + 2 + c))
+            change_field(
+                tables,
+                out,
+                k,
+                channel_field(n, c),
+                q ^ field(tables, rows, at, channel_field(n, c)),
+            )
         touched = apply_effect(tables, scratch, out, k, effect, i, before)
         if touched == 0 or not (is_steady or any_differs(rows, at, out, k, k + 1)):
             continue

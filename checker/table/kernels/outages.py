@@ -1,5 +1,6 @@
 """Compiled: the steps of `Steps.outage_losses` and `Steps.last_copies`."""
 
+from splitbrain.table.encoding.offsets import channel_field
 from splitbrain.table.encoding.schema import (
     CONTENT,
     DELIVERS_LAST_COPY,
@@ -62,7 +63,7 @@ def add_outage_losses(tables: Tables, scratch: Scratch) -> None:
     world = scratch.fields[n]
     for x in range(tables.channels):
         c = tables.used[x]
-        content = scratch.fields[n + 2 + c]
+        content = scratch.fields[channel_field(n, c)]
         loss = tables.outages[world, c]
         if content == 0 or loss < 0 or lists[loss + REMOVAL] == DELIVERS_LAST_COPY:
             continue
@@ -87,7 +88,7 @@ def add_last_copies(tables: Tables, scratch: Scratch) -> None:
     lists = tables.lists
     for x in range(tables.channels):
         c = tables.used[x]
-        content = scratch.fields[n + 2 + c]
+        content = scratch.fields[channel_field(n, c)]
         loss = tables.outages[scratch.fields[n], c]
         if content == 0 or loss < 0 or lists[loss + REMOVAL] != DELIVERS_LAST_COPY:
             continue

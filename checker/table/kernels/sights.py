@@ -1,5 +1,6 @@
 """Compiled: looks up the interned inputs of properties and bounds."""
 
+from splitbrain.table.encoding.offsets import channel_field, history_field
 from splitbrain.table.encoding.schema import (
     MEMO_VIEWS,
     SEES_HISTORY,
@@ -67,14 +68,16 @@ def sight(tables: Tables, rows: Int64_2D, at: int, views: int, footprint: int) -
     if footprint & SEES_MESSAGES:
         for x in range(tables.channels):
             c = tables.used[x]
-            content = field(tables, rows, at, n + 2 + c)
+            content = field(tables, rows, at, channel_field(n, c))
             if content != 0 and seen >= 0:
                 seen = memo_get(sights, memo_key(SIGHT_CHANNEL, seen, content * n * n + c))
     if footprint & SEES_WORLD and seen >= 0:
         situation = tables.situations[field(tables, rows, at, n)]
         seen = memo_get(sights, memo_key(SIGHT_WORLD, seen, situation))
     if footprint & SEES_HISTORY and seen >= 0:
-        seen = memo_get(sights, memo_key(SIGHT_HISTORY, seen, field(tables, rows, at, n + 1)))
+        seen = memo_get(
+            sights, memo_key(SIGHT_HISTORY, seen, field(tables, rows, at, history_field(n)))
+        )
     return seen
 
 

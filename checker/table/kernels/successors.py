@@ -1,5 +1,6 @@
 """Compiled: the successors of a state, from the events that are enabled in it."""
 
+from splitbrain.table.encoding.offsets import channel_field, history_field
 from splitbrain.table.encoding.schema import (
     FOLD,
     MEMO_PRUNING,
@@ -56,16 +57,16 @@ def prune(tables: Tables, scratch: Scratch, out: Int64_2D, k: int) -> bool:
     complete = True
     for x in range(tables.channels):
         c = tables.used[x]
-        content = field(tables, out, k, n + 2 + c)
+        content = field(tables, out, k, channel_field(n, c))
         i = tables.target[c]
         local = field(tables, out, k, i)
-        if content and (local != fields[i] or content != fields[n + 2 + c]):
+        if content and (local != fields[i] or content != fields[channel_field(n, c)]):
             live = memo_get(tables.combinations, memo_key(MEMO_PRUNING, local * n * n + c, content))
             if live < 0:
                 record_miss(scratch, PRUNING, c, local, content)
                 complete = False
             else:
-                change_field(tables, out, k, n + 2 + c, live ^ content)
+                change_field(tables, out, k, channel_field(n, c), live ^ content)
     return complete
 
 
@@ -115,21 +116,21 @@ def write_successors(
             for x in range(words):
                 out[k, x] = rows[at, x]
             complete = True
-            history = fields[n + 1]
+            history = fields[history_field(n)]
             if local >= 0:
                 change_field(tables, out, k, i, local ^ fields[i])
                 if tables.folds:
                     history = next_history(tables, scratch, history, i, local, w)
             if c >= 0:
-                change_field(tables, out, k, n + 2 + c, q ^ fields[n + 2 + c])
+                change_field(tables, out, k, channel_field(n, c), q ^ fields[channel_field(n, c)])
             if w != world:
                 change_field(tables, out, k, n, w ^ world)
                 # Discard messages to processes that are permanently down.
                 for x in range(tables.channels):
                     to = tables.used[x]
-                    content = q if to == c else fields[n + 2 + to]
+                    content = q if to == c else fields[channel_field(n, to)]
                     if content and tables.dead[w, tables.target[to]]:
-                        change_field(tables, out, k, n + 2 + to, content)
+                        change_field(tables, out, k, channel_field(n, to), content)
             graves = tables.graves[w]
             for s in range(here - 2 * sends, here, 2):
                 to = lists[s]
@@ -143,18 +144,20 @@ def write_successors(
                     continue
                 if graves and tables.dead[w, tables.target[to]]:
                     continue
-                content = q if to == c else fields[n + 2 + to]
+                content = q if to == c else fields[channel_field(n, to)]
                 new = tables.pushes[to, content, group]
                 if new < 0:
                     record_miss(scratch, PUSH, to, content, group)
                     complete = False
                 elif new != content:
-                    change_field(tables, out, k, n + 2 + to, new ^ content)
+                    change_field(tables, out, k, channel_field(n, to), new ^ content)
             if tables.folds:
                 if history < 0:
                     complete = False
                 else:
-                    change_field(tables, out, k, n + 1, history ^ fields[n + 1])
+                    change_field(
+                        tables, out, k, history_field(n), history ^ fields[history_field(n)]
+                    )
             if complete and tables.prunes:
                 complete = prune(tables, scratch, out, k)
             if complete:

@@ -1,4 +1,4 @@
-"""Compiled: the successors of a state without a fault or a request, as `System.unaided` gives."""
+"""Compiled: the successors of a state that `System.fault_free_steps` gives."""
 
 from splitbrain.table.encoding.schema import (
     APART,
@@ -71,7 +71,7 @@ def expand_unaided(
     k: int,
     first: int = 0,
 ) -> int:
-    """Write the remaining successors of `System.unaided` from index k. Returns the next index.
+    """Write the remaining successors of `System.fault_free_steps` from index k. Returns the next index.
     unlimited: ignore the scope's bounds. k - first: the number of deliveries."""
     n = tables.n
     fields = scratch.fields

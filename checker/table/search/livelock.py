@@ -63,5 +63,5 @@ def _held(workspace: Workspace) -> Block:
         for at, local in enumerate(numbers.items):
             # The model may fail on a local state that occurs in no visited state.
             with suppress(ModelError):
-                held.flat[i * room + at] = model_cache.held(local)
+                held.flat[i * room + at] = model_cache.is_blocked_by_limit(local)
     return held

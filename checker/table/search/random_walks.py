@@ -8,6 +8,7 @@ from splitbrain.search.api import WALK_DEPTH, Counts
 from splitbrain.search.runs import Run
 from splitbrain.search.splitmix import WORD_MODULUS, Draws
 from splitbrain.semantics.stop_reason import StopReason
+from splitbrain.table.encoding.offsets import visible_fields
 from splitbrain.table.encoding.packing import RowLayout
 from splitbrain.table.kernels import evaluate
 from splitbrain.table.kernels import random_walks as w
@@ -132,7 +133,7 @@ class RandomWalks:
         """Tabulate the views and properties of the current state."""
         tables = self._tables
         # Walks count views even if no property reads them.
-        fields = tables.layout.unpack(self._here.row(0), tables.interners.n + 2)
+        fields = tables.layout.unpack(self._here.row(0), visible_fields(tables.interners.n))
         tables.number_all()
         tables.sights.intern_views(fields)
         self._evaluation.fill_states(self._here)

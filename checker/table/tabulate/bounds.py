@@ -63,5 +63,5 @@ class BoundTables:
         within: bool = self._projections.ask(self._system.ask_bound, bound, *arguments)
         self._asked += 1
         if is_sample(self._asked):
-            self._system.bounds_said[bound][Exact(arguments)] = within
+            self._system.bound_results[bound][Exact(arguments)] = within
         return within

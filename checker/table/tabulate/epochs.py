@@ -6,6 +6,7 @@ from typing import Any
 
 from splitbrain.semantics.system import System
 from splitbrain.table.encoding import schema as a
+from splitbrain.table.encoding.offsets import history_field, state_fields, visible_fields
 from splitbrain.table.encoding.storage import Storage
 from splitbrain.table.kernels.epochs import NO_SPAN
 from splitbrain.table.tabulate.channels import ChannelTables
@@ -42,17 +43,19 @@ class EpochTables:
         """Tabulate a field's value with its epochs lowered by `rounds`."""
         interners = self._interners
         n = self._interners.n
-        key = rounds * (n + 2 + n * n) + f
+        key = rounds * state_fields(n) + f
         if self._combinations.get(a.MEMO_SHIFT, key, number) >= 0:
             return
         lower = partial(self._shifts.shifted, rounds=-rounds)
         lowered = number
         if f < n:
             lowered = interners.locals[f](lower(interners.locals[f].items[number]))
-        elif f == n + 1:
+        elif f == history_field(n):
             lowered = interners.histories(tuple(map(lower, interners.histories.items[number])))
         elif f > n:
-            lowered = self._channels.renamed_content(f - n - 2, number, f - n - 2, lower)
+            lowered = self._channels.renamed_content(
+                f - visible_fields(n), number, f - visible_fields(n), lower
+            )
         self._combinations.put(a.MEMO_SHIFT, key, number, lowered)
 
     def _values(self, f: int, number: int) -> Sequence[Any]:
@@ -60,7 +63,7 @@ class EpochTables:
         n = self._interners.n
         if f < n:
             return [interners.locals[f].items[number]]
-        if f < n + 2:
+        if f < visible_fields(n):
             return interners.histories.items[number] if f > n else ()
-        messages = interners.messages[f - n - 2].items
-        return [messages[m] for m in interners.contents[f - n - 2].items[number]]
+        messages = interners.messages[f - visible_fields(n)].items
+        return [messages[m] for m in interners.contents[f - visible_fields(n)].items[number]]

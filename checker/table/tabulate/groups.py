@@ -9,6 +9,7 @@ from splitbrain.errors import ModelError
 from splitbrain.search.monitor import Monitor
 from splitbrain.spec.properties import Property, Situation
 from splitbrain.table.encoding import schema as a
+from splitbrain.table.encoding.offsets import history_field, visible_fields
 from splitbrain.table.encoding.packing import RowLayout, repack_rows
 from splitbrain.table.kernels.groups import copy_results, list_unsaid, move_said
 from splitbrain.table.native.buffer import Block
@@ -135,7 +136,7 @@ class GroupTables:
                 evaluate = self._word
             else:
                 # The channels follow the local states, the world and the history.
-                fields = self._tables.interners.n + 2
+                fields = visible_fields(self._tables.interners.n)
                 evaluate = self._memoised_word
             found = Block("int64", end - begin, 2 + fields)
             self._make_room(end - begin)
@@ -193,7 +194,11 @@ class GroupTables:
             self._tables.sights.views(fields) if footprint & a.SEES_VIEWS else (),
             interners.flight(fields) if footprint & a.SEES_MESSAGES else (),
             self._situation(fields[n]) if footprint & a.SEES_WORLD else None,
-            *(interners.histories.items[fields[n + 1]] if footprint & a.SEES_HISTORY else ()),
+            *(
+                interners.histories.items[fields[history_field(n)]]
+                if footprint & a.SEES_HISTORY
+                else ()
+            ),
         )
         ask = self._monitor.evaluate if self._keep or is_sample(self._asked) else self._monitor.ask
         for bit, prop, wanted, _, places in questions:

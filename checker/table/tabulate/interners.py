@@ -14,6 +14,7 @@ from splitbrain.spec.properties import Event
 from splitbrain.spec.protocol import Envelope
 from splitbrain.spec.values import Exact, Id
 from splitbrain.table.encoding.interning import IdentityInterner, InternedCount, ValueInterner
+from splitbrain.table.encoding.offsets import channel_field, history_field
 
 
 class Interners:
@@ -146,14 +147,14 @@ class Interners:
         locals_ = tuple(self.locals[i].items[fields[i]] for i in range(n))
         flight = self.flight(fields)
         world = self.worlds.items[fields[n]]
-        history = self.histories.items[fields[n + 1]]
+        history = self.histories.items[fields[history_field(n)]]
         return ClusterState(locals_, flight, world, history)
 
     def flight(self, fields: Sequence[int]) -> Flight:
         """The messages in flight in the state that has these fields."""
         flight: Flight = ()
         for c in self.used_channels:
-            if content := fields[self.n + 2 + c]:
+            if content := fields[channel_field(self.n, c)]:
                 part = self._parts.get((c, content))
                 if part is None:
                     items = self.messages[c].items

@@ -11,6 +11,7 @@ from splitbrain.spec.properties import Property
 from splitbrain.spec.values import Exact
 from splitbrain.table.encoding import schema as a
 from splitbrain.table.encoding.interning import TableLimitError
+from splitbrain.table.encoding.offsets import history_field, visible_fields
 from splitbrain.table.encoding.schema import HALF
 from splitbrain.table.kernels.evaluate import list_unasked
 from splitbrain.table.native.buffer import Block
@@ -116,7 +117,9 @@ class PropertyTables:
         for fields, after, action in self._decisive:
             old = self._seen.intern_views(fields)
             if after is None:
-                self._combinations.leave_out(a.MEMO_WORD, old, fields[self._interners.n + 1])
+                self._combinations.leave_out(
+                    a.MEMO_WORD, old, fields[history_field(self._interners.n)]
+                )
                 row = self.tables.layout.pack(fields)
                 rows = Block.from_values("int64", row, 1, len(row))
                 with suppress(ModelError):
@@ -146,7 +149,7 @@ class PropertyTables:
 
     def _fields(self, row: Sequence[int], footprint: int) -> list[int]:
         """Unpack a row, including its channels only if the footprint has messages."""
-        count = None if footprint & a.SEES_MESSAGES else self._interners.n + 2
+        count = None if footprint & a.SEES_MESSAGES else visible_fields(self._interners.n)
         return self.tables.layout.unpack(row, count)
 
     def evaluate_states(
@@ -198,7 +201,7 @@ class PropertyTables:
         """Tabulate properties that read only views and histories. Returns whether the entry is new."""
         fields = self._fields(row, 0)
         number = self._seen.intern_views(fields)
-        history = fields[self._interners.n + 1]
+        history = fields[history_field(self._interners.n)]
         if self._combinations.get(a.MEMO_WORD, number, history) >= 0:
             return False
         word = 0

@@ -10,6 +10,7 @@ from splitbrain.semantics.process_views import UNSEEN
 from splitbrain.semantics.system import System
 from splitbrain.spec.properties import Property
 from splitbrain.table.encoding import schema as a
+from splitbrain.table.encoding.offsets import channel_field, history_field
 from splitbrain.table.encoding.storage import Storage
 from splitbrain.table.tabulate.interners import Interners
 from splitbrain.table.tabulate.projections import Projections
@@ -83,7 +84,7 @@ class Sights:
         """A property's arguments in a state, except the action."""
         if not prop.blind:
             yield views
-        values = self._interners.histories.items[fields[self._interners.n + 1]]
+        values = self._interners.histories.items[fields[history_field(self._interners.n)]]
         for fold in prop.folds:
             yield values[self._history_at[fold]]
         for word in prop.words:
@@ -100,13 +101,13 @@ class Sights:
         seen = self.number(a.SIGHT_BEGIN, footprint, views if footprint & a.SEES_VIEWS else 0)
         if footprint & a.SEES_MESSAGES:
             for c in interners.used_channels:
-                if content := fields[n + 2 + c]:
+                if content := fields[channel_field(n, c)]:
                     seen = self.number(a.SIGHT_CHANNEL, seen, content * n * n + c)
         if footprint & a.SEES_WORLD:
             situation = self._arena.get("situations", fields[n])
             seen = self.number(a.SIGHT_WORLD, seen, situation)
         if footprint & a.SEES_HISTORY:
-            seen = self.number(a.SIGHT_HISTORY, seen, fields[n + 1])
+            seen = self.number(a.SIGHT_HISTORY, seen, fields[history_field(n)])
         return seen
 
     def number(self, kind: int, seen: int, part: int) -> int:

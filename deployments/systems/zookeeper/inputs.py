@@ -166,11 +166,10 @@ def _paths(node: Node) -> Sequence[str]:
 def overridden_servers(node: Node) -> Iterator[Setting]:
     """Yield each `server.N` that a later one with the same id and another address replaces."""
     variable = node.process.environment.get("ZOO_SERVERS") if node.process else None
-    lines = [
-        Setting(name, text, variable.place)
-        for variable in filter(None, [variable])
-        for name, text in re.findall(r"(server\.\d+)=(\S+)", variable.text)
-    ]
+    lines = []
+    if variable:
+        for name, text in re.findall(r"(server\.\d+)=(\S+)", variable.text):
+            lines.append(Setting(name, text, variable.place))
     with suppress(InputError):
         if node.files:
             for source in filter(None, map(node.files.read, _paths(node))):

@@ -5,7 +5,7 @@ from attrs import evolve, frozen
 
 import splitbrain
 from splitbrain.catalogue.catalogue import Scope, read
-from splitbrain.cli import progress
+from splitbrain.cli.reports import progress
 from splitbrain.loading.registry import find
 from splitbrain.models.eureka import bugs
 from splitbrain.models.eureka.model import Entry, Eureka

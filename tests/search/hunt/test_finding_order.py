@@ -6,10 +6,11 @@ from types import SimpleNamespace
 import pytest
 
 from splitbrain import Implementation, Recovery, check, invariant, timeout
-from splitbrain.checks import hunt_findings, hunt_groups
-from splitbrain.checks.hunt_findings import Findings
-from splitbrain.checks.hunt_groups import grouped
-from splitbrain.cli.text_report import _similar_findings
+from splitbrain.checks.hunts import findings as hunt_findings
+from splitbrain.checks.hunts import groups as hunt_groups
+from splitbrain.checks.hunts.findings import Findings
+from splitbrain.checks.hunts.groups import grouped
+from splitbrain.cli.reports.text_report import _similar_findings
 from splitbrain.properties.views.leaders import LeaderView
 from splitbrain.search.hunt.findings import Investigation
 from splitbrain.search.hunt_outcome import HuntOutcome

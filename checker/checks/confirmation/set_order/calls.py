@@ -86,7 +86,7 @@ def _calls(system: System, monitor: Monitor, blind: Collection[Function]) -> Ite
         made = sample(name, [*memoised.results.values(), *memoised.sampled])
         yield [(name, call[:-1], behaviour(system, call[-1])) for call in made]
     known = conditions(system, monitor.properties)
-    evaluated: dict[Property, Any] = {**system.bounds_said, **monitor.values}
+    evaluated: dict[Property, Any] = {**system.bound_results, **monitor.values}
     for prop, values in evaluated.items():
         # The bound on the spread of epochs is not one of the model's functions.
         if prop.function.__module__ != System.__module__:

@@ -111,7 +111,7 @@ def _available_nodes(system: System, state: ClusterState) -> list[int]:
 
 def can_stop_leader(system: System, state: ClusterState, ending: Ending, leader: int) -> bool:
     """Whether the budget of a state has a crash for a node of the core, besides those of an ending."""
-    crash = next(state.world.befalling("crashes", [system.ids[leader]]), None)
+    crash = next(state.world.allowed_faults("crashes", [system.ids[leader]]), None)
     if crash is None:
         return False
     _, world = crash
@@ -126,7 +126,7 @@ def _can_stop_other_nodes(system: System, state: ClusterState, core: Sequence[in
             continue
         if all(_stays_partitioned(system, state, (node, member)) for member in core):
             continue
-        crash = next(world.befalling("crashes", [id]), None)
+        crash = next(world.allowed_faults("crashes", [id]), None)
         if crash is None:
             return False
         _, world = crash

@@ -1,0 +1,118 @@
+"""The processes that take a `Scout`'s walks while the search runs. They take only ordered walks."""
+
+import json
+import sys
+from contextlib import ExitStack, suppress
+from time import monotonic, process_time
+
+import attrs
+
+from splitbrain.checks.hunts.workers import (
+    REPORT_INTERVAL_SECONDS,
+    SILENT_SECONDS,
+    HuntJob,
+    hunter_for,
+)
+from splitbrain.checks.plan import Plan
+from splitbrain.host.exiting import exit_quickly
+from splitbrain.loading.fingerprint import fingerprint
+from splitbrain.loading.job_process import JobProcess, pack, read_job
+from splitbrain.loading.transfer import TransferError
+from splitbrain.search.failure import NO_FAILURE
+from splitbrain.search.hunt.baseline import Baseline
+from splitbrain.search.hunt.modes import HUNT_IN_MODEL
+from splitbrain.search.portfolio import is_large_cluster
+from splitbrain.search.scout import SEED, WalkSummary
+from splitbrain.semantics.watchdog import Watchdog
+
+#: Each process memoises for itself, so more of them would repeat too many calls to the model.
+MAX_PROCESSES = 8
+
+
+def _process_count(plan: Plan) -> int:
+    """Only in a large cluster is the hunt most of the work. Elsewhere half of the cores keep up."""
+    workers = plan.request.workers
+    wanted = workers if is_large_cluster(plan.system().ids) else max(workers // 2, 1)
+    return min(wanted, MAX_PROCESSES)
+
+
+class ScoutWorkers:
+    """Deals the walks out in turn. The caller takes those of a process that is missing or silent."""
+
+    def __init__(self, stack: ExitStack, plan: Plan) -> None:
+        """The processes end with the stack."""
+        job = HuntJob(
+            protocol=attrs.evolve(plan.protocol),
+            harness=plan.subject.harness,
+            environment=plan.environment,
+            properties=plan.properties,
+            wanted=[prop.name for prop in plan.properties if not prop.is_progress],
+            options={},
+            baseline=Baseline(),
+            seed=SEED,
+            depth=plan.request.limits.depth,
+            mode=HUNT_IN_MODEL,
+        )
+        self._processes: list[JobProcess] = []
+        with suppress(TransferError, OSError):
+            parcel = pack(job, fingerprint(job.protocol), job.properties)
+            for _ in range(_process_count(plan)):
+                self._processes.append(JobProcess(stack, __name__, parcel))
+        self._first_unordered = 0
+        self._takers: dict[int, JobProcess] = {}
+        self._summaries: dict[int, WalkSummary] = {}
+        self._cpu_seconds: dict[JobProcess, float] = {}
+        stack.callback(self._report_times)
+
+    def order(self, walks: range) -> None:
+        """See `Helpers`."""
+        new = range(max(walks.start, self._first_unordered), walks.stop)
+        if not new:
+            return
+        self._first_unordered = new.stop
+        for index, process in enumerate(self._processes):
+            share = new[index :: len(self._processes)]
+            self._takers.update(dict.fromkeys(share, process))
+            process.pipes.send(f"{share.start} {share.stop} {share.step}\n".encode())
+            # This also writes the order.
+            self._receive(process, 0)
+
+    def summary(self, walk: int, watchdog: Watchdog) -> WalkSummary | None:
+        """See `Helpers`."""
+        process = self._takers.pop(walk, None)
+        # Only this process can report a call that does not return.
+        deadline = monotonic() + SILENT_SECONDS
+        while walk not in self._summaries and process in self._processes:
+            if watchdog.stop_reason():
+                break
+            self._receive(process, REPORT_INTERVAL_SECONDS)
+            if process.has_ended or monotonic() > deadline:
+                self._processes.remove(process)
+        return self._summaries.pop(walk, None)
+
+    def _receive(self, process: JobProcess, wait_seconds: float) -> None:
+        for line in process.lines(wait_seconds):
+            walk, steps, found, cpu_seconds = json.loads(line)
+            self._summaries[walk] = WalkSummary(steps, found)
+            self._cpu_seconds[process] = cpu_seconds
+
+    def _report_times(self) -> None:
+        """Tell `benchmarks.critical_path` which CPU time was spent in parallel."""
+        if self._cpu_seconds:
+            sys.audit("splitbrain.processes", "companion hunt", [*self._cpu_seconds.values()])
+
+
+def serve() -> None:
+    """In a worker: read a job from stdin, and then one range of walks from each line."""
+    job, _, output = read_job()
+    hunter = hunter_for(job)
+    names = {*job.wanted, NO_FAILURE.name}
+    for line in sys.stdin.buffer:
+        for walk in range(*map(int, line.split())):
+            steps_before = hunter.statistics.steps
+            found = hunter.walk(walk, names)
+            steps = hunter.statistics.steps - steps_before
+            print(json.dumps([walk, steps, [*found], process_time()]), file=output, flush=True)
+            # The main process counts this walk before any later one.
+            names -= found.keys() - {NO_FAILURE.name}
+    exit_quickly(0)

@@ -1,0 +1,296 @@
+"""`splitbrain check --deep` for a model: runs the deep check, and prints its table."""
+
+import json
+import sys
+from contextlib import redirect_stdout
+from functools import partial
+from typing import Any
+
+import click
+from rich.console import Console
+from rich.text import Text
+
+from splitbrain.checks.diagnosis.outages import outage_exemption
+from splitbrain.checks.diagnosis.undecided import ways_to_decide
+from splitbrain.checks.grades import Grade
+from splitbrain.checks.scope_words import scope_line
+from splitbrain.checks.summary import unlisted_text
+from splitbrain.cli.options.check_arguments import CheckArguments
+from splitbrain.cli.options.deep_options import effort_for, space_of
+from splitbrain.cli.options.search_options import single_search_options
+from splitbrain.cli.options.selection import Selection
+from splitbrain.cli.output import print_json
+from splitbrain.cli.reports.pictures import Pictures, has_diagram
+from splitbrain.cli.reports.status import StatusLine
+from splitbrain.cli.reports.table_parts import (
+    CELLS,
+    NamedTrace,
+    new_grid,
+    print_written,
+    write_traces,
+)
+from splitbrain.cli.reports.verdict import print_assumptions, print_verdict_line
+from splitbrain.deep.findings import DeepFinding
+from splitbrain.deep.ledger import DeepListener
+from splitbrain.deep.next_steps import next_steps
+from splitbrain.deep.rows import DeepRow
+from splitbrain.deep.schedule import (
+    deep_table,
+    refuse_unsuitable,
+)
+from splitbrain.deep.space import Space, TrialScope
+from splitbrain.deep.table import Table
+from splitbrain.deep.wording import failure_text, row_detail
+from splitbrain.errors import UsageError
+from splitbrain.runs.comparison import record_compared
+from splitbrain.search.sources import is_shipped
+from splitbrain.traces import itf
+from splitbrain.traces.characters import printable
+from splitbrain.traces.comparison_text import suggestion
+from splitbrain.traces.console import open_console
+from splitbrain.traces.naming import rename, role_names
+from splitbrain.traces.text import StepListing
+from splitbrain.traces.trace import Trace
+
+_CELLS = CELLS | {Grade.HOLDS: Text("holds", "green"), Grade.BUG: Text("violated", "bold red")}
+_COLOURS = {"passed": "green", "violated": "red", "error": "red"}
+
+
+def check_deeply(arguments: CheckArguments, selected: Selection) -> int:
+    """Fill and print the table, and return the exit code."""
+    refuse_unsuitable(selected.plan)
+    space = space_of(arguments, selected)
+    with redirect_stdout(sys.stderr), StatusLine() as status:
+        listener = DeepListener(
+            status.show, partial(_announce, status, space), partial(_show_row, status, space)
+        )
+        table = deep_table(space, effort_for(arguments), listener)
+        traces = {
+            finding: record_compared(finding.report, finding.result, selected.controls)
+            for finding in table.findings
+            if not finding.limit or arguments.out or arguments.with_traces
+        }
+    table.notes += selected.plan.notes
+    pictures = _write(table, traces, arguments.out)
+    code = pictures.exit_code(table.exit_code)
+    if arguments.prints_json:
+        print_json(code, _facts(table, pictures, traces if arguments.with_traces else {}))
+    else:
+        _print_text(table, traces, pictures, verbose=arguments.verbose)
+    pictures.report()
+    return code
+
+
+def _announce(status: StatusLine, space: Space, finding: DeepFinding) -> None:
+    """Name a violation at once, because shrinking it and searching for others takes a while."""
+    status.clear()
+    click.echo(printable(f"found: {failure_text(space, finding)}"), err=True)
+
+
+def _show_row(status: StatusLine, space: Space, row: DeepRow) -> None:
+    """A larger scope may still change a row, so the table at the end repeats it."""
+    status.clear()
+    line = f"so far: {row.title}: {_CELLS[row.grade]} ({row_detail(space, row)})"
+    click.echo(printable(line), err=True)
+
+
+def refuse_single_search() -> None:
+    """Raise UsageError for an option of the current command that a deep check cannot follow."""
+    if options := single_search_options():
+        raise UsageError(
+            f"{options[0]} cannot be combined with --deep, which chooses its own searches: omit one"
+        )
+
+
+def _key(table: Table, finding: DeepFinding) -> str:
+    """Names a finding by its first row and its property."""
+    row = next(row for row in table.rows if finding in row.findings)
+    return f"{row.name.replace('=', '-').replace('/', '-')}.{finding.name}"
+
+
+def _write(table: Table, traces: dict[DeepFinding, Trace], out: tuple[str, ...]) -> Pictures:
+    named = [NamedTrace(_key(table, each), _key(table, each), traces[each]) for each in traces]
+    return write_traces(named, out)
+
+
+# -- text ----------------------------------------------------------------------------------
+
+
+def _print_text(
+    table: Table, traces: dict[DeepFinding, Trace], pictures: Pictures, *, verbose: bool
+) -> None:
+    console = open_console()
+    plan = table.base.plan
+    console.print(Text(printable(plan.model.name), "bold"))
+    console.print(Text(printable(f"base scope: {scope_line(plan)}")))
+    console.print(Text(printable(f"properties: {', '.join(table.properties)}")), end="\n\n")
+    grid = new_grid("fault or bound", "result", "scope")
+    grid.columns[0].no_wrap = True
+    grid.columns[2].overflow = "fold"
+    for row in table.rows:
+        grid.add_row(Text(printable(row.title)), _CELLS[row.grade], Text(_detail(table, row)))
+    console.print(grid)
+    for finding in table.findings:
+        _print_finding(console, table, finding)
+        if not finding.limit:
+            is_drawn = has_diagram(pictures.files.get(_key(table, finding), ()))
+            names = role_names(tuple(map(str, finding.report.system.ids)))
+            console.print()
+            console.print(
+                StepListing(rename(traces[finding], names), abridged=is_drawn and not verbose)
+            )
+            if hint := suggestion(traces[finding]):
+                console.print(Text(hint, style="dim"))
+    for row in table.rows:
+        if row.error:
+            console.print(
+                Text.assemble(
+                    (f"\nerror ({printable(row.title)}): ", "bold red"), printable(row.error)
+                )
+            )
+    if notes := _notes(table):
+        console.print()
+    for note in notes:
+        console.print(Text(printable(note)))
+    for advice in (*_goal_advice(table), *next_steps(table)):
+        console.print(Text(printable(advice)), soft_wrap=True)
+    print_written(console, pictures)
+    colour = _COLOURS.get(table.verdict, "yellow")
+    headline = table.headline()
+    # Failures and doubts are already shown in full.
+    is_shown = table.failures or table.blocking_doubts or headline == table.outcome()
+    print_assumptions(
+        console, table.assumptions(), [] if is_shown else [("result", table.outcome())]
+    )
+    print_verdict_line(console, table.verdict, colour, headline)
+
+
+def _goal_advice(table: Table) -> list[str]:
+    tries_restarts = any(row.name == "restarts" and row.is_claimed for row in table.rows)
+    exemption_of = partial(outage_exemption, tries_restarts=tries_restarts)
+    with redirect_stdout(sys.stderr):
+        findings = [*table.failures, *table.blocking_doubts]
+        exemptions = [tuple(exemption_of(each.report, each.result)) for each in findings]
+    # A goal that fails with a crash often fails with a partition too.
+    lines = [line for exemption in dict.fromkeys(exemptions) for line in exemption]
+    suspects = [each.report for each in table.blocking_doubts if each.is_suspected]
+    return [*ways_to_decide(suspects[0] if suspects else table.base), *lines]
+
+
+def _detail(table: Table, row: DeepRow) -> str:
+    detail = table.detail(row)
+    if not row.is_claimed and row.grade not in (Grade.LIMIT, Grade.BUG):
+        detail += "; not claimed"
+    return printable(detail)
+
+
+def _print_finding(console: Console, table: Table, finding: DeepFinding) -> None:
+    label = ("\nlimit: ", "bold yellow") if finding.limit else ("\nviolated: ", "bold red")
+    if finding.doubt:
+        label = ("\nunknown: ", "bold yellow")
+    text = f"{table.failure_text(finding)}. {finding.limit or finding.doubt}".strip()
+    console.print(Text.assemble(label, printable(text)))
+    if finding.is_error:
+        console.print(
+            Text(f"  {printable(finding.result.reason.partition(chr(10))[0])}"), soft_wrap=True
+        )
+    console.print(Text(f"  {printable(finding.command(table.space))}", "dim"), soft_wrap=True)
+    if advice := finding.advice(table.space):
+        console.print(Text(f"  {advice}"), soft_wrap=True)
+
+
+def _notes(table: Table) -> list[str]:
+    notes = [*table.notes, *table.base.notes]
+    plan = table.base.plan
+    if text := unlisted_text(plan):
+        notes.append(text)
+    numbers = [
+        knob.name
+        for knob in plan.model.knobs()
+        if not knob.bounds and type(knob.default) is int and knob.name not in table.space.values
+    ]
+    if numbers and not is_shipped(plan.model.protocol):
+        notes.append(
+            f"not varied, because they are not declared with bound(): {', '.join(numbers)}"
+        )
+    return notes
+
+
+# -- JSON ----------------------------------------------------------------------------------
+
+
+def _facts(table: Table, pictures: Pictures, traces: dict[DeepFinding, Trace]) -> dict[str, Any]:
+    findings = table.findings
+    return {
+        "command": "check",
+        "model": table.space.model.name,
+        "deep": True,
+        "verdict": table.verdict,
+        "conclusion": table.conclusion(),
+        "assumptions": [each._asdict() for each in table.assumptions()],
+        "interrupted": table.is_interrupted,
+        "base": _scope_facts(table.space, TrialScope()),
+        "checked": table.properties,
+        "rows": [_row_facts(table, row, findings) for row in table.rows],
+        "findings": [_finding_facts(table, each, pictures, traces.get(each)) for each in findings],
+        "notes": _notes(table),
+        "next_steps": [*next_steps(table)],
+    }
+
+
+def _scope_facts(space: Space, scope: TrialScope) -> dict[str, Any]:
+    plan = space.plan(scope)
+    rules = plan.scope()
+    if plan.environment.has_abrupt_crashes:
+        # Programs for 0.9.0 read this key wherever an outage may lose messages.
+        rules.setdefault("links", plan.environment.links)
+    return {"knobs": plan.knobs(), "scope": rules}
+
+
+def _row_facts(table: Table, row: DeepRow, findings: list[DeepFinding]) -> dict[str, Any]:
+    holds = row.grade is Grade.HOLDS and row.held is not None
+    return {
+        "name": row.name,
+        "title": row.title,
+        "grade": row.grade,
+        "claimed": row.is_claimed,
+        "detail": table.detail(row),
+        "holds_in": _scope_facts(table.space, row.held or TrialScope()) if holds else None,
+        "full_size": _full_size_facts(table.space, row),
+        "sampled_states": row.states,
+        "sampled_walks": row.walks,
+        "findings": [findings.index(finding) for finding in dict.fromkeys(row.findings)],
+    }
+
+
+def _full_size_facts(space: Space, row: DeepRow) -> dict[str, Any] | None:
+    search = row.full_size
+    if search is None or row.grade not in (Grade.HOLDS, Grade.SAMPLED):
+        return None
+    return {
+        **_scope_facts(space, search.scope),
+        "states": search.states,
+        "steps": search.steps or None,
+        "properties": search.properties,
+        "uncovered": search.uncovered,
+    }
+
+
+def _finding_facts(
+    table: Table, finding: DeepFinding, pictures: Pictures, trace: Trace | None
+) -> dict[str, Any]:
+    facts = {
+        "property": finding.name,
+        "summary": table.failure_text(finding),
+        "reason": finding.result.reason,
+        "limit": finding.limit,
+        "doubt": finding.doubt,
+        **_scope_facts(table.space, finding.scope),
+        "trace_length": len(finding.result.run or ()) - 1,
+        "command": finding.command(table.space),
+        "advice": finding.advice(table.space),
+        "files": pictures.files.get(_key(table, finding), []),
+    }
+    if trace:
+        facts["trace"] = json.loads(itf.dump(trace))
+    return facts

@@ -1,0 +1,165 @@
+"""`splitbrain explore`: step through a model in the browser."""
+
+import logging
+import os
+import signal
+import socket
+import webbrowser
+from contextlib import suppress
+from threading import Thread
+from typing import Any
+
+import click
+from attrs import evolve
+
+from splitbrain.catalogue import catalogue
+from splitbrain.checks.scope_words import scope_line
+from splitbrain.cli.click_extensions import Command
+from splitbrain.cli.options.completion import complete_model
+from splitbrain.cli.options.model_options import GROUPS, choose, model_options, single_plan
+from splitbrain.cli.options.named_bug import find_bug, is_bug_name
+from splitbrain.cli.options.search_options import SHARE
+from splitbrain.cli.options.selection import Selection
+from splitbrain.cli.options.stored_run import stored_run
+from splitbrain.errors import UsageError
+from splitbrain.explore.runs import Path, Runs
+from splitbrain.host.memory import obtainable, resident
+from splitbrain.runs.recording import replayed, upgraded
+from splitbrain.runs.rerun import rerun
+from splitbrain.runs.simulation import Simulation
+from splitbrain.search.api import Limits
+from splitbrain.spec.knobs import value_text
+from splitbrain.traces.schedule import Schedule, dump, load, read
+
+LOOPBACK = "127.0.0.1"
+
+
+@click.command(
+    cls=Command,
+    groups=GROUPS | {"Server": ("port", "no_browser")},
+    common="--nodes --set --crashes --restarts --partitions --port --no-browser",
+)
+@model_options
+@click.option(
+    "--model",
+    "trace_model",
+    metavar="MODEL",
+    shell_complete=complete_model,
+    help="Open the trace on this model instead of the one that it names.",
+)
+@click.option(
+    "--port",
+    type=click.IntRange(0, 65535),
+    default=0,
+    metavar="N",
+    help="Listen on this port of 127.0.0.1.  [default: any free port]",
+)
+@click.option("--no-browser", is_flag=True, help="Only print the address.")
+def explore(
+    model: str, trace_model: str | None, port: int, no_browser: bool, **options: Any
+) -> int:
+    """Step through MODEL, or a stored trace, in the browser.
+
+    MODEL is an installed model, path/to/file.py:Class, a bug, or a .trace or .json file. The page is
+    served on the loopback interface until Ctrl-C, and needs the token in the printed address.
+    """
+    from werkzeug.serving import make_server
+
+    from splitbrain.explore.server import ExplorerApp
+
+    if model.lower().endswith((".trace", ".json")):
+        selected, runs, first = _open_trace(model, trace_model, options)
+    elif trace_model is not None:
+        raise UsageError(f"--model applies to a trace, but {model} is not a .trace or .json file")
+    else:
+        selected = choose(model, **options)
+        simulation = Simulation.from_plan(single_plan(selected))
+        runs = Runs(simulation, _hosts(selected, simulation), selected.controls)
+        first = _open_bug(model, runs) if is_bug_name(model) else (0,)
+    if selected.configuration:
+        for warning in selected.configuration.warnings:
+            click.echo(f"warning: {warning}", err=True)
+    # An error in the model's first state belongs in the terminal.
+    runs.drawn(first)
+    limits = Limits(memory=resident() + int(obtainable() * SHARE))
+    explorer = ExplorerApp(runs, first, _scope(selected), limits)
+    try:
+        listener = socket.create_server((LOOPBACK, port))
+    except OSError as error:
+        why = os.strerror(error.errno or 0)
+        raise UsageError(f"cannot listen on port {port}: {why}; choose another --port") from error
+    # The access log would show the token.
+    logging.getLogger("werkzeug").setLevel(logging.ERROR)
+    with listener:
+        server = make_server(LOOPBACK, port, explorer.app, threaded=True, fd=listener.fileno())
+        url = f"http://{LOOPBACK}:{listener.getsockname()[1]}/?token={explorer.token}"
+    # A shell starts background jobs with SIGINT ignored, but cancelling a search needs it.
+    signal.signal(signal.SIGINT, signal.default_int_handler)
+    with suppress(KeyboardInterrupt):
+        Thread(target=server.serve_forever, daemon=True).start()
+        click.echo(url)
+        click.echo(f"exploring {runs.plan.model.name}; press Ctrl-C to stop", err=True)
+        if not no_browser:
+            Thread(target=webbrowser.open, args=(url,), daemon=True).start()
+        explorer.searches.serve()
+    return 0
+
+
+def _open_trace(
+    file: str, model: str | None, options: dict[str, Any]
+) -> tuple[Selection, Runs, Path]:
+    selected, simulation = stored_run(file, model, **options)
+    if options["properties"] or options["all_properties"]:
+        simulation = simulation.with_plan(selected.plan)
+    runs = Runs(simulation, {}, selected.controls)
+    path = runs.path_of(simulation)
+    stored = read(file)
+    found = runs.plan.model
+    # A run alone does not show a trap, so the stored claim is kept if it is still true.
+    if isinstance(stored, Schedule):
+        trace, outcome = rerun(stored, found)
+    else:
+        trace = upgraded(stored, found)[0]
+        outcome = replayed(stored, found)
+    same = trace and (trace.knobs, trace.scope) == (runs.plan.knobs(), runs.plan.scope())
+    if trace and same and outcome.claim:
+        runs.claim(path, trace)
+    return selected, runs, path
+
+
+def _open_bug(name: str, runs: Runs) -> Path:
+    """The path of a bug's stored counterexample, or the start if the options rule that run out."""
+    model, bug = find_bug(name)
+    plan = runs.plan
+    file = catalogue.read(model).stored_trace(bug)
+    stored = read(file) if file.exists() else None
+    if isinstance(stored, Schedule):
+        scope = load(dump(runs.starts[0].trace(property="")))
+        stored = evolve(stored, knobs=scope.knobs, world=scope.world)
+        trace, outcome = rerun(stored, plan.model)
+        simulations, why = runs.starts[0].follow(stored)
+        if trace and outcome.claim and not why:
+            path = runs.path_of(simulations[0])
+            runs.claim(path, trace)
+            return path
+    click.echo(f"{name} has no stored counterexample for these options: search for one", err=True)
+    return (0,)
+
+
+def _hosts(selected: Selection, simulation: Simulation) -> dict[str, str]:
+    """The names of the processes in the configuration files, if these name each one."""
+    names = selected.configuration.hosts if selected.configuration else ()
+    ids = simulation.processes
+    distinct = len(ids) == len(names) == len({*names})
+    return dict(zip(map(str, ids), names, strict=True)) if distinct else {}
+
+
+def _scope(selected: Selection) -> str:
+    """The parameters that were set, and the fault model."""
+    protocol = selected.plan.protocol
+    changed = [
+        f"{knob.name} = {value_text(getattr(protocol, knob.name))}"
+        for knob in selected.plan.model.knobs()
+        if not knob.bounds and getattr(protocol, knob.name) != knob.default
+    ]
+    return "; ".join(filter(None, [", ".join(changed), scope_line(selected.plan)]))

@@ -1,0 +1,152 @@
+"""The JSON object of `check --json`."""
+
+from enum import Enum
+from typing import Any
+
+import attrs
+
+from splitbrain.checks.assumptions import assumptions
+from splitbrain.checks.check import Report
+from splitbrain.checks.diagnosis.inactivity import inactivity
+from splitbrain.checks.diagnosis.stuck_messages import stuck_message
+from splitbrain.checks.diagnosis.unrun_lines import unrun_lines
+from splitbrain.checks.link_caveats import (
+    assumes_clean_crashes,
+    assumes_reliable_links,
+    blind_to_loss,
+)
+from splitbrain.checks.plan import Plan
+from splitbrain.checks.summary import unlisted_properties
+from splitbrain.cli.failure import failure_of
+from splitbrain.cli.options.selection import Selection
+from splitbrain.cli.reports.pictures import Pictures
+from splitbrain.errors import ModelError
+from splitbrain.host.memory import peak
+from splitbrain.search.livelock import COMING_TO_REST, Livelock, Unsought
+
+
+def summary(report: Report, selected: Selection, pictures: Pictures) -> dict[str, Any]:
+    plan: Plan = report.plan
+    exploration = report.exploration
+    counts = report.exploration.counts
+    fired, silent = report.handlers
+    failure = exploration.failure
+    return {
+        "model": plan.model.name,
+        "knobs": plan.knobs(),
+        "scope": plan.scope(),
+        "from": selected.start and dict(zip(("trace", "steps"), selected.start, strict=True)),
+        "engine": report.engine,
+        "search": plan.request.search,
+        "symmetry": plan.request.symmetry,
+        "symmetry_checked": round(report.symmetry_checked, 4) if plan.request.symmetry else None,
+        "reductions": report.reductions,
+        "reductions_dropped": dict(report.dropped),
+        "reduced_after": report.reduced_after,
+        "searches": [attrs.asdict(search) for search in report.searches],
+        "workers": report.workers,
+        "verdict": str(report.verdict),
+        "properties": [
+            {
+                "name": r.property.name,
+                "kind": r.property.kind,
+                "verdict": str(r.verdict),
+                "reason": r.reason,
+                "trace_length": len(r.run) - 1 if r.run else None,
+                "trap": {"after": r.lasso.trapped, "loop": r.lasso.loop} if r.lasso else None,
+                "epoch_shift": r.lasso.shift if r.lasso else None,
+                "suspected_at": list(r.bounds),
+                "shortest": r.found is None and not r.property.is_liveness if r.run else None,
+                "trace": next(iter(pictures.files.get(r.property.name, ())), None),
+                "itf": pictures.documents.get(r.property.name),
+            }
+            for r in report.results
+        ],
+        "complete": exploration.complete,
+        "stopped": str(exploration.stopped or ""),
+        "stopped_by": exploration.stopped.kind if exploration.stopped else None,
+        "distinct": counts.distinct,
+        "states_in_all_passes": report.tally.states,
+        "covered_steps": {} if exploration.complete else report.tally.covered_steps,
+        "bounded": counts.bounded,
+        "limits_reached": list(report.limits) if exploration.complete else None,
+        "transitions": counts.transitions,
+        "depth": counts.depth,
+        "seconds": round(report.seconds.total, 3),
+        "seconds_in": {name: round(s, 3) for name, s in attrs.asdict(report.seconds).items()},
+        "states_per_second": round(counts.distinct / max(exploration.seconds, 1e-9)),
+        "peak_memory_bytes": peak(),
+        "stored_bytes": exploration.stored,
+        "coverage": counts.coverage,
+        "tallies": counts.tallies,
+        "untested_failover": exploration.hunt.untested_failover,
+        "handlers_covered": {"fired": len(fired), "all": len(fired) + len(silent)},
+        "never_reached": report.missing,
+        "never_acted": inactivity(report)._asdict(),
+        "lines_never_run": unrun_lines(report)._asdict(),
+        "assumptions": [each._asdict() for each in assumptions(report, selected.start_file)],
+        "assumes_reliable_links": assumes_reliable_links(report.plan),
+        "assumes_clean_crashes": assumes_clean_crashes(report.plan),
+        "lacks_detector": report.plan.lacks_detector,
+        "properties_assuming_delivery": blind_to_loss(plan, plan.properties),
+        "stuck_message": stuck._asdict() if (stuck := stuck_message(report)) else None,
+        "unlisted_properties": unlisted_properties(plan),
+        "notes": list(report.notes),
+        "without_effect": report.idle_budgets,
+        "livelock": livelock_of(report, pictures),
+        **walked(report),
+        "settings": settings_of(selected),
+        **({"error": failure_of(ModelError(failure.message)).data()} if failure else {}),
+        "not_written": [failure.data() for failure in pictures.failures],
+    }
+
+
+def livelock_of(report: Report, pictures: Pictures) -> dict[str, Any] | None:
+    """The livelock analysis, for --json. None if it found nothing or was not requested."""
+    name = COMING_TO_REST.name
+    facts = {
+        "states": None,
+        "run": None,
+        "cycle": None,
+        "trace": next(iter(pictures.files.get(name, ())), None),
+        "itf": pictures.documents.get(name),
+        "unsought": None,
+    }
+    match report.exploration.livelock:
+        case Livelock(states, lasso):
+            begun = lasso.loop or 0
+            return facts | {"states": states, "run": begun, "cycle": len(lasso.run) - 1 - begun}
+        case Unsought(reason):
+            return facts | {"unsought": str(reason)}
+    return None
+
+
+def walked(report: Report) -> dict[str, Any]:
+    """The --json keys for random walks, which are null for other searches."""
+    counts = report.exploration.counts
+    facts = {
+        "seed": report.plan.request.seed,
+        "walks": counts.walks,
+        "views_seen": counts.views,
+        "last_new_view_in_walk": counts.last_view,
+    }
+    return dict.fromkeys(facts) if report.kind.is_exhaustive else facts
+
+
+def settings_of(selected: Selection) -> dict[str, Any]:
+    """The value and origin of each parameter."""
+    protocol = selected.plan.protocol
+    return {
+        knob.setting or knob.name: {
+            "value": plain_value(getattr(protocol, knob.name)),
+            "from": selected.origins.get(knob.name, "default"),
+        }
+        for knob in selected.plan.model.knobs()
+    }
+
+
+def plain_value(value: Any) -> Any:
+    """A value in a form that suits both JSON and --set."""
+    if isinstance(value, Enum):
+        return value.name.lower()
+    return value if value is None or isinstance(value, bool | int | str) else str(value)

@@ -1,0 +1,118 @@
+"""What `check` says about a search that is long, or that ends without a verdict."""
+
+import sys
+from collections.abc import Iterator, Mapping
+from contextlib import redirect_stdout
+from inspect import ismethod, signature
+from time import monotonic
+from typing import TYPE_CHECKING, Any, NamedTuple
+
+from splitbrain.checks.plan import Plan
+from splitbrain.checks.reduction_hint import ReductionHint
+from splitbrain.checks.report import Report
+from splitbrain.checks.summary import coverage
+from splitbrain.cli.reports.next_step import NextStep
+from splitbrain.search.api import Counts
+from splitbrain.search.monitor import Verdict
+from splitbrain.spec.majority import asks_for_progress
+from splitbrain.traces.characters import printable
+
+if TYPE_CHECKING:
+    from splitbrain.checks.diagnosis.advisor import Advisor
+
+
+class WaysOn(NamedTuple):
+    """The advice after a check."""
+
+    #: Facts, and advice on the model's code.
+    lines: list[str]
+    #: The best comes first.
+    steps: list[NextStep]
+
+
+class LongCheck:
+    """Give `hint`, `diagnose` and `reduction_hint.tick` to the `Ticker`."""
+
+    def __init__(self, plan: Plan, named: set[str], options: Mapping[str, Any] | None) -> None:
+        """named: see `plan_searches`. options: those of `choose`, unless a file sets the scope."""
+        self._plan = plan
+        self._options = options
+        self._begun = monotonic()
+        self._advisor: Advisor | None = None
+        self.reduction_hint = ReductionHint(plan, "--reduce", named)
+
+    def hint(self) -> str:
+        """Say if reductions are off, and return the model's own advice."""
+        self.reduction_hint.show()
+        return self._model_advice()
+
+    def diagnose(self, counts: Counts) -> None:
+        """Print on stderr what makes the search large, as that becomes known."""
+        plan = self._plan
+        if self._advisor is None:
+            # Real code cannot run beside its search.
+            if plan.request.takes_walks or not plan.subject.is_pure:
+                return
+            from splitbrain.checks.diagnosis.advisor import Advisor
+
+            self._advisor = Advisor(plan, self._begun, _tell)
+        self._advisor.tick(counts)
+
+    def ways_on(self, report: Report) -> WaysOn:
+        """Unless the properties hold: what the search has covered, and what to try next."""
+        # Keep the model's own output out of the result.
+        with redirect_stdout(sys.stderr):
+            found = WaysOn([*_goal_advice(report)], [])
+            if report.verdict is Verdict.UNDETERMINED and not report.exploration.complete:
+                self._add_for_unfinished(report, found)
+        return found
+
+    def _add_for_unfinished(self, report: Report, found: WaysOn) -> None:
+        """The step that keeps the faults comes first, because a bug may need them."""
+        if not report.kind.is_exhaustive:
+            found.lines.extend(filter(None, [self._model_advice()]))
+            return
+        # Only an incomplete search needs these imports.
+        from splitbrain.checks.diagnosis.growth import growing
+        from splitbrain.cli.reports.next_command import next_commands
+        from splitbrain.cli.reports.proof_advice import proof_advice
+
+        found.lines.extend(coverage(report))
+        advisor = self._advisor
+        growth = advisor.growth if advisor else None
+        if growth is None:
+            growth = [*growing(report.system, self._plan.properties)]
+        for each in growth:
+            found.lines.extend(each.text.splitlines())
+        found.lines.extend(filter(None, [self._model_advice()]))
+        if advisor:
+            found.lines.extend(advisor.advice)
+        if self._options is not None:
+            found.steps.extend(proof_advice(report, self._options))
+            budgets = advisor.variety.costly_budgets() if advisor else []
+            found.steps.extend(next_commands(report, self._options, growth, budgets))
+
+    def _model_advice(self) -> str:
+        """A model that is older than this method may use its name for a parameter or a handler."""
+        member = self._plan.protocol.search_advice
+        if not ismethod(member) or signature(member).parameters:
+            return ""
+        advice = member()
+        return advice if isinstance(advice, str) else ""
+
+
+def _goal_advice(report: Report) -> Iterator[str]:
+    if report.verdict is Verdict.HOLDS or not any(map(asks_for_progress, report.plan.properties)):
+        return
+    # Imported late, for the start-up time of other checks.
+    from splitbrain.checks.diagnosis.outages import outage_exemption
+    from splitbrain.checks.diagnosis.undecided import ways_to_decide
+
+    yield from ways_to_decide(report)
+    for result in report.results:
+        yield from outage_exemption(report, result)
+
+
+def _tell(text: str) -> None:
+    for line in text.splitlines():
+        print(printable(line), file=sys.stderr, flush=True)

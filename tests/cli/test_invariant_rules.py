@@ -1,0 +1,107 @@
+"""`check --invariant` is an ordinary invariant, and no file can make the checker evaluate one."""
+
+import shlex
+
+import pytest
+
+from tests.support.cli_samples import write_model
+
+ONE_LEADER = "sum(n.leads for n in nodes) <= 1"
+
+
+@pytest.fixture
+def ring(tmp_path):
+    return write_model(tmp_path)
+
+
+@pytest.mark.parametrize(("keep", "verdict"), [("false", "holds"), ("true", "violated")])
+def test_an_expression_gets_the_verdict_of_the_same_property(command, ring, keep, verdict):
+    options = ("check", ring, f"--set=keep={keep}")
+    report = command.json(*options, "--invariant", ONE_LEADER)
+    named = command.json(*options, "--property=one_leader")
+    assert [each["name"] for each in report["properties"]] == ["invariant"]
+    assert (report["verdict"], report["distinct"]) == (verdict, named["distinct"])
+
+
+def test_each_expression_and_each_named_property_is_checked(command, ring):
+    expressions = ("--invariant", "not nodes[2].leads", "--invariant", ONE_LEADER)
+    report = command.json("check", ring, *expressions, "--property=one_leader", "--continue")
+    verdicts = {each["name"]: each["verdict"] for each in report["properties"]}
+    assert verdicts == {"one_leader": "holds", "invariant_1": "violated", "invariant_2": "holds"}
+
+
+def test_all_properties_include_the_expression(command, ring):
+    assert command("check", ring, "--all-properties", "--invariant", "not nodes[2].leads") == 12
+
+
+@pytest.mark.parametrize(
+    ("expression", "message"),
+    [
+        ("leads <= 1", "`leads` is not defined: each view in `nodes` has id, up"),
+        ("all(True or n.leeds for n in nodes)", 'no view has `leeds` (did you mean "leads"?)'),
+        ("True or nodes[0].leeds", "no view has `leeds`"),
+        ("all(n.id != 'n2' or not n.leads for n in nodes)", "compare str(id) with 'n2'"),
+        ("all(n.follows not in ('n1', 'n2') for n in nodes)", "compare str(id) with 'n1'"),
+        ("True", "it does not use `nodes`"),
+        ("all(n.leads <", "at column 4"),
+        ("(yield nodes)", "'yield' outside function"),
+        ("one_leader", "write --property one_leader"),
+    ],
+)
+def test_a_mistake_is_refused_before_the_search(command, ring, expression, message):
+    assert command("check", ring, "--invariant", expression) == 2
+    assert message in " ".join(command.err.split())
+
+
+def test_an_enum_is_known_by_its_name_and_equals_no_text(command):
+    model = "examples/two_phase_commit.py"
+    assert command("check", model, "--invariant", "all(n.state != 'aborted' for n in nodes)") == 2
+
+
+def test_the_order_of_a_set_must_not_matter(command, ring):
+    assert command("check", ring, "--invariant", "[*{n.id.number for n in nodes}][0] == 1") == 75
+    assert "the order in which Python iterates over a set" in command.err
+
+
+def test_a_checkpoint_belongs_to_one_expression(command, ring, tmp_path):
+    folder = tmp_path / "checkpoint"
+    first = ("--invariant", ONE_LEADER, "--max-states=3", "--checkpoint", folder)
+    assert command("check", ring, *first) == 20
+    assert command("check", ring, "--invariant", "not nodes[0].leads", "--resume", folder) not in (
+        0,
+        12,
+    )
+    assert "properties" in command.err
+
+
+@pytest.mark.parametrize("suffix", [".trace", ".json"])
+def test_a_stored_expression_is_evaluated_only_if_it_is_passed_again(
+    command, ring, tmp_path, suffix
+):
+    trace = tmp_path / f"run{suffix}"
+    command("check", ring, "--set=keep=true", "--invariant", ONE_LEADER, "--out", trace)
+    assert command("replay", trace, "--model", ring, "--invariant", ONE_LEADER) == 0
+
+    marker = tmp_path / "evaluated"
+    harmful = f"open({marker.as_posix()!r}, 'w').close() or not nodes"
+    trace.write_text(trace.read_text("utf-8").replace(ONE_LEADER, harmful), "utf-8")
+    assert command("replay", trace, "--model", ring) == 2
+    assert f"--invariant {shlex.quote(harmful)}" in command.err
+    assert command("replay", trace, "--model", ring, "--invariant", ONE_LEADER) == 2
+    assert command("check", ring, "--from", trace) == 12
+    assert not marker.exists()
+
+
+def test_an_expression_stays_text_in_the_report(command, ring):
+    expression = "'[red]' not in [str(n.id) for n in nodes]"
+    assert command("check", ring, "--invariant", expression, "--crashes=0") == 0
+    assert f"`{expression}` holds" in command.out
+
+
+@pytest.mark.ci
+def test_a_deep_check_offers_a_command_with_the_expression(command, ring):
+    expression = "all(n.up for n in nodes)"
+    report = command.json("check", ring, "--deep", "--invariant", expression, "--workers=2")
+    _, *words = shlex.split(report["findings"][0]["command"])
+    assert expression in words
+    assert command(*words) == 12
