@@ -16,7 +16,7 @@ GRANTS = {
     "api.py": ("assert_holds",),
     "deep/table.py": ("verdict",),
     "deep/rows.py": ("add", "add_full_size"),
-    "checks/hunts/gate.py": (),
+    "checks/gate.py": (),
     "locks/deepening.py": ("_grade",),
     "locks/fault_table.py": ("verdict",),
     "proofs/trusted/obligations.py": ("verify",),

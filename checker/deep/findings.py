@@ -141,7 +141,7 @@ class DeepFinding:
     def command(self, space: Space) -> str:
         """The plain command that finds it."""
         trial = self.trial
-        options = []
+        options: list[str] = []
         # A walk depends on all properties of its search, and an error may lie in any of them.
         needs_all = trial.takes_walks or self.is_error
         for prop in self.report.plan.properties if needs_all else [self.result.property]:

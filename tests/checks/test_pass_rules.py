@@ -11,9 +11,9 @@ import splitbrain as sb
 from splitbrain.api import CheckReport
 from splitbrain.checks import verdicts
 from splitbrain.checks.confirmation import confirm
+from splitbrain.checks.gate import gate
 from splitbrain.checks.hunts import hunting
 from splitbrain.checks.hunts import team as hunt_team
-from splitbrain.checks.hunts.gate import gate
 from splitbrain.checks.hunts.summary import HuntSummary
 from splitbrain.checks.hunts.unevaluated import unevaluated
 from splitbrain.checks.hunts.workers import WorkerReport

@@ -136,7 +136,7 @@ def test_a_file_that_is_not_written_fails_the_command(command, ring, store, tmp_
         raise TraceError("the disk is full")
 
     for name in ("replay.render", "validate.render", "sweep.write_whole", "regress.write_whole"):
-        monkeypatch.setattr(f"splitbrain.cli.{name}", refuse)
+        monkeypatch.setattr(f"splitbrain.cli.commands.{name}", refuse)
     write_catalogue(tmp_path)
     log = tmp_path / "log.jsonl"
     log.write_text(json.dumps(PASSES))

@@ -4,6 +4,7 @@ import shlex
 
 import pytest
 
+from splitbrain.loading.transfer import MARK
 from tests.support.cli_samples import write_model
 
 ONE_LEADER = "sum(n.leads for n in nodes) <= 1"
@@ -53,12 +54,23 @@ def test_a_mistake_is_refused_before_the_search(command, ring, expression, messa
     assert message in " ".join(command.err.split())
 
 
-def test_an_enum_is_known_by_its_name_and_equals_no_text(command):
-    model = "examples/two_phase_commit.py"
-    assert command("check", model, "--invariant", "all(n.state != 'aborted' for n in nodes)") == 2
+def test_an_enum_is_known_by_its_name_and_equals_no_text(command, tmp_path):
+    enum = 'from enum import Enum\n\nMood = Enum("Mood", "CALM ANGRY")\n\n@frozen\nclass Token'
+    model = write_model(
+        tmp_path,
+        ("@frozen\nclass Token", enum),
+        ("passed: int = 0", "passed: int = 0\n    mood: Mood = Mood.CALM"),
+        ("(one_leader, terms_never_fall, a_leader_is_elected)", "()"),
+        ("return (one_leader,)", "return ()"),
+        ("return LeaderView(id=s.id, leads=s.holds, term=1)", "return s"),
+    )
+    assert command("check", model, "--invariant", "all(n.mood != 'CALM' for n in nodes)") == 2
+    assert "compare `n.mood.name` with 'CALM', 'ANGRY'" in command.err
+    assert command("check", model, "--invariant", "all(n.mood != Mood.CALM for n in nodes)") == 12
 
 
-def test_the_order_of_a_set_must_not_matter(command, ring):
+def test_the_order_of_a_set_must_not_matter(command, ring, monkeypatch):
+    monkeypatch.delenv(MARK)
     assert command("check", ring, "--invariant", "[*{n.id.number for n in nodes}][0] == 1") == 75
     assert "the order in which Python iterates over a set" in command.err
 

@@ -147,7 +147,7 @@ def test_the_option_auto_loses_messages_as_the_default_does(rule, word, faults):
 def test_the_verdict_names_claimed_crashes_that_an_option_leaves_out(crashes, is_named):
     model = declared(Idle, "crash-stop", max_crashes=2)(nodes=4)
     report = sb.deep_check(model, crashes=crashes, **CRASHES)
-    assert ("left out the claimed 2 crashes" in str(report)) == is_named
+    assert ("Not checked: the claimed 2 crashes" in str(report)) == is_named
 
 
 @pytest.mark.parametrize(

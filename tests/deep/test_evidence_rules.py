@@ -47,7 +47,7 @@ def test_a_goal_that_counts_on_restarts_is_not_suspected_without_them(tmp_path):
     model = build_pings(tmp_path, ALL, SMALL.format(""), 'recoverable(after=["restart"])')
     report = deep_check(model, **CRASHES)
     assert report
-    assert "could not decide crash" in repr(report)
+    assert "Not checked: crash (undecided)" in repr(report)
 
 
 @pytest.mark.parametrize(

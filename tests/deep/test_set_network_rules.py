@@ -7,7 +7,7 @@ from attrs import evolve, frozen
 
 import splitbrain as sb
 from splitbrain.checks.grades import Grade
-from splitbrain.checks.summary import caveats
+from tests.support.verdicts import conditions
 
 NO_OUTAGES = {"crashes": 0, "partitions": 0, "pauses": 0, "workers": 1}
 
@@ -58,14 +58,14 @@ def sending_once(prop):
 def test_a_goal_that_one_loss_prevents_does_not_hold_under_loss(kind):
     model = sending_once(kind()(arrives))
     assert sb.check(model, network="bag", drops=1).verdict == "violated"
-    assert "For arrives, a message" in " ".join(caveats(sb.check(model).report))
+    assert "connected nodes, for arrives" in conditions(sb.check(model))
     grades = sb.deep_check(model, **NO_OUTAGES).grades
     assert (grades["drops"], grades["duplicates"]) == (Grade.UNDETERMINED, Grade.HOLDS)
 
 
 def test_an_invariant_holds_under_loss():
     model = sending_once(sb.invariant()(was_sent))
-    assert "never lost" not in " ".join(caveats(sb.check(model).report))
+    assert "connected nodes" not in conditions(sb.check(model))
     assert sb.deep_check(model, **NO_OUTAGES).grades["drops"] is Grade.HOLDS
 
 

@@ -7,7 +7,6 @@ from attrs import evolve, frozen
 
 import splitbrain as sb
 from splitbrain.checks.plan import environment_with
-from splitbrain.checks.summary import conclusion
 from splitbrain.traces.messages import flights
 from splitbrain.traces.text import trace_text
 from tests.support import streams
@@ -21,6 +20,7 @@ from tests.support.streams import (
     all_or_nothing,
     the_first_arrives,
 )
+from tests.support.verdicts import conditions
 
 SENDER = {"crashes": {"n1": 1}, "restarts": 1}
 RECEIVER = {"crashes": {"n2": 1}, "restarts": 1}
@@ -48,7 +48,7 @@ def test_a_write_can_lack_its_message(engine, network):
     assert "message-lost" in kinds(abrupt(Stream, **scope))
     clean = sb.check(Stream(), links="lossy", **scope)
     assert clean.verdict == "holds"
-    assert "--crash-mode abrupt" in conclusion(clean.report)
+    assert "--crash-mode abrupt" in conditions(clean)
 
 
 @ENGINES
@@ -86,7 +86,7 @@ def test_a_rollout_stops_its_nodes_cleanly():
 def test_a_crashed_sender_leaves_no_gap_in_a_channel(engine):
     report = abrupt(Atomic, the_first_arrives, engine=engine, network="fifo", **SENDER)
     assert report.verdict == "holds"
-    assert "at once, or none" in conclusion(report.report)
+    assert "at once, or none" in conditions(report)
 
 
 @ENGINES
@@ -116,7 +116,7 @@ def test_a_search_does_not_grow_if_a_loss_cannot_matter(network, restarts):
     scope = {"network": network, "crashes": 1, "restarts": restarts}
     clean = sb.check(Stream(), properties=["nothing_is_invented"], **scope)
     assert states(abrupt(Stream, "nothing_is_invented", **scope)) == states(clean)
-    assert "--crash-mode" not in conclusion(clean.report)
+    assert "--crash-mode" not in conditions(clean)
 
 
 @pytest.mark.parametrize("verdict", ["holds", "violated"])
@@ -124,8 +124,8 @@ def test_either_verdict_says_that_the_detector_is_off(verdict):
     scope = {"properties": ["all_arrive" if verdict == "holds" else "no_gap"], "crashes": 1}
     report = sb.check(Watching(), **scope)
     assert report.verdict == verdict
-    assert "--detector perfect" in conclusion(report.report)
-    assert "--detector" not in conclusion(sb.check(Watching(), detector="perfect", **scope).report)
+    assert "--detector perfect" in conditions(report)
+    assert "--detector" not in conditions(sb.check(Watching(), detector="perfect", **scope))
 
 
 @pytest.mark.ci

@@ -163,7 +163,7 @@ def test_digests_of_the_fault_model_change_only_with_another_rule():
 def test_every_output_names_the_rule(command, tmp_path, suffix):
     file = tmp_path / f"run.{suffix}"
     assert command("check", "elasticsearch", "--nodes", 2, "--heal", "at-rest", "--out", file) == 12
-    assert "partitions heal only after the cluster has settled" in command.out.splitlines()[-1]
+    assert "partitions heal only after the cluster has settled" in command.out.split("\n\n")[-2]
     is_stored = suffix in ("trace", "itf.json")
     assert ("at-rest" if is_stored else "settled") in file.read_text("utf-8")
     if is_stored:

@@ -6,7 +6,6 @@ import pytest
 from attrs import evolve, frozen
 
 import splitbrain as sb
-from splitbrain.checks.summary import conclusion
 from splitbrain.traces.messages import flights
 from splitbrain.traces.text import trace_text
 from tests.support import streams
@@ -20,6 +19,7 @@ from tests.support.streams import (
     Watching,
     all_arrive,
 )
+from tests.support.verdicts import conditions
 
 RESTART = {"crashes": 1, "restarts": 1}
 CUT = {"partitions": 1}
@@ -48,7 +48,7 @@ def test_an_outage_loses_a_message_only_on_lossy_links(engine, scope):
     assert "message-lost" in kinds(lossy(Stream, engine=engine, **scope))
     plain = sb.check(Stream(), engine=engine, **scope)
     assert plain.verdict == "holds"
-    assert "--links lossy" in conclusion(plain.report)
+    assert "--links lossy" in conditions(plain)
 
 
 def test_neither_a_pause_nor_the_crash_of_the_sender_loses_a_message():
@@ -60,7 +60,7 @@ def test_a_search_does_not_grow_if_a_loss_cannot_matter(network):
     scope = RESTART | {"network": network, "detector": "perfect"}
     plain = sb.check(Watching(), properties=["nothing_is_invented"], **scope)
     assert states(lossy(Watching, "nothing_is_invented", **scope)) == states(plain)
-    assert "--links" not in conclusion(plain.report)
+    assert "--links" not in conditions(plain)
 
 
 @ENGINES
@@ -87,8 +87,8 @@ def test_each_running_end_notices_a_loss(engine, network, outage, reports):
     assert run[: run.index("message-lost")].count("suspect") == reports
     fixed = lossy(Reconnecting, **scope)
     fixed.assert_holds()
-    assert "only after the failure detector has reported" in conclusion(fixed.report)
-    assert ("has already sent" in conclusion(fixed.report)) == (outage is RESTART)
+    assert "only after the failure detector has reported" in conditions(fixed)
+    assert ("lose what the node has sent" in conditions(fixed)) == (outage is RESTART)
 
 
 @frozen

@@ -5,7 +5,7 @@ findings wait in `queue.py`, are shortened and confirmed in `findings.py`, and o
 `replays.py` repeats the saved runs of earlier hunts. `scout_workers.py` runs the hunt beside an
 exhaustive search.
 
-`gate.py` decides `--ci`, from the gaps that `summary.py` and `unevaluated.py` list. A pass also rests
-on `findings.py`, `queue.py`, `replays.py`, `team.py` and `implementation/adjusted_properties.py`, and
-in `search/hunt/` on `saved_runs.py`, `baseline.py` and `recovery/failover.py`.
+`checks/gate.py` decides `--ci`, from the gaps that `summary.py` and `unevaluated.py` list. A pass also
+rests on `findings.py`, `queue.py`, `replays.py`, `team.py` and `implementation/adjusted_properties.py`,
+and in `search/hunt/` on `saved_runs.py`, `baseline.py` and `recovery/failover.py`.
 """

@@ -16,7 +16,7 @@ import click
 
 from splitbrain.checks.check import Report, check
 from splitbrain.checks.diagnosis.met_goals import warn_of_met_goals
-from splitbrain.checks.hunts.gate import gate
+from splitbrain.checks.gate import gate
 from splitbrain.checks.long_search import with_storage
 from splitbrain.checks.plan import Plan
 from splitbrain.cli.click_extensions import Command

@@ -65,7 +65,7 @@ def stored_run(
     if all_properties:
         wanted = select_properties(protocol, (), "all", found.invariants)
     else:
-        names = (*properties, *found.invariants)
+        names = [*properties, *(prop.name for prop in found.invariants)]
         wanted = select_properties(protocol, names, invariants=found.invariants)
     origins = dict.fromkeys(trace.chosen, file) | {k: option for k, (_, option) in given.items()}
     plan = attrs.evolve(simulation.plan, model=found, properties=wanted)

@@ -7,7 +7,7 @@ import click
 
 from splitbrain.checks.check import Report
 from splitbrain.checks.combinations import SPILL
-from splitbrain.checks.hunts.gate import Gate
+from splitbrain.checks.gate import Gate
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.planner import is_allowed
 from splitbrain.checks.vacuity import is_idle
@@ -82,11 +82,12 @@ def _print_text(outcome: CheckOutcome, arguments: CheckArguments) -> None:
     if arguments.verbose and report.verdict is Verdict.HOLDS and not selected.configuration:
         _print_nearby_bugs(outcome.plan)
     ways_on = outcome.long_check.ways_on(report)
-    next_step, *alternatives = ways_on.steps or [None]
+    next_step = next(iter(ways_on.steps), None)
     for line in ways_on.lines:
         click.echo(printable(line))
-    for step in filter(None, alternatives if arguments.verbose else ()):
-        click.echo(printable(f"{step.purpose}: {step.command}"))
+    if arguments.verbose:
+        for step in ways_on.steps[1:]:
+            click.echo(printable(f"{step.purpose}: {step.command}"))
     _print_advice(outcome, arguments)
     if outcome.gate:
         print_gate(outcome.gate)

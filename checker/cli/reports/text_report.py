@@ -13,7 +13,7 @@ from rich.text import Text
 
 from splitbrain.checks.assumptions import assumptions
 from splitbrain.checks.check import Report, Result
-from splitbrain.checks.hunts.gate import Gate
+from splitbrain.checks.gate import Gate
 from splitbrain.checks.kinds import Figures
 from splitbrain.checks.scope_words import bounding_knobs, size_text
 from splitbrain.checks.summary import headline, remarks

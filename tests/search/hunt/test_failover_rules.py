@@ -5,7 +5,6 @@ import json
 import pytest
 
 from splitbrain import Implementation, Recovery, Simulation, check, request, timeout
-from splitbrain.checks.summary import conclusion
 from splitbrain.properties.election import election_safety, terms_never_fall
 from splitbrain.properties.standard import ELECTION
 from splitbrain.properties.views.leaders import LeaderView
@@ -18,6 +17,7 @@ from splitbrain.search.hunt.trial import Finding
 from splitbrain.semantics.watchdog import Stopped, Watchdog
 from splitbrain.spec.harness import NEWEST_RECOVERY, Harness
 from splitbrain.spec.subject import subject_of
+from tests.support.verdicts import conditions
 
 
 class Highest(Implementation):
@@ -218,7 +218,7 @@ def test_json_and_pytest_also_learn_of_an_untested_failover(command):
 )
 def test_the_verdict_says_why_failover_was_not_tested(recovery, options, why):
     model = declaring(recovery=recovery, properties=(terms_never_fall,)).model()
-    _, _, reason = conclusion(hunt(model, **options).report).partition("Failover was not tested")
+    _, _, reason = conditions(hunt(model, **options)).partition("Not checked: failover")
     assert why in reason
 
 
@@ -226,7 +226,7 @@ def test_a_gate_walks_on_until_a_failover_was_tested(command):
     options = ("--search", "hunt", "--workers", "1", "--walks", "1", "--ci")
     assert command("check", f"{__file__}:Highest", *options) == 0
     assert "failover" in command.out
-    assert "Failover was not tested" not in command.out
+    assert "Not checked: failover" not in command.out
 
 
 class InMemory(Implementation):

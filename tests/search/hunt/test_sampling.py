@@ -6,7 +6,7 @@ import attrs
 import pytest
 
 from splitbrain import Implementation, check, history, invariant, reachable, step, timeout
-from splitbrain.checks.hunts.gate import gate
+from splitbrain.checks.gate import gate
 from splitbrain.properties.views.leaders import LeaderView
 from splitbrain.search.hunt import hunter, trial
 from splitbrain.search.hunt.baseline import Baseline

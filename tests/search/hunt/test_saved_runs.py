@@ -18,7 +18,7 @@ from splitbrain import (
     request,
     timeout,
 )
-from splitbrain.checks.hunts.gate import gate
+from splitbrain.checks.gate import gate
 from splitbrain.errors import ModelError
 from splitbrain.properties.objects import KeyValue
 from splitbrain.properties.views.leaders import LeaderView
