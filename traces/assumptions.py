@@ -59,7 +59,7 @@ def table_lines(assumptions: Iterable[Assumption], width: int) -> Iterator[str]:
             continue
         yield from labelled(label, row.text, width)
         if row.option:
-            yield f"{'':{_INDENT}}  {row.option}"
+            yield f"{'':{_INDENT}}  use {row.option}"
 
 
 def labelled(label: str, text: str, width: int) -> list[str]:

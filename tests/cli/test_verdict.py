@@ -82,7 +82,7 @@ def test_a_text_wraps_and_an_option_stays_whole():
         "not checked  crashes  --crashes 1",
         "             a long text a long text a long text a",
         "               long text",
-        "               --network bag --drops 1",
+        "               use --network bag --drops 1",
     ]
 
 
