@@ -91,6 +91,10 @@ def _print_text(outcome: CheckOutcome, arguments: CheckArguments) -> None:
     _print_advice(outcome, arguments)
     if outcome.gate:
         print_gate(outcome.gate)
+    if report.verdict is Verdict.VIOLATED and not arguments.out:
+        from splitbrain.cli.reports.next_command import drawing
+
+        next_step = next(drawing(report), None)
     look = None
     if _may_go_deeper(outcome):
         look = _look(outcome, arguments)

@@ -69,14 +69,16 @@ class LongCheck:
 
     def _add_for_unfinished(self, report: Report, found: WaysOn) -> None:
         """The step that keeps the faults comes first, because a bug may need them."""
-        if not report.kind.is_exhaustive:
-            found.lines.extend(filter(None, [self._model_advice()]))
-            return
+        if advice := self._model_advice():
+            found.lines.append(advice)
         # Only an incomplete search needs these imports.
         from splitbrain.checks.diagnosis.growth import growing
-        from splitbrain.cli.reports.next_command import next_commands
+        from splitbrain.cli.reports.next_command import longer_hunt, next_commands
         from splitbrain.cli.reports.proof_advice import proof_advice
 
+        if not report.kind.is_exhaustive:
+            found.steps.extend(longer_hunt(report))
+            return
         found.lines.extend(coverage(report))
         advisor = self._advisor
         growth = advisor.growth if advisor else None
@@ -84,7 +86,6 @@ class LongCheck:
             growth = [*growing(report.system, self._plan.properties)]
         for each in growth:
             found.lines.extend(each.text.splitlines())
-        found.lines.extend(filter(None, [self._model_advice()]))
         if advisor:
             found.lines.extend(advisor.advice)
         if self._options is not None:

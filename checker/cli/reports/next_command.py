@@ -1,4 +1,4 @@
-"""The command to try after a search that ended without a verdict. It is offered, and never run."""
+"""The command to try after a search that does not hold. It is offered, and never run."""
 
 import shlex
 from collections.abc import Generator, Iterable, Iterator, Mapping, Sequence
@@ -21,7 +21,7 @@ from splitbrain.cli.options.model_options import choose
 from splitbrain.cli.reports.next_step import NextStep
 from splitbrain.errors import ModelError
 from splitbrain.loading.scope import has_fixed_processes, without_effect
-from splitbrain.search.monitor import Monitor
+from splitbrain.search.monitor import Monitor, Verdict
 from splitbrain.search.sources import is_shipped
 from splitbrain.spec.protocol import handlers
 from splitbrain.traces.scope import beyond_budget
@@ -65,6 +65,24 @@ def next_commands(
             # No search with a limit on depth decides it.
             further = {"depth": None, "max_states": _FURTHER * report.exploration.counts.distinct}
         yield NextStep(_command(words, further), "to search further")
+
+
+def longer_hunt(report: Report) -> Iterator[NextStep]:
+    """The same walks with a higher limit, if a limit has ended them."""
+    stopped = report.exploration.stopped
+    if stopped and stopped.amount and stopped.kind in ("time", "walks"):
+        option = "time_limit" if stopped.kind == "time" else "walks"
+        words = click.get_current_context().meta[WORDS]
+        command = _command(words, {option: ceil(_FURTHER * stopped.amount)})
+        yield NextStep(command, "to sample more runs")
+
+
+def drawing(report: Report) -> Iterator[NextStep]:
+    """The same search with a diagram, if it has a counterexample that it would find again."""
+    if report.verdict is Verdict.VIOLATED and report.kind.is_exhaustive:
+        words = without_options(click.get_current_context().meta[WORDS], _STORAGE_OPTIONS)
+        command = _command(words, {"out": "counterexample.html"})
+        yield NextStep(command, "to see the counterexample as a diagram")
 
 
 def _smaller_scopes(

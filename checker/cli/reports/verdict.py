@@ -23,8 +23,10 @@ def print_assumptions(
     """
     width = console.width
     lines = [*table_lines(assumptions, width)]
+    last_label = ""
     for label, text in further_rows:
-        lines += labelled(label, text, width)
+        lines += labelled("" if label == last_label else label, text, width)
+        last_label = label
     if next_step:
         lines += labelled("next", f"{next_step.purpose}:", width)
         lines.append(command_row("", f"  {next_step.command}"))
