@@ -98,7 +98,7 @@ def scope_text(scope: Mapping[str, Any], size: str = "", *, has_own_crashes: boo
 
 
 def scope_assumptions(scope: Mapping[str, Any], size: str) -> list[Assumption]:
-    """The same as a list, without the faults that are absent."""
+    """The parts of `scope_text`, without the faults that are absent."""
     return [Assumption("scope", ", ".join([size, *_budgets(scope)])), *_rules(scope)]
 
 

@@ -1,6 +1,6 @@
 """What the verdict of a check rests on: its scope, what it assumes, and what it has not checked."""
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 
 import attrs
 
@@ -20,11 +20,14 @@ NO_DETECTOR = Assumption(
 )
 
 
-def assumptions(report: Report, start: str | None = None) -> list[Assumption]:
+def assumptions(
+    report: Report, start: str | None = None, named: Collection[str] = ()
+) -> list[Assumption]:
     """All conditions of the verdict.
 
     Args:
         start: The file of the run from whose end the search has started.
+        named: See `plan_searches`.
     """
     plan, keeps_spread = searched_plan(report)
     found = scope_of(plan, keeps_spread=keeps_spread)
@@ -32,7 +35,7 @@ def assumptions(report: Report, start: str | None = None) -> list[Assumption]:
         found.append(Assumption("not checked", f"runs that do not continue {start}"))
     if report.verdict is not Verdict.VIOLATED:
         found += _untried_faults(plan)
-    return in_order([*found, *caveats(report)])
+    return in_order([*found, *caveats(report), *_unreached(report, named)])
 
 
 def scope_of(plan: Plan, *, keeps_spread: bool = True) -> list[Assumption]:
@@ -66,7 +69,6 @@ def caveats(report: Report) -> Iterator[Assumption]:
         yield from spared_messages(plan)
         yield from loss_caveats(plan, plan.properties)
         yield from _untried_events(report)
-        yield from _unreached(report)
     if report.limits:
         yield beyond_limits(report.limits)
         yield from _retry_test(report)
@@ -86,24 +88,24 @@ def _untried_events(report: Report) -> Iterator[Assumption]:
         yield Assumption("not checked", f"failover, because {why}")
 
 
-def _unreached(report: Report) -> Iterator[Assumption]:
+def _unreached(report: Report, named: Collection[str]) -> Iterator[Assumption]:
     if report.exploration.complete or report.verdict is not Verdict.UNDETERMINED:
         return
     if not report.kind.is_exhaustive:
         yield Assumption("not checked", "the runs that no walk took")
-    elif option := _hunt_option(report):
+    elif option := _hunt_option(report, named):
         yield Assumption("not checked", "the rest of this scope, which a hunt samples", option)
     else:
         yield Assumption("not checked", "the rest of this scope")
 
 
-def _hunt_option(report: Report) -> str:
+def _hunt_option(report: Report, named: Collection[str]) -> str:
     request = report.plan.request
     limits = attrs.evolve(request.limits, states=None)
     hunt = report.plan.searched(search="hunt", limits=limits, reduce_when_large=frozenset())
     undecided = [r.property for r in report.results if r.verdict is Verdict.UNDETERMINED]
     # A hunt looks for no fair cycle and no trap.
-    if all(prop.is_progress for prop in undecided) or not is_allowed(hunt, ()):
+    if all(prop.is_progress for prop in undecided) or not is_allowed(hunt, named):
         return ""
     return (
         "--search hunt" if request.limits.states is None else "--search hunt without --max-states"

@@ -25,8 +25,8 @@ _OPEN = {
     Grade.UNDETERMINED: "undecided",
     Grade.VACUOUS: "had nothing to test",
     Grade.REFUSED: "could not be tried",
-    Grade.LIMIT: "failures beyond the model's claim",
-    Grade.ERROR: "errors beyond the model's claim",
+    Grade.LIMIT: "it fails, but the model does not claim this",
+    Grade.ERROR: "it raises, but the model does not claim this",
 }
 
 

@@ -15,9 +15,9 @@ from typing import Any
 import attrs
 
 from splitbrain.errors import UsageError, did_you_mean
+from splitbrain.loading.literal_comparisons import GUARDS, GuardedComparisons
 from splitbrain.spec.properties import Property, make_property
 from splitbrain.spec.protocol import Protocol
-from splitbrain.spec.values import Id
 
 OPTION = "--invariant"
 #: The variable that has the views.
@@ -36,23 +36,28 @@ def invariants_of(expressions: Sequence[str], model: type[Protocol]) -> tuple[Pr
 
 def invariant_of(expression: str, name: str, model: type[Protocol]) -> Property:
     """The invariant with this name. Raises UsageError if the text is no expression."""
-    source = function_source(expression, name)
+    enums = _enums(model)
+    source = _definition(GuardedComparisons(enums).visit(_parsed(expression)), name)
     file = f"<{name}>"
     # Errors and guards read the source of a function from this cache.
     linecache.cache[file] = len(source), None, [source], file
-    namespace: dict[str, Any] = {**_enums(model), "__name__": file}
+    namespace: dict[str, Any] = {**enums, **GUARDS, "__name__": file}
     exec(compile(source, file, "exec"), namespace)
     prop = make_property("invariant", namespace[name])
-    return attrs.evolve(prop, sentence=" ".join(expression.split()), expression=expression)
+    return attrs.evolve(prop, sentence=" ".join(expression.splitlines()), expression=expression)
 
 
 def function_source(expression: str, name: str) -> str:
-    """The definition of a function that returns the expression."""
-    return f"def {name}({NODES}): return {ast.unparse(_parsed(expression))}\n"
+    """The definition of a function that returns the expression, without any guard."""
+    return _definition(_parsed(expression), name)
+
+
+def _definition(tree: ast.expr, name: str) -> str:
+    return f"def {name}({NODES}): return {ast.unparse(tree)}\n"
 
 
 def check_names(prop: Property, model: Protocol, views: Sequence[Any]) -> None:
-    """Raise UsageError for an unknown name, or for a comparison that can never be true.
+    """Raise UsageError for an unknown name, or for a part that always counts as true.
 
     Args:
         views: Those of some state.
@@ -75,7 +80,8 @@ def check_names(prop: Property, model: Protocol, views: Sequence[Any]) -> None:
         if not any(hasattr(view, read.attr) for view in views):
             meant = did_you_mean(read.attr, fields)
             raise _error(prop.expression, f"no view has `{read.attr}`{meant}: {listing}")
-    if problem := next(_text_comparisons(tree, views, model.processes()), ""):
+    for part in _unreduced_loops(tree):
+        problem = f"`{ast.unparse(part)}` is no truth value: put it into all() or any()"
         raise _error(prop.expression, problem)
 
 
@@ -139,24 +145,16 @@ def _view_reads(tree: ast.expr) -> Iterator[ast.Attribute]:
                 yield node
 
 
-def _text_comparisons(tree: ast.expr, views: Sequence[Any], ids: Sequence[Id]) -> Iterator[str]:
-    """Reports print ids and enums as words, but neither is equal to its word."""
-    printed = {str(id) for id in ids}
+def _unreduced_loops(tree: ast.expr) -> Iterator[ast.expr]:
+    """The generators that stand for a condition, and the lists that are the items of all() or any()."""
     for node in ast.walk(tree):
-        if not isinstance(node, ast.Compare):
-            continue
-        sides = [node.left, *node.comparators]
-        items = [item for side in sides for item in getattr(side, "elts", [side])]
-        words = [each.value for each in items if isinstance(each, ast.Constant)]
-        words = [word for word in words if isinstance(word, str)]
-        for read in [each for each in items if words and isinstance(each, ast.Attribute)]:
-            values = [getattr(view, read.attr) for view in views if hasattr(view, read.attr)]
-            if not values or any(isinstance(value, str) for value in values):
-                continue
-            text = ast.unparse(read)
-            enums = [type(value) for value in values if isinstance(value, Enum)]
-            if enums:
-                names = ", ".join(map(repr, enums[0].__members__))
-                yield f"`{text}` is an enum, and equals no text: compare `{text}.name` with {names}"
-            elif printed.intersection(words) or any(isinstance(value, Id) for value in values):
-                yield f"an id equals no text, so compare str(id) with {words[0]!r} in `{text}`"
+        match node:
+            case ast.Call(ast.Name("all" | "any"), [ast.GeneratorExp(item) | ast.ListComp(item)]):
+                if isinstance(item, ast.GeneratorExp | ast.ListComp):
+                    yield item
+            case ast.BoolOp(values=conditions) | ast.comprehension(ifs=conditions):
+                yield from (each for each in conditions if isinstance(each, ast.GeneratorExp))
+            case ast.UnaryOp(operand=ast.GeneratorExp() as loop):
+                yield loop
+            case ast.IfExp(test=ast.GeneratorExp() as loop):
+                yield loop

@@ -14,6 +14,7 @@ from splitbrain.checks.diagnosis.walks import finish
 from splitbrain.checks.plan import Plan
 from splitbrain.loading.registry import Model, find_all
 from tests.checks.voting import Election
+from tests.support.verdicts import next_step
 
 MODEL = """\
 from attrs import evolve, frozen
@@ -224,8 +225,7 @@ def test_real_code_gets_a_number_of_firings(draft):
 
 
 def run_offered(command):
-    (words,) = re.findall(": splitbrain (.*)", command.out)
-    return command(*shlex.split(words))
+    return command(*shlex.split(next_step(command.out))[1:])
 
 
 def test_no_scope_is_offered_in_which_the_model_raises(draft, command):

@@ -26,6 +26,7 @@ from splitbrain.search.api import COMPILING, VERIFYING, Counts, Limits
 from splitbrain.search.request import REDUCTIONS
 from tests.checks import voting
 from tests.checks.voting import Beating, Deaf, Echoing, Election, Favourite, Ordered, ticking
+from tests.support.verdicts import next_step, table_of
 
 
 def plan_of(model, **scope):
@@ -37,8 +38,7 @@ def path_of(model):
 
 
 def offered(command):
-    (line,) = (line for line in command.out.splitlines() if ": splitbrain check" in line)
-    return shlex.split(line.partition(": splitbrain ")[2])
+    return shlex.split(next_step(command.out))[1:]
 
 
 # -- progress --------------------------------------------------------------------------------------
@@ -288,7 +288,7 @@ def test_the_advice_keeps_every_fault_as_long_as_it_can_and_says_what_it_misses(
     words = ["check", path_of(Election), "--nodes=4", "--crashes=2", "--partitions=1", "--depth=1"]
     missed = []
     while command(*words) == 20 and "to check a smaller scope" in command.out:
-        missed += re.findall(r"\n  It misses any bug that needs (.*)\.\n", command.out)
+        missed += re.findall(r"misses any bug that needs (.*): splitbrain", table_of(command.out))
         words = offered(command)
     assert missed == [
         "more than 1 crash",
@@ -303,14 +303,16 @@ def test_the_advice_keeps_every_fault_as_long_as_it_can_and_says_what_it_misses(
 def test_a_smaller_bound_comes_before_a_dropped_fault(command):
     assert command("check", "paxos", "--set=ballots=2", "--crashes=1", "--depth=1") == 20
     assert "--crashes=1" in offered(command)
-    assert "It misses any bug that needs ballots above 1.\n" in command.out
+    assert "misses any bug that needs ballots above 1:" in table_of(command.out)
 
 
 def test_the_advice_for_the_whole_scope_precedes_a_smaller_one(command):
     options = "--nodes=5", "--set=minimum_master_nodes=3", "--depth=1"
     assert command("check", "elasticsearch", *options) == 20
-    starts = re.findall(r"^to (\w+ \w+)", command.out, re.MULTILINE)
-    assert starts == ["try a", "start from", "search deeper", "check a"]
+    assert next_step(command.out).startswith("splitbrain prove elasticsearch")
+    assert "--search hunt" in command.out and "to check a smaller scope" not in command.out
+    assert command("check", "elasticsearch", *options, "--verbose") == 20
+    assert "to check a smaller scope" in command.out
     assert "--partitions 0" not in command.out
 
 

@@ -5,6 +5,7 @@ import pytest
 from splitbrain.table.encoding.interning import TableLimitError
 from tests.support.cli_samples import write_model
 from tests.support.clock import Clock
+from tests.support.verdicts import next_step
 
 
 @pytest.fixture
@@ -29,9 +30,9 @@ def test_graph_does_not_advise_symmetry_with_merging(graph_error, option):
     assert "--merge-by" not in message
 
 
-def test_advice_for_deep_names_the_options_that_it_refuses(command):
-    assert command("check", "bully", "--nodes=2", "--continue") == 0
-    assert "add --deep and omit --continue\n" in command.out
+def test_advice_for_deep_omits_the_options_that_it_refuses(command):
+    assert command("check", "bully", "--nodes=2", "--continue", "--search", "bfs") == 0
+    assert next_step(command.out) == "splitbrain check bully --nodes=2 --deep"
 
 
 def test_deep_is_not_advised_for_a_property_that_it_refuses(command):

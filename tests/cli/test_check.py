@@ -12,6 +12,7 @@ from splitbrain.search.api import Counts
 from splitbrain.traces.itf import read
 from tests.support.cli_samples import Command, write_model
 from tests.support.clock import Clock
+from tests.support.verdicts import table_of
 
 RAFT = "benchmarks/models/raft_election.py:RaftElection"
 
@@ -25,7 +26,7 @@ def test_in_a_pipe_lines_are_80_characters_wide_and_end_without_blanks(
     monkeypatch.delenv("COLUMNS")
     assert command("check", "elasticsearch", "--nodes", "3") == 12
     *lines, verdict = command.out.splitlines()
-    assert verdict.startswith("verdict: violated.") and "cut one link" in verdict
+    assert verdict.startswith("verdict: violated.") and "cut one link" in table_of(command.out)
     assert [line for line in lines if len(line) > 80 or line.endswith(" ")] == []
 
 
@@ -38,7 +39,7 @@ def test_a_check_that_holds_exits_with_0(command: Command, ring: str, monkeypatc
     assert (verdict, name) == ("holds", "one_leader")
     assert sentence.startswith("At most one process considers itself leader at any time")
     assert "searched 7 distinct states, complete" in command.out and "engine" not in command.out
-    assert lines[-1].endswith("limits how often pass_on may happen; longer runs were not checked.")
+    assert "longer runs: the model limits pass_on" in table_of(command.out)
     assert command("check", ring, "--verbose") == 0
     assert "7 distinct states, 6 transitions, depth 6, " in command.out
     assert " s, reference engine" in command.out
@@ -380,7 +381,7 @@ def test_random_walks_report_their_coverage(command: Command, ring: str) -> None
     """Each of 3 nodes has 2 views; a walk of 1 step does not bring the token anywhere."""
     walks = ("check", ring, "--search", "random", "--seed", "5")
     assert command(*walks, "--walks", "4", "--depth", "1") == 20
-    assert command.out.splitlines()[-3] == (
+    assert command.out.split("\n\n")[-3].splitlines()[-1] == (
         "seed 5, 4 walks; 1 of 2 handlers fired (never: Token); 4 different views of nodes,"
         " the last new one in walk 1"
     )

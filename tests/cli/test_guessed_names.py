@@ -33,7 +33,7 @@ from tests.compatibility.interface import flags as all_flags
         ("bug.trace", "write `splitbrain replay bug.trace`"),
         ("-V", "write --version"),
         ("-help", "no option -help: write --help"),
-        ("check paxos --invariant agreement", "write --property NAME"),
+        ("check paxos --invariant agreement", "write --property agreement"),
         ("check paxos --graphviz", "write --out FILE.dot or `splitbrain graph"),
         ("graph paxos --graphviz", "write --out FILE.dot\n"),
         ("audit --graphviz", "No such option"),
@@ -79,7 +79,7 @@ def line_for(model, *settings):
 
 
 def test_holds_names_the_safeguards_and_their_bugs(command):
-    assert command("check", "bully", "--nodes", "2") == 0
+    assert command("check", "bully", "--nodes", "2", "--verbose") == 0
     (line,) = (line for line in command.out.splitlines() if "bully/" in line)
     assert "confirm, quorum, votes" in line
     assert "bully/leader-on-each-side" in line

@@ -41,8 +41,9 @@ def test_all_properties_include_the_expression(command, ring):
         ("leads <= 1", "`leads` is not defined: each view in `nodes` has id, up"),
         ("all(True or n.leeds for n in nodes)", 'no view has `leeds` (did you mean "leads"?)'),
         ("True or nodes[0].leeds", "no view has `leeds`"),
-        ("all(n.id != 'n2' or not n.leads for n in nodes)", "compare str(id) with 'n2'"),
-        ("all(n.follows not in ('n1', 'n2') for n in nodes)", "compare str(id) with 'n1'"),
+        ("all((a.leads for b in nodes) for a in nodes)", "put it into all() or any()"),
+        ("all([a.leads for b in nodes] for a in nodes)", "put it into all() or any()"),
+        ("(n.leads for n in nodes) or False", "put it into all() or any()"),
         ("True", "it does not use `nodes`"),
         ("all(n.leads <", "at column 4"),
         ("(yield nodes)", "'yield' outside function"),
@@ -52,6 +53,35 @@ def test_all_properties_include_the_expression(command, ring):
 def test_a_mistake_is_refused_before_the_search(command, ring, expression, message):
     assert command("check", ring, "--invariant", expression) == 2
     assert message in " ".join(command.err.split())
+
+
+@pytest.mark.parametrize(
+    ("expression", "message"),
+    [
+        ("all(n.id != 'n2' or not n.leads for n in nodes)", "n1 is an id, and 'n2' is text"),
+        ("not any(n.leads and n.id == 2 for n in nodes)", "n1 is an id, and 2 is a number"),
+        ("all(n.id not in ('n1', None) for n in nodes)", "compare str(id)"),
+        ("'n2' not in [n.id for n in nodes if n.leads]", "compare str(id)"),
+        ("all(n.leads != 'True' for n in nodes)", "'True' is text"),
+        ("{n.id for n in nodes if n.leads} != {}", "write set()"),
+    ],
+)
+def test_a_literal_of_another_kind_is_an_error(command, ring, expression, message):
+    assert command("check", ring, "--invariant", expression) == 75
+    assert message in " ".join(command.out.split())
+
+
+@pytest.mark.parametrize(
+    ("expression", "verdict"),
+    [
+        ("all(str(n.id) != 'n2' or not n.leads for n in nodes)", "violated"),
+        ("all(n.follows != 'n2' and n.term in (1, 2) for n in nodes)", "holds"),
+        ("all(n.term not in {1} for n in nodes)", "violated"),
+        ("all('n' in str(n.id) and n.term == 1 for n in nodes)", "holds"),
+    ],
+)
+def test_a_literal_of_the_same_kind_is_compared(command, ring, expression, verdict):
+    assert command.json("check", ring, "--invariant", expression)["verdict"] == verdict
 
 
 def test_an_enum_is_known_by_its_name_and_equals_no_text(command, tmp_path):
@@ -64,8 +94,11 @@ def test_an_enum_is_known_by_its_name_and_equals_no_text(command, tmp_path):
         ("return (one_leader,)", "return ()"),
         ("return LeaderView(id=s.id, leads=s.holds, term=1)", "return s"),
     )
-    assert command("check", model, "--invariant", "all(n.mood != 'CALM' for n in nodes)") == 2
-    assert "compare `n.mood.name` with 'CALM', 'ANGRY'" in command.err
+    assert command("check", model, "--invariant", "all(n.mood != 'CALM' for n in nodes)") == 75
+    assert "compare the .name or the .value" in " ".join(command.out.split())
+    assert (
+        command("check", model, "--invariant", "all(str(n.id) != Mood.CALM for n in nodes)") == 75
+    )
     assert command("check", model, "--invariant", "all(n.mood != Mood.CALM for n in nodes)") == 12
 
 

@@ -16,10 +16,10 @@ RUNS = (*SEARCHES, "simulate", "explore", "graph", "validate")
 #: The commands that print the messages of a file. The first pattern that matches decides. A file
 #: that matches none may be printed by every command, so its advice must name one.
 PRINTED_BY = {
-    **{f"checker/cli/{name}.py": (name,) for name in OPTIONS},
+    **{f"checker/cli/commands/{name}.py": (name,) for name in OPTIONS},
     "checker/cli/commands/models.py": ("models", "show"),
     "checker/cli/commands/regress.py": ("regress", "bless"),
-    "checker/cli/audit_*": ("audit",),
+    "checker/cli/*/audit_*": ("audit",),
     "checker/cli/reports/table_report.py": TABLES,
     "checker/cli/options/compare.py": ("check", "replay"),
     "checker/cli/options/stored_run.py": ("check", "explore"),
@@ -36,6 +36,7 @@ PRINTED_BY = {
     "checker/search/symmetry.py": (*SEARCHES, "graph"),
     "checker/search/*": SEARCHES,
     "checker/loading/registry.py": ("replay", "explore"),
+    "checker/loading/expressions.py": ("check",),
     "checker/deep/*": ("check",),
     "checker/locks/deepening.py": ("check",),
     "checker/locks/*": RUNS,

@@ -7,6 +7,7 @@ import pytest
 
 from splitbrain import Budget, Environment, check
 from splitbrain.loading.registry import find
+from tests.support.verdicts import table_of
 
 MODEL = """
 from attrs import evolve, frozen
@@ -110,7 +111,11 @@ def file(tmp_path):
 def test_every_command_names_each_fault_option(name, file, command):
     def scope(*args):
         assert command("check", model, *args) == 12, command.err
-        return command.out.rpartition(" fails for ")[2].partition(".")[0]
+        table = table_of(command.out)
+        rows = command.json("check", model, *args)["conditions"]
+        texts = [row["text"] for row in rows if row["kind"] in ("scope", "assumes")]
+        assert all(text in table for text in texts)
+        return texts
 
     model, plain, changed = f"{file}:Pinger", file.with_name("a.trace"), file.with_name("b.trace")
     option, base = (f"--{name.replace('_', '-')}", OPTIONS[name][0]), OPTIONS[name][1].split()
@@ -119,7 +124,9 @@ def test_every_command_names_each_fault_option(name, file, command):
     assert text == scope("--from", plain, *option) == scope("--from", changed, "--nodes", 2)
     grid = file.with_name("grid.csv")
     assert command("sweep", model, "--over", "nodes=2", *base, *option, "--out", grid) == 0
-    assert text in " ".join(command.out.split()) and text in grid.read_text()
+    # A sweep has them in one line, with other punctuation.
+    for part in ", ".join(text).split(", "):
+        assert part in " ".join(command.out.split()) and part in grid.read_text()
 
 
 @pytest.mark.parametrize("search", ["hunt", "random"])
@@ -134,9 +141,9 @@ def test_walks_do_not_claim_the_spread(search, file, command):
 def test_a_verdict_states_fairness_and_absent_clients(requests, file, command):
     options = "--property", "arrives", "--network", "set", "--requests", requests
     assert command("check", f"{file}:Pinger", *options) == 0
-    verdict = command.out.splitlines()[-1]
-    assert "weak fairness" in verdict and "never lost" in verdict
-    assert ("No client acted" in verdict) == (not requests)
+    table = table_of(command.out)
+    assert "weak fairness" in table and "messages lost between running" in table
+    assert ("client requests --requests 1" in table) == (not requests)
 
 
 def test_a_report_that_does_not_hold_warns_as_a_condition(file):

@@ -37,7 +37,7 @@ def test_only_a_maximum_is_called_one(command: Command):
 
 
 def test_the_text_and_the_json_have_the_same_assumptions(command: Command):
-    rows = command.json("check", "bully")["assumptions"]
+    rows = command.json("check", "bully")["conditions"]
     assert {"kind": "not checked", "text": "client requests", "option": "--requests 1"} in rows
     assert {"kind": "assumes", "text": "failure detection is never wrong", "option": ""} in rows
     command("check", "bully")
@@ -59,18 +59,13 @@ def test_a_continuation_says_that_other_runs_were_not_checked(command: Command, 
     trace = tmp_path / "run.trace"
     command("simulate", model, "--steps", 1, "--out", trace)
     row = {"kind": "not checked", "text": f"runs that do not continue {trace}", "option": ""}
-    assert row in command.json("check", model, "--from", trace)["assumptions"]
+    assert row in command.json("check", model, "--from", trace)["conditions"]
 
 
 def test_long_names_are_counted(command: Command, tmp_path):
     expression = f"len(nodes) > 0 or {'nodes[0].leads or ' * 9}False"
     command("check", write_model(tmp_path), "--invariant", expression, "--crashes=0")
     assert command.out.splitlines()[-1].startswith("verdict: holds. 1 property holds in this scope")
-
-
-def test_the_short_look_says_what_it_has_tried(command: Command, tmp_path):
-    assert command("check", write_model(tmp_path), "--invariant", "len(nodes) > 0") == 0
-    assert "\nshort look   also tried crash" in command.out
 
 
 def test_a_text_wraps_and_an_option_stays_whole():

@@ -16,6 +16,7 @@ from splitbrain.search.code_digest import code_digest
 from splitbrain.spec.tolerance import declared_tolerance
 from tests.support.elections import DURABLE, FORGETFUL, write_variant
 from tests.support.places import ROOT
+from tests.support.verdicts import next_step, table_of
 
 TUTORIAL = ROOT / "examples/tutorial.py"
 FEW_ROWS = ("--nodes", 3, "--partitions", 0, "--drops", 0, "--duplicates", 0)
@@ -118,7 +119,7 @@ def test_the_short_look_changes_only_the_verdict_line(command, full_work):
     assert command("check", TUTORIAL) == 0
     line = command.out.splitlines()[-1]
     assert line.startswith("verdict: holds without faults, but fails with a crash and a restart.")
-    assert repeats(command, line.partition("run: ")[2])
+    assert repeats(command, next_step(command.out))
     assert command.json("check", TUTORIAL)["verdict"] == "holds"
 
 
@@ -128,15 +129,20 @@ def test_the_short_look_of_a_large_model_reaches_its_smaller_cluster(command, fu
     assert "but fails with 2 nodes" in command.out
 
 
+def test_the_short_look_says_what_it_has_tried(command, full_work):
+    assert command("check", TUTORIAL, "--nodes=2") == 0
+    assert "short look also tried crash, " in table_of(command.out)
+
+
 def test_there_is_no_short_look_if_the_user_chose_the_faults(command, full_work):
     assert command("check", TUTORIAL, "--pauses", 1) == 0
     assert "verdict: holds. " in command.out
-    assert "add --deep" in command.out
+    assert next_step(command.out).endswith(" --deep")
 
 
 def test_a_failure_of_the_short_look_leaves_the_verdict(command, tmp_path, full_work):
     assert command("check", write_variant(tmp_path, above='@tolerates("typo")')) == 0
-    assert "Other faults were not tried" in command.out
+    assert "other faults were not tried" in command.out
 
 
 def test_the_declaration_does_not_change_the_digest_of_a_model():
@@ -196,4 +202,4 @@ def take_over(self, s, peer):
     assert command("check", write_variant(tmp_path, body, "from splitbrain import Suspect")) == 21
     line = command.out.splitlines()[-1]
     assert line.startswith("verdict: vacuous without faults, but fails with a ")
-    assert repeats(command, line.partition("run: ")[2])
+    assert repeats(command, next_step(command.out))

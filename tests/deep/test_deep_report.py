@@ -2,9 +2,10 @@
 
 import pytest
 
-from splitbrain.deep.coverage import coverage_text
+from splitbrain.deep.coverage import coverage, pass_text
 from splitbrain.deep.rows import DeepRow, Shortfall
 from splitbrain.deep.trials import Trial, TrialResult
+from splitbrain.traces.assumptions import prose
 from tests.support.elections import space_of
 from tests.support.quorums import ALL, RETRIES, WITNESS, write_pings
 
@@ -16,18 +17,18 @@ RAISES_IN_OUTAGE = "def is_quorum(self, count):\n    return {self.nodes: True}[c
 @pytest.mark.parametrize(
     ("nodes", "is_complete", "expected"),
     [
-        (3, True, "The check searched every run of 3 nodes (no faults, crash)"),
+        (3, True, "Scope: every run of 3 nodes (no faults, crash)."),
         (
             2,
             True,
-            "No fault was searched completely at the model's own size: the check searched every run"
-            " of 3 nodes (no faults) and of 2 nodes (crash)",
+            "No fault was searched completely at the model's own size."
+            " Scope: every run of 3 nodes (no faults). Scope: every run of 2 nodes (crash).",
         ),
         (
             3,
             False,
-            "No fault was searched completely: the check searched every run of 3 nodes (no faults);"
-            " it only sampled crash",
+            "No fault was searched completely. Scope: every run of 3 nodes (no faults)."
+            " Only sampled: crash.",
         ),
     ],
 )
@@ -39,9 +40,11 @@ def test_the_verdict_names_each_row_with_its_result(tmp_path, nodes, is_complete
     crash.add(trial, result, {"goal"}, {"goal"}, Shortfall(missing_nodes=3 - nodes))
     larger = DeepRow("nodes=4", "4 nodes")
     larger.refuse("too many")
-    text = coverage_text(space, [crash, larger, DeepRow("combinations", "combinations")])
-    rest = "; it could not try 4 nodes; it did not search combined faults and sizes."
-    assert text == expected + rest
+    rows = [crash, larger, DeepRow("combinations", "combinations")]
+    rest = " Not checked: 4 nodes (could not be tried)."
+    rest += " Not checked: combined faults and sizes (not searched)."
+    text = f"{pass_text(space, rows)} {prose(coverage(space, rows))}"
+    assert text == f"No violation was found within the model's claim. {expected}{rest}"
 
 
 @pytest.mark.release(ci=2)
@@ -65,9 +68,8 @@ def test_the_printed_declaration_makes_the_check_pass(tmp_path, command, body, c
 def test_a_pass_names_its_assumption_and_the_limits_that_cut_runs_short(tmp_path, command):
     model = write_pings(tmp_path, RETRIES)
     conclusion = command.json("check", model, *FEW_ROWS, "--nodes=3")["conclusion"]
-    assert (
-        "Without a majority, goal may fail. Runs beyond the limit= of ping were not" in conclusion
-    )
+    assert "Assumes: without a majority, goal may fail." in conclusion
+    assert "longer runs: the model limits ping" in conclusion
 
 
 def test_rows_appear_as_they_are_decided(tmp_path, command):

@@ -8,6 +8,7 @@ from splitbrain import Environment, deep_check, invariant
 from splitbrain.checks.grades import Grade
 from tests.support import streams
 from tests.support.streams import Reconnecting, Restless, Stream
+from tests.support.verdicts import next_step
 
 #: Options that leave only the rows about crashes and partitions.
 OUTAGES = {
@@ -68,5 +69,5 @@ def test_the_short_look_prints_the_declaration_and_a_command_that_repeats_the_lo
     assert command("check", f"{streams.__file__}:Stream") == 0
     assert "but fails with a partition on lossy links" in command.out
     assert 'environment = Environment(links="reliable")' in command.out
-    assert command(*shlex.split(command.out.partition("run: splitbrain ")[2])) == 12
+    assert command(*shlex.split(next_step(command.out))[1:]) == 12
     assert "lost in the outage" in command.out

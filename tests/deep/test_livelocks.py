@@ -44,7 +44,7 @@ def test_a_livelock_is_named_in_its_row_and_in_the_verdict(command, tmp_path):
     details = {row["name"]: row["detail"] for row in result["rows"]}
     assert "some runs never settle" in details["restarts"]
     assert "never settle" not in details["crashes"]
-    assert "Some runs never settle" in result["conclusion"]
+    assert "in the runs that never settle" in result["conclusion"]
     (note,) = [note for note in result["notes"] if "livelock" in note]
     command(*shlex.split(note.partition("splitbrain ")[2]))
     assert "possible livelock" in command.out

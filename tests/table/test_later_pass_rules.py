@@ -8,7 +8,7 @@ from splitbrain.semantics.system import System
 from splitbrain.table.encoding import schema
 from splitbrain.table.encoding.interning import TableLimitError
 from splitbrain.table.tabulate.tables import SystemTables
-from tests.search.test_deferred_reply_rules import AnnouncesAtOnce
+from tests.support.late_listeners import AnnouncesAtOnce
 
 
 def reduced_check(**options):

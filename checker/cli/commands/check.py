@@ -57,7 +57,7 @@ Search = Callable[..., Report]
     cls=Command,
     groups=GROUPS,
     common="--nodes --set --config --deep --crashes --restarts --partitions --drops --property"
-    " --invariant --search --continue --time-limit --out --json --verbose",
+    " --search --continue --time-limit --out --json --verbose",
 )
 @model_options
 @invariant_option
@@ -129,6 +129,7 @@ def check_command(**options: Any) -> int:
       splitbrain check paxos
       splitbrain check my_model.py --deep
       splitbrain check bully --set votes=off --out two-leaders.html
+      splitbrain check raft --invariant 'sum(n.leads for n in nodes) <= 1'
       splitbrain check raft/vote-without-log --out bug.svg
       splitbrain check elasticsearch --config elasticsearch.yml
 
@@ -182,7 +183,7 @@ def _choose(arguments: CheckArguments) -> tuple[Selection, Search]:
     _refuse_export(selected.plan, arguments.out)
     with redirect_stdout(sys.stderr):
         plan = warn_of_met_goals(selected.plan)
-    return selected._replace(plan=plan), search
+    return selected._replace(plan=plan, named=arguments.named), search
 
 
 def _continued(

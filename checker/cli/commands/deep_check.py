@@ -1,9 +1,11 @@
 """`splitbrain check --deep` for a model: runs the deep check, and prints its table."""
 
 import json
+import shlex
 import sys
 from contextlib import redirect_stdout
 from functools import partial
+from math import ceil
 from typing import Any
 
 import click
@@ -15,11 +17,14 @@ from splitbrain.checks.diagnosis.undecided import ways_to_decide
 from splitbrain.checks.grades import Grade
 from splitbrain.checks.scope_words import scope_line
 from splitbrain.checks.summary import unlisted_text
+from splitbrain.cli.click_extensions import WORDS
 from splitbrain.cli.options.check_arguments import CheckArguments
+from splitbrain.cli.options.checkpoint import without_options
 from splitbrain.cli.options.deep_options import effort_for, space_of
 from splitbrain.cli.options.search_options import single_search_options
 from splitbrain.cli.options.selection import Selection
 from splitbrain.cli.output import print_json
+from splitbrain.cli.reports.next_step import NextStep
 from splitbrain.cli.reports.pictures import Pictures, has_diagram
 from splitbrain.cli.reports.status import StatusLine
 from splitbrain.cli.reports.table_parts import (
@@ -53,6 +58,8 @@ from splitbrain.traces.text import StepListing
 from splitbrain.traces.trace import Trace
 
 _CELLS = CELLS | {Grade.HOLDS: Text("holds", "green"), Grade.BUG: Text("violated", "bold red")}
+#: The least time limit that a pass offers.
+_LONGER_SECONDS = 600
 _COLOURS = {"passed": "green", "violated": "red", "error": "red"}
 
 
@@ -159,10 +166,21 @@ def _print_text(
     headline = table.headline()
     # Failures and doubts are already shown in full.
     is_shown = table.failures or table.blocking_doubts or headline == table.outcome()
-    print_assumptions(
-        console, table.assumptions(), [] if is_shown else [("result", table.outcome())]
-    )
+    rows = [] if is_shown else [("result", table.outcome())]
+    print_assumptions(console, table.assumptions(), rows, _longer_check(table))
     print_verdict_line(console, table.verdict, colour, headline)
+
+
+def _longer_check(table: Table) -> NextStep | None:
+    """After a pass that has left some scopes incomplete. A failure has its own command."""
+    is_open = any(row.grade in (Grade.SAMPLED, Grade.UNDETERMINED) for row in table.rows)
+    if table.verdict != "passed" or not is_open:
+        return None
+    context = click.get_current_context()
+    seconds = max(_LONGER_SECONDS, 10 * ceil(context.params["seconds"] or 0))
+    words = without_options(context.meta[WORDS], ["--time-limit"])
+    command = shlex.join(["splitbrain", "check", *words, "--time-limit", str(seconds)])
+    return NextStep(command, "to search the incomplete scopes for longer")
 
 
 def _goal_advice(table: Table) -> list[str]:
@@ -227,7 +245,7 @@ def _facts(table: Table, pictures: Pictures, traces: dict[DeepFinding, Trace]) -
         "deep": True,
         "verdict": table.verdict,
         "conclusion": table.conclusion(),
-        "assumptions": [each._asdict() for each in table.assumptions()],
+        "conditions": [each._asdict() for each in table.assumptions()],
         "interrupted": table.is_interrupted,
         "base": _scope_facts(table.space, TrialScope()),
         "checked": table.properties,

@@ -246,7 +246,9 @@ def check_invariants(plan: Plan) -> None:
     if not plan.model.invariants:
         return
     if not plan.subject.nodes_are_processes:
-        raise UsageError("--invariant needs the views of nodes: give a lock a property instead")
+        raise UsageError(
+            "check --invariant needs the views of nodes: give a lock a property instead"
+        )
     system = plan.system()
     for state in islice(system.initial_states(), 1):
         for prop in plan.model.invariants:

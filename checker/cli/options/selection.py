@@ -1,11 +1,14 @@
 """The search that the options of a command select."""
 
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from types import MappingProxyType
 from typing import TYPE_CHECKING, Any, NamedTuple
 
+from splitbrain.checks.assumptions import assumptions
 from splitbrain.checks.plan import Plan
+from splitbrain.checks.report import Report
 from splitbrain.errors import UsageError
+from splitbrain.traces.assumptions import Assumption
 
 if TYPE_CHECKING:
     from splitbrain.configuration.conclusions import Configuration
@@ -39,11 +42,12 @@ class Selection(NamedTuple):
     controls: "Controls | None" = _catalogued_fixes
     rules: Mapping[str, Any] = MappingProxyType({})
     names: Sequence[str] = ()
+    #: See `CheckArguments`.
+    named: Collection[str] = ()
 
-    @property
-    def start_file(self) -> str | None:
-        """The file in `start`."""
-        return self.start[0] if self.start else None
+    def assumptions(self, report: Report) -> list[Assumption]:
+        """The conditions of the verdict on this selection."""
+        return assumptions(report, self.start[0] if self.start else None, self.named)
 
 
 def split_assignments(texts: Sequence[str], option: str = "--set") -> list[tuple[str, str]]:

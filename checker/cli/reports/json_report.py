@@ -5,7 +5,6 @@ from typing import Any
 
 import attrs
 
-from splitbrain.checks.assumptions import assumptions
 from splitbrain.checks.check import Report
 from splitbrain.checks.diagnosis.inactivity import inactivity
 from splitbrain.checks.diagnosis.stuck_messages import stuck_message
@@ -84,7 +83,7 @@ def summary(report: Report, selected: Selection, pictures: Pictures) -> dict[str
         "never_reached": report.missing,
         "never_acted": inactivity(report)._asdict(),
         "lines_never_run": unrun_lines(report)._asdict(),
-        "assumptions": [each._asdict() for each in assumptions(report, selected.start_file)],
+        "conditions": [each._asdict() for each in selected.assumptions(report)],
         "assumes_reliable_links": assumes_reliable_links(report.plan),
         "assumes_clean_crashes": assumes_clean_crashes(report.plan),
         "lacks_detector": report.plan.lacks_detector,

@@ -68,7 +68,7 @@ def next_commands(
 
 
 def longer_hunt(report: Report) -> Iterator[NextStep]:
-    """The same walks with a higher limit, if a limit has ended them."""
+    """A command with a higher limit, if a limit has ended the walks."""
     stopped = report.exploration.stopped
     if stopped and stopped.amount and stopped.kind in ("time", "walks"):
         option = "time_limit" if stopped.kind == "time" else "walks"
@@ -78,10 +78,10 @@ def longer_hunt(report: Report) -> Iterator[NextStep]:
 
 
 def drawing(report: Report) -> Iterator[NextStep]:
-    """The same search with a diagram, if it has a counterexample that it would find again."""
+    """A command that draws the counterexample, if it would find that again."""
     if report.verdict is Verdict.VIOLATED and report.kind.is_exhaustive:
         words = without_options(click.get_current_context().meta[WORDS], _STORAGE_OPTIONS)
-        command = _command(words, {"out": "counterexample.html"})
+        command = _command(words, {"out": "run.html"})
         yield NextStep(command, "to see the counterexample as a diagram")
 
 

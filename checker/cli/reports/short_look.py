@@ -1,6 +1,7 @@
 """After a plain check holds or is idle: a short look for a tolerated fault that breaks the model."""
 
 import sys
+from collections.abc import Sequence
 from contextlib import redirect_stdout
 from time import monotonic
 from typing import NamedTuple
@@ -35,6 +36,8 @@ class Look(NamedTuple):
     verdict: str = ""
     sentence: str = ""
     next_step: NextStep | None = None
+    #: With which the author can answer that failure.
+    declarations: Sequence[str] = ()
 
 
 def short_look(arguments: CheckArguments, selected: Selection, report: Report) -> Look:
@@ -72,11 +75,14 @@ def _failure(table: Table, report: Report) -> Look:
     failure = table.failure_text(finding)
     if finding.is_error or finding.name in {prop.name for prop in report.plan.properties}:
         failure = f"{fails} with {causes_of(space, finding) or 'lower bounds'}"
-    remarks = [table.failure_text(finding), *filter(None, [finding.advice(space)])]
+    declarations = []
+    if advice := finding.advice(space):
+        declarations.append(advice)
     if lie_outside(table, CRASH_STOP):
-        remarks.append(f'if nodes only crash for good, declare @tolerates("{CRASH_STOP}")')
+        declarations.append(f'if nodes only crash for good, declare @tolerates("{CRASH_STOP}")')
     sentence = "The next step shows that run."
     verdict = f"{report.verdict} {held}, but {failure}"
     if not is_short(verdict, sentence):
         verdict = f"{report.verdict} {held}, but {fails} with other faults"
-    return Look(remarks, verdict, sentence, NextStep(finding.command(space), "to see the failure"))
+    step = NextStep(finding.command(space), "to see the failure")
+    return Look([table.failure_text(finding)], verdict, sentence, step, declarations)

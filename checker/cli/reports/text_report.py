@@ -11,7 +11,6 @@ from rich.markup import escape
 from rich.table import Table
 from rich.text import Text
 
-from splitbrain.checks.assumptions import assumptions
 from splitbrain.checks.check import Report, Result
 from splitbrain.checks.gate import Gate
 from splitbrain.checks.kinds import Figures
@@ -127,8 +126,9 @@ def print_verdict(
     if sweep and (why := _answer_for_files(report, selected, sweep)):
         rows += [("these files", why), ("this search", words)]
         words = "That is the answer for these files, and the lines above give the reason."
+    declarations = look.declarations if look else ()
     console = open_console()
-    print_assumptions(console, assumptions(report, selected.start_file), rows, next_step)
+    print_assumptions(console, selected.assumptions(report), rows, next_step, declarations)
     print_verdict_line(console, label, colour, words)
 
 

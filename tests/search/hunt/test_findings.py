@@ -51,7 +51,7 @@ def test_a_finding_keeps_only_the_settings_that_it_needs(hunt, command):
 def test_the_number_of_nodes_varies_and_the_verdict_names_it(hunt):
     assert hunt("two", walks=100) == 12
     assert "needs nodes=5" in hunt.text
-    assert "fails for 5 nodes" in hunt.text
+    assert "scope 5 nodes" in hunt.text
 
 
 def test_a_parameter_that_the_user_sets_stays_fixed(hunt):
