@@ -59,11 +59,11 @@ def test_no_hint_advises_a_refused_option(command, monkeypatch):
     monkeypatch.setattr(progress, "HINT", 0)
     command("check", "paxos", "--max-states", 2_000)
     assert "add --reduce" in command.err
-    assert "to search deeper" in command.out
+    assert "--search hunt" in command.out
     command("check", SERVER, "--max-states", 300)
     assert "--reduce" not in command.err
     command("check", "two-phase-commit", "--property", "everybody_can_decide", "--max-states", 5)
-    assert "to search deeper" not in command.out
+    assert "--search hunt" not in command.out
 
 
 @pytest.mark.parametrize(

@@ -409,7 +409,9 @@ def test_the_same_walks_whichever_engine_runs(command: Command, broken: str) -> 
     told, found = [], []
     for engine in ("table", "reference", "auto"):
         command(*walks, "--engine", engine)
-        told.append([line for line in command.out.splitlines() if "distinct states" not in line])
+        # The next step repeats the options of the command.
+        lines = command.out.replace(f"--engine {engine}", "--engine ENGINE").splitlines()
+        told.append([line for line in lines if "distinct states" not in line])
         json = command.json(*walks, "--engine", engine)
         changing = (
             *("engine", "seconds", "seconds_in"),

@@ -57,8 +57,9 @@ def test_the_notebook_runs_without_graphviz(tmp_path, monkeypatch):
     outputs = json.loads(done.stdout)
     assert "n1 election_timeout" in outputs[-1]["text/plain"]
     holds, violated, trace = (output["text/html"] for output in outputs)
-    assert "holds for 3 nodes" in holds and not diagrams(holds)
-    assert "fails for 3 nodes; up to 1 crash" in violated and "restart" in diagrams(violated)[0]
+    assert "holds in this scope" in holds and ">3 nodes<" in holds and not diagrams(holds)
+    assert "fails in this scope" in violated and "3 nodes, up to 1 crash" in violated
+    assert "restart" in diagrams(violated)[0]
     assert "leads, term 1" in diagrams(trace)[0]
 
 
