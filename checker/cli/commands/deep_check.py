@@ -1,7 +1,6 @@
 """`splitbrain check --deep` for a model: runs the deep check, and prints its table."""
 
 import json
-import shlex
 import sys
 from contextlib import redirect_stdout
 from functools import partial
@@ -19,12 +18,11 @@ from splitbrain.checks.scope_words import scope_line
 from splitbrain.checks.summary import unlisted_text
 from splitbrain.cli.click_extensions import WORDS
 from splitbrain.cli.options.check_arguments import CheckArguments
-from splitbrain.cli.options.checkpoint import without_options
 from splitbrain.cli.options.deep_options import effort_for, space_of
 from splitbrain.cli.options.search_options import single_search_options
 from splitbrain.cli.options.selection import Selection
 from splitbrain.cli.output import print_json
-from splitbrain.cli.reports.next_step import NextStep
+from splitbrain.cli.reports.next_step import FURTHER, NextStep, changed_command
 from splitbrain.cli.reports.pictures import Pictures, has_diagram
 from splitbrain.cli.reports.status import StatusLine
 from splitbrain.cli.reports.table_parts import (
@@ -177,9 +175,8 @@ def _longer_check(table: Table) -> NextStep | None:
     if table.verdict != "passed" or not is_open:
         return None
     context = click.get_current_context()
-    seconds = max(_LONGER_SECONDS, 10 * ceil(context.params["seconds"] or 0))
-    words = without_options(context.meta[WORDS], ["--time-limit"])
-    command = shlex.join(["splitbrain", "check", *words, "--time-limit", str(seconds)])
+    seconds = max(_LONGER_SECONDS, FURTHER * ceil(context.params["seconds"] or 0))
+    command = changed_command(context.meta[WORDS], {"time_limit": seconds})
     return NextStep(command, "to search the incomplete scopes for longer")
 
 

@@ -1,6 +1,5 @@
 """Prints the result of a single search of `splitbrain check`, as text or as JSON."""
 
-import shlex
 from typing import TYPE_CHECKING, NamedTuple
 
 import click
@@ -21,7 +20,7 @@ from splitbrain.cli.reports.answers import answer
 from splitbrain.cli.reports.json_report import summary
 from splitbrain.cli.reports.long_check import LongCheck
 from splitbrain.cli.reports.nearby_bugs import nearby_bugs
-from splitbrain.cli.reports.next_step import NextStep
+from splitbrain.cli.reports.next_step import NextStep, changed_command, drawing_step
 from splitbrain.cli.reports.pictures import Pictures
 from splitbrain.search.monitor import Verdict
 from splitbrain.search.sources import is_shipped
@@ -91,10 +90,9 @@ def _print_text(outcome: CheckOutcome, arguments: CheckArguments) -> None:
     _print_advice(outcome, arguments)
     if outcome.gate:
         print_gate(outcome.gate)
-    if report.verdict is Verdict.VIOLATED and not arguments.out:
-        from splitbrain.cli.reports.next_command import drawing
-
-        next_step = next(drawing(report), None)
+    # Another hunt may not find the same run.
+    if report.verdict is Verdict.VIOLATED and report.kind.is_exhaustive and not arguments.out:
+        next_step = drawing_step()
     look = None
     if _may_go_deeper(outcome):
         look = _look(outcome, arguments)
@@ -107,7 +105,7 @@ def _deep_step(plan: Plan) -> NextStep | None:
     if any(prop.name != prop.declared.name for prop in plan.properties):
         return None
     words = without_single_search_options(click.get_current_context().meta[WORDS])
-    command = shlex.join(["splitbrain", "check", *words, "--deep"])
+    command = changed_command([*words, "--deep"], {})
     return NextStep(command, "to search for the faults, sizes and bounds that break the model")
 
 

@@ -1,6 +1,5 @@
-"""The command to try after a search that does not hold. It is offered, and never run."""
+"""The command to try after a search that ended without a verdict. It is offered, and never run."""
 
-import shlex
 from collections.abc import Generator, Iterable, Iterator, Mapping, Sequence
 from contextlib import redirect_stderr, redirect_stdout
 from io import StringIO
@@ -18,20 +17,19 @@ from splitbrain.checks.scope_words import bounding_knobs, is_maximum
 from splitbrain.cli.click_extensions import WORDS
 from splitbrain.cli.options.checkpoint import LIMIT_OPTIONS, without_options
 from splitbrain.cli.options.model_options import choose
-from splitbrain.cli.reports.next_step import NextStep
+from splitbrain.cli.reports.next_step import (
+    FURTHER,
+    STORAGE_OPTIONS,
+    Changes,
+    NextStep,
+    changed_command,
+)
 from splitbrain.errors import ModelError
 from splitbrain.loading.scope import has_fixed_processes, without_effect
-from splitbrain.search.monitor import Monitor, Verdict
+from splitbrain.search.monitor import Monitor
 from splitbrain.search.sources import is_shipped
 from splitbrain.spec.protocol import handlers
 from splitbrain.traces.scope import beyond_budget
-
-#: New values for some arguments of `choose`. None omits the option.
-Changes = dict[str, Any]
-#: Their files belong to the scope that was searched.
-_STORAGE_OPTIONS = ("--checkpoint", "--checkpoint-every", "--resume", "--spill")
-#: If no scope is smaller, the limit is raised by this factor.
-_FURTHER = 10
 
 
 class _SmallerScope(NamedTuple):
@@ -45,26 +43,28 @@ def next_commands(
 ) -> Iterator[NextStep]:
     """At most one command. budgets: those that a sample has shown to be costly."""
     plan = report.plan
-    words = without_options(click.get_current_context().meta[WORDS], _STORAGE_OPTIONS)
+    words = without_options(click.get_current_context().meta[WORDS], STORAGE_OPTIONS)
     resends = any(each.needs_set_network for each in growth)
     if resends and _is_valid(plan, options, {"network": "set"}):
-        yield NextStep(_command(words, {"network": "set"}), "to keep one copy of each message")
+        yield NextStep(
+            changed_command(words, {"network": "set"}), "to keep one copy of each message"
+        )
         return
     for changes, missed in _smaller_scopes(plan, options, budgets):
         if _is_valid(plan, options, changes):
             when = " once the model is bounded" if growth else ""
             purpose = f"to check a smaller scope{when}, which misses any bug that needs {missed}"
-            yield NextStep(_command(words, changes), purpose)
+            yield NextStep(changed_command(words, changes), purpose)
             return
     stopped = report.exploration.stopped
     if not growth and stopped and stopped.amount and stopped.kind in ("time", "states", "depth"):
         # The limit stays, because the walks can miss that a model is unbounded.
         option = LIMIT_OPTIONS[stopped.kind].removeprefix("--")
-        further: Changes = {option: ceil(_FURTHER * stopped.amount)}
+        further: Changes = {option: ceil(FURTHER * stopped.amount)}
         if stopped.kind == "depth" and any(prop.kind == "recoverable" for prop in plan.properties):
             # No search with a limit on depth decides it.
-            further = {"depth": None, "max_states": _FURTHER * report.exploration.counts.distinct}
-        yield NextStep(_command(words, further), "to search further")
+            further = {"depth": None, "max_states": FURTHER * report.exploration.counts.distinct}
+        yield NextStep(changed_command(words, further), "to search further")
 
 
 def longer_hunt(report: Report) -> Iterator[NextStep]:
@@ -73,16 +73,8 @@ def longer_hunt(report: Report) -> Iterator[NextStep]:
     if stopped and stopped.amount and stopped.kind in ("time", "walks"):
         option = "time_limit" if stopped.kind == "time" else "walks"
         words = click.get_current_context().meta[WORDS]
-        command = _command(words, {option: ceil(_FURTHER * stopped.amount)})
+        command = changed_command(words, {option: ceil(FURTHER * stopped.amount)})
         yield NextStep(command, "to sample more runs")
-
-
-def drawing(report: Report) -> Iterator[NextStep]:
-    """A command that draws the counterexample, if it would find that again."""
-    if report.verdict is Verdict.VIOLATED and report.kind.is_exhaustive:
-        words = without_options(click.get_current_context().meta[WORDS], _STORAGE_OPTIONS)
-        command = _command(words, {"out": "run.html"})
-        yield NextStep(command, "to see the counterexample as a diagram")
 
 
 def _smaller_scopes(
@@ -167,13 +159,3 @@ def _fails(plan: Plan) -> Generator[None, None, bool]:
     except ModelError:
         return True
     return False
-
-
-def _command(words: list[str], changes: Changes) -> str:
-    for name, value in changes.items():
-        option = "--set" if name == "settings" else f"--{name.replace('_', '-')}"
-        words = without_options(words, [option])
-        for each in value if name == "settings" else [value]:
-            if each is not None:
-                words += [option, str(each)]
-    return shlex.join(["splitbrain", "check", *words])
