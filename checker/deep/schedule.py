@@ -224,7 +224,7 @@ class _Schedule:
             )
         if len(rows) > 1:
             table.notes += majority_notes(base.plan, weakened)
-        table.caveats += self._link_caveats(table)
+        table.link_caveats += self._link_caveats(table)
         optional = self._space.optional_properties(base.plan)
         if omitted := [prop.name for prop in optional if self._ledger.claim.is_left_out(prop)]:
             table.notes.append(f"not claimed with these options, so left out: {', '.join(omitted)}")

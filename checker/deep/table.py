@@ -35,6 +35,8 @@ class Table:
     notes: list[str] = attrs.field(factory=list)
     #: What the rows without a violation do not show.
     caveats: list[Assumption] = attrs.field(factory=list)
+    #: The losses that those rows leave out. A report names them beside any verdict.
+    link_caveats: list[Assumption] = attrs.field(factory=list)
     is_interrupted: bool = False
     #: The scopes in which some runs never become quiescent.
     livelock_scopes: set[TrialScope] = attrs.field(factory=set)
@@ -129,11 +131,13 @@ class Table:
         if self.failures:
             # Beyond the base scope, the check turns the detector on unless that was ruled out.
             is_unnoticed = self.rows[0].has_violation and self.base.plan.lacks_detector
-            return [NO_DETECTOR] if is_unnoticed else []
+            return in_order(
+                [NO_DETECTOR, *self.link_caveats] if is_unnoticed else self.link_caveats
+            )
         if self.base_verdict is not Verdict.HOLDS:
-            return []
+            return in_order(self.link_caveats)
         rules = [each for each in scope_of(self.base.plan) if each.kind == "assumes"]
-        found = [*coverage(self.space, self.rows), *rules, *self.caveats]
+        found = [*coverage(self.space, self.rows), *rules, *self.caveats, *self.link_caveats]
         if self.livelock_scopes:
             found.append(unsettled_runs("@at_rest properties"))
         return in_order(found)

@@ -72,6 +72,13 @@ def test_a_pass_names_its_assumption_and_the_limits_that_cut_runs_short(tmp_path
     assert "longer runs: the model limits ping" in conclusion
 
 
+def test_the_rows_that_hold_keep_their_assumption_beside_a_violation(tmp_path, command):
+    options = (*FEW_ROWS, "--nodes=3", "--links=reliable")
+    report = command.json("check", write_pings(tmp_path, ALL), *options)
+    assert report["verdict"] == "violated"
+    assert "--links lossy" in [row["option"] for row in report["conditions"]]
+
+
 def test_rows_appear_as_they_are_decided(tmp_path, command):
     command("check", write_pings(tmp_path, ALL), *FEW_ROWS, "--nodes", 3)
     lines = command.err.splitlines()
