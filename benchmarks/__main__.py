@@ -1,6 +1,5 @@
 """`python -m benchmarks`: splitbrain beside SPIN, Stateright and TLC on the same protocols."""
 
-import json
 import shlex
 import sys
 from pathlib import Path
@@ -11,20 +10,18 @@ from rich.console import Console
 from benchmarks import report
 from benchmarks.floors import floors
 from benchmarks.machine import facts
-from benchmarks.measuring import Row, measure
-from benchmarks.readings import Reading
-from benchmarks.running import run
-from benchmarks.shipped import long_searches, shipped, small_check
-from benchmarks.sizes import BRIEF, GROWTH, LARGE, QUICK, SYMMETRIC_ONLY, Size
-from benchmarks.tools import BRIEF_TOOLS, ROOT, TABLE, TABLE_SYMMETRY, tools
+from benchmarks.measuring import measure
+from benchmarks.sizes import BRIEF, LARGE, QUICK, SYMMETRIC_ONLY, Size
+from benchmarks.tools import BRIEF_TOOLS, ROOT, TABLE_SYMMETRY, tools
+from benchmarks.workers import long_searches
 
 #: Columns where there is no terminal.
 WIDTH = 150
 PAGE = ROOT / "docs/development/benchmarks.md"
 #: --write keeps the page from this line on.
 OTHERS = "\n<!-- The figures below are copied from the commands that they name. -->\n"
-#: The names for --only that are not sizes.
-PARTS = ("shipped", "workers", "small")
+#: The name for --only that is not a size.
+WORKERS = "workers"
 
 
 @click.command()
@@ -38,7 +35,7 @@ PARTS = ("shipped", "workers", "small")
     "--only",
     metavar="NAME",
     multiple=True,
-    help="Only these sizes, such as raft-5-2; also `shipped`, `workers` and `small`.",
+    help="Only these sizes, such as raft-5-2; also `workers`.",
 )
 @click.option("--repeat", type=click.IntRange(1), default=1, show_default=True, metavar="N")
 @click.option(
@@ -53,8 +50,6 @@ PARTS = ("shipped", "workers", "small")
     metavar="PYTHON",
     help="Run also the version of splitbrain that is installed for this Python.",
 )
-@click.option("--probe", is_flag=True, help="Random reads of memory, the physical limit.")
-@click.option("--growth", is_flag=True, help="How cost grows with the number of states.")
 @click.option("--write", is_flag=True, help="Write the results to docs/development/benchmarks.md.")
 def main(
     brief: bool,
@@ -64,19 +59,14 @@ def main(
     reference: bool,
     tlc: Path | None,
     before: Path | None,
-    probe: bool,
-    growth: bool,
     write: bool,
 ) -> None:
     """Run splitbrain, SPIN, Stateright and TLC in turn on the same protocols, and compare them.
 
     Exits with 1 if a tool finds another number of states than is known, or fails.
     """
-    if "small" in only and not before:
-        raise click.UsageError("--only small compares two versions: add --before PYTHON")
     # Resolving the symbolic link would leave the virtual environment.
     before_python = before and before.absolute()
-    parts = only or (() if quick else PARTS)
     told, console = Console(stderr=True), Console(width=None if sys.stdout.isatty() else WIDTH)
     machine = facts(tlc)
     sizes = BRIEF if brief and not only else _sizes(quick, only)
@@ -93,24 +83,9 @@ def main(
     if brief:
         grids = [grid.select(report.BRIEF_COLUMNS) for grid in grids]
     found = [floor for rows in groups for floor in floors(rows)]
-    if "shipped" in parts:
-        grids.append(shipped(repeat, before_python))
-    if "workers" in parts:
+    if WORKERS in only or not (only or quick):
         grids.append(long_searches(repeat, with_bound=not brief))
-    if "small" in parts and before_python:
-        grid, floor = small_check(before_python)
-        grids.append(grid)
-        found.append(floor)
     grids.append(report.scaling(groups))
-    grown: list[Row] = []
-    if growth:
-        for size in GROWTH:
-            if not quick or size.distinct < 10**6:
-                grown += measure(size, [TABLE], repeat, told.print)
-        grids.append(report.growth(grown))
-    if probe:
-        readings = _probe()
-        grids += [report.reads(readings), report.limits(readings, groups)]
     targets = report.demands([floor for floor in found if floor.reached or not brief])
     for grid in (summary, *grids, targets):
         if grid.rows:
@@ -124,7 +99,7 @@ def main(
         page = report.page(machine, command, summary, grids)
         PAGE.write_text(page + mark + rest, encoding="utf-8")
         told.print(f"written: {PAGE}")
-    rows = [row for rows in (*groups, grown) for row in rows]
+    rows = [row for rows in groups for row in rows]
     sys.exit(int(any(row.wrong or row.failed for row in rows)))
 
 
@@ -133,15 +108,9 @@ def _sizes(quick: bool, only: tuple[str, ...]) -> list[Size]:
     if not only:
         return list(QUICK if quick else LARGE)
     for name in only:
-        if name not in (*sizes, *PARTS):
-            raise click.BadParameter(f"no size {name!r}: there are {', '.join((*sizes, *PARTS))}")
+        if name not in (*sizes, WORKERS):
+            raise click.BadParameter(f"no size {name!r}: there are {', '.join((*sizes, WORKERS))}")
     return [sizes[name] for name in only if name in sizes]
-
-
-def _probe() -> list[Reading]:
-    """Run the probe in its own process, so that the compiler does not inflate other tools' memory."""
-    ran = run([sys.executable, "-m", "benchmarks.memory_probe"], ROOT)
-    return [Reading(**reading) for reading in json.loads(ran.out)]
 
 
 if __name__ == "__main__":

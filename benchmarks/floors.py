@@ -23,12 +23,8 @@ SYMMETRIC = "raft-5-2"
 BESIDE_SPIN = {"raft-5-2": 5.0, "raft-3-4": 2.0, "raft-3-5": 3.0, "two-phase-8": 3.0}
 #: The sizes on which Stateright must take more CPU time than one worker.
 BESIDE_STATERIGHT = "raft-5-2", "two-phase-8", "raft-3-4"
-#: The least CPU time of release 0b7b5c48 / ours, on a small check.
-SMALL_CHECK_GAIN = 2.0
 #: The least CPU time of SPIN / ours with --reduce.
 REDUCED_BESIDE_SPIN = 5.0
-#: The most CPU time with --auto-reduce / without, on the default scope of a shipped model.
-AUTOMATIC_OVERHEAD = 1.1
 
 
 @frozen

@@ -1,6 +1,5 @@
 """`python -m benchmarks.projects`: `audit` on the maintained repositories in projects.toml."""
 
-import shutil
 import subprocess
 import sys
 import tomllib
@@ -10,11 +9,9 @@ from typing import Any
 
 import click
 
-from benchmarks.running import Ran, run
+from benchmarks.running import run
 
 _SPLITBRAIN = (sys.executable, "-c", "from splitbrain.cli.main import main; main()")
-#: Limit on the CPU seconds of one run. The time of a run that reaches it is a lower bound.
-_CAP = 130
 _FOLDER = click.argument("folder", type=click.Path(file_okay=False, path_type=Path))
 _NAMES = click.argument("names", nargs=-1)
 _BATCH = click.option("--batch", type=click.Choice(["known", "fresh"]), default="known")
@@ -42,29 +39,6 @@ def clone(folder: Path, names: Sequence[str], batch: str) -> None:
 @_FOLDER
 @_NAMES
 @_BATCH
-@click.option("--before", metavar="PROGRAM", help="The `splitbrain` of another version.")
-def speed(folder: Path, names: Sequence[str], batch: str, before: str | None) -> None:
-    """Print the CPU seconds of `audit . --list` without a settings file, and of `init`."""
-    click.echo("| repository | before | `audit --list` | ratio | `init` |")
-    click.echo("| --- | ---: | ---: | ---: | ---: |")
-    for checkout, entry in _checkouts(folder, names, batch):
-        old = (
-            _capped(checkout, shutil.which(before) or before, "audit", ".", "--list")
-            if before
-            else None
-        )
-        new = _capped(checkout, *_SPLITBRAIN, "audit", ".", "--list")
-        init = _capped(checkout, *_SPLITBRAIN, "init")
-        (checkout / "splitbrain.toml").unlink()
-        ratio = f"{'over ' * (old.code < 0)}{old.cpu / new.cpu:.1f}" if old else ""
-        cells = (entry["name"], _seconds(old), _seconds(new), ratio, _seconds(init))
-        click.echo(f"| {' | '.join(cells)} |")
-
-
-@main.command()
-@_FOLDER
-@_NAMES
-@_BATCH
 @click.option("--isolated", is_flag=True, help="Without the settings, and without rendering.")
 def reports(folder: Path, names: Sequence[str], batch: str, isolated: bool) -> None:
     """Print the report on each repository, with its lines of splitbrain.toml."""
@@ -85,14 +59,6 @@ def _checkouts(
     for entry in tomllib.loads(Path(__file__).with_suffix(".toml").read_text("utf-8"))[batch]:
         if not names or entry["name"] in names:
             yield folder / entry["name"].replace("/", "+"), entry
-
-
-def _capped(checkout: Path, *command: str) -> Ran:
-    return run(["sh", "-c", f'ulimit -t {_CAP} && exec "$@"', "sh", *command], checkout)
-
-
-def _seconds(ran: Ran | None) -> str:
-    return f"{'over ' * (ran.code < 0)}{ran.cpu:.1f}" if ran else ""
 
 
 if __name__ == "__main__":

@@ -8,7 +8,6 @@ from rich.table import Table
 
 from benchmarks.floors import Floor
 from benchmarks.measuring import Ratio, Row, ratio
-from benchmarks.readings import Reading
 from benchmarks.tools import (
     SPIN_BREADTH,
     SPIN_DEPTH,
@@ -118,66 +117,6 @@ def demands(found: Sequence[Floor]) -> Grid:
             for floor in found
         ),
         tuple(styles[floor.met] for floor in found),
-    )
-
-
-def growth(rows: Sequence[Row]) -> Grid:
-    """How the cost grows with the number of states: one tool, one size after the other."""
-    cells = []
-    for before, row in zip([None, *rows[:-1]], rows, strict=True):
-        if row.counts is None:
-            cells.append((f"{row.size.title}: {row.note}", *[""] * (len(FIGURES) + 1)))
-            continue
-        more = ""
-        if before is not None and before.counts is not None and row.distinct > before.distinct:
-            more = f"{(row.peak - before.peak) / (row.distinct - before.distinct):,.0f}"
-        cells.append((row.size.title, *_figures(row), more))
-    return Grid(
-        f"Growth ({TABLE.name})",
-        ("size", *FIGURES, "bytes/further state"),
-        tuple(cells),
-        tuple("red" if row.wrong or row.failed else "" for row in rows),
-    )
-
-
-def reads(readings: Sequence[Reading]) -> Grid:
-    """The memory probe."""
-    single = {reading.kind: reading.per_second for reading in readings if reading.threads == 1}
-    return Grid(
-        "Random 8-byte reads of this machine, and arithmetic without any",
-        ("reads", "threads", "million/s", "ns each, per thread", "times one thread"),
-        tuple(
-            (
-                reading.kind,
-                str(reading.threads),
-                f"{reading.per_second / 1e6:.1f}",
-                f"{1e9 * reading.threads / reading.per_second:.1f}",
-                f"{reading.per_second / single[reading.kind]:.2f}",
-            )
-            for reading in readings
-        ),
-        ("",) * len(readings),
-    )
-
-
-def limits(readings: Sequence[Reading], groups: Sequence[Sequence[Row]]) -> Grid:
-    """States per second if a successor cost one independent read, and what share was reached."""
-    single = next(r for r in readings if r.kind == "independent" and r.threads == 1)
-    cells = []
-    for rows in groups:
-        size = rows[0].size
-        limit = single.per_second * size.distinct / size.transitions
-        found = next((row for row in rows if row.tool == TABLE.name and row.counts), None)
-        reached = f"{found.rate:,.0f}" if found else ""
-        share = f"{found.rate / limit:.1%}" if found else ""
-        cells.append(
-            (size.title, f"{size.transitions / size.distinct:.2f}", f"{limit:,.0f}", reached, share)
-        )
-    return Grid(
-        "States/s on one core if each successor cost one independent read",
-        ("size", "successors/state", "limit", TABLE.name, "share"),
-        tuple(cells),
-        ("",) * len(cells),
     )
 
 

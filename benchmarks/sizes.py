@@ -142,5 +142,3 @@ BRIEF = (raft(5, 2), two_phase(8), raft(3, 4))
 #: Too large without symmetry.
 SYMMETRIC_ONLY = two_phase(12)
 QUICK = (raft(4, 2), two_phase(7), paxos(2))
-#: More and more terms, then more and more servers.
-GROWTH = (raft(3, 1), raft(3, 2), raft(3, 3), raft(3, 4), raft(3, 5), raft(4, 2), raft(5, 2))

@@ -5,15 +5,13 @@ import sys
 from pathlib import Path
 from resource import RUSAGE_SELF, getrusage
 
-import click
 import pytest
 from attrs import evolve
 
-from benchmarks import critical_path, measuring, model_calls, pairs, reduced, report, shipped
+from benchmarks import critical_path, measuring, report
 from benchmarks.floors import floors
 from benchmarks.machine import facts
 from benchmarks.measuring import Ratio, Row, measure
-from benchmarks.readings import Reading
 from benchmarks.running import Ran, run
 from benchmarks.sizes import ELASTICSEARCH, Size, paxos, raft, two_phase
 from benchmarks.tools import (
@@ -192,11 +190,6 @@ def test_two_concurrent_copies_give_the_output_of_one(tmp_path: Path) -> None:
     assert (tmp_path / "log").read_text() == "told\ntold\n"
 
 
-def test_growth_reports_the_cost_of_a_further_state() -> None:
-    rows = [row(TABLE.name, 1.0, peak=1_000, distinct=10), row(TABLE.name, 1.0, 3_000, 110)]
-    assert [cells[-1] for cells in report.growth(rows).rows] == ["", "20"]
-
-
 def test_the_page_has_every_table() -> None:
     grid = report.comparison([row(TABLE.name, 2.0)])
     rows = [row(TABLE.name, 2.0), row(SPIN_DEPTH.name, 3.0), row(SPIN_BREADTH.name, 1.0)]
@@ -204,25 +197,6 @@ def test_the_page_has_every_table() -> None:
     assert "| slower: 0.50 | no result | no result |" in page.split("##")[1]
     assert "| Python | 3.11 |" in page
     assert "| splitbrain table, 1 worker | 4,144,275 |" in page
-
-
-def test_the_probe_visits_every_word_once() -> None:
-    pytest.importorskip("numba")
-    from benchmarks.memory_probe import arithmetic, dependent, independent, table_of
-
-    table = table_of(1 << 10)
-    assert sorted(table) == list(range(1 << 10))
-    assert dependent.py_func(table, 7, 1 << 10) == 7
-    assert dependent.py_func(table, 7, 1 << 9) != 7
-    assert independent.py_func(table, 7, 1 << 10) == sum(table)
-    # Four rows of places that each come round to where they began.
-    assert arithmetic.py_func(table, 7, 1 << 12) == 7 + 8 + 9 + 10
-    assert arithmetic.py_func(table, 7, 4) == sum(table[7:11])
-
-
-def test_the_probe_reports_the_speedup_of_a_second_thread() -> None:
-    readings = [Reading("arithmetic", 1, 2e9), Reading("arithmetic", 2, 3e9)]
-    assert [cells[-1] for cells in report.reads(readings).rows] == ["1.00", "1.50"]
 
 
 def test_a_process_is_measured_with_its_memory(tmp_path: Path) -> None:
@@ -300,46 +274,6 @@ def test_a_brief_table_keeps_the_mark_of_a_wrong_count() -> None:
     assert report.markdown(grid).endswith("**4 (not 4,144,275)** | **2.00** | **2.00** | **0** |")
 
 
-def test_a_small_check_is_compared_with_another_version(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(
-        shipped, "run", lambda command, _: evolve(ended(), cpu=1.5 if "old" in command else 0.5)
-    )
-    grid, floor = shipped.small_check(Path("old"))
-    assert grid.rows[0][1:] == ("0.50", "1.50", "3.00") and floor.met
-
-
-@pytest.mark.parametrize(("cpu", "outcome"), [(1.1, "met"), (1.3, "NOT MET")])
-def test_the_cost_of_reduce_is_relative_to_a_plain_check(
-    monkeypatch: pytest.MonkeyPatch, cpu: float, outcome: str
-) -> None:
-    monkeypatch.setattr(
-        reduced,
-        "run",
-        lambda command, _: evolve(ended(), cpu=cpu if "--auto-reduce" in command else 1),
-    )
-    assert ("`raft`", "1.00", f"{cpu:.2f}", f"{cpu:.2f}", outcome) in reduced.defaults()
-
-
-def test_a_pair_of_checks_gives_their_ratio(monkeypatch):
-    monkeypatch.setattr(
-        pairs, "run", lambda command, _: evolve(ended(), cpu=4 if "old" in command else 1)
-    )
-    assert pairs.measure(next(pairs.five("old")), 1)[1:3] == ("1.0 / 4.0", "0.25")
-
-
-def test_a_pair_with_different_verdicts_is_not_compared(monkeypatch):
-    monkeypatch.setattr(pairs, "run", lambda command, _: ended(code=12 if "old" in command else 0))
-    with pytest.raises(click.ClickException, match=r"exit codes \[0, 12\]"):
-        pairs.measure(next(pairs.five("old")), 1)
-
-
-def test_a_refused_reduction_does_not_meet_the_target(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(
-        reduced, "run", lambda command, _: ended(code=2 * ("--auto-reduce" in command))
-    )
-    assert ("`raft`", "", "", "exit codes [0, 2]", "not measured") in reduced.defaults()
-
-
 def test_progress_is_asked_as_each_tool_can_state_it(tmp_path: Path) -> None:
     size, fair = two_phase(3), Tlc(tmp_path / "tla2tools.jar", progress=True)
     fair.prepare(size, tmp_path)
@@ -374,15 +308,6 @@ def test_elasticsearch_has_no_twin() -> None:
     assert "TLA+" in Tlc(Path(sys.executable)).missing(ELASTICSEARCH)
     rows = [evolve(row(name, 1.0), size=ELASTICSEARCH) for name in (TABLE.name, TABLE_2.name)]
     assert not floors(rows)
-
-
-def test_models_are_ranked_by_calls_per_state(monkeypatch, capsys):
-    monkeypatch.setattr(model_calls, "MAX_STATES", 1000)
-    model_calls.main(["kafka-controller", "paxos", "etcd-locks"])
-    rows = [line.split() for line in capsys.readouterr().out.splitlines()[1:]]
-    # The search of kafka-controller ends before the limit.
-    assert [row[0] for row in rows] == ["etcd-locks", "paxos", "kafka-controller"]
-    assert all("0" not in row for row in rows)
 
 
 def test_a_parallel_phase_saves_all_but_its_longest_part(monkeypatch):

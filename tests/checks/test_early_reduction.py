@@ -7,7 +7,6 @@ from weakref import WeakSet
 import pytest
 from attrs import evolve
 
-from benchmarks.models.epaxos import EPaxos
 from splitbrain import check
 from splitbrain.checks import auto_reduction, gain, reduction_hint
 from splitbrain.checks.plan import Plan
@@ -16,6 +15,7 @@ from splitbrain.search.exhaustive import Explorer
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.system import System
 from tests.checks.dials import PAXOS, Dials, WithFailingClaim
+from tests.support.epaxos import EPaxos
 
 
 def test_a_sample_of_all_states_gives_the_exact_gain(monkeypatch):

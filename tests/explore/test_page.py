@@ -1,18 +1,17 @@
 """The explorer in Chromium."""
 
-from contextlib import ExitStack
+import subprocess
+import sys
+from contextlib import ExitStack, contextmanager
 
 import pytest
 
-from benchmarks.chromium import LOOPBACK_ONLY
 from splitbrain.cli.main import run
 from splitbrain.traces import schedule
-from tests.support.browser import launched
+from tests.support.browser import LOOPBACK_ONLY, launched
 from tests.support.places import ROOT
 
 pytest.importorskip("playwright.sync_api")
-
-from benchmarks.explorer import serving
 
 TWO_LEADERS = [
     "partition: n1 n2 | n3",
@@ -63,6 +62,20 @@ class Marked(Protocol):
     def hear(self, s, msg):
         return Outcome(evolve(s, heard=msg.text))
 """
+
+
+@contextmanager
+def serving(*arguments):
+    """Run `splitbrain explore`, and yield its address."""
+    program = "from splitbrain.cli.main import main; main()"
+    command = [sys.executable, "-c", program, "explore", *arguments, "--no-browser"]
+    with subprocess.Popen(command, stdout=subprocess.PIPE, text=True, encoding="utf-8") as server:
+        try:
+            url = server.stdout.readline().strip()
+            assert url, f"explore: exit code {server.wait()}"
+            yield url
+        finally:
+            server.kill()
 
 
 @pytest.fixture(scope="module")

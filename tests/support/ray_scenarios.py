@@ -11,7 +11,6 @@ import attrs
 import pytest
 
 import splitbrain
-from benchmarks.isolated_ray import cluster_of, isolated
 from benchmarks.models.raft_election import RaftElection
 from benchmarks.models.two_phase import TwoPhase
 from splitbrain import Environment
@@ -20,6 +19,7 @@ from splitbrain.search.api import Limits
 from splitbrain.search.sharding import Sharding
 from splitbrain.table.shards.coordinator import Coordinator
 from splitbrain.table.shards.ray_session import ray_session
+from tests.support.isolated_ray import cluster_of, isolated
 from tests.support.sharded import SHARDS, in_memory, policy
 from tests.support.table_samples import ALL, Drawn, Question, told
 

@@ -6,7 +6,7 @@ from importlib.util import find_spec
 
 import pytest
 
-from benchmarks.isolated_ray import PYTHON
+from tests.support.isolated_ray import PYTHON
 
 
 @pytest.mark.release(soak=["shard_counts"])

@@ -107,18 +107,3 @@ class EPaxos(Protocol[Replica]):
         if 2 * len(acks) > self.nodes:
             return Outcome(evolve(s, acks=frozenset(), leading=0, committed=s.deps))
         return Outcome(evolve(s, acks=acks))
-
-
-@frozen
-class Symmetric(EPaxos):
-    """The model after its author has followed the advice of a long check."""
-
-    def symmetric(self) -> tuple[tuple[Id, ...], ...]:
-        return (self.processes(),)
-
-
-@frozen
-class Annotated(Symmetric):
-    """The model as an expert would tune it."""
-
-    properties = (invariant(fields=["committed"])(same_dependencies),)

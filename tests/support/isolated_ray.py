@@ -1,4 +1,4 @@
-"""Runs Ray for tests and benchmarks in namespaces of their own. Linux only.
+"""Runs Ray for tests in namespaces of their own. Linux only.
 
 Ray contacts outside addresses when it starts, so the network namespace has only a loopback interface.
 The PID namespace ends all of Ray's processes with the program.
