@@ -1,4 +1,4 @@
-# `pre-commit install` runs these before each commit. They are the tools of the `test` extra, so that hooks,
+# `pre-commit install` runs these before each commit. The extra `ci` pins these tools, so that hooks,
 # .ci/run and editors never disagree about a version.
 repos:
   - repo: local

@@ -10,7 +10,7 @@ PYTHONS = ["3.11", "3.12", "3.13", "3.14"]
 @nox.session
 def lint(session: nox.Session) -> None:
     """Check style and format."""
-    session.install("ruff")
+    session.install(".[ci]")
     session.run("ruff", "check", ".")
     session.run("ruff", "format", "--check", ".")
 

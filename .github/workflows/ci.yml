@@ -22,7 +22,8 @@ jobs:
       - uses: actions/setup-python@v5
         with:
           python-version: "3.11"
-      - run: sudo apt-get update && sudo apt-get install --yes graphviz
+      # .ci/run installs these only as root. The runner has Chrome instead of Chromium.
+      - run: . .ci/tools && sudo apt-get update && sudo apt-get install --yes "${tested_programs[@]}"
       - run: .ci/run
 
   smoke:

@@ -1,4 +1,4 @@
-"""The operating system. Outside this package and `reproduce`, no code depends on the platform.
+"""The operating system. `tests/host/test_source.py` lists the other code that depends on the platform.
 
 Each function documents its fallback for a facility that is absent, is refused or returns nothing.
 """

@@ -183,8 +183,9 @@ class Environment(_Fixed):
         detector: The failure detector. `"perfect"` suspects exactly the peers that are down, paused
             or unreachable; see `upon` for one-way partitions. `"eventually-perfect"` can also
             suspect a healthy peer, within `Budget.suspicions`.
-        network: `"bag"` reorders messages, and `"set"` also loses and duplicates them. `"fifo"`
-            keeps the order between two processes.
+        network: `"bag"` reorders messages, and `"fifo"` keeps the order between two processes.
+            `"set"` reorders and duplicates them. There, safety properties also see losses, but
+            liveness, `@recoverable` and `@at_rest` properties assume delivery.
         storage: With `"write-through"`, durable fields are on disk at once. With `"write-back"`,
             they need a flush, which can occur whenever a timeout can, or not before a crash.
             Messages can overtake the flush unless their `Outcome` sets `sync`.

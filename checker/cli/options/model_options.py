@@ -95,7 +95,8 @@ def model_options(function: F) -> F:
         click.option(
             "--network",
             metavar="KIND",
-            help="Network: bag (reorders), set (also loses and duplicates) or fifo.",
+            help="Network: bag (reorders), fifo, or set (reorders and duplicates; safety properties"
+            " also see losses, but progress properties do not).",
         ),
         click.option(
             "--links",
