@@ -47,3 +47,21 @@ def test_the_broken_file_of_a_client_is_skipped(tmp_path):
 def test_values_may_be_named_like_a_settings_file(tmp_path, name):
     (row,), _ = with_unread(write(tmp_path, {name: NODE_SETS}))
     assert (row.checks[0].spec.model, row.checks[0].values["nodes"]) == ("elasticsearch-zen2", 3)
+
+
+STATEFUL_SET = (
+    "kind: StatefulSet\nscript: exec redis-server --cluster-enabled yes {{ .Values.a }}\n"
+)
+
+
+@pytest.mark.parametrize(
+    ("name", "template", "is_reported"),
+    [("redis", "", True), ("shop", STATEFUL_SET, True), ("shop", "kind: Service\n", False)],
+    ids=["by its name", "by its StatefulSet", "another program"],
+)
+def test_an_unrendered_chart_is_reported_if_it_may_run_a_supported_system(
+    tmp_path, name, template, is_reported
+):
+    files = {"Chart.yaml": f"apiVersion: v2\nname: {name}\n", "templates/main.yaml": template}
+    _, problems = with_unread(write(tmp_path, files))
+    assert any("chart was not rendered" in problem.message for problem in problems) == is_reported

@@ -140,3 +140,23 @@ def test_the_image_of_bitnami_makes_settings_of_its_variables(tmp_path, variable
     script = f"docker run -e ELASTICSEARCH_CLUSTER_NAME=x {variables} bitnami/elasticsearch:6.8.2"
     found = found_in(tmp_path, "run.sh", script)
     assert settings_of(found, HOSTS, MINIMUM, "node.roles") == [expected]
+
+
+@pytest.mark.parametrize(("settings", "count"), [([f"{MINIMUM}=2", f"{HOSTS}=a"], 1), ([], 0)])
+def test_several_settings_identify_the_server_in_an_unknown_image(tmp_path, settings, count):
+    text = f"services:\n  a: {{image: example/finder, environment: {settings}}}\n"
+    assert len(found_in(tmp_path, "compose.yml", text)) == count
+
+
+BUILT = f"services:\n  es: {{build: ./es, environment: [{MINIMUM}=2, {HOSTS}=a]}}\n"
+
+
+def test_a_build_finds_a_dockerfile_in_lower_case(tmp_path):
+    write(tmp_path, {"es/dockerfile": f"FROM {ELASTIC}:6.8.0\n"})
+    (node,) = found_in(tmp_path, "compose.yml", BUILT)
+    assert node.workload.version.text == "6.8.0" and not node.unknown
+
+
+def test_a_build_without_its_dockerfile_is_unknown(tmp_path):
+    (node,) = found_in(tmp_path, "compose.yml", BUILT)
+    assert "Dockerfile is not among the files" in str(node.unknown)

@@ -18,9 +18,20 @@ from splitbrain.search.request import SearchRequest
 from tests.support.places import SHARED
 
 SYSTEMS = installed_systems()
-needs_corpus = pytest.mark.skipif(
-    not SHARED.is_dir(), reason="not on this machine: the corpus of real files is absent"
+#: The corpus is an optional input of the release tier. These are the marks of a case that reads it.
+CORPUS_MARKS = (
+    pytest.mark.release,
+    pytest.mark.skipif(
+        not SHARED.is_dir(), reason="not on this machine: the corpus of real files is absent"
+    ),
 )
+
+
+def needs_corpus(test):
+    """Give `CORPUS_MARKS` to all cases of a test."""
+    for mark in CORPUS_MARKS:
+        test = mark(test)
+    return test
 
 
 def write(folder: Path, files: dict[str, str]) -> Path:

@@ -234,3 +234,26 @@ def test_detection_without_a_file_name(text, expected):
     assert (
         scopes(compose.load([source], Workspace(None))) if compose.is_compose(source) else None
     ) == expected
+
+
+def test_a_volume_with_the_bind_option_mounts_its_device(tmp_path):
+    files = {
+        "compose.yaml": {
+            "services": {"db": {"image": "db", "volumes": ["conf:/etc/db"]}},
+            "volumes": {"conf": {"driver_opts": {"o": "rw,bind", "device": "./settings"}}},
+        },
+        "settings/db.conf": "",
+    }
+    (mount,) = load_compose(tmp_path, files).containers[0].mounts
+    assert mount.path == tmp_path / "settings"
+
+
+def test_a_swarm_task_loses_only_its_anonymous_volumes(tmp_path):
+    db = {
+        "image": "db",
+        "volumes": ["/anonymous", "kept:/named"],
+        "deploy": {"placement": {"constraints": ["node.role == worker"]}},
+    }
+    stack = {"services": {"db": db}, "volumes": {"kept": {}}}
+    mounts = load_compose(tmp_path, {"compose.yaml": stack}).containers[0].mounts
+    assert {mount.target for mount in mounts if mount.storage.kind == "ephemeral"} == {"/anonymous"}

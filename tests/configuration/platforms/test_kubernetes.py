@@ -247,3 +247,30 @@ def test_an_overlay_that_cannot_be_applied_makes_its_workloads_unknown(tmp_path,
         tmp_path, BASE | {"prod/kustomization.yaml": f"resources:\n- ../base\n{line}"}
     ).containers
     assert message in str(db.unknown[0])
+
+
+def test_a_mount_uses_the_claim_template_of_its_name(tmp_path):
+    cloned = {"metadata": {"name": "logs"}, "spec": {"dataSource": {"name": "snapshot"}}}
+    claims = [cloned, {"metadata": {"name": "data"}}]
+    item = workload(
+        spec={"volumeClaimTemplates": claims}, volumeMounts=[{"name": "data", "mountPath": "/data"}]
+    )
+    (mount,) = load_manifests(tmp_path, {"db.yaml": item}).containers[0].mounts
+    assert (mount.storage.kind, mount.absent) == ("persistent", "")
+
+
+@pytest.mark.parametrize(
+    ("key", "value", "is_reported"),
+    [
+        ("pod.beta.kubernetes.io/init-containers", '[{"volumeMounts": []}]', True),
+        ("pod.beta.kubernetes.io/init-containers", '[{"name": "wait"}]', False),
+        ("example.com/note", "volumeMounts", False),
+    ],
+)
+def test_init_containers_in_an_annotation_are_reported_if_they_mount_volumes(
+    tmp_path, key, value, is_reported
+):
+    item = workload()
+    item["spec"]["template"]["metadata"]["annotations"] = {key: value}
+    found = errors(load_manifests(tmp_path, {"db.yaml": item}))
+    assert ("init containers in an annotation" in found) == is_reported

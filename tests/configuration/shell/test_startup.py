@@ -300,3 +300,8 @@ def test_an_inner_mount_hides_the_file_of_an_init_container():
     inner = Mount(HERE, "/conf/a.conf", files={"": Source("map.yml", "b\n")})
     (process,) = run("server", init=(init,), mounts=(Mount(HERE, "/conf", volume="v"), inner))
     assert process.files.read("/conf/a.conf").text == "b\n"
+
+
+def test_a_file_that_the_image_may_hold_leaves_a_condition_unknown():
+    (process,) = run("n=1\nif [ -f /opt/extra.sh ]; then n=2; fi\nexec server --quorum $n")
+    assert process.argv[-1].missing

@@ -1,5 +1,7 @@
 """From Consul's files, flags, images, chart and output to the parameters of the model."""
 
+import json
+
 import pytest
 
 from tests.support.places import SHARED
@@ -225,6 +227,45 @@ def test_given_size_applies_to_a_shared_file(tmp_path):
     write(tmp_path, server("bootstrap_expect = 1"))
     (check,) = configured("consul", tmp_path / "consul.hcl", nodes=3).checks
     assert check.values["bootstrap_expect"] == "1" and not check.spec.single
+
+
+def test_the_raft_configuration_of_the_http_api_gives_the_voters(tmp_path):
+    servers = [
+        {"ID": f"{n}", "Node": f"s{n}", "Address": f"s{n}:8300", "Leader": n == 1, "Voter": n < 4}
+        for n in (1, 2, 3, 4)
+    ]
+    (prepared,) = audited(write(tmp_path, {"raft.json": json.dumps({"Servers": servers})}))
+    assert prepared.checks[0].values["nodes"] == 3 and not problems(tmp_path)
+
+
+def test_a_server_in_bootstrap_mode_without_joins_is_alone(tmp_path):
+    text = 'server = true,\nbootstrap = true\ndata_dir = "/opt/consul"\n'
+    (prepared,) = audited(write(tmp_path, {"consul.hcl": text}))
+    assert prepared.checks[0].values["nodes"] == 1 and not problems(tmp_path)
+
+
+def test_the_file_of_a_client_has_no_check(tmp_path):
+    text = '{"data_dir": "/opt/consul", "retry_join": ["provider=gce tag_value=servers"]}'
+    write(tmp_path, {"consul/agent.hcl": text})
+    assert not any(prepared.checks for prepared in audited(tmp_path))
+    assert not problems(tmp_path)
+
+
+def test_a_drop_in_of_a_client_has_no_check(tmp_path):
+    write(tmp_path, {"consul.d/a.hcl": 'server = false\nretry_join = ["a"]\ndata_dir = "/d"\n'})
+    assert not audited(tmp_path)
+
+
+def test_an_invalid_gossip_key_in_a_file_that_nothing_starts_is_a_warning(tmp_path):
+    (prepared,) = audited(write(tmp_path, server('encrypt = "fill-me-in"')))
+    found = {d.rule: d.severity for d in prepared.checks[0].spec.diagnostics}
+    assert found["startup/invalid-key"] == "warning"
+
+
+def test_a_template_that_prints_the_joins_as_one_value_gives_no_verdict(tmp_path):
+    text = "server = true\nbootstrap_expect = {{ count }}\nretry_join = [{{ addresses }}]\n"
+    write(tmp_path, {"consul.hcl.j2": text})
+    assert problems(tmp_path) and not any(prepared.checks for prepared in audited(tmp_path))
 
 
 @needs_corpus

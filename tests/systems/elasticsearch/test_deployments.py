@@ -374,3 +374,13 @@ def test_files_that_the_distribution_ships_are_no_nodes(tmp_path):
         "image/docker-entrypoint.sh": 'exec elasticsearch "$@"\n',
     }
     assert len(audited(write(tmp_path, files))) == 1
+
+
+def test_voters_on_one_host_fail_together():
+    check = check_of(f"{SEEDS}: ['a:9300', 'a:9301', 'b:9300']\n{INITIAL}: [x, y, z]\n")
+    assert (check.values["nodes"], check.values["hosts"]) == (3, "1,2")
+
+
+def test_an_override_file_without_its_base_gives_no_verdict():
+    text = f"services:\n  elasticsearch:\n    environment: ['{SEEDS}=a,b', '{INITIAL}=a,b']\n"
+    assert "neither an image nor a build" in refusal(text)

@@ -6,14 +6,14 @@ import pytest
 
 from splitbrain.errors import ConfigurationError
 from tests.support.places import SHARED
-from tests.support.systems import configured, needs_corpus
+from tests.support.systems import CORPUS_MARKS, configured, needs_corpus
 from tests.systems.elasticsearch.outcomes import OWN, REAL, ZEN2
 from tests.systems.elasticsearch.reading import refusal
 
 HERE = Path(__file__).parent / "files"
 ROWS = [pytest.param(HERE / name, row, id=name) for name, row in OWN.items()]
 ROWS += [
-    pytest.param(SHARED / name, row, id=name, marks=needs_corpus) for name, row in REAL.items()
+    pytest.param(SHARED / name, row, id=name, marks=CORPUS_MARKS) for name, row in REAL.items()
 ]
 
 
@@ -52,5 +52,9 @@ def test_masters_that_are_scaled_to_zero_give_no_verdict():
 
 def test_every_file_has_a_row():
     assert {path.name for path in HERE.iterdir()} == set(OWN)
+
+
+@needs_corpus
+def test_every_file_of_the_corpus_has_a_row():
     real = {f"{path.parent.name}/{path.name}" for path in SHARED.glob("elasticsearch*/*")}
-    assert real == set(REAL) or not SHARED.is_dir()
+    assert real == set(REAL)

@@ -288,3 +288,17 @@ def test_any_settings_give_a_located_error_or_searches(files):
         assert ".yml:" in str(error)
     else:
         assert all([*check.rules.scenarios(values)] for values in check.cases())
+
+
+def test_seed_hosts_with_several_ports_put_voters_on_one_host():
+    check = check_of(f"{MINIMUM}: 3\n{HOSTS}: ['a:9300', 'a:9301', 'b:9300', 'b:9301']\n")
+    assert (check.values["nodes"], check.values["voters_per_host"]) == (4, 2)
+
+
+def test_a_template_that_prints_all_settings_must_be_rendered_first():
+    message = refusal("<% all = load %>\n<%= all.dump %>\n")
+    assert "an ERB template" in message and "render it first" in message
+
+
+def test_an_unquoted_wildcard_is_reported_with_its_fix():
+    assert "begins with * must be quoted" in refusal(f"{TWO}http.cors.allow-origin: *\n")

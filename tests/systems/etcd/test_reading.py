@@ -4,6 +4,7 @@ import json
 from pathlib import Path
 
 import pytest
+import yaml
 
 from splitbrain.configuration.health import facts_of
 from splitbrain.configuration.observations import INSPECT, Down
@@ -361,6 +362,112 @@ def test_discovery_leaves_the_size_open(tmp_path):
 def test_warnings(tmp_path, files, rules):
     (check,) = audited(write(tmp_path, files))[0].checks
     assert [*map(family, notable(check.spec.diagnostics))] == rules
+
+
+def table(header, rows):
+    """What `etcdctl -w table` prints for the rows of the simple format."""
+    lines = [f"| {line.replace(', ', ' | ')} |\n" for line in (header, *rows.splitlines())]
+    border = "+----" * len(header.split(",")) + "+\n"
+    return "".join([border, lines[0], border, *lines[1:], border])
+
+
+def fields(*blocks):
+    """What `etcdctl -w fields` prints."""
+    return "".join(
+        "".join(f'"{name}" : {json.dumps(value)}\n' for name, value in block.items()) + "\n"
+        for block in blocks
+    )
+
+
+LIST_HEADER = "ID, STATUS, NAME, PEER ADDRS, CLIENT ADDRS, IS LEARNER"
+STATUS_HEADER = (
+    "ENDPOINT, ID, VERSION, DB SIZE, IS LEADER, IS LEARNER, "
+    "RAFT TERM, RAFT INDEX, RAFT APPLIED INDEX, ERRORS"
+)
+WITH_LEARNER = f"{MEMBERS}4abcdef012, unstarted, , http://e4:2380, , true\n"
+JSON_MEMBERS = [
+    *({"ID": n, "name": f"e{n}", "peerURLs": [f"http://e{n}:2380"]} for n in (1, 2, 3)),
+    {"ID": 4, "peerURLs": ["http://e4:2380"], "isLearner": True},
+]
+JSON_STATUS = [
+    {
+        "Endpoint": f"e{n}:2379",
+        "Status": {"header": {"member_id": n}, "version": "3.5.9", "dbSize": 4096, "leader": 1},
+    }
+    for n in (1, 2, 3)
+]
+MEMBER_FIELDS = [
+    {"ID": n, "Name": f"e{n}", "PeerURL": f"http://e{n}:2380", "IsLearner": n == 4}
+    for n in (1, 2, 3, 4)
+]
+STATUS_FIELDS = [
+    {
+        "ClusterID": 7,
+        "MemberID": n,
+        "Version": "3.5.9",
+        "DBSize": 4096,
+        "Leader": 1,
+        "Endpoint": f"e{n}:2379",
+    }
+    for n in (1, 2, 3)
+]
+THIRD_IS_DOWN = (
+    '{"level":"warn","msg":"retrying of unary invoker failed","target":"e3:2379"}\n'
+    "Failed to get the status of endpoint e3:2379 (context deadline exceeded)\n"
+)
+THREE_VOTERS = {
+    "member list, simple": WITH_LEARNER,
+    "member list, table": table(LIST_HEADER, WITH_LEARNER),
+    "member list, json": json.dumps({"header": {"cluster_id": 7}, "members": JSON_MEMBERS}),
+    "member list, fields": '"ClusterID" : 7\n"MemberID" : 1\n' + fields(*MEMBER_FIELDS),
+    "endpoint status, table": table(STATUS_HEADER, STATUS),
+    "endpoint status, json": json.dumps(JSON_STATUS),
+    "endpoint status, fields": fields(*STATUS_FIELDS),
+    "endpoint status, one down": table(STATUS_HEADER, STATUS.partition("e3")[0]) + THIRD_IS_DOWN,
+}
+
+
+@pytest.mark.parametrize("name", THREE_VOTERS)
+def test_each_output_format_of_etcdctl_gives_the_voters(tmp_path, name):
+    write(tmp_path, {"out.txt": THREE_VOTERS[name]})
+    (check,) = configured("etcd", tmp_path / "out.txt").checks
+    assert check.values["nodes"] == 3
+
+
+@pytest.mark.parametrize(
+    "peers",
+    ["", "initial-cluster:\ndiscovery:\n", "initial-cluster: solo=http://localhost:2380,\n"],
+    ids=["no list", "empty list", "trailing comma"],
+)
+def test_a_file_that_lists_no_peer_is_a_single_member(tmp_path, peers):
+    text = f"name: solo\ndata-dir: /srv/etcd\nlisten-client-urls: http://localhost:2379\n{peers}"
+    (check,) = configured("etcd", write(tmp_path, {"etcd.yml": text}) / "etcd.yml").checks
+    assert check.spec.single
+
+
+def test_a_unit_whose_member_list_is_a_placeholder_gives_no_verdict(tmp_path):
+    unit = "[Service]\nExecStart=/opt/etcd --name e1 --initial-cluster ${peers}\n"
+    problems = problems_of(write(tmp_path, {"etcd.service": unit}) / "etcd.service")
+    assert "etcd.service:2" in problems and "peers" in problems
+
+
+def test_an_unknown_image_with_a_member_list_is_assumed_to_pass_its_flags_on(tmp_path):
+    flags = command(2).removeprefix("etcd ")
+    (prepared,) = audited(write(tmp_path, compose(image="example/etcd", command=flags)))
+    assert prepared.checks[0].values["nodes"] == 3
+    assert "example/etcd passes its settings" in prepared.target.cluster.doubt
+
+
+def test_an_official_image_without_a_release_is_read(tmp_path):
+    (prepared,) = audited(write(tmp_path, compose(image="quay.io/coreos/etcd:latest")))
+    assert prepared.checks[0].values["nodes"] == 3 and not prepared.problems
+
+
+def test_a_claim_that_is_never_mounted_keeps_no_data(tmp_path):
+    (stateful_set,) = (d for d in yaml.safe_load_all(STATEFUL_SET) if d["kind"] == "StatefulSet")
+    stateful_set["spec"]["volumeClaimTemplates"] = [{"metadata": {"name": "unused"}}]
+    (prepared,) = audited(write(tmp_path, {"a.yaml": yaml.safe_dump(stateful_set)}))
+    assert unusual(prepared) == {"ephemeral": "true"}
 
 
 @needs_corpus

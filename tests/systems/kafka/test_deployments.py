@@ -4,7 +4,7 @@ import pytest
 import yaml
 
 from splitbrain.models.systems.kafka.spec import SYSTEM
-from tests.support.systems import audited, write
+from tests.support.systems import audited, configured, write
 from tests.systems.kafka.deployments import (
     PROPERTIES,
     SAFE,
@@ -235,3 +235,18 @@ def test_strimzi_without_a_verdict(tmp_path, pools, phrase):
 def test_offsets_topic_with_the_images_default(count, image, expected, tmp_path):
     found = rules(compose(tmp_path, brokers(count, image, {})))
     assert found & {"kafka/too-few-brokers", "kafka/internal-topics"} == expected
+
+
+def test_the_folder_of_the_distribution_gives_the_release(tmp_path):
+    text = PROPERTIES.replace("/data", "/srv/kafka_2.12-2.0.1/records")
+    write(tmp_path, {"server.properties": text})
+    (case,) = configured("kafka", tmp_path / "server.properties").checks[0].cases()
+    assert (case["version"], case["acks"]) == ("2.0", "1")
+
+
+@pytest.mark.parametrize(("line", "minimum"), [("", 2), ("min.insync.replicas=1\n", 1)])
+def test_without_automatic_topics_three_replicas_are_assumed(tmp_path, line, minimum):
+    text = f"broker.id=1\nlog.dirs=/data\nauto.create.topics.enable=false\n{line}"
+    (prepared,) = audited(write(tmp_path, {"server.properties": text}))
+    assert replication(prepared) == [(3, minimum)]
+    assert prepared.checks[0].spec.parameters["nodes"].origin.kind == "assumed"

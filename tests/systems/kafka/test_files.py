@@ -140,6 +140,12 @@ def test_unrelated_voter_lists_contradict_each_other():
         configured("kraft", CONTROLLERS / "three.properties", CONTROLLERS / "one.properties")
 
 
+def test_a_comment_behind_the_broker_id_is_part_of_its_value(tmp_path):
+    write(tmp_path, {"server.properties": PROPERTIES.replace("id=1", "id=1 # the first")})
+    with pytest.raises(ConfigurationError, match="id is '1 # the first'"):
+        configured("kafka", tmp_path / "server.properties")
+
+
 @needs_corpus
 def test_real_files():
     files = {number: SHARED / "kafka" / f"0{number}.properties" for number in (1, 3, 5, 7)}

@@ -1,5 +1,6 @@
 """The parameters that MongoDB's files give, without searching."""
 
+import json
 from textwrap import indent
 
 import pytest
@@ -323,6 +324,87 @@ def test_the_files_choose_the_model(tmp_path):
 def test_an_unknown_version_leaves_the_write_concern_open(tmp_path):
     (check,) = configured("mongodb", write(tmp_path, deployed(image="example/database:1"))).checks
     assert [case["w"] for case in check.cases()] == ["majority", "1"]
+
+
+def printed_config(delay, third="arbiterOnly: true, priority: 0", version="1"):
+    """`rs.conf()` as a shell prints it. `delay` is the field with the delay of the third member."""
+    members = (
+        f"{{_id: 0, host: 'a'}}, {{_id: 1, host: 'b'}}, {{_id: 2, host: 'c', {third}, {delay}}}"
+    )
+    return f"{{\n  _id: 'rs0',\n  protocolVersion: {version},\n  members: [{members}]\n}}\n"
+
+
+def printed_status(*states):
+    members = [
+        {"_id": n, "name": f"m{n}:27017", "stateStr": state} for n, state in enumerate(states)
+    ]
+    for member in members:
+        if member["stateStr"] != "ARBITER":
+            member["optime"] = {"t": 1}
+    return json.dumps({"set": "rs0", "myState": 1, "members": members}, indent=2)
+
+
+HIDDEN = "arbiterOnly: false, hidden: true, priority: 0, votes: 0"
+DELAYED = "1,1,delayed-nonvoting"
+CANONICAL = {"arbiterOnly": False, "priority": {"$numberInt": "0"}}
+SPLIT_LONG = {"low": 0, "high": 0, "unsigned": False}
+PRINTED = {
+    "mongo": (printed_config("slaveDelay: NumberLong(0)", version="NumberLong(1)"), PSA, "1"),
+    "mongosh": (printed_config("secondaryDelaySecs: Long('0')", version="Long('1')"), PSA, "1"),
+    "mongosh, delayed": (
+        printed_config("secondaryDelaySecs: Long('600')", HIDDEN),
+        DELAYED,
+        "majority",
+    ),
+    "EJSON.stringify": (
+        config(CANONICAL | {"secondaryDelaySecs": {"$numberLong": "0"}}, protocolVersion=1),
+        "1,1,0",
+        "majority",
+    ),
+    "JSON.stringify": (
+        config({"arbiterOnly": False, "secondaryDelaySecs": SPLIT_LONG}, protocolVersion=1),
+        "1,1,1",
+        "majority",
+    ),
+    "JSON.stringify, delayed": (
+        config(CANONICAL | {"secondaryDelaySecs": SPLIT_LONG | {"low": 600}}, protocolVersion=1),
+        "1,1,delayed",
+        "majority",
+    ),
+    "rs.status": (printed_status("PRIMARY", "SECONDARY", "ARBITER"), PSA, "1"),
+    "rs.status, one down": (
+        printed_status("PRIMARY", "(not reachable/healthy)", "ARBITER"),
+        PSA,
+        "1",
+    ),
+}
+
+
+@pytest.mark.parametrize("name", PRINTED)
+def test_each_output_format_of_the_shells_gives_the_members(name, tmp_path):
+    text, members, w = PRINTED[name]
+    (check,) = configured("mongodb", write(tmp_path, {"out.txt": text}) / "out.txt").checks
+    assert (check.values["members"], check.values.get("w")) == (members, w)
+
+
+def test_with_its_secondary_down_a_set_with_an_arbiter_tolerates_no_further_failure(tmp_path):
+    write(tmp_path, {"out.txt": printed_status("PRIMARY", "(not reachable/healthy)", "ARBITER")})
+    (check,) = configured("mongodb", tmp_path / "out.txt").checks
+    assert not check.spec.health.outages
+    assert check.spec.health.changes == {"nodes": 2, "members": "1,1", "w": "1"}
+
+
+def test_the_old_shell_does_not_decide_the_default_write_concern(tmp_path):
+    write(tmp_path, {"a.sh": f"mongo <<END\n{initiate()}END\n"})
+    (check,) = configured("mongodb", tmp_path).checks
+    assert {case["w"] for case in check.cases()} == {"majority", "1"}
+
+
+def test_an_import_tool_is_neither_a_member_nor_a_script(tmp_path):
+    files = deployed()
+    files["compose.yaml"] += "  seed: {image: 'mongo:8.0', command: mongoimport --host a x.json}\n"
+    (prepared,) = audited(write(tmp_path, files))
+    assert prepared.checks[0].values["members"] == "1,1,1" and not prepared.problems
 
 
 @needs_corpus

@@ -4,8 +4,10 @@ import pytest
 import yaml
 
 from splitbrain.configuration.cluster import Cluster
-from tests.support.systems import inventory, write
-from tests.systems.redis.deployments import MONITOR, assert_values, checks_in, problems_in
+from splitbrain.errors import ConfigurationError
+from tests.configuration.platforms.projects import workload
+from tests.support.systems import configured, inventory, write
+from tests.systems.redis.deployments import MONITOR, assert_values, checks_in, cluster, problems_in
 
 
 def compose(**services):
@@ -229,3 +231,30 @@ def test_sentinels_join_another_project_only_if_one_fits(tmp_path, projects, is_
         write(tmp_path / name, compose(store=server("--appendonly yes"), copy=REPLICA))
     write(tmp_path / "watch", compose(watch=sentinels()))
     assert_values(*checks_in(tmp_path, {}), appendonly=is_joined)
+
+
+@pytest.mark.parametrize(("seconds", "is_reported"), [(10, True), (11, False)])
+def test_the_replication_timeout_must_exceed_the_ping_period(tmp_path, seconds, is_reported):
+    (check,) = cluster(tmp_path, f"repl-timeout {seconds}\n").checks
+    assert any("idle links time out" in d.message for d in check.spec.diagnostics) == is_reported
+
+
+@pytest.mark.parametrize(
+    ("options", "is_reported"), [("", True), ("--cluster-announce-ip 192.0.2.1", False)]
+)
+def test_a_persistent_nodes_conf_keeps_stale_pod_addresses(tmp_path, options, is_reported):
+    command = f"redis-server --cluster-enabled yes --cluster-config-file /data/nodes.conf {options}"
+    pods = workload(
+        spec={"replicas": 6, "volumeClaimTemplates": [{"metadata": {"name": "data"}}]},
+        image="redis:8.0",
+        command=[*command.split(), "--save", ""],
+        volumeMounts=[{"name": "data", "mountPath": "/data"}],
+    )
+    (check,) = checks_in(tmp_path, {"redis.yaml": yaml.safe_dump(pods)})
+    assert any("records pod IP" in d.message for d in check.spec.diagnostics) == is_reported
+
+
+def test_the_values_of_an_unknown_chart_must_be_rendered(tmp_path):
+    text = "replicaCount: 3\nimage: {repository: example/redis-sentinel, tag: '7.2'}\n"
+    with pytest.raises(ConfigurationError, match=r"unknown chart .* Render the chart"):
+        configured("redis-sentinel", write(tmp_path, {"values.yaml": text}) / "values.yaml")

@@ -4,7 +4,7 @@ import pytest
 
 from splitbrain.errors import ConfigurationError
 from tests.support.places import SHARED
-from tests.support.systems import configured, judged, needs_corpus
+from tests.support.systems import CORPUS_MARKS, configured, judged
 from tests.systems.redis.deployments import FILES
 
 #: (exit code, numbers of voters, number of replicas)
@@ -96,7 +96,7 @@ def rows(kind):
                 id=name,
                 marks=marks,
             )
-            for root, table, marks in ((FILES, OWN, ()), (SHARED, REAL, needs_corpus))
+            for root, table, marks in ((FILES, OWN, ()), (SHARED, REAL, CORPUS_MARKS))
             for name, row in table.items()
             if isinstance(row, kind)
         ],

@@ -281,6 +281,13 @@ def test_jraft_controllers(tmp_path):
     assert [warning.rule for warning in notable(check.spec.diagnostics)] == ["quorum/two-voters"]
 
 
+def test_a_master_without_slaves_or_a_volume_gets_a_storage_warning(tmp_path):
+    text = (OPERATOR % "deleteWhen=04").replace("replicaPerGroup: 2", "replicaPerGroup: 0")
+    specs = [check.spec for check in checks(tmp_path, {"mq.yaml": text})]
+    assert all(spec.single for spec in specs)
+    assert [spec.diagnostics[0].rule for spec in specs] == ["rocketmq/ephemeral-store"] * 2
+
+
 @needs_corpus
 def test_masters_without_slaves_are_single_brokers_with_a_storage_warning():
     clusters = audited(next(SHARED.rglob("07-k8s-rocketmq")))

@@ -178,6 +178,11 @@ def test_conf_output_does_not_show_force_sync(tmp_path):
         read(tmp_path, head)
 
 
+def test_a_server_that_lists_itself_by_the_wildcard_address_is_a_voter(tmp_path):
+    write(tmp_path, {"zoo.cfg": WHOLE.replace("zk2", "0.0.0.0")})
+    assert configured("zab", tmp_path / "zoo.cfg").checks[0].values["nodes"] == 3
+
+
 @needs_corpus
 def test_public_files():
     folder = SHARED / "zookeeper"
