@@ -76,23 +76,6 @@ def code(words: str) -> str:
     return f"`{words}`" if words else ""
 
 
-def knobs(model: Model) -> str:
-    """Write the knobs of a model: settings of the real system first, bounds of the scope last."""
-    protocol = model.build({})
-    order = ("setting", "option", "bound")
-    return table(
-        ("name", "kind", "values", "default", "meaning"),
-        (
-            (
-                code(knob.setting or knob.name),
-                knob.role,
-                knob.type_name(),
-                code(value_text(getattr(protocol, knob.name))),
-                knob.doc,
-            )
-            for knob in sorted(model.knobs(), key=lambda knob: order.index(knob.role))
-        ),
-    )
 
 
 def bugs(model: Model) -> str:
@@ -438,7 +421,7 @@ def textbook(path: str) -> str:
     return table(("model and its assumptions", "property", "options", "verdict", "source"), rows)
 
 
-MODEL_PARTS = {part.__name__: part for part in (knobs, catalogue, views)}
+MODEL_PARTS = {part.__name__: part for part in (catalogue, views)}
 PARTS = {
     part.__name__: part
     for part in (
