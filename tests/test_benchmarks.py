@@ -199,6 +199,7 @@ def test_the_page_has_every_table() -> None:
     assert "| splitbrain table, 1 worker | 4,144,275 |" in page
 
 
+@pytest.mark.release
 def test_a_process_is_measured_with_its_memory(tmp_path: Path) -> None:
     ran = run([sys.executable, "-c", "print(len(bytearray(300_000_000)))"], tmp_path)
     assert (ran.code, ran.out) == (0, "300000000\n")

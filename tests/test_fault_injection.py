@@ -93,6 +93,7 @@ def test_any_search_goes_on(
     go_on(Question(protocol, environment, properties, limits=limits, symmetry=symmetry), ends)
 
 
+@pytest.mark.release
 def test_a_search_goes_on_where_a_component_was_out_of_reach() -> None:
     """That is written down as a local state that there is not."""
     protocol = DrawnSeen(nodes=2, seed=250, fuel=1, parts=75)
@@ -242,6 +243,7 @@ def test_damage_is_found(kept: Path, random: Random, count: int) -> None:
     assert answer(FALLING, kept, resume=True)["complete"]
 
 
+@pytest.mark.release
 def test_a_step_that_the_model_lacks_is_damage(kept, monkeypatch):
     """The search for such a step ends with StopIteration."""
     restore = "splitbrain.table.search.checkpoint.Checkpoint._restore"

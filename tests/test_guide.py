@@ -73,6 +73,7 @@ def test_the_examples_of_properties_apply_to_the_tutorial() -> None:
     assert report.verdicts == expected
 
 
+@pytest.mark.release
 def test_the_catalogue_can_be_blessed(
     capsys: pytest.CaptureFixture[str], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

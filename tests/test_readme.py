@@ -82,6 +82,7 @@ def test_pages_match_the_output_of_their_commands(page, full_work):
     assert runpy.run_path(str(ROOT / "docs/make_pages.py"))["made"](text, search=True) == text
 
 
+@pytest.mark.ci
 def test_the_model_of_the_readme_runs_when_pasted_and_its_fix_holds(command, tmp_path):
     model = programs()["election.py"]
     (fix,) = re.findall(r"`(voted: .*?)`", README)
@@ -127,6 +128,7 @@ def test_four_lines_find_a_bug(
     assert "After nine steps" in page and (tmp_path / "any-log.svg").exists()
 
 
+@pytest.mark.ci
 def test_a_check_from_python(capsys: pytest.CaptureFixture[str]) -> None:
     page = (ROOT / "docs/authors/python.md").read_text(encoding="utf-8")
     (example,) = re.findall(r"```python\n(.*?)```", page, re.DOTALL)
@@ -158,7 +160,7 @@ def test_ci_runs_the_test_command_of_the_readme() -> None:
     assert f"\n{command}\n" in ci
 
 
-@pytest.mark.ci(readme=1)
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("name", "arguments"),
     [

@@ -25,7 +25,7 @@ def rows_of(folder, deployment, layout):
     return sorted(results), members
 
 
-@pytest.mark.release(ci=40, cases=300)
+@pytest.mark.release(ci=10, cases=300)
 @pytest.mark.parametrize("layout", LAYOUTS)
 @pytest.mark.parametrize("deployment", DEPLOYMENTS)
 def test_every_layout_gives_the_same_clusters(tmp_path, deployment, layout):

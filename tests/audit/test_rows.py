@@ -72,6 +72,7 @@ def test_other_deployments_and_malformed_files_stay_apart(tmp_path, files):
     assert len(rows) + len(problems) == 2
 
 
+@pytest.mark.release
 def test_settings_of_an_unread_launcher_are_checked_under_a_guess(tmp_path):
     files = {"files/zoo.cfg": ENSEMBLE, "templates/zk.service.j2": UNIT}
     (row,), problems = report(tmp_path, files)
@@ -296,6 +297,7 @@ LAYOUTS = {
 }
 
 
+@pytest.mark.release(ci=11)
 @pytest.mark.parametrize(("files", "relation"), LAYOUTS.values(), ids=LAYOUTS)
 def test_the_relation_that_takes_a_files_row(tmp_path, files, relation):
     found = inventory(write(tmp_path, files))

@@ -164,6 +164,7 @@ def test_paths_name_test_folders_and_the_rest_is_listed(command):
     assert "not searched (not among the paths of the settings file): other" in command.out
 
 
+@pytest.mark.release(ci=2)
 @pytest.mark.parametrize(
     ("line", "code"),
     [

@@ -21,12 +21,13 @@ SLOW = [each.full_name(row) for each in CATALOGUES for row in each.rows if row.s
 ALL = [each.full_name(row) for each in CATALOGUES for row in each.rows]
 
 
+@pytest.mark.ci(readme=8)
 @pytest.mark.parametrize("name", [name for name in SMALLEST if name not in SLOW])
 def test_the_smallest_bug_of_a_model_is_as_expected(name):
     assert not run(*name.split("/")).problems
 
 
-@pytest.mark.release(ci=25)
+@pytest.mark.release(ci=4)
 @pytest.mark.parametrize("name", [name for name in ALL if name not in SMALLEST + SLOW])
 def test_a_row_is_as_expected(name):
     assert not run(*name.split("/")).problems

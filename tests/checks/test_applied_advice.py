@@ -132,6 +132,7 @@ def draft(command, tmp_path):
 # -- something grows -------------------------------------------------------------------------------
 
 
+@pytest.mark.release(ci=2)
 @pytest.mark.parametrize(
     ("first", "following", "condition"),
     [
@@ -158,6 +159,7 @@ def test_no_limit_is_printed_for_a_field_that_may_be_none(draft, command):
     assert "Count the firings of the timer ping in a new field" in command.out
 
 
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("decorator", [*WHOLE_RUNS, "eventually"])
 def test_the_printed_guard_gives_a_verdict_and_passes_lint(draft, command, decorator):
     draft.write(decorator)
@@ -217,6 +219,7 @@ def test_a_goal_gets_no_state_constraint(draft, command, decorator):
     assert run_offered(command) == 0
 
 
+@pytest.mark.release
 def test_real_code_gets_a_number_of_firings(draft):
     draft.edit({MODEL: ADAPTER})
     assert draft.check("--nodes=2", states=20) == 20
@@ -254,6 +257,7 @@ def test_the_printed_symmetry_is_accepted(draft):
 # -- a bound leaves a goal open ----------------------------------------------------------------------
 
 
+@pytest.mark.release(ci=4)
 @pytest.mark.parametrize("decorator", [*WHOLE_RUNS, "eventually"])
 def test_a_limit_that_prevents_a_verdict_becomes_a_guard(draft, command, decorator):
     draft.write(decorator, {GUARD: LIMITED})
@@ -293,6 +297,7 @@ def test_a_state_constraint_that_prevents_a_verdict_is_replaced(draft, command, 
 # -- outages ---------------------------------------------------------------------------------------
 
 
+@pytest.mark.release(ci=3)
 @pytest.mark.parametrize(
     ("decorator", "fault"),
     [

@@ -133,6 +133,7 @@ def test_the_text_report_names_the_reductions(early, command):
     assert "reductions: symmetry, dead-messages, deferred-replies" in command.out
 
 
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize(
     "option",
     [
@@ -176,6 +177,7 @@ def test_a_counterexample_after_the_change_replays(early, command, tmp_path):
     assert command("replay", trace) == 0
 
 
+@pytest.mark.release
 def test_a_sweep_obeys_no_reduce(command, monkeypatch):
     monkeypatch.setattr("splitbrain.cli.commands.sweep.STATES_BEFORE_REDUCTIONS", 8)
     assert command("sweep", "paxos", "--over=ballots=2", "--no-reduce", "--json") == 0
@@ -212,6 +214,7 @@ def test_many_distinct_parts_start_the_reductions_at_one_point_in_both_engines(m
         assert reduced_after("reference") == reduced_after("table") == expected
 
 
+@pytest.mark.release
 def test_a_plain_checkpoint_resumes_with_reduce(command, tmp_path):
     """An earlier release wrote one for --reduce if the model had no symmetry yet."""
     assert command(*PAXOS, "--max-states=20", "--checkpoint", tmp_path) == 20

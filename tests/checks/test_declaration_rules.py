@@ -100,6 +100,7 @@ def write(tmp_path):
     return write_model
 
 
+@pytest.mark.release(readme=10, ci=29)
 @pytest.mark.parametrize("model", installed(), ids=lambda model: model.name)
 def test_a_property_that_a_subclass_adds_is_checked(model):
     @invariant
@@ -139,6 +140,7 @@ def test_a_property_missing_from_the_default_properties_is_named(command, write)
     assert "because `promises` omits them: forgotten" in command.out
 
 
+@pytest.mark.release(readme=1, ci=2)
 @pytest.mark.parametrize("base", [CLAIMS, WORKER], ids=["model", "adapter"])
 @pytest.mark.parametrize("where", ["definitions", "body"])
 def test_a_property_that_no_model_lists_is_named(command, write, base, where):
@@ -344,6 +346,7 @@ def test_a_hunt_takes_further_walks_for_evidence(command, write):
     assert "seed 0: 1 walk," in command.out
 
 
+@pytest.mark.release(readme=3, ci=5)
 @pytest.mark.parametrize(
     ("owns", "is_earlier_form"),
     [

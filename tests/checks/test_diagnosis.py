@@ -121,6 +121,7 @@ def test_symmetry_is_suggested_for_the_nodes_that_are_alike(model, groups):
     assert text.partition("def symmetric(self): return ")[2] == groups
 
 
+@pytest.mark.release(ci=2)
 @pytest.mark.parametrize(
     "options",
     [["--engine=reference"], ["--engine=table"], ["--engine=table", "--search=dfs"]],
@@ -215,6 +216,7 @@ def test_the_diagnosis_takes_only_its_share_of_the_time():
 # -- a stopped check -------------------------------------------------------------------------------
 
 
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("engine", ["reference", "table"])
 def test_no_covered_run_is_a_counterexample(engine):
     @splitbrain.invariant()
@@ -267,6 +269,7 @@ def test_a_stopped_check_says_what_it_covered(command, options, text):
     assert text in command.out
 
 
+@pytest.mark.release(ci=4)
 @pytest.mark.parametrize(
     ("arguments", "expected"),
     [

@@ -93,6 +93,7 @@ class Compiling:
         return self.looks < 0
 
 
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize(("looks", "engine"), [(2, "table"), (10**6, "reference")])
 def test_a_search_goes_on_while_its_code_is_compiled(
     monkeypatch: pytest.MonkeyPatch, looks: int, engine: str
@@ -106,6 +107,7 @@ def test_a_search_goes_on_while_its_code_is_compiled(
     assert started.asked == "bfs" and started.ended
 
 
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("python", ["/no/such/python", "/bin/false"])
 def test_a_search_whose_code_cannot_be_compiled_goes_on_without(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str], python: str
@@ -119,6 +121,7 @@ def test_a_search_whose_code_cannot_be_compiled_goes_on_without(
     assert capsys.readouterr().err.count("could not be compiled") == 1
 
 
+@pytest.mark.release
 def test_a_short_search_compiles_nothing(monkeypatch: pytest.MonkeyPatch) -> None:
     started = Compiling(0)
     monkeypatch.setattr(engines, "COMPILE_AFTER_SECONDS", 3600)

@@ -152,7 +152,7 @@ AFTER_RESTART = (
 )
 
 
-@pytest.mark.release(readme=1, ci=2, cases=2)
+@pytest.mark.release(readme=1, cases=2)
 @pytest.mark.parametrize("place", ["script", "function"])
 def test_a_deep_check_finds_a_dependence_that_needs_a_fault(tmp_path, monkeypatch, place):
     def verdict(model):
@@ -181,7 +181,7 @@ def print_error_in_worker(cls):
 """
 
 
-@pytest.mark.release(ci=1, cases=2)
+@pytest.mark.release(cases=2)
 @pytest.mark.parametrize("command", [["test_shop.py"], ["-c", "import test_shop as t; t.main(2)"]])
 def test_a_worker_copies_such_a_model_too(tmp_path, command):
     """Other hash seeds would not find this dependence, because the set has integers."""

@@ -96,6 +96,7 @@ KINDS = {
 }
 
 
+@pytest.mark.release(ci=11)
 @engines
 @pytest.mark.parametrize("kind", KINDS)
 def test_a_plain_property_is_called_as_often_as_a_declared_one(kind, engine, monkeypatch):

@@ -12,6 +12,7 @@ from tests.support.places import ROOT
 SERVER = ROOT / "examples/implementations/server.py"
 
 
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize(
     ("options", "reduction", "reason"),
     [

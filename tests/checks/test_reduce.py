@@ -124,6 +124,7 @@ def test_the_hint_is_given_where_it_helps(command, monkeypatch, args, hinted):
     assert ("add --reduce (symmetry, dead-messages" in command.err) == hinted
 
 
+@pytest.mark.release
 def test_a_sweep_reduces_its_large_points(command, monkeypatch):
     monkeypatch.setattr(sweep, "STATES_BEFORE_REDUCTIONS", 5_000)
     assert command("sweep", "paxos", "--over", "ballots=1..2", "--json") == 0
@@ -131,6 +132,7 @@ def test_a_sweep_reduces_its_large_points(command, monkeypatch):
     assert ["--reduce" in point["command"] for point in points] == [False, True]
 
 
+@pytest.mark.release
 def test_symmetry_rests_on_the_catalogue_only_for_the_same_source_and_scope(monkeypatch, tmp_path):
     def rests(model):
         (search,) = check(model, reduce=True, properties=("agreement",)).report.searches
@@ -151,6 +153,7 @@ def test_symmetry_rests_on_the_catalogue_only_for_the_same_source_and_scope(monk
     assert not rests(Paxos())
 
 
+@pytest.mark.release(ci=45)
 @pytest.mark.parametrize("model", registry.installed(), ids=lambda model: model.name)
 def test_a_shipped_model_is_not_taken_for_a_patched_one(model):
     assert not verified.is_patched(model.protocol.__module__)

@@ -105,7 +105,7 @@ class Cells(Protocol):
         return Outcome(evolve(s, value=mine), t=evolve(t, value=theirs))
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize(("engine", "symmetry"), [*product(("table", "reference"), (True, False))])
 def test_random_pairs_agree_with_a_naive_search(engine, symmetry):
     results = set()
@@ -123,6 +123,7 @@ def test_two_phase_commit_has_the_published_counts(nodes, states):
     assert (report.verdict, report.distinct) == ("holds", states)
 
 
+@pytest.mark.release(ci=3)
 @pytest.mark.parametrize(
     "options", ["", "--reduce", "--search dfs", "--search random", "--search hunt"]
 )
@@ -276,6 +277,7 @@ def test_a_hidden_difference_is_found_in_keys_and_containers():
     assert not hidden_difference((1, 2), [(2, 1)])
 
 
+@pytest.mark.release(ci=3)
 @pytest.mark.parametrize("search", ["bfs", "dfs", "random", "hunt"])
 def test_a_search_from_a_run_finds_a_violation(search, command, tmp_path):
     simulation = Simulation(find(TWO_PHASE).protocol(missing=1))

@@ -114,6 +114,7 @@ def test_a_dependence_on_set_order_is_an_error(choosing, expression, source):
         check(choosing(expression, source=source), engine="table" if source else "reference")
 
 
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize(
     "expression",
     first_is_fast(
@@ -140,6 +141,7 @@ def no_processes(monkeypatch):
     monkeypatch.setattr(confirm, "ask_again", lambda *_: None)
 
 
+@pytest.mark.release(ci=8)
 @pytest.mark.parametrize(
     ("constants", "expression"),
     [

@@ -52,6 +52,7 @@ def test_a_line_for_each_cluster_and_the_worst_on_top(command: Command, folder: 
     assert rest[-1] == "3 files, 2 clusters: 1 violated, 1 holds"
 
 
+@pytest.mark.release
 def test_clusters_with_one_settings_file_are_told_apart(command: Command, folder: Path) -> None:
     mount = "../b/large.yml:/usr/share/elasticsearch/config/elasticsearch.yml"
     service = {"image": "elasticsearch:6.8.23", "volumes": [mount]}

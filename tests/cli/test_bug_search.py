@@ -29,6 +29,7 @@ def names(command, *terms):
     return {bug["name"] for bug in command.json("bugs", *terms)["bugs"]}
 
 
+@pytest.mark.release(ci=3)
 @pytest.mark.parametrize(
     ("terms", "models"),
     [
@@ -63,12 +64,14 @@ def test_a_release_needs_its_system(command):
     assert command("bugs", "3.5.2") == 2 and "its system" in command.err
 
 
+@pytest.mark.release
 def test_the_rows_on_the_page_for_outages_exist(command):
     page = (ROOT / "docs/operators/broken-cluster.md").read_text(encoding="utf-8")
     cited = {*re.findall(r"`([a-z\d-]+/[a-z\d-]+)`", page)}
     assert len(cited) > 25 and cited <= names(command)
 
 
+@pytest.mark.release(ci=2)
 @pytest.mark.parametrize("guide", installed_guides(), ids=lambda guide: guide.name)
 def test_every_message_in_a_log_line_finds_its_rows_and_rules(guide):
     known = catalogues(None)
@@ -144,6 +147,7 @@ def test_every_system_has_causes_of_split_brain_and_data_loss():
             assert answer.rules, (guide.name, symptom)
 
 
+@pytest.mark.release
 def test_symptoms_agree_with_the_columns_of_the_failure_tables():
     known = catalogues(None)
     wrong = set()
@@ -198,6 +202,7 @@ def listed():
     return search
 
 
+@pytest.mark.release(ci=5)
 @pytest.mark.parametrize(
     ("line", "row"),
     [

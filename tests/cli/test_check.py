@@ -20,6 +20,7 @@ RAFT = "benchmarks/models/raft_election.py:RaftElection"
 # -- verdicts and exit codes ---------------------------------------------------------------------
 
 
+@pytest.mark.release
 def test_in_a_pipe_lines_are_80_characters_wide_and_end_without_blanks(
     command: Command, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -87,6 +88,7 @@ def test_the_first_violation_ends_a_search(command: Command) -> None:
     assert command(*TWO_LEADERS) == 12 and "--continue searches" in command.out
 
 
+@pytest.mark.release
 def test_continue_goes_on_after_a_violation(command: Command, tmp_path: Path) -> None:
     """Also where that is asked for only later."""
     found = command.json(*TWO_LEADERS, "--continue")

@@ -11,6 +11,7 @@ from tests.support.cli_samples import Command, write_model
 # -- usage: exit 2 ---------------------------------------------------------------------------------
 
 
+@pytest.mark.release(ci=15)
 @pytest.mark.parametrize(
     ("args", "message"),
     [
@@ -155,6 +156,7 @@ MUTATION = (
 COUNTER = "import itertools\nCOUNT = itertools.count(7)\n\n\n@frozen\nclass Token:\n    n: int = 0"
 
 
+@pytest.mark.release(ci=6)
 @pytest.mark.parametrize(
     ("changes", "message"),
     [

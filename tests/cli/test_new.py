@@ -54,6 +54,7 @@ def test_the_queue_delivers_at_least_once(
     assert picture.read_text() == (ROOT / "docs/images/job-queue.svg").read_text()
 
 
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize(
     ("name", "breaks", "steps", "picture"),
     [

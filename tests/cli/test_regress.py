@@ -29,6 +29,7 @@ def test_rows_as_expected_end_with_0(command: Command, blessed: str, jobs: str) 
     assert last.startswith("2 as expected, ")
 
 
+@pytest.mark.release(ci=6)
 @pytest.mark.parametrize(
     ("changes", "problems"),
     [

@@ -52,6 +52,7 @@ def test_a_trace_can_be_drawn_again(command: Command, stored: Path, tmp_path: Pa
     assert "x.jpg: cannot infer the format" in command.err
 
 
+@pytest.mark.release(ci=7)
 @pytest.mark.parametrize(
     ("change", "step", "why"),
     [

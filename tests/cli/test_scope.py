@@ -104,7 +104,7 @@ def file(tmp_path):
     return tmp_path / "scoped.py"
 
 
-@pytest.mark.release(ci=8)
+@pytest.mark.release(ci=2)
 @pytest.mark.parametrize(
     "name", [f.name for c in (Budget, Environment) for f in attrs.fields(c) if f.name != "budget"]
 )

@@ -95,7 +95,7 @@ def without_time(events):
     return [{key: event[key] for key in ("node", "state")} for event in events]
 
 
-@pytest.mark.release(ci=2)
+@pytest.mark.release
 @pytest.mark.parametrize("merged", [True, False], ids=["one file", "a file per node"])
 @pytest.mark.parametrize("name", CORRUPTIONS)
 def test_a_corruption_is_rejected_at_its_line(command, tmp_path, name, merged):
@@ -351,6 +351,7 @@ def test_an_entry_needs_a_request(validate, command):
     assert "raise --requests" in command.out
 
 
+@pytest.mark.release
 def test_a_timer_is_not_the_built_in_event_of_its_name(validate, tmp_path):
     def model(name):
         text = BEATS.format(decorator="timeout(lambda s: not s.sent)", more="")

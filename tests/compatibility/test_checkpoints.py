@@ -7,6 +7,7 @@ from splitbrain.search.checkpoint import REVISION
 from splitbrain.search.model_code import ModelCode
 
 
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize(
     ("release", "model", "name"),
     [
@@ -29,6 +30,7 @@ def test_resume(model, name, project, command):
     assert {file: file.read_bytes() for file in before} == before
 
 
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("release", ["7604aed"])
 @pytest.mark.parametrize("name", ["memory", "spill", "cluster", "shipped"])
 def test_resume_with_the_same_search_rules(name, project, command):
@@ -103,6 +105,7 @@ def test_only_the_corrected_module_of_zen_outdates_a_checkpoint(module, released
     assert (change is None) == is_compatible
 
 
+@pytest.mark.release(ci=3)
 @pytest.mark.parametrize(
     ("release", "name", "model"),
     [
@@ -136,6 +139,7 @@ def test_a_checkpoint_since_0_4_0_resumes_without_starting_again(name, model, pr
     )
 
 
+@pytest.mark.release(ci=2)
 @pytest.mark.parametrize(
     ("release", "name", "model"),
     [

@@ -18,6 +18,7 @@ def table(release):
     return recorded(release, "project/deep/table.json")
 
 
+@pytest.mark.release(ci=3)
 @pytest.mark.parametrize("release", ["8e0d6be5"])
 @pytest.mark.parametrize(
     "name", ["pass", "violation", "declared_limit", "all_properties", "invalid_argument"]

@@ -52,6 +52,7 @@ class RackedRaft(Raft):
 """
 
 
+@pytest.mark.release(ci=5)
 @pytest.mark.parametrize(
     ("release", "model"), [(release, model) for release in MODELS for model in MODELS[release]]
 )

@@ -54,6 +54,7 @@ COMMANDS = [
 ]
 
 
+@pytest.mark.release(ci=26)
 @pytest.mark.parametrize(("release", "old"), COMMANDS)
 def test_command(release, old, project, command, monkeypatch, request):
     if any(project.glob("*.dist-info")):

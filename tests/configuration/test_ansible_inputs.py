@@ -17,6 +17,7 @@ def terraform(content=INI, count="3", name="hosts"):
     }
 
 
+@pytest.mark.ci(readme=1)
 @pytest.mark.parametrize("content", [INI, YAML])
 def test_terraform_writes_the_inventory(tmp_path, content):
     (prepared,) = audited(write(tmp_path, play(inventory=terraform(content))))
@@ -73,6 +74,7 @@ def test_an_inventory_in_another_folder_is_a_guess(tmp_path, group):
     assert prepared.target.cluster.guesses if group == "etcd" else prepared.problems
 
 
+@pytest.mark.ci(readme=2)
 @pytest.mark.parametrize(
     ("task", "guessed"),
     [

@@ -373,6 +373,7 @@ def test_every_reader_refuses_a_huge_number(name, tmp_path):
         choose(name, (str(tmp_path / "any.txt"),), None, (), (), False)
 
 
+@pytest.mark.ci
 def test_substitution_is_bounded():
     doubling = "\n".join(
         ["a0: xxxxxxxxxx", *(f"a{n}: '${{a{n - 1}}}${{a{n - 1}}}'" for n in range(1, 41))]

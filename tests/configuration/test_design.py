@@ -44,6 +44,7 @@ def test_the_table_has_the_id_of_every_guess_and_no_other():
 RELEASED = {("formats/directives.py", "sentinel"), ("formats/line_format.py", "elasticsearch")}
 
 
+@pytest.mark.ci
 def test_the_shared_layer_names_no_system():
     products = "|".join(system.vocabulary.products for system in SYSTEMS)
     name = re.compile(
@@ -59,6 +60,7 @@ def test_the_shared_layer_names_no_system():
     assert found == RELEASED
 
 
+@pytest.mark.ci
 def test_the_table_has_the_id_of_every_cause_and_no_other():
     kinds = tuple({f"{id.partition('/')[0]}/" for id in SHARED | SPECIFIC})
     used = {
@@ -80,6 +82,7 @@ def is_display_text(node):
     return named or (isinstance(node, ast.Attribute) and node.attr in DISPLAY_TEXT)
 
 
+@pytest.mark.ci
 def test_no_decision_reads_display_text():
     found = [
         place

@@ -49,6 +49,7 @@ def test_words_are_those_of_sdssplitargs(line, words):
     assert split(line) == words
 
 
+@pytest.mark.release
 @given(st.lists(st.text(max_size=6), max_size=5))
 @example(["\\", '"', "'", "\\'"])
 def test_words_quoted_as_redis_does_are_read_back(words):
@@ -139,6 +140,7 @@ PIECES = st.sampled_from(
 )
 
 
+@pytest.mark.ci
 @settings(max_examples=150)
 @given(st.text(max_size=40) | st.lists(PIECES, max_size=40).map("".join))
 def test_any_file_is_read_or_refused(tmp_path_factory, text):

@@ -77,6 +77,7 @@ LAYOUTS = {
 }
 
 
+@pytest.mark.ci(readme=1)
 @pytest.mark.parametrize("files", LAYOUTS.values(), ids=LAYOUTS)
 def test_one_row_with_a_verdict(tmp_path, files):
     (row,) = audited(write(tmp_path, files))

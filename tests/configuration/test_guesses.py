@@ -92,6 +92,7 @@ GUESSED = {
 }
 
 
+@pytest.mark.ci(readme=2)
 @pytest.mark.parametrize("files", GUESSED.values(), ids=GUESSED)
 def test_a_choice_between_readings_is_a_guess(tmp_path, files):
     rows = audited(write(tmp_path, files))
@@ -111,6 +112,7 @@ STANDALONE = {
 }
 
 
+@pytest.mark.ci(readme=5)
 @pytest.mark.parametrize("files", STANDALONE.values(), ids=STANDALONE)
 def test_standalone_servers_hold(tmp_path, files):
     assert {judged(row).verdict for row in audited(write(tmp_path, files))} == {"holds"}

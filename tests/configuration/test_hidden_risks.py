@@ -16,6 +16,7 @@ end
 """
 
 
+@pytest.mark.ci(readme=3)
 @pytest.mark.parametrize(
     ("before", "directory", "ephemeral"),
     [

@@ -46,6 +46,7 @@ def test_each_docker_run_of_a_script_is_a_node(tmp_path):
     assert versions == ["6.8.23", "6.8.23"]
 
 
+@pytest.mark.ci(readme=4)
 @pytest.mark.parametrize(
     ("script", "expected"),
     [

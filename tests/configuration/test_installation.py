@@ -7,6 +7,7 @@ from tests.support.systems import audited, inventory, write
 SETTINGS = "discovery.zen.minimum_master_nodes: 2\ndiscovery.zen.ping.unicast.hosts: [a, b, c]"
 
 
+@pytest.mark.ci(readme=2)
 @pytest.mark.parametrize(
     "command",
     [

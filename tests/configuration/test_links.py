@@ -125,7 +125,7 @@ ENSEMBLES = {
 }
 
 
-@pytest.mark.ci(readme=3)
+@pytest.mark.release(readme=1, ci=8)
 @pytest.mark.parametrize("name", ENSEMBLES)
 def test_an_ensemble_is_one_row_with_its_settings(tmp_path, name):
     row = only_row(tmp_path, ENSEMBLES[name])
@@ -141,12 +141,14 @@ def test_swarm_slots_identify_replicas(tmp_path):
     ]
 
 
+@pytest.mark.ci
 def test_a_linked_image_states_its_assumption_and_version(tmp_path):
     cluster = only_row(tmp_path, ENSEMBLES["folder name"]).target.cluster
     assert cluster.notes == (f"example/zk is built from {tmp_path}/zk/Dockerfile",)
     assert cluster.version.text == "3.8.4"
 
 
+@pytest.mark.ci(readme=1)
 @pytest.mark.parametrize(
     "files",
     [
@@ -206,6 +208,7 @@ SENTINELS = {
 }
 
 
+@pytest.mark.ci(readme=1)
 @pytest.mark.parametrize("name", SENTINELS)
 def test_sentinels_and_their_instances_are_one_row(tmp_path, name):
     values = only_row(tmp_path, SENTINELS[name]).checks[0].values
@@ -241,6 +244,7 @@ RUN_NODES = (
 NODES = {f"700{n}/redis.conf": f"port 700{n}\ncluster-enabled yes\n" for n in range(6)}
 
 
+@pytest.mark.ci(readme=1)
 @pytest.mark.parametrize(
     "files",
     [
@@ -286,6 +290,7 @@ MOUNTED = {
 UNSYNC, FLAG = "echo forceSync=no >>", "F=-Dzookeeper.forceSync=no"
 
 
+@pytest.mark.ci(readme=4)
 @pytest.mark.parametrize(
     "files",
     [

@@ -84,6 +84,7 @@ DOUBTFUL = {
 }
 
 
+@pytest.mark.ci(readme=7)
 @pytest.mark.parametrize("files", DOUBTFUL.values(), ids=DOUBTFUL)
 def test_no_row_can_hold(tmp_path, files):
     rows = audited(write(tmp_path, files))
@@ -120,6 +121,7 @@ FURTHER = {
 }
 
 
+@pytest.mark.ci(readme=2)
 @pytest.mark.parametrize("files", FURTHER.values(), ids=FURTHER)
 def test_a_second_deployment_keeps_its_row(tmp_path, files):
     assert len(audited(write(tmp_path, files))) == 2

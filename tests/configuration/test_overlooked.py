@@ -58,7 +58,7 @@ def test_an_image_holds_only_if_its_build_is_stated(tmp_path, tag, verdict):
     assert judged(row).verdict == verdict
 
 
-@pytest.mark.ci
+@pytest.mark.release(ci=6)
 @pytest.mark.parametrize(
     ("line", "verdict"),
     [

@@ -66,7 +66,7 @@ UNRELATED = {
 }
 
 
-@pytest.mark.ci(readme=7)
+@pytest.mark.release(readme=7, ci=24)
 @pytest.mark.parametrize("name", UNREAD)
 def test_an_unread_deployment_is_reported_once(tmp_path, name):
     write(tmp_path, {name: UNREAD[name]})
@@ -79,6 +79,7 @@ def test_caches_and_clients_are_not_reported(tmp_path, name):
     assert not problems(write(tmp_path, {name: UNRELATED[name]}))
 
 
+@pytest.mark.ci(readme=3)
 @pytest.mark.parametrize(
     "files",
     [

@@ -97,6 +97,7 @@ def test_a_variable_may_make_two_data_volumes_one(tmp_path, volume, is_reported)
     assert bool(unchecked(tmp_path, project("etcd", volume=volume))) == is_reported
 
 
+@pytest.mark.ci(readme=1)
 @pytest.mark.parametrize(("mode", "verdict"), [("rw", "holds"), ("ro", "undetermined")])
 def test_a_single_node_needs_its_directory_only_beside_a_read_only_mount(tmp_path, mode, verdict):
     service = {"image": "mongo:7.0", "command": "--replSet rs0 --dbpath=${DATA}"}

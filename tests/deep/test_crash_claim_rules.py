@@ -57,6 +57,7 @@ def declared(parent, *faults, sizes=(), environment=None, **options):
     return claim(type("Declared", (parent,), body))
 
 
+@pytest.mark.release(readme=1)
 @pytest.mark.parametrize(
     ("faults", "restarts", "partitions"),
     [
@@ -143,6 +144,7 @@ def test_the_option_auto_loses_messages_as_the_default_does(rule, word, faults):
     assert sb.deep_check(model, **scope, **{rule: "auto"}).verdict == "violated"
 
 
+@pytest.mark.ci(readme=1)
 @pytest.mark.parametrize(("crashes", "is_named"), [(1, True), ({"n1": 2}, True), (2, False)])
 def test_the_verdict_names_claimed_crashes_that_an_option_leaves_out(crashes, is_named):
     model = declared(Idle, "crash-stop", max_crashes=2)(nodes=4)

@@ -149,6 +149,7 @@ def test_a_checkpoint_does_not_resume_with_another_declaration(tmp_path, command
     assert "with-all-nodes" in command.err
 
 
+@pytest.mark.ci(readme=1)
 @pytest.mark.parametrize("kind", ["at_rest", "recoverable", "infinitely_often"])
 def test_an_excused_failure_is_shown_once_with_its_command(tmp_path, command, kind):
     result = command.json("check", write_pings(tmp_path, above=SMALL, kind=kind), *DEEP)

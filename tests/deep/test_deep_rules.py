@@ -66,6 +66,7 @@ def test_a_row_names_the_optional_properties_that_it_does_not_show():
     assert (row.grade, row.undecided) == (Grade.HOLDS, ("b", "c"))
 
 
+@pytest.mark.release
 def test_faults_of_disks_are_limits_by_default(tmp_path):
     report = deep_check(build_variant(tmp_path, above=SMALL.format("")), **DISKS)
     report.assert_passes()
@@ -165,6 +166,7 @@ def test_progress_is_required_only_while_a_majority_works(tmp_path, down, verdic
     assert deep_check(model, restarts=0, **DISKS).verdict == verdict
 
 
+@pytest.mark.release(readme=2, ci=4)
 @pytest.mark.parametrize(
     ("arguments", "message"),
     [
@@ -242,6 +244,7 @@ def test_a_vacuous_smaller_scope_and_walks_without_its_fault_leave_a_row_unsearc
     assert row.is_unsearched
 
 
+@pytest.mark.release(readme=1)
 @pytest.mark.parametrize(
     ("conditions", "verdict"),
     [("restarts, pauses", "violated"), ("restarts, one_leader", "passed")],
@@ -261,6 +264,7 @@ def test_walks_apply_the_claim_to_the_faults_that_a_run_has_spent(
     assert summaries == ["one_leader fails with a crash and a restart"]
 
 
+@pytest.mark.release
 @pytest.mark.parametrize(("down", "where"), [(0, "in the base scope"), (1, "with a crash")])
 def test_a_lack_of_progress_does_not_hide_a_violation_of_safety(tmp_path, command, down, where):
     above = LEADS_AT_REST.format(down) + SMALL.format("")

@@ -62,6 +62,7 @@ def write(folder, kind="at_rest", nodes=3):
     return path
 
 
+@pytest.mark.release(ci=2)
 @pytest.mark.parametrize("engine", ["reference", "table"])
 @pytest.mark.parametrize("kind", KINDS)
 def test_the_majority_assumption_excludes_only_a_lasting_loss(tmp_path, command, kind, engine):
@@ -72,6 +73,7 @@ def test_the_majority_assumption_excludes_only_a_lasting_loss(tmp_path, command,
     assert stuck["verdict"] == "violated"
 
 
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("kind", ["at_rest", "eventually"])
 def test_a_deep_check_finds_a_bug_behind_a_state_without_a_majority(tmp_path, command, kind):
     model = write(tmp_path, kind)
@@ -84,6 +86,7 @@ def test_a_deep_check_finds_a_bug_behind_a_state_without_a_majority(tmp_path, co
     assert command("replay", trace, "--model", model) == 0
 
 
+@pytest.mark.release
 def test_a_deep_check_passes_a_model_that_fails_only_without_a_majority(tmp_path, command):
     assert command("check", write(tmp_path), *DEEP) == 0
     assert "required only with a majority of n1, n2 up and connected: two_serve" in command.out

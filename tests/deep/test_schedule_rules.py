@@ -99,6 +99,7 @@ def test_a_limit_of_one_property_is_searched_with_the_work_of_a_row():
     assert sb.deep_check(Variant(), **ONLY_RESTARTS).grades["restarts"] == "limit"
 
 
+@pytest.mark.release
 def test_a_time_limit_multiplies_the_work_of_a_row():
     assert summaries(diary(shorter_than(9))) == []
     assert summaries(diary(shorter_than(9)), time_limit=3600) != []
@@ -155,6 +156,7 @@ def test_a_frequent_fault_is_searched_twice_and_with_each_bound(restarts, rounds
     assert summary.endswith(cause)
 
 
+@pytest.mark.ci
 def test_idle_workers_may_begin_the_frequent_pairs_during_the_last_row(monkeypatch):
     run = TrialRunner.run
     in_view = []
@@ -180,7 +182,7 @@ def never_enters_last(before, after):
     return avoids_last(after)
 
 
-@pytest.mark.ci(readme=2)
+@pytest.mark.release(readme=2, ci=5)
 @engines
 @pytest.mark.parametrize(
     "prop",
@@ -238,7 +240,7 @@ def test_a_sampled_row_names_the_scope_of_its_depth_and_not_that_of_its_walks():
     assert row_detail(space_for(Diary()), row) == expected
 
 
-@pytest.mark.ci
+@pytest.mark.release
 def test_a_row_gives_its_depth_beside_the_smaller_scope_that_holds(tmp_path, command, monkeypatch):
     monkeypatch.setattr("splitbrain.deep.schedule.DEEP_WORK", WORK._replace(row=2_000))
     name = write_variant(tmp_path, above='@tolerates(bounds={"nodes": (2,)})')

@@ -146,7 +146,7 @@ class Keyboard(Mouse):
         self._reach(name, "Tab")
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("device", [Mouse, Keyboard])
 def test_two_leaders_another_branch_a_search_and_its_replay(explore, device, tmp_path, capsys):
     tab = explore("bully", "--set", "votes=off")

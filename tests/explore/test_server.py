@@ -74,6 +74,7 @@ def test_steps_without_effect_are_listed_on_request(raft):
     assert "client_request" in usual
 
 
+@pytest.mark.release
 def test_a_long_diagram_is_sent_in_parts():
     client = Client(Simulation(Raft(terms=20)))
     path = client("/quiescent", run="0", timers=1).json["run"]
@@ -127,7 +128,7 @@ def test_a_trace_does_not_load_the_file_that_it_names(tmp_path, capsys):
     assert "add --model" in capsys.readouterr().err
 
 
-@pytest.mark.release(ci=12)
+@pytest.mark.release(ci=3)
 @pytest.mark.parametrize("name", entry_points())
 def test_every_model_can_be_stepped_searched_and_saved(name):
     model, random = find(name), Random(0)
@@ -144,6 +145,7 @@ def test_every_model_can_be_stepped_searched_and_saved(name):
     )
 
 
+@pytest.mark.release
 def test_an_implementation_is_not_stepped_during_a_search():
     model = find(str(ROOT / "examples/implementations/server.py")).build({})
     client = Client(Simulation(model))

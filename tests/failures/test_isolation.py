@@ -54,7 +54,7 @@ def audit_with(project, command, monkeypatch):
     return run
 
 
-@pytest.mark.release(ci=4)
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("stage", [*HOOKS, *FUNCTIONS])
 def test_the_other_clusters_are_reported(stage, audit_with, command):
     assert audit_with(stage, "--format", "json") == 70
@@ -68,6 +68,7 @@ def test_the_other_clusters_are_reported(stage, audit_with, command):
     assert "Zq81x" not in command.out + command.err
 
 
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("stage", ["recognise", "checks"])
 def test_every_format_shows_the_error(stage, audit_with, command):
     assert audit_with(stage, "--out", "out", "--fail-on", "never") == 70
@@ -90,6 +91,7 @@ def test_a_baseline_does_not_hide_the_error(audit_with):
     assert audit_with("checks", "--baseline", "accepted.toml") == 70
 
 
+@pytest.mark.release(ci=3)
 @pytest.mark.parametrize("stage", ["recognise", "membership", "checks", "in_safe_order"])
 def test_debug_gives_the_traceback(stage, audit_with, command):
     assert audit_with(stage, "--debug") != 0

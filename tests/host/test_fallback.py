@@ -43,6 +43,7 @@ def test_the_workers_of_a_pool_warn_once_together(tmp_path, monkeypatch):
     assert (done.returncode, done.stderr.count("slower reference engine")) == (0, 1)
 
 
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("broken", BREAKS)
 def test_the_table_engine_fails_with_the_reason(tmp_path, monkeypatch, broken):
     done = run(tmp_path, monkeypatch, broken, "check", "paxos", "--engine", "table")

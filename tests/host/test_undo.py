@@ -109,6 +109,7 @@ def assert_always_restored(action):
     assert any(Path(code.co_filename).name == "undo.py" for code, *_ in seen)
 
 
+@pytest.mark.release(ci=6)
 @pytest.mark.parametrize(
     "block",
     [

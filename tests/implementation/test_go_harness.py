@@ -69,6 +69,7 @@ def test_correct_code_has_no_finding(check, action, search):
     assert check(action, *RESTART, search=search) == 20
 
 
+@pytest.mark.release
 def test_a_hunt_begins_after_the_initialization_of_packages(check):
     assert check("uptime") == 20
 

@@ -56,6 +56,7 @@ def write_adapter(at_tick="", at_start=""):
     Path("adapter.py").write_text(ADAPTER.format(at_tick=at_tick, at_start=at_start))
 
 
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize(
     "statement",
     [
@@ -97,6 +98,7 @@ def test_a_node_that_cannot_start_has_its_output_in_the_error(command):
     assert "output: no configuration" in command.out + command.err
 
 
+@pytest.mark.release
 def test_a_breakpoint_and_a_warning_reach_the_user():
     write_adapter("warnings.warn('out' + 'dated'); breakpoint()")
     result = subprocess.run(

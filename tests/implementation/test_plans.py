@@ -96,6 +96,7 @@ def test_workers_sample_their_walks_too(hunt, monkeypatch):
     assert "the driver ran" in output
 
 
+@pytest.mark.release
 @pytest.mark.usefixtures("only_samples")
 def test_a_driver_offers_plans_only_if_the_checker_asks(hunt, adapter, monkeypatch):
     request = {"id": "n1", "nodes": ["n1"], "parameters": {}, "inputs": [{"type": "start"}]}

@@ -47,7 +47,7 @@ def test_a_finding_has_the_final_views_and_the_steps_that_repeat():
         Simulation.from_trace(trace, Store.__protocol__()).assert_holds()
 
 
-@pytest.mark.release(ci=4)
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize(
     "options",
     [{}, {"network": "fifo"}, {"network": "set"}, {"timing": "synchronous"}, {"partitions": 1},
@@ -107,6 +107,7 @@ def test_a_wrong_declaration_is_an_error(members, error):
         hunt(declaring(**members))
 
 
+@pytest.mark.release
 def test_a_report_names_a_property_that_was_never_evaluated(monkeypatch):
     # Without requests, further walks would wait in vain for an answered operation.
     monkeypatch.setattr("splitbrain.checks.hunts.hunting.MAX_FURTHER_WALKS", 1)

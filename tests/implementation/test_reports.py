@@ -44,6 +44,7 @@ class Pinger(Implementation):
         return LeaderView(id=self.id, term=self.term)
 
 
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize(
     ("script", "start", "end"),
     [

@@ -58,6 +58,7 @@ def test_an_unsound_key_is_an_error(adapter, command, fault, message):
     assert message in command.err
 
 
+@pytest.mark.release(ci=4)
 @pytest.mark.parametrize(
     ("fault", "message"),
     [

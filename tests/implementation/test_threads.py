@@ -111,6 +111,7 @@ def test_a_worker_describes_a_finding_that_does_not_repeat(adapter, command, mon
     assert " receives " in example
 
 
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("fault", ["fall", "panic"])
 def test_a_divergence_does_not_shorten_a_finding(hunt, tmp_path, monkeypatch, fault):
     confirm = RealCode.confirm
@@ -132,6 +133,7 @@ def test_a_repetition_that_diverges_is_tried_again(hunt, command):
     assert "did not repeat" not in command.out
 
 
+@pytest.mark.release(ci=3)
 @pytest.mark.parametrize(
     ("faults", "code", "text"),
     [

@@ -72,7 +72,7 @@ def checked(write, command):
     return lambda *properties: command("check", write(*properties), "--nodes=2", "--workers=1")
 
 
-@pytest.mark.release(readme=1, ci=12)
+@pytest.mark.release(readme=1, ci=2)
 @pytest.mark.parametrize(
     "condition",
     [
@@ -100,7 +100,7 @@ def test_a_violation_of_only_the_earlier_form_gets_a_warning_with_its_run(
     assert ".items() or .keys()" in command.err
 
 
-@pytest.mark.release(readme=2, ci=8)
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize(
     ("condition", "exit_code"),
     [
@@ -120,7 +120,7 @@ def test_a_property_that_needs_pairs_gets_them(checked, command, condition, exit
     assert command.err.count("as a set of pairs") == 1
 
 
-@pytest.mark.ci
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize(
     ("condition", "exit_code"),
     [
@@ -139,7 +139,7 @@ def test_a_property_with_one_meaning_gets_no_warning(checked, command, condition
     assert "0.7.0" not in command.out + command.err
 
 
-@pytest.mark.release(readme=1, ci=3)
+@pytest.mark.release(readme=1, ci=2)
 @pytest.mark.parametrize(
     "condition",
     [
@@ -161,7 +161,7 @@ def test_the_pairs_have_the_keys_that_the_adapter_gave(write, command, tmp_path)
     assert command("check", model, "--nodes=2", "--workers=1") == 12
 
 
-@pytest.mark.release(readme=1, ci=3)
+@pytest.mark.release(readme=1, ci=2)
 @pytest.mark.parametrize(
     ("declared", "key", "value", "is_missed"),
     [
@@ -193,7 +193,7 @@ def test_a_violation_of_only_the_present_form_is_reported_with_a_warning(checked
     assert "it now gets the keys of View.data, not its pairs" in command.err
 
 
-@pytest.mark.ci
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("condition", "exit_code"),
     [(ONE_VALUE, 12), ('all(set(v.data) <= {("db", str(v.id))} for v in views)', 0)],
@@ -223,7 +223,7 @@ def mine(views, written):
 """
 
 
-@pytest.mark.ci
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("field", "condition", "exit_code", "is_named"),
     [
@@ -265,7 +265,7 @@ def test_a_step_property_keeps_its_unchanged_views(checked, command):
     assert PAIRS in command.err
 
 
-@pytest.mark.ci
+@pytest.mark.release
 def test_declared_fields_still_apply(checked, command):
     assert checked(invariant(ONE_VALUE, options='fields=["data"]')) == 0
     assert "mine is violated with the views" in command.out
@@ -317,7 +317,7 @@ class Recovering(Replica):
 """
 
 
-@pytest.mark.ci
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize(
     ("goal", "warning"),
     [

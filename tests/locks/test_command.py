@@ -84,6 +84,7 @@ def test_the_test_of_the_starter_passes(command, monkeypatch):
     runpy.run_path("test_my_lock.py")["test_each_fault"]()
 
 
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize(("method", "code"), [("write", 12), ("write_fenced", 0)])
 def test_only_a_fencing_token_protects_the_resource(command, method, code):
     text = (ROOT / "examples/fenced_job.py").read_text()

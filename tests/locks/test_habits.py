@@ -44,6 +44,7 @@ def test_a_table_raises_the_bounds_that_a_program_needs(monkeypatch):
     assert table.notes[1].startswith("late_starts was raised to 2")
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("is_periodic", [False, True])
 def test_a_blind_delete_needs_two_late_starts_which_the_default_gets(is_periodic):
     def main(node):
@@ -60,6 +61,7 @@ def test_a_blind_delete_needs_two_late_starts_which_the_default_gets(is_periodic
     assert check(model, properties=["exclusive"]).verdict == "violated"
 
 
+@pytest.mark.release(ci=5)
 @pytest.mark.parametrize("delay", [0, 1])
 @pytest.mark.parametrize("exits", [False, True])
 @pytest.mark.parametrize(("is_blind", "violated"), [(False, False), (True, True)])
@@ -83,7 +85,7 @@ def test_two_contenders_show_that_a_loser_releases_the_lock(is_blind, violated, 
     assert NO_THIRD in notes(model)
 
 
-@pytest.mark.release(ci=2)
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("fault", ["pauses", "slow_calls"])
 @pytest.mark.parametrize(("is_blind", "violated"), [(False, []), (True, ["exclusive"])])
 def test_two_contenders_show_a_late_release(is_blind, violated, fault):
@@ -100,6 +102,7 @@ def test_two_contenders_show_a_late_release(is_blind, violated, fault):
     assert list(violations(program(main, **{fault: 1}))) == violated
 
 
+@pytest.mark.release
 def test_a_waiter_may_write_while_another_holds():
     def main(node):
         while not node.db().take(node.name, 3):
@@ -125,6 +128,7 @@ async def async_work(node):
         await asyncio.sleep(2)
 
 
+@pytest.mark.release(ci=2)
 @pytest.mark.parametrize(
     ("start_work", "violated"),
     [
@@ -171,6 +175,7 @@ def test_a_leader_may_work_rarely_but_not_stop_for_good(rounds, violated):
     assert list(violations(program(main))) == violated
 
 
+@pytest.mark.release(ci=2)
 @pytest.mark.parametrize(("lease", "violated"), [(3, []), (FOREVER, ["taken_over"])])
 @pytest.mark.parametrize("waits", [False, True])
 @pytest.mark.usefixtures("short_trials")
@@ -263,6 +268,7 @@ def test_the_first_call_of_a_late_contender_meets_the_expiry():
     assert list(violations(program(main, {"db": Redis()}, late_starts=1))) == ["exclusive"]
 
 
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize(("attempts", "error"), [(1, TimeoutError), (30, ConnectionError)])
 @pytest.mark.usefixtures("short_trials")
 def test_working_without_a_lock_in_an_outage_is_no_limit(attempts, error):
@@ -282,6 +288,7 @@ def test_working_without_a_lock_in_an_outage_is_no_limit(attempts, error):
     assert check(program(main, outages=1), properties=["exclusive"]).verdict == "violated"
 
 
+@pytest.mark.release
 def test_the_horizon_includes_a_timeout_of_many_leases():
     def main(node):
         for _ in range(60):
@@ -352,6 +359,7 @@ def test_the_search_of_a_long_lease_takes_no_more_steps(monkeypatch):
     assert long.program.step_count <= short.program.step_count
 
 
+@pytest.mark.release(ci=2)
 @pytest.mark.parametrize(
     "options",
     [

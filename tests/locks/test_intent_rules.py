@@ -42,6 +42,7 @@ def test_a_long_overlap_after_a_short_delay_is_a_violation(fault):
     assert result(main, "exclusive", **{fault: 1}).verdict == "violated"
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("fault", ["pauses", "slow_calls"])
 def test_a_short_final_overlap_after_a_short_delay_is_tolerated(fault):
     def main(node):
@@ -125,6 +126,7 @@ def test_a_waiter_may_back_off_unless_there_is_a_deadline():
     assert result(backs_off, crashes=1, lease=3, takeover=10).verdict == "violated"
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("retries", [True, False])
 def test_the_end_of_a_long_wait_is_not_a_stuck_lock(retries):
     def main(node):

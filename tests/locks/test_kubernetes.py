@@ -18,6 +18,7 @@ def client():
     return pytest.importorskip("kubernetes.client")
 
 
+@pytest.mark.release
 def test_writes_use_optimistic_concurrency(client):
     def status(method, *arguments, **options):
         try:

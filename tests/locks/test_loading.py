@@ -298,6 +298,7 @@ def postgres():
         yield server
 
 
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize(
     "call",
     [

@@ -144,5 +144,6 @@ def test_a_verdict_counts_only_the_contenders_that_can_start_late(monkeypatch):
     assert row.bounds["late_starts"] == 1
 
 
+@pytest.mark.release
 def test_a_lease_that_no_store_shows_gets_a_note_on_the_instants_tried():
     assert CHOSEN_INSTANTS in check(program(works_once)).report.notes

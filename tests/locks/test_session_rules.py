@@ -443,7 +443,7 @@ def test_a_cancellation_does_not_end_the_sessions_that_main_leaves_open(main):
 
 
 @pytest.mark.parametrize("end", ["frees", "closes", "exits", "frees in another task"])
-@pytest.mark.ci(readme=1)
+@pytest.mark.release(readme=1, ci=3)
 def test_a_cancelled_contender_that_cleans_up_neither_holds_nor_waits(end):
     async def free_later(client):
         await asyncio.sleep(1)

@@ -22,6 +22,7 @@ def test_an_outage_can_end_just_before_its_first_request_times_out():
     assert "exclusive" in violated(random_program(198))
 
 
+@pytest.mark.release(ci=2)
 @pytest.mark.parametrize("fault", ["slow_calls", "pauses", "outages"])
 def test_a_short_delay_shows_an_overlap_that_a_long_one_would_excuse(fault):
     """The program checks the lock before it takes it, and no race is allowed to show that."""

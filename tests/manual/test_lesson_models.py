@@ -59,6 +59,7 @@ def test_a_vote_by_id_loses_a_committed_proposal():
     assert report.verdict == "violated"
 
 
+@pytest.mark.release
 def test_a_vote_by_zxid_revives_a_skipped_proposal_as_drawn(command, tmp_path, monkeypatch):
     monkeypatch.chdir(ROOT)
     picture = tmp_path / "zab-by-zxid.svg"

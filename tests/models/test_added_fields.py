@@ -106,6 +106,7 @@ def plans_of(model):
             yield catalogue.plan_of_scope(model, row)
 
 
+@pytest.mark.release(ci=20)
 @pytest.mark.parametrize("name", MODELS)
 def test_a_subclass_takes_the_same_steps_under_faults(name):
     plan = next(plans_of(MODELS[name]))

@@ -24,7 +24,7 @@ RELEASED = {
 }
 
 
-@pytest.mark.release(ci=3)
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("states", [2_000, pytest.param(30_000, marks=SOAK)])
 @pytest.mark.parametrize(
     ("model", "faults"),

@@ -135,6 +135,7 @@ def one_crash_mode(monkeypatch):
     )
 
 
+@pytest.mark.release
 def test_a_seeded_share():
     assert_agreement(0, 15)
 

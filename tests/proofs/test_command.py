@@ -70,6 +70,7 @@ def test_a_refusal_has_its_own_exit_code(command):
     assert "no disk is lost" in command.err
 
 
+@pytest.mark.release(ci=4)
 @pytest.mark.parametrize(
     ("arguments", "message"),
     [
@@ -121,6 +122,7 @@ def test_inference_reports_progress_and_stops_at_the_time_limit(monkeypatch):
 ZEN = ["elasticsearch", "--nodes", "5", "--set", "minimum_master_nodes=3"]
 
 
+@pytest.mark.release(ci=3)
 @pytest.mark.parametrize(
     ("arguments", "is_offered"),
     [

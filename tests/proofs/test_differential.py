@@ -82,6 +82,7 @@ def compare(folder, seed):
     return counts
 
 
+@pytest.mark.release
 @pytest.mark.parametrize(
     "seeds",
     [
@@ -132,6 +133,7 @@ def compare_property(folder, seed):
     return counts
 
 
+@pytest.mark.release
 @pytest.mark.parametrize(
     "seeds",
     [

@@ -32,6 +32,7 @@ def model_of(case):
     )
 
 
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize(
     "name",
     [pytest.param(name, marks=() if name in QUICK else pytest.mark.release) for name in CASES],

@@ -103,6 +103,7 @@ def test_a_property_that_captures_the_number_of_nodes_is_refused(tmp_path):
         prove(module.MajorityVote())
 
 
+@pytest.mark.release(ci=3)
 @pytest.mark.parametrize(
     ("body", "decorator", "verdict"),
     [

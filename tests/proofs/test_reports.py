@@ -123,6 +123,7 @@ def test_a_proof_says_if_the_property_was_never_exercised(build, about, leads):
     assert ("never exercised" in str(report.notes)) == (not leads)
 
 
+@pytest.mark.release(ci=2)
 @pytest.mark.parametrize(
     ("part", "parts", "cause"),
     [

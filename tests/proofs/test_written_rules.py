@@ -231,7 +231,7 @@ def test_version_1_keeps_the_fields_of_a_message(build):
     assert len(encoded(model).vocabulary.symbols["sent.Vote"].arguments) == 3
 
 
-@pytest.mark.ci
+@pytest.mark.release(ci=6)
 @pytest.mark.parametrize(
     ("formula", "holds"),
     [
@@ -283,7 +283,7 @@ def test_a_lemma_that_does_not_fit_is_rejected(build, write):
             prove(model, proof=write(**changes))
 
 
-@pytest.mark.ci
+@pytest.mark.release
 def test_the_report_says_that_the_lemmas_were_written(build, write, command, tmp_path):
     build()
     (file,) = tmp_path.glob("*.py")

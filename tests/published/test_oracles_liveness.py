@@ -105,6 +105,7 @@ def cases():
             yield pytest.param(name, engine, marks=marks_of(name, engine))
 
 
+@pytest.mark.release(ci=4)
 @pytest.mark.parametrize(("name", "engine"), [*cases()])
 def test_verdicts_and_states_are_those_of_tlc(name, engine):
     """A counterexample may end otherwise than TLC's and be valid, but these all end alike."""

@@ -42,6 +42,7 @@ COUNTS = [
 ]
 
 
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize(("model", "distinct", "depth"), COUNTS, ids=shown)
 def test_states_are_as_many_as_published(model: Protocol, distinct: int, depth: int) -> None:
     answer = told(question(model, symmetry=isinstance(model, Logless)).tables())
@@ -89,6 +90,7 @@ class Generous(Zen):
         return tuple(Outcome(o.state, to(self.processes(), o.sends[0].message)) for o in first)
 
 
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("model", "broken"),
     [
@@ -110,6 +112,7 @@ class ColourBlind(EWD998):
         return Outcome(attrs.evolve(s, active=True, counter=s.counter - 1))
 
 
+@pytest.mark.release
 def test_an_end_that_is_none_is_found_where_nodes_have_no_colour() -> None:
     model = ColourBlind()
     asked = Question(model, model.environment, (termination_detection,))

@@ -88,6 +88,7 @@ BROKEN = [
 ]
 
 
+@pytest.mark.release(ci=6)
 @pytest.mark.parametrize("engine", PATIENT)
 @pytest.mark.parametrize(("model", "depth"), BROKEN, ids=shown)
 def test_a_broken_rule_breaks_agreement(engine: str, model: Protocol, depth: int) -> None:

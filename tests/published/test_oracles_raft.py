@@ -27,6 +27,7 @@ COUNTS = [
 ]
 
 
+@pytest.mark.release(ci=4)
 @pytest.mark.parametrize(("model", "symmetric", "distinct", "depth"), COUNTS, ids=shown)
 def test_raft(model: Coarse, symmetric: bool, distinct: int, depth: int) -> None:
     assert counted(model, symmetric) == (distinct, depth)

@@ -43,6 +43,7 @@ LARGER = [
 ]
 
 
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("engine", PATIENT)
 @pytest.mark.parametrize(("model", "symmetry", "distinct", "depth"), LARGER, ids=shown)
 def test_raft_in_two_terms_or_with_two_entries(
@@ -74,6 +75,7 @@ BROKEN = [
 ]
 
 
+@pytest.mark.release(ci=6)
 @pytest.mark.parametrize("engine", ENGINES)
 @pytest.mark.parametrize(("model", "broken", "depth"), BROKEN, ids=shown)
 def test_a_broken_rule_violates_a_property(
@@ -90,6 +92,7 @@ LATER = [
 ]
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("engine", PATIENT)
 @pytest.mark.parametrize(("model", "broken", "depth"), LATER, ids=shown)
 def test_some_broken_rules_need_two_terms(

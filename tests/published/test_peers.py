@@ -33,6 +33,7 @@ RAFT = [
 ]
 
 
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize(("nodes", "terms", "distinct", "transitions", "depth"), RAFT)
 def test_raft_election(nodes: int, terms: int, distinct: int, transitions: int, depth: int) -> None:
     exploration, monitor = searched(RaftElection(nodes=nodes, max_term=terms))

@@ -26,7 +26,7 @@ RELEASE_ROWS = (
 )
 
 
-@pytest.mark.release(ci=6)
+@pytest.mark.release(ci=3)
 @pytest.mark.parametrize("model", sorted({name.partition("/")[0] for name in ROWS}))
 def test_rows_and_controls_can_be_staged(model):
     for example, row in (bug(name) for name in ROWS if name.startswith(f"{model}/")):

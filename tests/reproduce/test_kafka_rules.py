@@ -17,7 +17,7 @@ def run(job, *arguments):
     return run_isolated(partial(job, locate(KafkaServers.server), *arguments))
 
 
-@pytest.mark.ci(readme=2)
+@pytest.mark.release(readme=2, ci=28)
 @pytest.mark.parametrize("name", [*startup.REFUSED, *startup.ACCEPTED])
 def test_audit_predicts_whether_kafka_starts(name, tmp_path):
     changes = startup.ACCEPTED[name] if name in startup.ACCEPTED else startup.REFUSED[name][0]

@@ -40,6 +40,7 @@ def test_a_racing_trace_is_replaced(arguments, search, command):
     assert reproducible(shortest.trace).steps == calm.trace.steps
 
 
+@pytest.mark.release
 def test_a_violation_that_needs_a_race_is_still_reported(search, command):
     assert races(search(f"{SENTINEL} --crashes redis=1 --partitions 1 --quiescent-faults"))
     assert "no counterexample with quiescent faults" in command.err

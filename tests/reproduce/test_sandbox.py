@@ -47,6 +47,7 @@ def test_servers_have_their_own_namespaces_and_no_route_out(monkeypatch):
     assert not seen["folder"].exists()
 
 
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("loopback", [False, True])
 def test_faults_take_effect(loopback):
     require()
@@ -88,6 +89,7 @@ def test_a_closed_connection_can_be_kept_from_outlasting_a_partition():
     assert run_isolated(samples.orphaned)
 
 
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("name", ["absent", "tcp_available_congestion_control"])
 def test_a_server_starts_if_the_limit_on_retries_is_absent_or_read_only(name):
     require()
@@ -140,6 +142,7 @@ def test_no_process_survives_the_command(name, install, tmp_path):
         assert process.wait() not in (0, 12)
 
 
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("version", "message"),
     [("etcd Version: 3.2.9", "is etcd 3.2.9; put version 3.4 or later"), ("?", "no known version")],

@@ -5,6 +5,7 @@ import pytest
 from tests.support.servers import require
 
 
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize(
     ("name", "node"),
     [("redis-sentinel/empty-master", "redis1"), ("etcd-reads/serializable-read-is-stale", "n2")],

@@ -44,6 +44,7 @@ def stored(name):
     return rerun(run, find(run.model), controls=catalogued_fixes).trace
 
 
+@pytest.mark.release(ci=4)
 @pytest.mark.parametrize(
     ("name", "changes"),
     [
@@ -116,6 +117,7 @@ def test_a_history_and_only_the_empty_field_that_is_read_are_shown():
         assert "padding" not in text
 
 
+@pytest.mark.release(ci=4)
 @pytest.mark.parametrize(
     ("name", "step", "kind", "fixed"),
     [

@@ -68,7 +68,7 @@ def test_the_enabled_steps_are_those_of_the_search(name):
     compare_with_the_search(name, 0, 20)
 
 
-@pytest.mark.release(ci=12)
+@pytest.mark.release(ci=3)
 @pytest.mark.parametrize("name", entry_points())
 def test_the_enabled_steps_of_every_model_are_those_of_the_search(name):
     for seed in range(3):

@@ -113,6 +113,7 @@ def test_a_file_that_has_changed_gives_only_the_location(file, content):
     assert not listing.lines
 
 
+@pytest.mark.release(ci=24)
 @pytest.mark.parametrize("name", sorted(entry_points()))
 def test_a_repeated_call_has_the_outcome_of_its_step(name):
     catalogue = read(find(name))

@@ -64,6 +64,7 @@ def redirecting(fairness="weak", may_stop=False, must_stop=False):
     return Redirects()
 
 
+@pytest.mark.release(ci=7)
 @pytest.mark.parametrize("fairness", ["weak", "strong"])
 @pytest.mark.parametrize("may_stop", [False, True])
 def test_a_message_loop_starves_synchronous_timers(decide, fairness, may_stop):
@@ -92,6 +93,7 @@ def test_a_timer_that_can_fire_again_and_again_is_not_starved_by_another(decide)
     assert decide(Beats(), timing="synchronous").verdict == "holds"
 
 
+@pytest.mark.release(ci=8)
 @pytest.mark.parametrize(
     ("unanswered", "verdict"),
     [

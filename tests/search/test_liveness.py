@@ -213,6 +213,7 @@ class Leaves(Token):
         return Outcome(evolve(s, at=9))
 
 
+@pytest.mark.release(ci=6)
 @pytest.mark.parametrize("options", [{"symmetry": True}, {"reduce": True}, {"search": "dfs"}])
 def test_symmetry_neither_hides_nor_invents_a_violation(decide, options):
     """TLC 59, 644"""

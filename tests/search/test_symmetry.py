@@ -151,7 +151,7 @@ SYSTEMS = [
 ]
 
 
-@pytest.mark.ci(readme=3)
+@pytest.mark.release(readme=3, ci=13)
 @pytest.mark.parametrize(("model", "environment"), SYSTEMS)
 @pytest.mark.parametrize("search", ["bfs", "dfs"])
 def test_keys_are_equal_just_for_states_of_one_orbit(
@@ -205,6 +205,7 @@ def test_the_models_of_the_peers_earn_their_claim(model: Any) -> None:
     symmetry.verify(monitor)
 
 
+@pytest.mark.ci
 def test_orbits_of_two_phase_commit_by_brute_force() -> None:
     model = TwoPhase(nodes=3)
     system = System(model, model.environment)
@@ -233,6 +234,7 @@ def test_a_model_that_claims_nothing() -> None:
         Symmetry(System(Ticker(), Environment()))
 
 
+@pytest.mark.ci(readme=1)
 @pytest.mark.parametrize("table", [False, True])
 def test_twelve_processes_need_no_enumeration_of_permutations(table) -> None:
     exploration, _, _ = searched(Tickers(nodes=12, most=2), table=table)
@@ -409,6 +411,7 @@ def test_ties_between_processes_that_are_not_twins(table) -> None:
     assert searched(model, table=table)[0].counts.distinct == len(orbits)
 
 
+@pytest.mark.ci
 def test_every_renaming_of_every_call_is_verified() -> None:
     @invariant()
     def fair(views: Any) -> bool:

@@ -106,6 +106,7 @@ def verdicts(model, **options):
     return [*sb.check(model, go_on=True, **options).verdicts.values()]
 
 
+@pytest.mark.ci(readme=3)
 @pytest.mark.parametrize("engine", ENGINES)
 @pytest.mark.parametrize(
     ("model", "heal", "expected"),
@@ -120,6 +121,7 @@ def test_verdicts(model, heal, expected, engine):
     assert verdicts(model(2), heal=heal, engine=engine) == expected
 
 
+@pytest.mark.ci(readme=1)
 @pytest.mark.parametrize(("heal", "found"), [("any", 2), ("at-rest", 1), ("never", 0)])
 @pytest.mark.parametrize("search", ["hunt", "random", "dfs"])
 def test_other_searches(search, heal, found):
@@ -134,6 +136,7 @@ def test_a_lost_message_does_not_prevent_quiescence(drops, verdict):
     assert verdicts(Echoing(2), **options) == [verdict]
 
 
+@pytest.mark.ci
 def test_a_failure_beyond_a_limit_is_no_violation():
     assert verdicts(FailsBeyondLimit(2), heal="at-rest") == verdicts(Restless(2), heal="at-rest")
     with pytest.raises(UsageError, match=r"test_healing.py.*IndexError.*--engine reference"):
@@ -159,6 +162,7 @@ def test_digests_of_the_fault_model_change_only_with_another_rule():
     assert repr(NeverHeals.environment).endswith("gate='started', heal='never')")
 
 
+@pytest.mark.release(ci=4)
 @pytest.mark.parametrize("suffix", ["trace", "itf.json", "txt", "svg", "dot", "html", "mmd"])
 def test_every_output_names_the_rule(command, tmp_path, suffix):
     file = tmp_path / f"run.{suffix}"

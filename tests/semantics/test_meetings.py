@@ -113,7 +113,7 @@ def nobody_is_thanked_twice(views: Any) -> bool:
     return not all(view.thanks for view in views)
 
 
-@pytest.mark.ci
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("search", ["bfs", "dfs"])
 def test_both_engines_take_steps_of_two(search: Any) -> None:
     """Also where a step puts the baton out of reach, and where the search looks for states at rest."""

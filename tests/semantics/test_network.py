@@ -35,6 +35,7 @@ def chosen(net: Network, flight: Flight, at: int) -> Envelope | None:
     return ready[at % len(ready)] if ready else None
 
 
+@pytest.mark.ci
 @given(OPS)
 def test_a_bag_is_a_counter(ops: Ops) -> None:
     net, flight, naive = network("bag"), NOTHING, Counter[Envelope]()
@@ -56,6 +57,7 @@ def test_a_bag_is_a_counter(ops: Ops) -> None:
         assert list(flight) == sorted(flight, key=net.key)
 
 
+@pytest.mark.ci
 @given(OPS)
 def test_a_set_keeps_all_sent_messages(ops: Ops) -> None:
     net, flight, naive = network("set"), NOTHING, set[Envelope]()
@@ -72,6 +74,7 @@ def test_a_set_keeps_all_sent_messages(ops: Ops) -> None:
         assert list(net.deliverable(flight)) == list(flight) == sorted(flight, key=net.key)
 
 
+@pytest.mark.ci
 @given(OPS)
 def test_a_fifo_network_is_a_queue_for_each_channel(ops: Ops) -> None:
     net, flight = network("fifo"), NOTHING

@@ -114,6 +114,7 @@ def test_a_lost_reply_changes_only_the_peer():
     assert [local.marked for local in sim.state.locals] == [False, True]
 
 
+@pytest.mark.ci(readme=6)
 @ENGINES
 @pytest.mark.parametrize(
     ("model", "notices", "only_deaf"),
@@ -176,7 +177,7 @@ class Linked(Raft):
     properties = (a_leader_hears_a_majority,)
 
 
-@pytest.mark.ci
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("pre_vote", [False, True])
 def test_only_check_quorum_replaces_a_leader_that_receives_nothing(pre_vote):
     scope = {"cuts": "into", "detector": "perfect", "requests": 0}

@@ -60,6 +60,7 @@ def test_one_of_millions_costs_no_more_than_one_of_few() -> None:
     assert left[halves] == made[halves + 1]
 
 
+@pytest.mark.ci
 def test_there_may_be_more_than_python_counts() -> None:
     partitions = Partitions([Id("n", number) for number in range(1, 71)], CUTS)
     successors = LazySuccessors([1], partitions, len, [2, 3])

@@ -88,6 +88,7 @@ def verdicts(model, **options):
     return [*map(str, report.verdicts.values())]
 
 
+@pytest.mark.release(readme=1, ci=6)
 @ENGINES
 @pytest.mark.parametrize("symmetry", [False, True])
 @pytest.mark.parametrize("model", [Joining(), Leaving()])
@@ -134,6 +135,7 @@ def test_the_gate_rejoined_needs_a_probe():
         check(Unprobed(), rollouts=1, gate="rejoined")
 
 
+@pytest.mark.ci
 def test_a_trace_of_a_rollout_replays(command, tmp_path):
     trace = tmp_path / "rollout.trace"
     options = ("--rollouts", 1, "--property", "a_majority_serves", "--out", trace)

@@ -56,6 +56,7 @@ def test_symmetry_keeps_named_processes_apart() -> None:
     assert first != second == third
 
 
+@pytest.mark.ci
 def test_a_trace_with_process_budgets_replays(command: Command, tmp_path: Any) -> None:
     scope = ("--nodes", 2, "--crashes", "tm=1,rm1=1", "--restarts", "rm1=1", "--all-properties")
     trace = tmp_path / "run.json"
@@ -95,7 +96,7 @@ def test_a_message_to_a_node_that_never_restarts_is_discarded() -> None:
     assert len(after(system, "ask client1", "Ask server1", "crash client1").flight) == 1
 
 
-@pytest.mark.ci(readme=2)
+@pytest.mark.release(readme=1, ci=4)
 @pytest.mark.parametrize(
     "budget",
     [
@@ -126,6 +127,7 @@ def test_invalid_shares_are_refused() -> None:
     refused("drops: .* is not a non-negative integer", drops={"server": 1})
 
 
+@pytest.mark.ci
 def test_the_command_line_takes_them(command: Command) -> None:
     model = "two-phase-commit"
     found = command.json("check", model, "--nodes", 2, "--crashes", "tm=1", "--restarts", "tm=1")

@@ -230,6 +230,7 @@ def verdict(sync: bool, storage: Any, **more: Any) -> Any:
     return check(Plan(model, protocol, environment, Office.properties, request))
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("symmetry", [False, True])
 def test_a_promise_may_overtake_the_flush(symmetry: bool) -> None:
     assert verdict(True, "write-back", symmetry=symmetry).verdict is Verdict.HOLDS
@@ -261,7 +262,7 @@ def test_orbits_are_counted_exactly() -> None:
         assert report.exploration.counts.distinct == expected
 
 
-@pytest.mark.ci
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("sync", [False, True])
 @pytest.mark.parametrize("search", ["bfs", "dfs"])
 def test_both_engines_agree(sync: bool, search: Any) -> None:
@@ -323,7 +324,7 @@ def test_write_through_is_the_default_and_is_not_shown() -> None:
     assert "still on disk" not in Recorder(report.system, ()).state(state).processes["n1"]
 
 
-@pytest.mark.ci
+@pytest.mark.release
 def test_the_command_line_takes_it(capsys: pytest.CaptureFixture[str]) -> None:
     command = Command(capsys)
     vote = "examples/majority_vote.py:MajorityVote"

@@ -116,6 +116,7 @@ def test_the_growth_diagnosis_does_not_wait_for_a_hanging_handler() -> None:
     assert growing(System(Sleeper(where="handler"), Environment())) == ()
 
 
+@pytest.mark.ci(readme=1)
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM])
 def test_a_signal_ends_a_function_that_never_returns(number: signal.Signals) -> None:
     before = signal.getsignal(number)

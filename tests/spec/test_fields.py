@@ -241,7 +241,7 @@ def assert_same_verdicts(kind, seeds):
     return verdicts
 
 
-@pytest.mark.ci(readme=1)
+@pytest.mark.release(readme=1, ci=3)
 @pytest.mark.parametrize("kind", KINDS)
 def test_generated_properties(kind):
     assert_same_verdicts(kind, range(3))
@@ -258,6 +258,7 @@ def test_many_generated_properties(kind):
     assert len(assert_same_verdicts(kind, range(3, 200))) > 1
 
 
+@pytest.mark.ci(readme=8)
 @pytest.mark.parametrize("fields", [["term"], None])
 @pytest.mark.parametrize("style", STYLES)
 def test_each_use_of_a_view(style, fields):
@@ -267,6 +268,7 @@ def test_each_use_of_a_view(style, fields):
     assert outcome(prop, view)[0] == "violated"
 
 
+@pytest.mark.ci(readme=5)
 @engines
 @pytest.mark.parametrize("fields", [["term"], None])
 @pytest.mark.parametrize("change", CHANGES)
@@ -340,7 +342,7 @@ def test_a_simulation_and_a_hunt_see_an_undeclared_field():
     assert outcome(prop, search="hunt", walks=20, time_limit=3600)[0] == "violated"
 
 
-@pytest.mark.ci
+@pytest.mark.release
 def test_a_checkpoint_that_trusted_a_users_fields_is_outdated(tmp_path):
     prop = sb.invariant(fields=["term"])(claim(lambda views: True))
     plan = with_storage(check(model(prop)).report.plan, None, None, tmp_path, None)

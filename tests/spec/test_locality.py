@@ -30,6 +30,7 @@ def test_a_local_property_is_evaluated_per_pair_of_projections(engine):
     assert len(seen) == 4 * 3 * 3**2
 
 
+@pytest.mark.ci(readme=2)
 @engines
 @pytest.mark.parametrize(
     "peek",

@@ -59,6 +59,7 @@ def test_each_system_has_contract_deployments(name):
         assert any(folder.startswith(wanted) for folder in present), wanted
 
 
+@pytest.mark.release(ci=14)
 @pytest.mark.parametrize("folder", cases(""))
 def test_checks_are_plain_data_and_cover_every_cell(folder):
     for check in cluster_in(folder).checks:
@@ -75,6 +76,7 @@ def test_checks_are_plain_data_and_cover_every_cell(folder):
             assert covered >= {(row, q) for row in rows - {"host-down"} for q in QUESTIONS}
 
 
+@pytest.mark.release(ci=9)
 @pytest.mark.parametrize("folder", cases("recommended-3"))
 def test_unknown_input_on_one_node_prevents_a_verdict(folder):
     target = cluster_in(folder).target
@@ -104,7 +106,7 @@ def test_deep_table_of_recommended_deployment_is_decided(folder):
     assert judgement.exit_code == 0, judgement.headline
 
 
-@pytest.mark.release(ci=13)
+@pytest.mark.release(ci=7)
 @pytest.mark.parametrize("folder", cases("recommended"))
 def test_recommended_deployment_survives_two_voters_down_from_five(folder):
     for check in cluster_in(folder).checks:

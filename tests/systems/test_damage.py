@@ -82,6 +82,7 @@ def availability(judgement):
     return {cell.scenario: cell.label for cell in cells if cell.question == "availability"}
 
 
+@pytest.mark.release(ci=38)
 @pytest.mark.parametrize("name", DAMAGED)
 def test_real_damage_is_found(name):
     rule, phrase, changes = DAMAGED[name]

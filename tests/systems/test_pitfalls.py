@@ -15,6 +15,7 @@ def findings(folder, files):
     return [f"{d.severity}: {d.message}" for d in found]
 
 
+@pytest.mark.release(ci=9)
 @pytest.mark.parametrize("expected", CASES)
 def test_only_the_harmful_deployment_has_the_finding(tmp_path, expected):
     harmful, sound = CASES[expected]

@@ -182,6 +182,7 @@ EDITED = {
 }
 
 
+@pytest.mark.release(ci=41)
 @pytest.mark.parametrize("name", EDITED)
 def test_the_rules_apply_to_every_system(tmp_path, name):
     text, state = EDITED[name]

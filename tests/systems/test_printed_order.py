@@ -130,6 +130,7 @@ def assert_sound(report):
     assert_unsafe_is_established(report)
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("name", sampled(FIXTURES))
 def test_the_advice_for_a_fixture_has_a_safe_order(name, tmp_path):
     for report in reports_of(FIXTURES[name], tmp_path):
@@ -167,6 +168,7 @@ SEQUENCES = {
 }
 
 
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("name", sampled(COMBINED))
 def test_combined_faults_get_their_sequence(name, tmp_path):
     (report,) = reports_of(COMBINED[name], tmp_path)

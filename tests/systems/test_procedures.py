@@ -77,6 +77,7 @@ def changed_parameters(check):
     return changed
 
 
+@pytest.mark.release(ci=13)
 @pytest.mark.parametrize(
     "folder",
     sorted(ROOT.glob("tests/systems/*/contract/recommended-[35]*")),
@@ -280,6 +281,7 @@ def test_a_rule_gets_the_procedure_of_its_model(title, model, rule, words):
     assert words in " ".join(procedure.lines())
 
 
+@pytest.mark.release
 def test_every_format_has_the_steps_and_the_stored_values(command, tmp_path):
     files = etcd_members.files()
     # PreVote keeps the search for the fix small.

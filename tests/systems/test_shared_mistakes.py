@@ -46,6 +46,7 @@ def test_the_correct_project_has_no_finding(tmp_path, system):
     assert not findings(row) and not row.target.cluster.guesses
 
 
+@pytest.mark.release(ci=16)
 @pytest.mark.parametrize("system", SERVICES)
 @pytest.mark.parametrize("rule", MISTAKES)
 def test_a_mistake_is_found_on_every_system(tmp_path, system, rule):
@@ -194,6 +195,7 @@ def test_a_fix_has_the_name_of_the_file_and_the_version(tmp_path, system, edit, 
     assert Spelling(target.system, target.cluster).apply(text) == expected
 
 
+@pytest.mark.release
 def test_a_finding_names_the_arbiter_behind_the_default_write_concern(tmp_path):
     files = project("MongoDB")
     files["compose.yml"] = files["compose.yml"].replace("_id:3,", "_id:3,arbiterOnly:true,")

@@ -297,7 +297,7 @@ def findings(tmp_path_factory):
     return read
 
 
-@pytest.mark.ci(readme=10)
+@pytest.mark.release(readme=10, ci=17)
 @pytest.mark.parametrize("name", IMAGES)
 def test_each_data_directory_needs_a_volume(name, findings):
     files, directories, is_declared = IMAGES[name]

@@ -89,6 +89,7 @@ def mistaken(system, value=None):
     return edited(system, old, new.format(value or harmful))
 
 
+@pytest.mark.release(ci=3)
 @pytest.mark.parametrize("system", SERVICES)
 def test_a_failing_deployment_does_not_pass_with_an_unset_value(tmp_path, system):
     (row,) = audited(write(tmp_path / "original", mistaken(system)))

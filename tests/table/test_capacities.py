@@ -27,7 +27,7 @@ def test_nothing_begins_larger_than_it_must() -> None:
     assert all(getattr(TINY, name) < size for name, size in normal.items() if name != "gradual")
 
 
-@pytest.mark.release(ci=2)
+@pytest.mark.release
 @pytest.mark.parametrize("search", ["bfs", "dfs", "random"])
 @pytest.mark.parametrize("symmetry", [False, True])
 def test_a_small_search(search: Search, symmetry: bool) -> None:
@@ -42,11 +42,13 @@ def test_recoverability(symmetry: bool) -> None:
     assert_agreement(asked_for)
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("workers", [2, 3])
 def test_several_workers(workers: int) -> None:
     assert_agreement(asked(RAFT, workers=workers))
 
 
+@pytest.mark.release(ci=2)
 @pytest.mark.parametrize(
     ("name", "search"),
     [("elasticsearch", "bfs"), ("bully", "dfs"), ("bully", "random"), ("zab", "bfs")],

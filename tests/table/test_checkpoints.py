@@ -36,7 +36,7 @@ def error(capsys: pytest.CaptureFixture[str], *args: Any, code: int = 2) -> str:
     return capsys.readouterr().err
 
 
-@pytest.mark.release(ci=2)
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("states", "broken", "symmetry"),
     [
@@ -64,6 +64,7 @@ def test_a_resumed_search_ends_like_an_uninterrupted_one(
         assert part == whole
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("symmetry", ["--symmetry", "--no-symmetry"])
 def test_a_search_with_two_word_states_resumes_to_the_same_result(
     capsys: pytest.CaptureFixture[str], tmp_path: Path, symmetry: str
@@ -145,7 +146,7 @@ class Slow(Protocol):
 '''
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM, signal.SIGHUP])
 def test_a_signal_leaves_a_checkpoint(
     capsys: pytest.CaptureFixture[str], tmp_path: Path, number: signal.Signals
@@ -185,6 +186,7 @@ def test_a_search_resumes_from_its_depth_limit(capsys, tmp_path, depth, symmetry
     assert checked(capsys, *scope, *resumed) == checked(capsys, *scope)
 
 
+@pytest.mark.release
 def test_another_search_is_refused(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None:
     checked(capsys, "--max-states", 500, "--checkpoint", tmp_path)
     resumed = ("--resume", tmp_path)

@@ -106,6 +106,7 @@ def test_code_that_others_may_have_written_is_not_read(
     assert is_there() == (os.getuid() == 0)
 
 
+@pytest.mark.release
 @pytest.mark.skipif(
     os.name != "posix" or os.geteuid() != 0,
     reason="not on this machine: only root gives files away",
@@ -256,6 +257,7 @@ def test_another_processor_has_other_files(monkeypatch: pytest.MonkeyPatch, plac
     assert before[0] != after[0] and before[1] != after[1]
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("search", ["bfs", "dfs", "random"])
 def test_a_search_loads_only_kernels_that_it_needs(tmp_path: Path, search: str) -> None:
     """Others would be compiled while it waits."""

@@ -134,7 +134,7 @@ def rows() -> Iterator[Any]:
             yield pytest.param(model.name, row, id=f"{model.name}-{row.name}", marks=marks)
 
 
-@pytest.mark.release(ci=8, cases=60)
+@pytest.mark.release(ci=2, cases=60)
 @pytest.mark.parametrize(("model", "row"), [*rows()])
 def test_rows_of_the_catalogues(place: Path, model: str, row: Any) -> None:
     of_scope = isinstance(row, Scope)
@@ -240,6 +240,7 @@ def test_reports_of_the_command_line(
     assert report(*options, "--no-cache") == first and runs() == asked
 
 
+@pytest.mark.release
 def test_tables_that_may_not_be_read_are_computed_again(
     place: Path, runs: Callable[[], int]
 ) -> None:
@@ -264,6 +265,7 @@ def test_tables_that_may_not_be_read_are_computed_again(
         assert_anew()
 
 
+@pytest.mark.release
 def test_a_search_begins_anew_where_a_model_answers_otherwise(
     place: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -307,6 +309,7 @@ def name_of(protocol: Protocol, request: SearchRequest = SearchRequest(), **more
     return found._name if found else ""
 
 
+@pytest.mark.release
 def test_every_input_of_the_tables_changes_the_file_name(monkeypatch: pytest.MonkeyPatch) -> None:
     raft = find("raft").protocol()
     world = raft.world()

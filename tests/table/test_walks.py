@@ -44,7 +44,7 @@ def walks(model: Any, many: int = 50, **more: Any) -> Question:
     return Question(model, model.environment, model.promises(), "random", limits, **more)
 
 
-@pytest.mark.release(ci=6)
+@pytest.mark.release(ci=3)
 @pytest.mark.parametrize("model", [RAFT, BROKEN, TwoPhase(nodes=4, broken=True)], ids=str)
 @pytest.mark.parametrize("symmetry", [False, True])
 @pytest.mark.parametrize("until", get_args(Until))
@@ -81,7 +81,7 @@ BUGS = [
 ]
 
 
-@pytest.mark.release(ci=13, cases=100)
+@pytest.mark.release(ci=4, cases=100)
 @pytest.mark.parametrize("control", [False, pytest.param(True, marks=pytest.mark.release)])
 @pytest.mark.parametrize(("model", "bug"), BUGS, ids=lambda x: x.name)
 def test_bugs_of_the_catalogues(model: Any, bug: Any, control: bool) -> None:
@@ -155,6 +155,7 @@ def answered(question: Question) -> tuple[Exploration, Monitor, System]:
     return run_search(search), workspace.monitor, workspace.system
 
 
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("symmetry", [False, True])
 def test_a_run_is_the_walk_that_the_seed_says(symmetry: bool) -> None:
     """The trace is a real run of the system, and each step is the successor that was drawn."""
@@ -181,6 +182,7 @@ def test_a_walk_does_not_depend_on_how_many_there_are_nor_how_long_others_were()
     assert few and few == {name: many[name] for name in few}
 
 
+@pytest.mark.release
 def test_views_are_counted_per_process() -> None:
     """Of 3 processes, each follows or leads in terms 0, 1 and 2, and nobody leads in term 0."""
     system = System(RAFT, RAFT.environment)
@@ -338,6 +340,7 @@ FAULTS = [
 ]
 
 
+@pytest.mark.release(ci=3)
 @pytest.mark.parametrize("spoil", [nothing, *FAULTS])
 def test_faults_are_caught(spoil: Any, monkeypatch: pytest.MonkeyPatch) -> None:
     question = walks(BROKEN, 300, until="explored")

@@ -80,6 +80,7 @@ def cases(result, outcome="PASSED"):
     return set(re.findall(rf"(?m)^(?:{outcome}) \S+::test_(\S+)", result.stdout))
 
 
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("arguments", "expected"),
     [
@@ -97,10 +98,12 @@ def test_each_case_has_one_first_tier(suite, arguments, expected):
     assert result.returncode == (0 if expected else pytest.ExitCode.NO_TESTS_COLLECTED)
 
 
+@pytest.mark.release
 def test_the_readme_tier_does_not_import_the_other_files(suite):
     assert suite(MARKED, other="import no_such_package").returncode == 0
 
 
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("marker", "message"),
     [
@@ -118,11 +121,13 @@ def test_a_wrong_marker_is_an_error(suite, marker, message):
     assert message in result.stdout
 
 
+@pytest.mark.release
 def test_strict_skips_fail_unless_the_machine_cannot_run_the_case(suite):
     assert suite(SKIPPING).returncode == 0
     assert cases(suite(SKIPPING, "--strict-skips"), "FAILED|ERROR") == {"package", "program"}
 
 
+@pytest.mark.release
 def test_strict_skips_reject_a_skipped_file(suite):
     result = suite(
         MARKED, "tests", "--strict-skips", other="pytest.importorskip('no_such_package')"
@@ -130,6 +135,7 @@ def test_strict_skips_reject_a_skipped_file(suite):
     assert result.returncode == pytest.ExitCode.INTERRUPTED
 
 
+@pytest.mark.release
 def test_a_failure_of_the_soak_repeats_with_the_printed_command(suite):
     soak = suite(RANDOM, "--soak", "60", "-n", "1")
     assert cases(soak) == {"n[1]"}
@@ -138,6 +144,7 @@ def test_a_failure_of_the_soak_repeats_with_the_printed_command(suite):
     assert re.search(r"drew \d+\.", soak.stdout)[0] in repeated.stdout
 
 
+@pytest.mark.release
 def test_the_soak_starts_no_case_after_its_time(suite):
     assert "2 skipped" in suite(RANDOM, "--soak", "0").stdout
 

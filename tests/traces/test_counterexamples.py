@@ -10,7 +10,7 @@ from splitbrain.traces.schedule import dump, load
 from tests.support.counterexamples import STORED, model_of, stored_trace
 
 
-@pytest.mark.release(ci=35)
+@pytest.mark.release(ci=8)
 @pytest.mark.parametrize("file", STORED, ids=lambda file: f"{file.parts[-3]}/{file.stem}")
 def test_a_counterexample_ends_where_the_property_breaks(file: Path) -> None:
     text = file.read_text(encoding="utf-8")

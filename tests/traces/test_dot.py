@@ -60,7 +60,7 @@ def exported_histories(trace):
     }
 
 
-@pytest.mark.release(ci=11)
+@pytest.mark.release(ci=7)
 @pytest.mark.parametrize("file", STORED, ids=lambda file: f"{file.parts[-3]}/{file.stem}")
 def test_a_stored_counterexample_has_its_order(file):
     trace = stored_trace(file)

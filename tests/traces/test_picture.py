@@ -39,7 +39,7 @@ def test_samples_are_clean(name: str) -> None:
     assert_clean(draw(SAMPLES[name]()))
 
 
-@pytest.mark.release(ci=65)
+@pytest.mark.release(ci=17)
 @pytest.mark.parametrize("path", STORED, ids=lambda path: path.stem)
 def test_stored_counterexamples_are_clean_and_mark_the_culprits(path: Path) -> None:
     trace = stored_trace(path)
@@ -50,6 +50,7 @@ def test_stored_counterexamples_are_clean_and_mark_the_culprits(path: Path) -> N
     assert rings or unavailable, "the reason names no process"
 
 
+@pytest.mark.release
 @settings(max_examples=30, deadline=None, phases=PHASES)
 @given(random_runs())
 def test_labels_never_overlap(run: Run) -> None:

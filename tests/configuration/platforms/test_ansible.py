@@ -134,7 +134,7 @@ UNDECIDED = {
 }
 
 
-@pytest.mark.ci(readme=3)
+@pytest.mark.release(ci=6)
 @pytest.mark.parametrize("name", READ)
 def test_parameters(tmp_path, name):
     files, expected = READ[name]
@@ -143,7 +143,7 @@ def test_parameters(tmp_path, name):
     assert prepared.checks[0].values.items() >= {"nodes": 3, **expected}.items()
 
 
-@pytest.mark.ci(readme=2)
+@pytest.mark.release(ci=4)
 @pytest.mark.parametrize("name", UNDECIDED)
 def test_no_verdict(tmp_path, name):
     clusters = audited(write(tmp_path, UNDECIDED[name]))
@@ -157,6 +157,7 @@ def test_a_setting_is_located_in_its_template(tmp_path):
     assert str(prepared.checks[0].spec.location("force_new_cluster")).endswith("env.j2:8")
 
 
+@pytest.mark.ci
 def test_each_inventory_is_a_cluster(tmp_path):
     write(tmp_path, etcd() | {"inventories/large/hosts": "[db]\nh[1:5]\n"})
     assert sorted(prepared.checks[0].values["nodes"] for prepared in audited(tmp_path)) == [3, 5]

@@ -100,7 +100,7 @@ def guesses(prepared):
     return [note for note in prepared.target.cluster.notes if isinstance(note, Guess)]
 
 
-@pytest.mark.ci(readme=3)
+@pytest.mark.release(readme=1, ci=7)
 @pytest.mark.parametrize("name", READ)
 def test_three_members(tmp_path, name):
     (prepared,) = audited(write(tmp_path, READ[name]))
@@ -108,6 +108,7 @@ def test_three_members(tmp_path, name):
     assert prepared.checks[0].values["nodes"] == 3
 
 
+@pytest.mark.ci(readme=1)
 @pytest.mark.parametrize("name", UNDECIDED)
 def test_no_verdict(tmp_path, name):
     clusters = audited(write(tmp_path, UNDECIDED[name]))
@@ -123,6 +124,7 @@ def test_conditional_settings_stay_a_guess(tmp_path):
 UNIT = "[Service]\\nEnvironmentFile=/etc/default/etcd\\nExecStart=/bin/etcd"
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(("before", "guessed"), [("", False), ("- apt: name=etcd\n", True)])
 def test_a_server_that_is_installed_only_under_a_condition(tmp_path, before, guessed):
     files = project(after=f'- copy: {{content: "{UNIT}", dest: /etc/systemd/system/etcd.service}}')

@@ -126,7 +126,7 @@ def generate(rng):
     return files | {name: override()}
 
 
-@pytest.mark.release(readme=2, ci=6, cases=50)
+@pytest.mark.release(ci=3, cases=50)
 @pytest.mark.skipif(not TOOL, reason="docker-compose is not installed")
 @pytest.mark.parametrize("seed", SEEDS)
 def test_agrees_with_docker_compose(tmp_path, seed):

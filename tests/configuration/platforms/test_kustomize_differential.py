@@ -155,7 +155,7 @@ def evaluate(container, objects):
     return found, list(map(expand, container["command"] + (container.get("args") or [])))
 
 
-@pytest.mark.release(ci=6, cases=40)
+@pytest.mark.release(ci=2, cases=40)
 @pytest.mark.skipif(not TOOL, reason="kustomize is not installed")
 @pytest.mark.parametrize("seed", SEEDS)
 def test_agrees_with_kustomize(tmp_path, seed):

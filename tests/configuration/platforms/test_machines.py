@@ -451,7 +451,7 @@ REFUSED = {
 }
 
 
-@pytest.mark.ci(readme=5)
+@pytest.mark.release(readme=1, ci=8)
 @pytest.mark.parametrize(("files", "nodes", "expect"), READ.values(), ids=READ)
 def test_machines_give_one_cluster(tmp_path, files, nodes, expect):
     write(tmp_path, files)
@@ -464,7 +464,7 @@ def test_machines_give_one_cluster(tmp_path, files, nodes, expect):
     )
 
 
-@pytest.mark.ci(readme=9)
+@pytest.mark.release(readme=2, ci=14)
 @pytest.mark.parametrize("files", REFUSED.values(), ids=REFUSED)
 def test_an_unevaluated_construct_gives_no_verdict(tmp_path, files):
     write(tmp_path, files)
@@ -487,6 +487,7 @@ def test_syntax_that_is_not_read_is_located(tmp_path, files, file, line):
     assert (problem.location.file, problem.location.line) == (str(tmp_path / file), line)
 
 
+@pytest.mark.ci(readme=1)
 @pytest.mark.parametrize("command", ["aws s3 ls && curl example.com/a", "./key.sh 1"])
 def test_a_local_command_that_reaches_no_machine_is_a_guess(tmp_path, command):
     step = f'\nprovisioner "local-exec" {{\ncommand = "{command}"\n}}'

@@ -49,6 +49,7 @@ def rendered(folder, files):
     return render.build(folder, Workspace(folder))
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("tool", PROJECTS)
 def test_the_real_tool_renders(tmp_path, tool):
     if not shutil.which(tool):
@@ -82,6 +83,7 @@ def test_references_are_checked_before_anything_runs(tmp_path, fake, base):
         rendered(tmp_path, files)
 
 
+@pytest.mark.ci(readme=1)
 @pytest.mark.parametrize(
     ("code", "limits", "message"),
     [
@@ -151,6 +153,7 @@ spec:
 """
 
 
+@pytest.mark.ci(readme=1)
 @pytest.mark.parametrize(
     ("tool", "main", "text"),
     [

@@ -114,6 +114,7 @@ def test_an_unrecognised_key_never_holds(tmp_path_factory, insertion):
     assert_does_not_hold(tmp_path_factory.mktemp("project"), *insertion)
 
 
+@pytest.mark.ci(readme=7)
 @pytest.mark.parametrize("insertion", DANGLING)
 def test_an_unresolved_reference_never_holds(tmp_path, insertion):
     assert_does_not_hold(tmp_path, *insertion)
@@ -138,7 +139,7 @@ PIECES = [
 ]
 
 
-@pytest.mark.ci
+@pytest.mark.release
 @settings(deadline=None, max_examples=100)
 @given(st.randoms(use_true_random=True))
 def test_damaged_files_give_located_errors(tmp_path_factory, rng):

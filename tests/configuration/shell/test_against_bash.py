@@ -43,7 +43,7 @@ def covers(source, text):
     return re.fullmatch(pattern, text)
 
 
-@pytest.mark.ci
+@pytest.mark.release
 @pytest.mark.parametrize("seeds", SEEDS)
 def test_decidable_scripts_write_the_same_files(seeds, tmp_path):
     for seed in seeds:

@@ -96,7 +96,7 @@ def error(run, sql):
     return violations(program(lambda node: run(sql), STORES)).get("no_error", "")
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("package", "run"),
     [

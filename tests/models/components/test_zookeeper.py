@@ -165,6 +165,7 @@ class Election(Coordinated):
         return s
 
 
+@pytest.mark.ci
 def test_an_election_that_rests_on_the_store() -> None:
     """A controller whose session has run out lives on. Its epoch keeps it from writing."""
     verdicts = {}

@@ -83,7 +83,7 @@ class Faulty(Driven):
     rules = bugs.ElectsStaleCandidate()
 
 
-@pytest.mark.ci
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("scope", "states"),
     [

@@ -24,7 +24,7 @@ def verdict(variant, parameters, properties, world):
     return splitbrain.check(model(nodes=2, **parameters), properties=properties, **world).verdict
 
 
-@pytest.mark.release(readme=1)
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("row", ROWS, ids=lambda row: row.name)
 def test_two_servers_have_the_verdicts_of_the_catalogue(row):
     if isinstance(row, Scope):
@@ -60,6 +60,7 @@ def observations(states):
     return {(instance, entries) for instance, entries, _ in states}
 
 
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("scope", "omitted"),
     [

@@ -84,7 +84,7 @@ def test_settings_that_client_go_rejects_are_rejected(settings):
         KubernetesLease(**settings)
 
 
-@pytest.mark.ci(readme=1)
+@pytest.mark.release(ci=2)
 @pytest.mark.parametrize(("lease", "deadline", "retry"), [(15, 10, 2), (20, 9, 4), (137, 107, 26)])
 def test_the_search_finds_the_longest_safe_reaction_time(lease, deadline, retry):
     model = evolve(MODEL, lease_duration=lease, renew_deadline=deadline, retry_period=retry)

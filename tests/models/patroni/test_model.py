@@ -53,6 +53,7 @@ def test_a_cancelled_commit_is_acknowledged_without_the_standby():
     assert [outcome.state.acknowledged for outcome in outcomes] == [set(), {(N1, 2)}]
 
 
+@pytest.mark.ci(readme=1)
 @pytest.mark.parametrize(
     ("setting", "caveat"),
     [
@@ -166,7 +167,7 @@ def test_settings_that_patroni_does_not_run_with_are_rejected(settings):
         Patroni(**settings)
 
 
-@pytest.mark.ci(readme=2)
+@pytest.mark.release(readme=1, ci=6)
 @pytest.mark.parametrize(
     ("settings", "partitions", "parameter", "longest"),
     [

@@ -271,6 +271,7 @@ def test_blocking_is_not_promised() -> None:
 CATALOGUE = read(find("two-phase-commit"))
 
 
+@pytest.mark.ci
 def test_participants_are_interchangeable() -> None:
     """Every orbit is met: with symmetry 2 participants give fewer states and the same verdict."""
     (row,) = (row for row in CATALOGUE.scopes if row.name == "no-crash")

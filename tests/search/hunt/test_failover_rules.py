@@ -74,7 +74,7 @@ def test_a_stored_phase_keeps_all_its_nodes(version):
     assert first_stall(stuck.system, stuck.state) is None
 
 
-@pytest.mark.release(readme=1, ci=4)
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("rounds", "patience", "version", "is_stuck"),
     [
@@ -151,7 +151,7 @@ def test_a_settled_leader_crashes_if_the_scope_allows_it(adapter, crashes, is_st
     assert phase.has_tested_failover == is_tested
 
 
-@pytest.mark.ci
+@pytest.mark.release
 @pytest.mark.parametrize("name", ["run.trace", "run.json"])
 def test_a_failed_failover_replays(command, tmp_path, name):
     model = f"{__file__}:Loyal"

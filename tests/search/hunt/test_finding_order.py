@@ -61,6 +61,7 @@ def test_a_violation_precedes_one_trace_for_each_exception_and_stall(command):
     assert printed(command).count("no_panic") == 2
 
 
+@pytest.mark.release
 def test_accepting_one_finding_of_a_group_does_not_hide_another(command, tmp_path):
     command(*HUNT, "--findings", tmp_path)
     (tmp_path / "accepted").mkdir()

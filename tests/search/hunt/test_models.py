@@ -67,6 +67,7 @@ def test_every_step_is_one_of_the_system_and_every_kind_occurs():
     }  # fmt: skip
 
 
+@pytest.mark.release(ci=7)
 @pytest.mark.parametrize("name", [model.name for model in installed()])
 def test_every_step_of_a_shipped_model_is_one_of_the_system(name):
     protocol = find(name).build({})
@@ -87,6 +88,7 @@ def replayed(system, start, moves):
     return states
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("row", ["raft/vote-without-log", "paxos/acceptor-loses-disk"])
 def test_a_bug_is_found_among_seven_nodes_and_no_step_can_go(row):
     report = hunted(row, 7)
@@ -100,7 +102,7 @@ def test_a_bug_is_found_among_seven_nodes_and_no_step_can_go(row):
         assert any(map(monitor.on_state, states)) == (at == len(moves))
 
 
-@pytest.mark.release(ci=8)
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("row", TUNED_ROWS)
 def test_a_control_is_never_violated_and_never_holds(row):
     report = hunted(row, 5, walks=40, control=True)
@@ -126,6 +128,7 @@ def test_a_seed_gives_the_same_finding_with_any_number_of_workers(with_workers, 
     assert not capsys.readouterr().err
 
 
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("command", [["/nowhere/python"], ["false"]], ids=["absent", "dies"])
 def test_the_walks_of_a_lost_worker_are_taken(with_workers, monkeypatch, capsys, command):
     monkeypatch.setattr(job_process, "interpreter", lambda *_: (command, None))
@@ -134,6 +137,7 @@ def test_the_walks_of_a_lost_worker_are_taken(with_workers, monkeypatch, capsys,
     assert "warning: " in capsys.readouterr().err
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("model", ["majority_vote.py", "implementations/server.py"])
 def test_workers_load_the_code_of_a_user(with_workers, command, model):
     found = command.json(
@@ -151,6 +155,7 @@ def test_workers_load_the_code_of_a_user(with_workers, command, model):
     assert (found["exit_code"], found["workers"], command.err) == (20, 2, "")
 
 
+@pytest.mark.release
 def test_a_finding_replays(command, tmp_path):
     faults = "--storage", "write-back", "--crashes", 1, "--restarts", 1
     words = "raft:VotesBeforeDisk", "--nodes", 5, *faults, "--search", "hunt", "--workers", 1
@@ -159,6 +164,7 @@ def test_a_finding_replays(command, tmp_path):
     assert command("replay", tmp_path / "found.trace") == 0
 
 
+@pytest.mark.release
 def test_continue_reports_each_property(command):
     words = "raft:VotesWithoutLog", "--set", "start=settled", "--search", "hunt", "--walks", 300
     words += "--workers", 1
@@ -236,6 +242,7 @@ def test_the_depth_limits_a_walk():
     assert checked(Counting(), prop, search="hunt", walks=200, depth=8).verdict == "undetermined"
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("row", ["raft/counting-commits-earlier-term", "raft/vote-by-length-only"])
 def test_rivals_find_bugs_that_need_several_terms(row):
     plan, _ = plan_of(row, 9)

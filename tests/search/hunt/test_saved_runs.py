@@ -90,6 +90,7 @@ def edit(pattern, replacement):
     path.write_text(text, "utf-8")
 
 
+@pytest.mark.release(ci=2)
 @pytest.mark.parametrize("is_accepted", [False, True])
 @pytest.mark.parametrize(
     ("saved", "now"),
@@ -106,6 +107,7 @@ def test_the_same_failure_no_failure_and_another(saved, now, is_accepted):
     assert code == 12 and "now fails in another way" in notes
 
 
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize(
     ("pattern", "replacement", "obstacle"),
     [
@@ -142,6 +144,7 @@ class Asserts(Pinger):
         raise AssertionError from None
 
 
+@pytest.mark.release
 def test_exceptions_without_a_message_differ_by_their_source():
     hunt(Asserts, bug="first")
     accept()
@@ -155,6 +158,7 @@ def test_a_delivery_that_always_panics_is_no_evidence():
     assert hunt(Asserts)[0] == 21
 
 
+@pytest.mark.release
 def test_an_accepted_stall_must_keep_the_reason_of_its_goal():
     reasons = ["n1 lags"]
 
@@ -173,6 +177,7 @@ class Brief(Store):
     recovery = Recovery(periodic="resend", write="put", rounds=20)
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("has_symptom", [False, True])
 def test_an_accepted_stall_must_keep_its_symptom(has_symptom):
     options = {"bug": "silent", "properties": ("recovers",)}
@@ -202,6 +207,7 @@ def with_option(first, second):
     return Varied
 
 
+@pytest.mark.release(ci=4)
 @pytest.mark.parametrize(
     "values",
     [
@@ -278,6 +284,7 @@ class AnswersEarly(Store):
         super().get(operation)
 
 
+@pytest.mark.release
 def test_an_accepted_stale_read_does_not_hide_a_write_that_never_overwrites():
     options = {"walks": 40, "properties": ("linearizable",)}
     assert hunt(AnswersEarly, **options)[0] == 12

@@ -103,7 +103,7 @@ SIZES = {
 }
 
 
-@pytest.mark.ci(readme=5)
+@pytest.mark.release(readme=2, ci=15)
 @pytest.mark.parametrize(("files", "nodes", "expect"), SIZES.values(), ids=SIZES)
 def test_size_and_bootstrap(tmp_path, files, nodes, expect):
     assert not problems(write(tmp_path, files))
@@ -113,6 +113,7 @@ def test_size_and_bootstrap(tmp_path, files, nodes, expect):
     assert bool(check.spec.single) == (nodes == 1)
 
 
+@pytest.mark.ci(readme=7)
 @pytest.mark.parametrize(
     ("files", "expected"),
     [
@@ -138,7 +139,7 @@ def test_parameters(tmp_path, files, expected):
     assert prepared.checks[0].values.items() >= expected.items()
 
 
-@pytest.mark.ci(readme=7)
+@pytest.mark.release(readme=7, ci=23)
 @pytest.mark.parametrize(
     ("files", "line", "message"),
     [
@@ -295,6 +296,7 @@ def per_host(extra):
     return {f"h{n}/c.hcl": f'{text}bind_addr = "10.0.0.{n}"\n{extra.format(n)}' for n in "123"}
 
 
+@pytest.mark.ci(readme=6)
 @pytest.mark.parametrize(
     ("files", "message"),
     [

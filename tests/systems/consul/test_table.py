@@ -36,7 +36,7 @@ def slow(*values):
     return pytest.param(*values, marks=pytest.mark.release)
 
 
-@pytest.mark.release(ci=4)
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize(
     ("row", "values", "columns", "rule"),
     [

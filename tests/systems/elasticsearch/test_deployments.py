@@ -176,7 +176,7 @@ REFUSED = {
 }
 
 
-@pytest.mark.ci(readme=7)
+@pytest.mark.release(readme=7, ci=37)
 @pytest.mark.parametrize("name", READ)
 def test_parameters(name):
     text, expected = READ[name]
@@ -221,6 +221,7 @@ def test_a_list_that_names_another_node_implies_at_least_two():
     assert [(case["nodes"], case[LISTS]) for case in cases] == [(2, "2"), (3, "2")]
 
 
+@pytest.mark.release
 def test_a_lone_container_with_seed_hosts_needs_a_list():
     text = f"services:\n  a:\n    image: elasticsearch:7.17.0\n    environment:\n      {SEEDS}: a\n"
     assert judged(read(text)).exit_code == 12
@@ -367,6 +368,7 @@ def test_a_project_for_each_node_on_one_address(tmp_path):
     assert [p.target.cluster.size for p in audited(write(tmp_path, files))] == [3]
 
 
+@pytest.mark.ci
 def test_files_that_the_distribution_ships_are_no_nodes(tmp_path):
     files = {
         "compose.yaml": compose(),

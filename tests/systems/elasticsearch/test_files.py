@@ -17,6 +17,7 @@ ROWS += [
 ]
 
 
+@pytest.mark.release(ci=87)
 @pytest.mark.parametrize(("file", "expected"), ROWS)
 def test_sizes_and_versions(file, expected):
     if expected.exit == 10:

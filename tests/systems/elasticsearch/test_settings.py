@@ -24,7 +24,7 @@ def size(*texts):
     return found.least, found.most
 
 
-@pytest.mark.release(ci=6)
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize(
     ("files", "without", "setting", "with_it"),
     [
@@ -47,6 +47,7 @@ def test_a_setting_alone_changes_the_verdict(files, without, setting, with_it):
     assert judged(read(*files[:-1], files[-1] + setting, version="6.x")).exit_code == with_it
 
 
+@pytest.mark.ci
 def test_a_node_that_does_not_rejoin_elects_from_its_own_list(command):
     text = f"{HOSTS}: a, b, c\n{MINIMUM}: 2\ndiscovery.zen.rejoin_on_master_gone: "
     options = ("--config", "n1.yml", "--set", "established=2", "--cuts", "intersecting")
@@ -55,6 +56,7 @@ def test_a_node_that_does_not_rejoin_elects_from_its_own_list(command):
         assert command("check", "elasticsearch", *options) == expected
 
 
+@pytest.mark.ci(readme=11)
 @pytest.mark.parametrize(
     ("entries", "nodes"),
     [
@@ -77,6 +79,7 @@ def test_seed_hosts_give_the_size(entries, nodes):
     assert size(f"{HOSTS}: {entries}") == nodes
 
 
+@pytest.mark.ci(readme=8)
 @pytest.mark.parametrize(
     ("own", "hosts", "nodes"),
     [

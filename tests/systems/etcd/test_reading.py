@@ -254,7 +254,7 @@ REJECTED = {
 }
 
 
-@pytest.mark.ci(readme=11)
+@pytest.mark.release(readme=7, ci=38)
 @pytest.mark.parametrize("name", READ)
 def test_parameters(tmp_path, name):
     files, expected = READ[name]
@@ -341,6 +341,7 @@ def test_discovery_leaves_the_size_open(tmp_path):
     assert [case["nodes"] for case in check.cases()] == [2, 3, 4, 5]
 
 
+@pytest.mark.ci(readme=7)
 @pytest.mark.parametrize(
     ("files", "rules"),
     [

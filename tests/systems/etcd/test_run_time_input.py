@@ -135,6 +135,7 @@ UNDECIDED = {
 }
 
 
+@pytest.mark.release(ci=6)
 @pytest.mark.parametrize("name", READ)
 def test_parameters(tmp_path, name):
     files, expected = READ[name]

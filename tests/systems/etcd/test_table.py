@@ -26,7 +26,7 @@ def initials(cells):
     return "".join(cell.status[0] for cell in cells)
 
 
-@pytest.mark.release(ci=8)
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize(
     ("scenario", "settings", "expected", "rule"),
     [

@@ -24,7 +24,7 @@ def violated(scenario, changes, largest=3):
     return " ".join(cell.question for cell in cells if cell.verdict == "violated")
 
 
-@pytest.mark.release(ci=5)
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize(
     ("scenario", "changes", "expected"),
     [

@@ -124,6 +124,7 @@ def test_a_misspelt_zone_has_no_effect(tmp_path):
     assert check.values["peers"].startswith("/")
 
 
+@pytest.mark.ci(readme=7)
 @pytest.mark.parametrize(
     "text",
     [
@@ -279,6 +280,7 @@ MODULES = {
 }
 
 
+@pytest.mark.ci(readme=4)
 @pytest.mark.parametrize(
     ("command", "on"),
     [

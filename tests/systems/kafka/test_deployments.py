@@ -36,6 +36,7 @@ def test_release_in_an_image(image, release):
     assert SYSTEM.image(image).version(image.partition(":")[2]) == release
 
 
+@pytest.mark.ci(readme=5)
 @pytest.mark.parametrize(
     ("image", "variables", "expected"),
     [
@@ -142,6 +143,7 @@ def test_replicas_per_rack(tmp_path, racks, expected):
     assert values(compose(tmp_path, services), "per_host") == [(expected,)]
 
 
+@pytest.mark.ci(readme=5)
 @pytest.mark.parametrize(
     ("command", "expected"),
     [

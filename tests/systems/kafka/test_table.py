@@ -30,7 +30,7 @@ def violations(model, scenario, changes, largest=3):
     return {cell.question: cell.finding.rule.partition("/")[2] for cell in cells if cell.finding}
 
 
-@pytest.mark.release(ci=6)
+@pytest.mark.release(ci=3)
 @pytest.mark.parametrize(
     ("scenario", "changes", "expected"),
     [
@@ -75,6 +75,7 @@ def test_topic(scenario, changes, expected):
     assert violations("kafka", scenario, changes) == expected
 
 
+@pytest.mark.release(ci=2)
 @pytest.mark.parametrize(
     ("scenario", "changes", "questions", "rule"),
     [

@@ -256,7 +256,7 @@ REFUSED = {
 }
 
 
-@pytest.mark.ci(readme=11)
+@pytest.mark.ci(readme=6)
 @pytest.mark.parametrize("name", READ)
 def test_parameters(name, tmp_path):
     files, expected = READ[name]

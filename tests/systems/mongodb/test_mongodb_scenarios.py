@@ -52,7 +52,7 @@ def violated(found, values):
     return questions
 
 
-@pytest.mark.release(ci=20)
+@pytest.mark.release(ci=6)
 @pytest.mark.parametrize(
     ("row", "changes", "expected"),
     [
@@ -194,7 +194,7 @@ def test_reduced_instances_give_the_real_verdicts(members, changes, w):
             ), row
 
 
-@pytest.mark.release(ci=2)
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("files", "rule", "words"),
     [

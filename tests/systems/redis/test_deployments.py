@@ -30,6 +30,7 @@ def sentinels(host="store"):
 REPLICA = server("--replicaof store 6379")
 
 
+@pytest.mark.ci(readme=6)
 @pytest.mark.parametrize(
     "files",
     [
@@ -46,7 +47,7 @@ def test_bystanders_are_no_cluster(tmp_path, files):
     assert checks_in(tmp_path, files) == []
 
 
-@pytest.mark.ci(readme=3)
+@pytest.mark.release(readme=1, ci=8)
 @pytest.mark.parametrize(
     ("master", "expected"),
     [
@@ -89,6 +90,7 @@ def test_one_folder_per_host_is_one_cluster(tmp_path):
     assert_values(*checks_in(tmp_path, files), nodes=3, persistence="none,rdb")
 
 
+@pytest.mark.ci(readme=3)
 @pytest.mark.parametrize(
     ("master", "message"),
     [
@@ -132,7 +134,7 @@ data: {redis-additional.conf: min-replicas-to-write 1}
 BITNAMI = "architecture: replication\nsentinel: {enabled: true}\n"
 
 
-@pytest.mark.ci(readme=5)
+@pytest.mark.release(readme=3, ci=19)
 @pytest.mark.parametrize(
     ("text", "expected"),
     [
@@ -225,6 +227,7 @@ def test_pinned_containers_give_the_placement(tmp_path):
     assert_values(*checks_in(tmp_path, files), placement="sentinel1+redis1,redis2")
 
 
+@pytest.mark.ci(readme=1)
 @pytest.mark.parametrize(("projects", "is_joined"), [(["blue"], True), (["blue", "green"], False)])
 def test_sentinels_join_another_project_only_if_one_fits(tmp_path, projects, is_joined):
     for name in projects:

@@ -101,7 +101,7 @@ def pods(init, policy):
     return {"r.yaml": json.dumps({**head, "spec": spec}, indent=1)}
 
 
-@pytest.mark.ci(readme=2)
+@pytest.mark.release(readme=2, ci=10)
 @pytest.mark.parametrize("name", FALLING_BACK)
 def test_a_fixed_master_leaves_a_restart_of_all_nodes_undetermined(tmp_path, name):
     (finding,) = warnings(tmp_path, project(**scripted("b", FALLING_BACK[name])))
@@ -109,7 +109,7 @@ def test_a_fixed_master_leaves_a_restart_of_all_nodes_undetermined(tmp_path, nam
     assert first_row([finding]) == "restart-all"
 
 
-@pytest.mark.ci(readme=2)
+@pytest.mark.release(readme=2, ci=10)
 @pytest.mark.parametrize(
     "script",
     [
@@ -208,7 +208,7 @@ def test_a_sentinel_that_asks_only_itself_falls_back_in_every_restart(tmp_path, 
     assert first_row(warnings(tmp_path, project(**scripted("s", script)))) == row
 
 
-@pytest.mark.ci(readme=2)
+@pytest.mark.release(readme=2, ci=5)
 @pytest.mark.parametrize(
     ("init", "policy", "row"),
     [

@@ -88,6 +88,7 @@ CHANGES = {
 }
 
 
+@pytest.mark.release(ci=20)
 @pytest.mark.parametrize("name", CHANGES)
 def test_parameters(tmp_path, name):
     lines, parameters, _ = CHANGES[name]

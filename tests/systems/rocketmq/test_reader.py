@@ -132,6 +132,7 @@ def test_name_servers_dashboards_and_clients_are_no_cluster(tmp_path):
     assert checks(tmp_path, files) == []
 
 
+@pytest.mark.ci(readme=5)
 @pytest.mark.parametrize(
     "command",
     [
@@ -164,6 +165,7 @@ def test_sample_files_inside_the_image(tmp_path):
     assert check.values.items() >= {"nodes": 2, "masters": 1, "broker_role": "SYNC_MASTER"}.items()
 
 
+@pytest.mark.ci(readme=5)
 @pytest.mark.parametrize(
     ("line", "version", "parameter", "value", "warned"),
     [
@@ -182,6 +184,7 @@ def test_values_are_parsed_as_the_server_does(tmp_path, line, version, parameter
     assert (check.values[parameter], bool(notable(check.spec.diagnostics))) == (value, warned)
 
 
+@pytest.mark.ci(readme=8)
 @pytest.mark.parametrize(
     ("files", "problem"),
     [

@@ -44,7 +44,7 @@ def cells(check, rows, **values):
     return evaluator.evaluate(check.complete(check.values | values), rows).cells
 
 
-@pytest.mark.release(ci=5)
+@pytest.mark.release(ci=2)
 @pytest.mark.parametrize(
     ("safe", "unsafe", "cell", "rule"),
     [
@@ -133,6 +133,7 @@ def test_one_change_violates_a_cell(tmp_path, safe, unsafe, cell, rule):
     assert after.finding.rule == f"rocketmq/{rule}"
 
 
+@pytest.mark.release(ci=2)
 @pytest.mark.parametrize("files", [pair(), controlled(), compose(*MEMBERS)])
 def test_master_with_a_full_disk_is_not_replaced(tmp_path, files):
     *safety, available = cells(checks(tmp_path, files)[0], ["disk-stall"])

@@ -46,6 +46,7 @@ def values(cluster):
     return {name: value for name, value in cluster.checks[0].values.items() if name != "gate"}
 
 
+@pytest.mark.ci(readme=5)
 @pytest.mark.parametrize(
     ("image", "variables", "changes"),
     [
@@ -75,6 +76,7 @@ def test_images_apply_their_variables(tmp_path, image, variables, changes):
     assert values(compose(tmp_path, image, variables)) == expected
 
 
+@pytest.mark.ci(readme=6)
 @pytest.mark.parametrize(
     ("image", "variables", "message"),
     [
@@ -226,6 +228,7 @@ spec:
     assert values(cluster) == {"nodes": 5, "observers": 0, "force_sync": False, "ephemeral": "all"}
 
 
+@pytest.mark.ci(readme=5)
 @pytest.mark.parametrize(
     ("version", "affected"),
     [

@@ -28,7 +28,7 @@ def violated(scenario, changes, largest=3):
     return " ".join(cell.question for cell in cells if cell.verdict == "violated")
 
 
-@pytest.mark.release(ci=6)
+@pytest.mark.release(ci=2)
 @pytest.mark.parametrize(
     ("scenario", "changes", "expected"),
     [

@@ -68,6 +68,7 @@ def read(folder, *texts):
     return check
 
 
+@pytest.mark.ci(readme=10)
 @pytest.mark.parametrize(("text", "voters", "observers"), ACCEPTED)
 def test_listed_servers_are_counted(tmp_path, text, voters, observers):
     check = read(tmp_path, text)
@@ -90,6 +91,7 @@ def test_only_the_word_no_disables_fsync(tmp_path, value, on):
     assert (check.values["force_sync"], bool(check.spec.single)) == (on, on)
 
 
+@pytest.mark.ci(readme=3)
 @pytest.mark.parametrize(
     ("texts", "parameter", "value"),
     [

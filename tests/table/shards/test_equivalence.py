@@ -42,7 +42,7 @@ def question_of(model, **options):
     return Question(model, model.environment, model.properties[:1], **options)
 
 
-@pytest.mark.release(ci=3)
+@pytest.mark.release(ci=1)
 @each_mode
 @pytest.mark.parametrize("shards", SHARDS)
 def test_any_number_of_shards(mode, shards):
@@ -54,6 +54,7 @@ def test_any_number_of_shards(mode, shards):
         assert mode(question, shards, task_size=64) == in_memory(question)
 
 
+@pytest.mark.release(ci=4)
 @each_mode
 @pytest.mark.parametrize(
     "options",
@@ -70,6 +71,7 @@ def test_options(mode, options):
     assert mode(question, threshold=30, task_size=512) == in_memory(question)
 
 
+@pytest.mark.release(ci=1)
 @each_mode
 def test_healing_at_rest(mode):
     model = find("elasticsearch").build({"minimum_master_nodes": 2, "established": 1})
@@ -163,6 +165,7 @@ def all_reach_four(views):
     return min(views) == 4
 
 
+@pytest.mark.release(ci=10)
 @each_mode
 @pytest.mark.parametrize(
     ("fails_at", "prop", "ending"),

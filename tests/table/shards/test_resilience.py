@@ -65,6 +65,7 @@ def test_hosts_that_always_die_end_the_search(tmp_path):
     assert (found["stopped"].kind, fleet.losses) == ("cluster", RESTARTS + 1)
 
 
+@pytest.mark.release
 @pytest.mark.parametrize(("symmetry", "fits"), [(False, False), (True, True)])
 def test_a_checkpoint_moves_between_memory_disk_and_hosts(symmetry, fits, tmp_path, monkeypatch):
     if not fits:
