@@ -13,8 +13,8 @@ from splitbrain.semantics.system import System
 from splitbrain.spec.protocol import Envelope
 
 SET_NETWORK = (
-    "--network set keeps one copy of a resent message, but may duplicate and reorder any message."
-    " Only safety properties then see a loss."
+    "--network set keeps one copy of a resent message, but may lose, duplicate and reorder any"
+    " message. Only safety properties see a loss."
 )
 
 
