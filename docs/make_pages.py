@@ -76,8 +76,6 @@ def code(words: str) -> str:
     return f"`{words}`" if words else ""
 
 
-
-
 def bugs(model: Model) -> str:
     """Write the rows of a model's catalogue, grouped by kind."""
     rows = read(model)

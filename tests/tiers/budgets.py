@@ -1,6 +1,6 @@
 """The time that each family of tests may take, and the report of its use.
 
-The seconds are those of a 2.4 GHz AMD EPYC. A budget is never a test, because machines differ. If your
+The seconds are those of a 2 GHz Xeon. A budget is never a test, because machines differ. If your
 change takes a family over its budget, run fewer cases of some test in that tier. Raise a budget only by
 lowering another.
 """
@@ -13,7 +13,7 @@ from attrs import frozen
 from tests.tiers.markers import Tier
 
 #: What the budgets of a tier may add up to. The rest of its time goes to the other steps.
-TIER_SECONDS = {Tier.README: 125, Tier.CI: 720, Tier.RELEASE: 7_900}
+TIER_SECONDS = {Tier.README: 175, Tier.CI: 660, Tier.RELEASE: 7_900}
 
 
 @frozen
@@ -26,22 +26,22 @@ class Family:
 
 
 FAMILIES = (
-    Family("real servers", (1, 20, 3300), "reproduce/"),
-    Family("catalogue rows", (8, 20, 550), "catalogue/"),
-    Family("released files", (0, 85, 350), "compatibility/"),
-    Family("catalogue sweeps", (2, 10, 170), "*::*catalogue"),
-    Family("fault injection", (0, 5, 80), "test_fault_injection"),
-    Family("random models", (4, 20, 200), "oracle/ table/test_random"),
-    Family("published counts", (0, 25, 300), "published/"),
-    Family("engines", (8, 85, 300), "search/ table/"),
-    Family("semantics and models", (20, 25, 150), "spec/ semantics/ properties/ models/"),
-    Family("checks and commands", (22, 100, 230), "checks/ cli/ deep/ loading/ runs/"),
-    Family("deployments", (31, 125, 750), "audit/ configuration/ failures/ systems/"),
-    Family("real code", (0, 55, 700), "implementation/"),
-    Family("locks", (16, 60, 300), "locks/"),
-    Family("proofs", (4, 25, 130), "proofs/"),
-    Family("manual", (8, 10, 290), "manual/ test_guide test_readme"),
-    Family("other", (1, 50, 100), "*"),
+    Family("real servers", (1, 15, 3300), "reproduce/"),
+    Family("catalogue rows", (4, 12, 550), "catalogue/"),
+    Family("released files", (0, 70, 350), "compatibility/"),
+    Family("catalogue sweeps", (2, 8, 170), "*::*catalogue"),
+    Family("fault injection", (0, 2, 80), "test_fault_injection"),
+    Family("random models", (5, 28, 200), "oracle/ table/test_random"),
+    Family("published counts", (0, 22, 300), "published/"),
+    Family("engines", (11, 58, 300), "search/ table/"),
+    Family("semantics and models", (18, 28, 150), "spec/ semantics/ properties/ models/"),
+    Family("checks and commands", (57, 100, 230), "checks/ cli/ deep/ loading/ runs/"),
+    Family("deployments", (42, 150, 750), "audit/ configuration/ failures/ systems/"),
+    Family("real code", (3, 50, 700), "implementation/"),
+    Family("locks", (15, 40, 300), "locks/"),
+    Family("proofs", (13, 23, 130), "proofs/"),
+    Family("manual", (2, 14, 290), "manual/ test_guide test_readme"),
+    Family("other", (1, 40, 100), "*"),
 )
 
 
