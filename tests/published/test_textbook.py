@@ -7,6 +7,7 @@ import pytest
 
 from splitbrain.loading.registry import find, find_all
 from tests.support.places import ROOT
+from tests.support.readme import README
 
 FOLDER = ROOT / "examples/textbook"
 ALGORITHMS = tomllib.loads((FOLDER / "results.toml").read_text(encoding="utf-8"))["algorithm"]
@@ -68,3 +69,8 @@ def test_the_table_has_every_model():
         if not model.protocol.__name__.startswith("_")
     }
     assert models == {result["model"] for result in RESULTS}
+
+
+def test_the_readme_counts_only_the_results_that_have_a_source():
+    count = sum(result["source"] != "derived" for result in RESULTS)
+    assert f"[{count} published results]" in README
