@@ -93,6 +93,19 @@ class ExhaustiveSearches:
                 targets.append(Target(self._points.at_full_size(variation), is_claimed=False))
         self._search_all("declared limits", targets, work)
 
+    def search_limits_with_own_faults(self, work: int) -> None:
+        """Add the model's own faults to each fault that it does not claim.
+
+        A duplicated message may do harm only after a restart, so its row would otherwise hold.
+        """
+        points = self._points
+        if self._ledger.has_failure() or not points.has_own_faults:
+            return
+        faults = sorted((each for each in points.variations if each.fault), key=self._cost)
+        forms = [points.other_form(points.at_full_size(each)) for each in faults]
+        targets = [Target(point, is_claimed=False) for point in forms]
+        self._search_all("limits with own faults", targets, work)
+
     def search_frequent_pairs(self, work: int) -> None:
         """Search the frequent faults twice and with each bound."""
         if self._ledger.open_names:

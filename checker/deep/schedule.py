@@ -138,6 +138,8 @@ class _Stages:
         self._walks.sample_unsearched_rows()
         self._ledger.work.begin_stage(DECLARED_LIMIT_ROWS * DEEP_WORK.row)
         self._exhaustive.search_declared_limits(DEEP_WORK.row)
+        self._ledger.work.begin_stage(DEEP_WORK.pairs)
+        self._exhaustive.search_limits_with_own_faults(DEEP_WORK.pair)
 
     def search_rows(self, scale: int) -> None:
         self._ledger.work.begin_stage()

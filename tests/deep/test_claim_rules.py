@@ -155,3 +155,48 @@ def test_a_lower_bound_that_causes_a_violation_is_named_and_fails_only_its_row()
     report = sb.deep_check(Declared(), restarts=0, **CALM)
     assert [each.summary for each in report.violations] == ["low fails with slots=1"]
     assert (report.grades["slots=1"], report.grades["crashes"]) == (Grade.BUG, Grade.HOLDS)
+
+
+@frozen
+class Payment:
+    pass
+
+
+@frozen
+class Account:
+    id: sb.Id
+    has_sent: bool = sb.durable(False)
+    paid: int = sb.durable(0)
+    has_seen: bool = False
+
+
+@sb.invariant()
+def paid_once(nodes):
+    return all(node.paid <= 1 for node in nodes)
+
+
+@sb.tolerates(bounds={"nodes": ()})
+@frozen
+class ForgetsDuplicates(sb.Protocol):
+    nodes: int = 2
+    environment = sb.Environment(budget=sb.Budget(crashes=1, restarts=1))
+    properties = (paid_once,)
+
+    def initial(self, id):
+        return Account(id)
+
+    @sb.timeout(when=lambda s: not s.has_sent)
+    def send(self, s):
+        return sb.Outcome(evolve(s, has_sent=True), sb.to(self.others(s), Payment()))
+
+    @sb.upon(Payment)
+    def book(self, s, msg, src):
+        if s.has_seen:
+            return sb.Outcome(s)
+        return sb.Outcome(evolve(s, has_seen=True, paid=s.paid + 1))
+
+
+def test_an_unclaimed_fault_is_searched_together_with_the_models_own(full_work):
+    report = sb.deep_check(ForgetsDuplicates(), **CALM)
+    report.assert_passes()
+    assert report.grades["duplicates"] is Grade.LIMIT
