@@ -27,6 +27,7 @@ from splitbrain.search.monitor import Monitor
 from splitbrain.semantics.system import System
 from splitbrain.spec.locality import instances, projection_key
 from tests.support.counting import engines, variant
+from tests.support.verdicts import table_of
 
 overs = pytest.mark.parametrize("over", ["process", "cluster"])
 
@@ -163,7 +164,7 @@ def test_the_reports_name_limits_also_with_cached_tables(command, monkeypatch, t
         assert command("check", "paxos", "--json", "--engine", "table") == 0
         assert json.loads(command.out)["limits_reached"] == ["begin_ballot"]
     assert command("check", "paxos") == 0
-    assert "limits how often begin_ballot may happen" in command.out
+    assert "longer runs: the model limits begin_ballot" in table_of(command.out)
 
 
 def test_a_computed_up_is_left_alone():

@@ -1,8 +1,8 @@
 """The time that each family of tests may take, and the report of its use.
 
-The seconds are those of a 2 GHz Xeon. A budget is never a test, because machines differ. If your
-change takes a family over its budget, run fewer cases of some test in that tier. Raise a budget only by
-lowering another.
+The seconds of the README's and CI's tiers are those of a 2 GHz Xeon, and the release tier's those of a
+faster AMD EPYC. A budget is never a test, because machines differ. If your change takes a family over
+its budget, run fewer cases of some test in that tier. Raise a budget only by lowering another.
 """
 
 from collections import Counter
