@@ -31,6 +31,7 @@ RELEASES = (
     "b48d6fca",
     "8e0d6be5",
     "1785a50b",
+    "a75c0728",
 )
 OUTPUT = ROOT / "models/released_digests.json"
 

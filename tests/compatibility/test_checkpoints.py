@@ -125,6 +125,8 @@ def test_only_the_corrected_module_of_zen_outdates_a_checkpoint(module, released
         ("1785a50b", "lossy", "notices.py:SafeRestarting"),
         ("1785a50b", "subclass", "subclasses.py:SafeBully"),
         pytest.param("1785a50b", "raft", "raft", marks=pytest.mark.release),
+        ("a75c0728", "abrupt", "broadcast.py:Safe"),
+        pytest.param("a75c0728", "raft", "raft", marks=pytest.mark.release),
     ],
 )
 def test_a_checkpoint_since_0_4_0_resumes_without_starting_again(name, model, project, command):

@@ -9,7 +9,7 @@ import pytest
 from tests.compatibility.frozen import recorded
 from tests.compatibility.interface import key_paths
 
-RELEASES = ["8e0d6be5", "1785a50b"]
+RELEASES = ["8e0d6be5", "1785a50b", "a75c0728"]
 
 
 @pytest.fixture

@@ -22,6 +22,7 @@ INTERFACES = {
         "b48d6fca",
         "8e0d6be5",
         "1785a50b",
+        "a75c0728",
     )
 }
 

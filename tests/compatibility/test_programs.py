@@ -19,7 +19,7 @@ RELEASE = re.compile(
     "|(redis_locks|postgres_locks|my_lock|my_job).py"
     # Fault tables, hunts, and a proof like that of 0.5.0.
     "|^894fc0d9 .*(late_starts|--ci|prove)"
-    "|^1785a50b .*(--deep|prove)"
+    "|^(1785a50b|a75c0728) .*(--deep|prove)"
 )
 #: This now fills a whole failure table with the reference engine, which takes minutes.
 WHOLE_TABLE = "check elasticsearch --config examples/elasticsearch-unsafe.yml --engine reference"
@@ -49,6 +49,7 @@ COMMANDS = [
         "b48d6fca",
         "8e0d6be5",
         "1785a50b",
+        "a75c0728",
     )
     for case in cases(release)
 ]

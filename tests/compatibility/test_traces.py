@@ -5,13 +5,14 @@ import pytest
 from tests.compatibility.frozen import archived
 
 #: itf-traces.tar.xz has the release's own `replay --out` of its schedules; for 0b7b5c48, of its lassos.
-#: The archive of 894fc0d9 has only the traces that are new or changed in it.
+#: The archives of 894fc0d9 and a75c0728 have only the traces that are new or changed in them.
 #: b48d6fca, 8e0d6be5 and 1785a50b have none.
 ARCHIVES = [
     *(
         (release, "traces.tar.xz")
         for release in ("34e2fff", "9680424", "7604aed", "0b7b5c48", "8ef3e11b", "894fc0d9")
     ),
+    ("a75c0728", "traces.tar.xz"),
     ("7604aed", "itf-traces.tar.xz"),
     ("0b7b5c48", "itf-traces.tar.xz"),
 ]
