@@ -32,7 +32,7 @@ FAMILIES = (
     Family("catalogue sweeps", (2, 8, 170), "*::*catalogue"),
     Family("fault injection", (0, 2, 80), "test_fault_injection"),
     Family("random models", (5, 28, 200), "oracle/ table/test_random"),
-    Family("published counts", (0, 22, 300), "published/"),
+    Family("published counts", (0, 22, 300), "errata/ published/"),
     Family("engines", (11, 58, 300), "search/ table/"),
     Family("semantics and models", (18, 28, 150), "spec/ semantics/ properties/ models/"),
     Family("checks and commands", (57, 100, 230), "checks/ cli/ deep/ loading/ runs/"),
