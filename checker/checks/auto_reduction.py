@@ -17,7 +17,7 @@ from splitbrain.checks.plan import Plan
 from splitbrain.checks.planner import PlannedSearch, plan_searches
 from splitbrain.checks.tally import Tally
 from splitbrain.errors import ModelError
-from splitbrain.search.portfolio import projected
+from splitbrain.search.projection import is_in_tail, projected
 from splitbrain.search.request import DEAD_MESSAGES, SYMMETRY
 from splitbrain.search.work import PART_COST, STATES_PER_UNIT
 
@@ -40,8 +40,6 @@ STATES_WORTH_PASSES = 1 << 21
 COUNTED_STATES = (1 << 14, 1 << 15)
 #: A search continues plainly while it is projected to grow by less than this factor.
 MIN_GROWTH = 4
-#: A search is in its tail while a level is smaller than this share of the mean level.
-TAIL_SHARE = 0.5
 #: A search of a deep check would be cut off before most of those sizes. It is large once it has spent
 #: the first share of its work, and the second share of that on states rather than on calls.
 SPENT_SHARE = 0.25
@@ -62,7 +60,7 @@ class SizeTest:
         """unusable: the reductions that the check has given up."""
         self._tally = tally
         self._deep_work = plan.request.limits.work if plan.request.is_deep else None
-        self._parts = cache(self._count_parts)
+        self._parts = cache(tally.count_parts)
         reduced = attrs.evolve(with_reductions(plan), properties=search.properties)
         try:
             searches = plan_searches(reduced, unusable=unusable).searches
@@ -90,11 +88,7 @@ class SizeTest:
             totals: Its number of states after each level.
         """
         states = totals[-1]
-        if (
-            self._min_states == inf
-            or _is_in_tail(totals)
-            or projected(totals) < MIN_GROWTH * states
-        ):
+        if self._min_states == inf or is_in_tail(totals) or projected(totals) < MIN_GROWTH * states:
             return False
         if self._would_be_cut_off(states):
             return True
@@ -123,18 +117,6 @@ class SizeTest:
             # If a run has that call, the search reports it with a trace.
             return False
         return gain * self._renamings >= MANY_RENAMINGS
-
-    def _count_parts(self, states: int) -> int:
-        count_parts = self._tally.counts.count_parts
-        return count_parts(states) if count_parts else 0
-
-
-def _is_in_tail(totals: Sequence[int]) -> bool:
-    """Whether the levels have become small. Three of equal size would then project no end."""
-    if len(totals) < 2:
-        return False
-    mean_level = totals[-1] / len(totals)
-    return totals[-1] - totals[-2] < TAIL_SHARE * mean_level
 
 
 def _min_states(reductions: frozenset[str], renamings: int) -> float:

@@ -36,7 +36,9 @@ from splitbrain.errors import NotApplicableError, SplitbrainError, UnsoundError
 from splitbrain.host.undo import restoring
 from splitbrain.search.api import Counts, Exploration, Progress
 from splitbrain.search.determinism import ask_again
+from splitbrain.search.hunt.modes import EPISODES_ONLY, HUNT_IN_MODEL, Mode
 from splitbrain.search.monitor import Verdict
+from splitbrain.search.portfolio import Scouts
 from splitbrain.search.request import EPOCH_SHIFT, SYMMETRY
 from splitbrain.search.scout import Helpers, Scout
 from splitbrain.search.shift_symmetry import verify_shifts
@@ -71,21 +73,29 @@ def _run_searches(plan: Plan, progress: Progress | None, begun: float | None = N
     # A build does not count against the time limit.
     begun += plan.subject.prepare(since=begun)
     with ExitStack() as stack:
-        return _Searches(plan, schedule, _scout(stack, plan), progress, begun).run()
+        return _Searches(plan, schedule, _scouts(stack, plan), progress, begun).run()
 
 
-def _scout(stack: ExitStack, plan: Plan) -> Scout:
+def _scouts(stack: ExitStack, plan: Plan) -> Scouts:
+    request = plan.request
+    walks = _scout(stack, plan, HUNT_IN_MODEL) if request.limits.work is None else None
+    mode = attrs.evolve(EPISODES_ONLY, ends_at_finding=request.until == "violated")
+    episodes = _scout(stack, plan, mode) if request.episodes == "also" else None
+    return Scouts(walks, episodes)
+
+
+def _scout(stack: ExitStack, plan: Plan, mode: Mode) -> Scout:
     # The states of real code are keys into a table of this process.
     can_share = plan.can_share_walks and plan.subject.is_pure
-    start_helpers = partial(_start_helpers, stack, plan) if can_share else None
-    return Scout(plan.system, plan.properties, plan.request.limits.depth, start_helpers)
+    start_helpers = partial(_start_helpers, stack, plan, mode) if can_share else None
+    return Scout(plan.system, plan.properties, plan.request.limits.depth, mode, start_helpers)
 
 
-def _start_helpers(stack: ExitStack, plan: Plan) -> Helpers:
+def _start_helpers(stack: ExitStack, plan: Plan, mode: Mode) -> Helpers:
     # Imported late, because only a long search needs processes.
     from splitbrain.checks.hunts.scout_workers import ScoutWorkers
 
-    return ScoutWorkers(stack, plan)
+    return ScoutWorkers(stack, plan, mode)
 
 
 class _Searches:
@@ -95,12 +105,12 @@ class _Searches:
         self,
         plan: Plan,
         schedule: SearchSchedule,
-        scout: Scout,
+        scouts: Scouts,
         progress: Progress | None,
         begun: float,
     ) -> None:
         self._plan = plan
-        self._scout = scout
+        self._scouts = scouts
         self._tally = Tally()
         self._progress = progress
         self._begun = begun
@@ -170,7 +180,7 @@ class _Searches:
         plan = search.narrow(self._plan)
         self._tally.begin_pass()
         task = _task(plan, self._system_for(plan, search), search, self._tally, self._begun)
-        task = task._replace(scout=self._scout, progress=self._progress and self._report_progress)
+        task = task._replace(scouts=self._scouts, progress=self._progress and self._report_progress)
         if size_test:
             task.system.model_cache.keeps_calls = size_test.expects_reuse
             task = task._replace(is_large=size_test.is_large)
@@ -255,7 +265,9 @@ def _needs_more_memory(report: Report) -> bool:
 def _ends_check(report: Report) -> bool:
     """Whether the remaining searches are skipped."""
     violated = report.plan.request.until == "violated" and report.verdict is Verdict.VIOLATED
-    return violated or report.exploration.halted or report.exploration.failure is not None
+    exploration = report.exploration
+    is_paused = exploration.stopped == StopReason("paused")
+    return violated or is_paused or exploration.halted or exploration.failure is not None
 
 
 def _task(plan: Plan, system: System, search: PlannedSearch, tally: Tally, begun: float) -> Task:
@@ -268,6 +280,9 @@ def _task(plan: Plan, system: System, search: PlannedSearch, tally: Tally, begun
     # Livelock detection recognises faults by their spent budget, and needs states to repeat.
     resting &= plan.environment.budget.is_finite and not spread
     resting &= not request.fills_table
+    if plan.continues_a_run:
+        # That run may have left a partition or a pause, which episodes do not know.
+        request = attrs.evolve(request, episodes="never")
     return Task(
         system,
         plan.properties,

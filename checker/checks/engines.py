@@ -123,20 +123,21 @@ def _large_search(task: Task, begun: float, either: bool) -> SearchResult:
     return found._replace(exploration=exploration, compiling=compiling)
 
 
-def _after_level(task: Task, companion: Companion | None) -> Enough:
+def after_level(task: Task, companion: Companion | None, state_cost: int = 1) -> Enough:
     """The test of whether one breadth-first search ends after a level."""
     totals = []
-    work_test = task.work_test()
+    work_test = task.work_test(state_cost)
 
     def find_end(distinct: int) -> StopReason | None:
         totals.append(distinct)
-        if work_test and (stopped := work_test(distinct)):
-            return stopped
+        spent = work_test(distinct) if work_test else None
         if companion and (stopped := companion.find_end(distinct)):
             return stopped
-        if not (task.is_large and task.is_large(totals)):
-            return None
-        return None if companion and companion.needs_more_levels() else StopReason("large")
+        if not spent and task.is_large and task.is_large(totals):
+            return None if companion and companion.needs_more_levels() else StopReason("large")
+        if companion and (stopped := companion.search_by_episodes()):
+            return stopped
+        return spent
 
     return find_end
 
@@ -148,7 +149,7 @@ def _reference(task: Task, *, goes_on: bool = False) -> SearchResult:
 
     monitor = task.monitor()
     companion = task.companion(monitor)
-    exhaustive = partial(Explorer, enough=_after_level(task, companion), goes_on=goes_on)
+    exhaustive = partial(Explorer, enough=after_level(task, companion), goes_on=goes_on)
     explorer = (Walker if task.request.takes_walks else exhaustive)(
         task.system,
         monitor,
@@ -215,7 +216,7 @@ def _search_tables(task: Task, file: "TableFile | None") -> SearchResult:
         symmetry=task.symmetry,
         progress=task.progress_of(monitor),
         watchdog=task.watchdog,
-        enough=_after_level(task, companion),
+        enough=after_level(task, companion),
         file=file,
         earlier_tables=task.earlier_tables,
     )

@@ -11,12 +11,15 @@ from splitbrain.checks.task import Task
 from splitbrain.loading.scope import without_effect
 from splitbrain.search.api import HUNT_SECONDS, WALK_DEPTH, Counts
 from splitbrain.search.hunt.modes import (
+    EPISODES_ONLY,
     GUIDED_HUNT,
     HUNT_IN_CODE,
     HUNT_IN_MODEL,
     RANDOM_IN_CODE,
+    ROUND_PERIOD_WITH_PROGRESS,
     Mode,
 )
+from splitbrain.search.hunt.statistics import EPISODES
 from splitbrain.search.request import Until
 from splitbrain.search.sources import is_shipped
 from splitbrain.semantics.environment import Environment
@@ -147,8 +150,12 @@ class GuidedWalks(SearchKind):
     def coverage(self, figures: Figures, verbose: bool) -> Iterator[str]:
         counts = figures.counts
         views = f" {counted(counts.views, 'distinct local states')}," if verbose else ""
+        episodes = counts.tallies.get(EPISODES)
+        walks = counted(counts.walks, "walks")
+        if episodes:
+            walks += f", {counted(episodes, 'episodes')}"
         yield (
-            f"seed {figures.seed}: {counted(counts.walks, 'walks')},"
+            f"seed {figures.seed}: {walks},"
             f" {counted(counts.transitions, 'steps')},{views} {figures.seconds:.1f} s"
         )
 
@@ -218,7 +225,14 @@ def hunt_mode(plan: Plan) -> Mode:
         return HUNT_IN_CODE
     if plan.continues_a_run or not plan.subject.has_plain_states:
         return HUNT_IN_MODEL
-    return attrs.evolve(GUIDED_HUNT, ends_at_finding=plan.request.until == "violated")
+    mode = GUIDED_HUNT
+    if plan.request.episodes == "only":
+        mode = EPISODES_ONLY
+    elif plan.request.episodes == "never":
+        mode = attrs.evolve(mode, round_period=0)
+    elif any(prop.is_progress for prop in plan.properties):
+        mode = attrs.evolve(mode, round_period=ROUND_PERIOD_WITH_PROGRESS)
+    return attrs.evolve(mode, ends_at_finding=plan.request.until == "violated")
 
 
 def _listed_goals(plan: Plan) -> tuple[str, ...]:

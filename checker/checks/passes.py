@@ -1,13 +1,15 @@
 """Repeats a reduced search until a pass confirms its assumptions."""
 
 from collections.abc import Callable
+from contextlib import suppress
 from functools import partial
+from typing import NamedTuple
 
 import attrs
 
-from splitbrain.checks.engines import SearchResult, search
+from splitbrain.checks.engines import SearchResult, after_level, search
 from splitbrain.checks.task import Task
-from splitbrain.errors import NotApplicableError
+from splitbrain.errors import NotApplicableError, SplitbrainError
 from splitbrain.search.api import Exploration
 from splitbrain.search.deferred.explorer import RELATIVE_STATE_COST, DeferringExplorer
 from splitbrain.search.fair_lassos import lasso_objection
@@ -25,6 +27,14 @@ MOST_PASSES = 40
 Routes = dict[str, Callable[[], Run]]
 
 
+class _Decision(NamedTuple):
+    """A run of the unreduced model that decides a property, whatever the assumptions of its pass."""
+
+    run: Run
+    #: As in `Monitor.decided`.
+    reason: str
+
+
 def search_in_passes(task: Task) -> SearchResult:
     """Search. The runs of the result are those of the unreduced model, and so is the system afterwards.
 
@@ -37,6 +47,7 @@ def search_in_passes(task: Task) -> SearchResult:
         removal = DeadMessages if system.spread is None else DeadEpochs
         system.remove(removal(system.model_cache, system.environment, system.observed, renamings))
     explorer = None
+    kept: dict[str, _Decision] = {}
     seconds = compiling = 0.0
     for passes in range(1, MOST_PASSES + 1):
         task.tally.begin_pass()
@@ -49,12 +60,13 @@ def search_in_passes(task: Task) -> SearchResult:
             exploration=exploration, compiling=compiling, passes=passes, tables=None
         )
         try:
-            if result := _concluded(task, found, explorer):
-                return result
+            result = _concluded(task, found, explorer, kept)
         except Stopped as stopped:
-            return _undecided(task, found, stopped.reason)
+            result = _undecided(task, found, stopped.reason)
         except MemoryError:
-            return _undecided(task, found, StopReason("memory"))
+            result = _undecided(task, found, StopReason("memory"))
+        if result:
+            return _with_decisions(result, kept)
     name = DEAD_MESSAGES if DEAD_MESSAGES in reduce else DEFERRED_REPLIES
     raise NotApplicableError(name, f"{MOST_PASSES} passes did not confirm it")
 
@@ -75,7 +87,7 @@ def _one_pass(
     explorer.counts.coverage.update(dict.fromkeys(task.coverage, 0))
     companion = task.companion(monitor, RELATIVE_STATE_COST)
     task.tally.counts = explorer.counts
-    enough = companion.find_end if companion else task.work_test(RELATIVE_STATE_COST)
+    enough = after_level(task._replace(is_large=None), companion, RELATIVE_STATE_COST)
     exploration = explorer.explore(task.watchdog, task.progress_of(monitor), enough)
     return SearchResult(
         companion.complete(exploration) if companion else exploration, monitor, "reference"
@@ -83,20 +95,29 @@ def _one_pass(
 
 
 def _concluded(
-    task: Task, found: SearchResult, explorer: DeferringExplorer | None
+    task: Task, found: SearchResult, explorer: DeferringExplorer | None, kept: dict[str, _Decision]
 ) -> SearchResult | None:
-    """The result of a pass with its real runs; None if there must be another pass."""
+    """The result of a pass with its real runs; None if there must be another pass.
+
+    Args:
+        kept: Gains the real runs of a refuted pass, because a limit may end the next one sooner.
+    """
     exploration = found.exploration
     dead = task.system.dead_messages
     if task.progress is not None:
         task.progress(attrs.evolve(exploration.counts, phase="confirming the reductions"))
     routes = _routes(task, found, explorer)
     # After a limit, another pass would get no further.
-    is_limited = exploration.stopped and exploration.stopped.kind in ("states", "large")
+    is_limited = exploration.stopped and exploration.stopped.kind in ("states", "large", "paused")
     last = exploration.halted or is_limited or exploration.walked
     refuted = exploration.halted or any([dead and dead.refine(), explorer and explorer.refine()])
     if refuted and not last:
-        return None
+        if found.monitor.violated:
+            kept |= _real_decisions(task, found, routes)
+        if not _are_enough(task, kept):
+            return None
+        # The pass may have ended with its last state, but has not shown that anything holds.
+        return _undecided(task, found, exploration.stopped or StopReason("violated"))
     if explorer and dead and exploration.complete and not refuted:
         _note_second_copies(task, dead)
     _unreduce(task)
@@ -104,6 +125,45 @@ def _concluded(
         return found._replace(exploration=_unconfirmed(task, found, routes))
     lifted = _lifted(task, found, routes, had_dead_messages=bool(dead))
     return found._replace(exploration=lifted)
+
+
+def _real_decisions(task: Task, found: SearchResult, routes: Routes) -> dict[str, _Decision]:
+    """Those of a refuted pass that can be lifted. The system is then reduced again."""
+    system = task.system
+    dead = system.dead_messages
+    spread = system.spread
+    _unreduce(task)
+    decisions = {}
+    for prop in task.properties:
+        run = found.exploration.runs.get(prop.name)
+        # Without a message that was wrongly removed, a state may seem quiescent.
+        if prop.kind == "at_rest" or prop.is_progress or not (run or prop.name in routes):
+            continue
+        # The run may need a removed message, or the model may fail on one. The next pass shows which.
+        with suppress(NotApplicableError, SplitbrainError):
+            real_run = lift(system, run) if run else routes[prop.name]()
+            decisions[prop.name] = _Decision(real_run, found.monitor.decided[prop.name])
+    system.remove(dead)
+    system.spread = spread
+    return decisions
+
+
+def _are_enough(task: Task, decisions: dict[str, _Decision]) -> bool:
+    """Whether the request ends a search that has these results."""
+    decided = [prop for prop in task.properties if prop.name in decisions]
+    if task.request.until == "explored" or all(prop.kind == "reachable" for prop in decided):
+        return False
+    return task.request.until == "violated" or len(decided) == len(task.properties)
+
+
+def _with_decisions(found: SearchResult, decisions: dict[str, _Decision]) -> SearchResult:
+    """Add those that the last pass lacks."""
+    runs = dict(found.exploration.runs)
+    for name, decision in decisions.items():
+        if name not in found.monitor.decided:
+            found.monitor.decided[name] = decision.reason
+            runs[name] = decision.run
+    return found._replace(exploration=attrs.evolve(found.exploration, runs=runs))
 
 
 def _note_second_copies(task: Task, dead: DeadMessages) -> None:

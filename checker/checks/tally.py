@@ -40,6 +40,11 @@ class Tally:
     def work(self) -> int:
         return self.earlier_work + self.current_work
 
+    def count_parts(self, states: int) -> int:
+        """See `Counts.count_parts`; 0 if the current pass cannot count them."""
+        count_parts = self.counts.count_parts
+        return count_parts(states) if count_parts else 0
+
     def begin_pass(self) -> None:
         self.rewind(self.states, self.work)
 

@@ -7,10 +7,11 @@ import attrs
 
 from splitbrain.checks.tally import Tally
 from splitbrain.search.api import WALK_DEPTH, Counts, Enough, Limits, Progress
+from splitbrain.search.episode_schedule import EpisodeSchedule
+from splitbrain.search.episodes.applicability import episodes_apply
 from splitbrain.search.monitor import Monitor
-from splitbrain.search.portfolio import Companion, is_large_cluster
+from splitbrain.search.portfolio import Companion, Scouts, is_large_cluster
 from splitbrain.search.request import SYMMETRY, SearchRequest
-from splitbrain.search.scout import Scout
 from splitbrain.search.symmetry import Symmetry
 from splitbrain.search.work import LevelMeter
 from splitbrain.semantics.stop_reason import StopReason
@@ -40,8 +41,8 @@ class Task(NamedTuple):
     coverage: tuple[str, ...] = ()
     #: Collects callbacks that cache the tables after confirmation; None disables the cache.
     unsaved: list[Callable[[], None]] | None = None
-    #: Hunts beside a breadth-first search.
-    scout: Scout | None = None
+    #: They hunt beside a breadth-first search.
+    scouts: Scouts | None = None
     #: Given the number of states after each level, whether reductions should take over.
     is_large: Callable[[Sequence[int]], bool] | None = None
     #: Those of the previous pass.
@@ -70,14 +71,30 @@ class Task(NamedTuple):
         request = self.request
         if not request.has_levels or request.until == "explored" or request.checkpoints:
             return None
-        if request.limits.work is not None:
-            # Whoever counts the work also decides when to hunt.
+        if self.scouts is None or all(prop.is_progress for prop in self.properties):
             return None
-        if self.scout is None or all(prop.is_progress for prop in self.properties):
-            return None
-        is_hopeless = is_large_cluster(self.system.ids) and not self.reductions
         return Companion(
-            self.scout, monitor, request.until, self.watchdog, cost=cost, is_hopeless=is_hopeless
+            self.scouts,
+            monitor,
+            request.until,
+            self.watchdog,
+            cost=cost,
+            is_hopeless=is_large_cluster(self.system.ids) and not self.reductions,
+            schedule=self._episode_schedule(cost),
+        )
+
+    def _episode_schedule(self, cost: int) -> EpisodeSchedule | None:
+        request = self.request
+        # Shards exist to complete a large search, and the searches of a failure table have little time.
+        if request.episodes == "never" or request.sharding or request.fills_table:
+            return None
+        if not episodes_apply(self.system, self.properties):
+            return None
+        return EpisodeSchedule(
+            self.tally.count_parts,
+            request.limits.depth,
+            cost=cost,
+            is_reduced=bool(self.reductions),
         )
 
     def work_test(self, state_cost: int = 1) -> Enough | None:

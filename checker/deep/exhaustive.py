@@ -54,7 +54,7 @@ class ExhaustiveSearches:
         targets = [Target(self._points.at_full_size(each)) for each in variations]
         for target, trial, upcoming in self._pending("rows at full size", targets, work):
             # One violation must not hide that of another property in a later row.
-            is_exempt = ledger.open_names and not ledger.is_short
+            is_exempt = ledger.open_names and ledger.work.allows_exemptions and not ledger.is_short
             if not is_exempt and ledger.work.remaining < work:
                 return
             spent_before = ledger.work.spent

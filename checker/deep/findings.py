@@ -143,7 +143,7 @@ class DeepFinding:
         trial = self.trial
         options: list[str] = []
         # A walk depends on all properties of its search, and an error may lie in any of them.
-        needs_all = trial.takes_walks or self.is_error
+        needs_all = trial.takes_walks or self.is_error or self.report.exploration.walked
         for prop in self.report.plan.properties if needs_all else [self.result.property]:
             options += prop.options
         if trial.takes_walks:

@@ -1,5 +1,6 @@
 """The stages of a deep check, in their order and with their work."""
 
+import gc
 from contextlib import ExitStack
 from typing import NamedTuple
 
@@ -15,12 +16,13 @@ from splitbrain.checks.link_caveats import (
 )
 from splitbrain.checks.plan import Plan
 from splitbrain.deep.coverage import caveats
+from splitbrain.deep.episodes import Episodes
 from splitbrain.deep.exhaustive import ExhaustiveSearches
-from splitbrain.deep.ledger import DeepListener, Effort, Ledger
+from splitbrain.deep.ledger import BASE_ACTIVITY, DeepListener, Effort, Ledger
 from splitbrain.deep.most_crashes import MostCrashes
 from splitbrain.deep.space import Space, TrialScope
 from splitbrain.deep.table import Table
-from splitbrain.deep.trials import Resources
+from splitbrain.deep.trials import Resources, Trial, TrialResult
 from splitbrain.deep.variations import unvaried_bounds
 from splitbrain.deep.walks import Walks
 from splitbrain.deep.wording import majority_notes
@@ -28,6 +30,7 @@ from splitbrain.errors import UsageError
 from splitbrain.host.undo import freeze_present_objects, restoring
 from splitbrain.search.api import Limits
 from splitbrain.search.request import SearchRequest
+from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.spec.majority import declared_name
 from splitbrain.traces.assumptions import Assumption
 
@@ -48,6 +51,8 @@ class StageWork(NamedTuple):
 DEEP_WORK = StageWork(small_scope=16_000, row=320_000, pair=40_000, pairs=400_000, walks=450_000)
 #: The walks that follow the small scopes. They find most near bugs that need several faults.
 FIRST_WALKS_WORK = 60_000
+#: If the base scope is far too large: the episodes in it, and in each row of a size or bound.
+EARLY_EPISODES_WORK = 80_000
 #: The searches for declared limits that no other stage has shown get the work of this many rows.
 DECLARED_LIMIT_ROWS = 3
 #: The short look takes a few seconds in all. Its breadth-first searches get up to this share of its
@@ -108,8 +113,9 @@ def effort_of(request: SearchRequest, begun: float, reductions: frozenset[str]) 
 class _Stages:
     """The searches after the base scope. `scale` multiplies the work of a stage."""
 
-    def __init__(self, space: Space, ledger: Ledger) -> None:
+    def __init__(self, space: Space, ledger: Ledger, episodes: Episodes) -> None:
         self._ledger = ledger
+        self._episodes = episodes
         self._exhaustive = ExhaustiveSearches(space, ledger)
         self._walks = Walks(space, ledger)
         self._most_crashes = MostCrashes(space, ledger)
@@ -158,8 +164,11 @@ class _Stages:
         self._exhaustive.search_other_pairs(ROUND_FACTOR * scale * DEEP_WORK.pair)
 
     def take_walks(self, work: int, scale: int) -> None:
+        """The walks get this work, and the episodes as much again."""
         self._ledger.work.begin_stage(scale * work)
         self._walks.search(scale)
+        self._ledger.work.begin_stage(scale * work)
+        self._episodes.search_widely()
 
 
 class _Schedule:
@@ -169,6 +178,7 @@ class _Schedule:
         self._space = space
         self._effort = effort
         self._ledger = Ledger(stack, space, effort, listener)
+        self._episodes = Episodes(space, self._ledger)
 
     def run(self, base: Report | None) -> Table:
         ledger = self._ledger
@@ -176,10 +186,16 @@ class _Schedule:
             raise UsageError(
                 "a deep check looks for violations, and a reachable property has none: add an invariant"
             )
-        base = base or self._search_base(self._space.plan(TrialScope()))
+        early_failure = None
+        if base is None:
+            base, early_failure = self._begin()
         ledger.add_base(base)
         try:
             if ledger.open_names and not base.exploration.failure:
+                ledger.add_rows()
+                if early_failure:
+                    ledger.add_failure(ledger.combinations, *early_failure)
+                    ledger.work.limit_after_early_violation()
                 self._search_variations()
             if self._effort.deadline is not None:
                 ledger.add_early_failures()
@@ -187,10 +203,30 @@ class _Schedule:
             ledger.runner.is_interrupted = True
         return self._table(base)
 
+    def _begin(self) -> tuple[Report, tuple[Trial, TrialResult] | None]:
+        """Search the base scope. If that is far from its end, try episodes around it first.
+
+        Returns the search, and the failure because of which it was not continued, if any.
+        """
+        ledger = self._ledger
+        base = self._search_base(pauses=True)
+        if base.exploration.stopped != StopReason("paused"):
+            return base, None
+        # Its tables are in reference cycles.
+        gc.collect()
+        try:
+            failure = self._episodes.search_early(EARLY_EPISODES_WORK)
+        except KeyboardInterrupt:
+            ledger.runner.is_interrupted = True
+            return base, None
+        if failure or ledger.is_over():
+            return base, failure
+        ledger.activity = BASE_ACTIVITY
+        return self._search_base(pauses=False), None
+
     def _search_variations(self) -> None:
         ledger = self._ledger
-        ledger.add_rows()
-        stages = _Stages(self._space, ledger)
+        stages = _Stages(self._space, ledger, self._episodes)
         if self._effort.is_short:
             stages.take_short_look()
             return
@@ -254,13 +290,21 @@ class _Schedule:
             notes.add(RESENT_MESSAGES)
         return sorted(notes)
 
-    def _search_base(self, plan: Plan) -> Report:
-        """Search as the plain command does. With a time limit, half of it is left for the rest."""
+    def _search_base(self, *, pauses: bool) -> Report:
+        """Search as the plain command does. With a time limit, half of it is left for the rest.
+
+        pauses: whether it ends where the plain command would begin to take episodes.
+        """
         engine, reductions, memory, seconds = self._ledger.runner.resources()
         limits = Limits(memory=memory, work=BASE_WORK)
         if seconds is not None:
             limits = Limits(seconds=seconds / 2, memory=memory, work=BASE_WORK << 20)
         request = SearchRequest(
-            engine=engine, workers=self._effort.workers, limits=limits, reduce_when_large=reductions
+            engine=engine,
+            workers=self._effort.workers,
+            limits=limits,
+            reduce_when_large=reductions,
+            episodes="only" if pauses else "also",
         )
-        return check(attrs.evolve(plan, request=request), lambda counts: self._ledger.tick())
+        plan = attrs.evolve(self._space.plan(TrialScope()), request=request)
+        return check(plan, lambda counts: self._ledger.tick())

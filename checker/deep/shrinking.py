@@ -216,10 +216,10 @@ class Shrinker:
         if finding.scope == finding.trial.scope and not finding.trial.applies_claim:
             return
         if finding.limit:
-            yield trial._replace(work=2 * GUESS_WORK, search="hunt", seed=_seed(finding, 0))
+            yield _as_hunt(trial._replace(work=2 * GUESS_WORK), finding, 0)
             return
         for index in range(EVIDENCE_HUNTS):
-            yield trial._replace(search="hunt", seed=_seed(finding, index))
+            yield _as_hunt(trial, finding, index)
         yield trial._replace(may_reduce=True)
 
     def _guesses(self, finding: DeepFinding) -> Iterator[Trial]:
@@ -228,7 +228,7 @@ class Shrinker:
             trial = Trial(scope, _names(finding), GUESS_WORK)
             yield trial
             if not finding.limit:
-                yield trial._replace(search="hunt", seed=_seed(finding, 0))
+                yield _as_hunt(trial, finding, 0)
 
     def _find(self, finding: DeepFinding, trials: Iterator[Trial]) -> DeepFinding | None:
         """The first violation of the same property in these trials."""
@@ -261,10 +261,13 @@ class Shrinker:
         return None
 
 
-def _seed(finding: DeepFinding, index: int) -> int:
+def _as_hunt(trial: Trial, finding: DeepFinding, index: int) -> Trial:
     """The kind of walks that has found a violation is the likeliest to find it again."""
-    trial = finding.trial
-    return hunt_seed(index, restarts_first=has_restarts(trial.seed, 0) or not trial.takes_walks)
+    earlier = finding.trial
+    if earlier.takes_episodes:
+        return trial._replace(search="hunt", seed=index, takes_episodes=True)
+    restarts_first = has_restarts(earlier.seed, 0) or not earlier.takes_walks
+    return trial._replace(search="hunt", seed=hunt_seed(index, restarts_first=restarts_first))
 
 
 def _strict_names(finding: DeepFinding) -> tuple[str, ...]:

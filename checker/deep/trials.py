@@ -2,6 +2,7 @@
 
 from collections.abc import Callable
 from functools import partial
+from math import ceil
 from typing import Any, NamedTuple
 
 import attrs
@@ -17,6 +18,7 @@ from splitbrain.deep.space import Space, TrialScope
 from splitbrain.errors import ModelError, UnsoundError, UsageError
 from splitbrain.search.api import Limits, Search
 from splitbrain.search.failure import NO_FAILURE
+from splitbrain.search.hunt.modes import EPISODES_ONLY
 from splitbrain.search.hunt.statistics import SHORT_WALKS
 from splitbrain.search.hunt.strategies.mix import RESTART_PERIOD, has_restarts
 from splitbrain.search.monitor import Verdict
@@ -60,6 +62,8 @@ class Trial(NamedTuple):
     #: See `excusing`.
     for_any_voters: bool = False
     strict: tuple[str, ...] = ()
+    #: Whether a hunt takes only rounds of episodes. Otherwise it takes none.
+    takes_episodes: bool = False
 
     @property
     def takes_walks(self) -> bool:
@@ -77,22 +81,32 @@ class Trial(NamedTuple):
         limits = Limits(seconds=resources.seconds, memory=resources.memory, work=self.work)
         if self.search == "hunt":
             seconds = _NO_TIME_LIMIT_SECONDS if limits.seconds is None else limits.seconds
-            # It takes either the restarts of its period, or the whole walks.
-            walks = 1 if has_restarts(self.seed, 0) else RESTART_PERIOD - 1
-            limits = attrs.evolve(limits, seconds=seconds, walks=walks)
+            limits = attrs.evolve(limits, seconds=seconds, walks=self._walk_count())
             if self.applies_claim:
                 claim = FaultClaim(space)
                 # Otherwise the walks within the claim would have no unflushed writes.
                 claim.has_synced = True
                 plan = attrs.evolve(plan, is_claimed=claim.run_filter(self.scope))
-            return plan.searched(search="hunt", seed=self.seed, limits=limits)
+            episodes = "only" if self.takes_episodes else "never"
+            return plan.searched(search="hunt", seed=self.seed, limits=limits, episodes=episodes)
         # The work is tested between levels, and a single level may be huge.
         states = STATES_PER_UNIT * max(self.work // _state_cost(plan), 1)
         limits = attrs.evolve(limits, states=states)
         reductions = resources.reductions if self.may_reduce else frozenset[str]()
         return plan.searched(
-            engine=resources.engine, limits=limits, reduce_when_large=reductions, is_deep=True
+            engine=resources.engine,
+            limits=limits,
+            reduce_when_large=reductions,
+            is_deep=True,
+            episodes="never",
         )
+
+    def _walk_count(self) -> int:
+        if self.takes_episodes:
+            # In a small model the rounds end early, and so leave work unspent.
+            return ceil(self.work / EPISODES_ONLY.round_work)
+        # It takes either the restarts of its period, or the whole walks.
+        return 1 if has_restarts(self.seed, 0) else RESTART_PERIOD - 1
 
 
 def _state_cost(plan: Plan) -> int:

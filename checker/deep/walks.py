@@ -1,8 +1,9 @@
 """Divides the work of a stage among guided walks."""
 
 from collections import Counter
-from collections.abc import Collection
+from collections.abc import Collection, Mapping
 from itertools import count
+from typing import TypeVar
 
 from splitbrain.deep.ledger import Ledger, Names
 from splitbrain.deep.space import Space, TrialScope
@@ -16,6 +17,17 @@ MIN_WORK = 25_000
 #: The work of all hunts with unclaimed faults. It is exceeded if many declared limits are still to
 #: be shown.
 UNCLAIMED_WORK = 100_000
+
+T = TypeVar("T")
+
+
+def shares_of(work: float, weights: Mapping[T, float]) -> dict[T, int]:
+    """Divide work among scopes. If it does not suffice for all, those of the least weight get none."""
+    scopes = sorted(weights, key=lambda each: weights[each], reverse=True)
+    while scopes and work * weights[scopes[-1]] < MIN_WORK * sum(weights[s] for s in scopes):
+        scopes.pop()
+    total_weight = sum(weights[each] for each in scopes)
+    return {each: int(work * weights[each] / total_weight) for each in scopes}
 
 
 class Walks:
@@ -53,16 +65,9 @@ class Walks:
                     self._completions[walk_scope] += 1
 
     def _divide_work(self, weights: dict[WalkScope, float], scale: int) -> dict[Trial, WalkScope]:
-        """If the work does not suffice for all scopes, those of the least weight get none."""
-        work = self._ledger.work.remaining
-        scopes = [each for each in weights if self._is_open(each, scale)]
-        scopes.sort(key=lambda each: weights[each], reverse=True)
-        while scopes and work * weights[scopes[-1]] < MIN_WORK * sum(weights[s] for s in scopes):
-            scopes.pop()
-        total_weight = sum(weights[each] for each in scopes)
+        open_weights = {each: weights[each] for each in weights if self._is_open(each, scale)}
         trials = {}
-        for each in scopes:
-            share = int(work * weights[each] / total_weight)
+        for each, share in shares_of(self._ledger.work.remaining, open_weights).items():
             trial = self._trial(
                 each.scope, self._open(each.names), share, has_restarts=each.has_restarts
             )

@@ -24,6 +24,8 @@ class WorkBudget:
         #: The values of `spent` at which the current stage and the whole check end.
         self._stage_end = inf
         self._check_end = inf
+        #: Whether `exempt` may be called.
+        self.allows_exemptions = True
 
     @property
     def remaining(self) -> float:
@@ -41,6 +43,11 @@ class WorkBudget:
         """Limit the rest, because the check can no longer pass."""
         work = WORK_AFTER_VIOLATION if has_open_properties else WORK_AFTER_LAST_VIOLATION
         self._check_end = min(self._check_end, self.spent + work)
+
+    def limit_after_early_violation(self) -> None:
+        """Limit the rest if even the base scope is too large. Each row would then take many seconds."""
+        self.limit_after_violation(has_open_properties=False)
+        self.allows_exemptions = False
 
     def exempt(self, work: int) -> None:
         """Allow this work beyond the limit after a violation."""

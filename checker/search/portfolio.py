@@ -3,24 +3,26 @@
 In a scope too large to complete, a walk may quickly reach a violation at a depth that the search
 never does. A `Companion` therefore allows some walks after each level, and more in a large cluster.
 After a finding the search continues for a while, because its own counterexample would be a shortest
-one. The schedule counts states and steps, never time, so the result is the same on every machine and
-with any number of workers.
+one. A search that is long, and far from its end, also pauses for rounds of episodes, which
+`episode_schedule.py` allots. The schedule counts states and steps, never time, so the result is the
+same on every machine and with any number of workers.
 """
 
 from collections import Counter
-from collections.abc import Iterable, Sequence
-from itertools import pairwise
-from math import inf, isqrt
+from collections.abc import Iterable
+from math import isqrt
 from typing import TYPE_CHECKING, NamedTuple
 
 import attrs
 
 from splitbrain.search.api import Exploration
+from splitbrain.search.episode_schedule import EpisodeSchedule
 from splitbrain.search.failure import NO_FAILURE
 from splitbrain.search.monitor import Monitor
+from splitbrain.search.projection import projected
 from splitbrain.search.request import Until
 from splitbrain.search.scout import Scout
-from splitbrain.semantics.stop_reason import Kind, StopReason
+from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.watchdog import Watchdog, run_until_stopped
 from splitbrain.spec.values import Id
 
@@ -47,30 +49,6 @@ MAX_LAST_STEPS = 5_000
 #: After a finding, the search continues until it has grown by this factor, and then while it is
 #: projected to complete within the same factor.
 GROWTH_AFTER_FINDING = 4
-#: How many levels ahead the size of a search is projected.
-HORIZON_LEVELS = 100
-
-
-def projected(totals: Sequence[int]) -> float:
-    """The final number of states of a search; infinite if there is no end in sight.
-
-    totals: the number of states after each level. The projection lets the ratio between the sizes of
-    consecutive levels keep falling at its latest rate.
-    """
-    sizes = [after - before for before, after in pairwise(totals[-4:])]
-    if len(sizes) < 3 or not all(sizes):
-        return inf
-    ratio = sizes[2] / sizes[1]
-    decay = min(ratio * sizes[0] / sizes[1], 1.0)
-    size = float(sizes[2])
-    total = float(totals[-1])
-    for _ in range(HORIZON_LEVELS):
-        ratio *= decay
-        size *= ratio
-        total += size
-        if size < 1:
-            return total
-    return inf
 
 
 def steps_due(states: int) -> int:
@@ -86,11 +64,21 @@ def is_large_cluster(ids: Iterable[Id]) -> bool:
     return max(Counter(id.kind for id in ids).values()) >= LARGE_CLUSTER
 
 
+class Scouts(NamedTuple):
+    """They serve all searches and passes of one check."""
+
+    #: None if whoever counts the work of the check also decides when to take walks.
+    walks: Scout | None
+    #: None if a search ends where the episodes would begin.
+    episodes: Scout | None
+
+
 class _Allowance(NamedTuple):
     """The walks that are due after a level."""
 
-    #: The total of all walks since the start.
-    steps: int
+    scout: Scout
+    #: The total of all its walks since the start.
+    effort: int
     #: The number of states, and the properties that the search had decided, at that level.
     states: int
     decided: frozenset[str]
@@ -101,20 +89,24 @@ class Companion:
 
     def __init__(
         self,
-        scout: Scout,
+        scouts: Scouts,
         monitor: Monitor,
         until: Until,
         watchdog: Watchdog,
         *,
         cost: int,
         is_hopeless: bool,
+        schedule: EpisodeSchedule | None,
     ) -> None:
         """
         Args:
             cost: Of one state, relative to the compiled search.
             is_hopeless: Whether the search is unreduced, and has a LARGE_CLUSTER.
+            schedule: None if episodes do not apply.
         """
-        self._scout = scout
+        self._scout = scouts.walks
+        self._episode_scout = scouts.episodes
+        self._schedule = schedule
         self._watchdog = watchdog
         self._is_hopeless = is_hopeless
         self._names = {prop.name for prop in (*monitor.properties, NO_FAILURE)}
@@ -122,7 +114,8 @@ class Companion:
         self._until = until
         self._cost = cost
         self._totals: list[int] = []
-        self._findings: list[str] = []
+        #: By their names: the scout that has each.
+        self._findings: dict[str, Scout] = {}
         self._enough = 0
         self._due: _Allowance | None = None
 
@@ -134,18 +127,45 @@ class Companion:
         work = distinct * self._cost
         decided = frozenset(self._monitor.decided)
         if self._enough:
-            kind: Kind = "decided" if self._cover_all({*self._findings, *decided}) else "violated"
             is_over = distinct >= self._enough and size > GROWTH_AFTER_FINDING * distinct
-            return StopReason(kind) if is_over else None
+            return self._reason_after_finding() if is_over else None
+        if self._scout is None:
+            return None
         steps = steps_due(work)
         if self._is_hopeless and distinct >= EARLY_STATES:
             steps += min(distinct, EARLY_STEPS)
         if not steps or size <= MIN_GROWTH * distinct:
             return None
-        self._due = _Allowance(steps, distinct, decided)
+        self._due = _Allowance(self._scout, steps, distinct, decided)
         # A finding never ends the search before the next level is complete, so that may begin.
         self._catch_up(waits=False)
         return None
+
+    def search_by_episodes(self) -> StopReason | None:
+        """Call this after `find_end`, if the search would go on. Returns why it need not."""
+        work = self._schedule.work_due(self._totals) if self._schedule else 0
+        if not work:
+            return None
+        self._catch_up()
+        if self._enough:
+            return None
+        distinct = self._totals[-1]
+        if self._episode_scout is None:
+            return StopReason("paused")
+        decided = frozenset(self._monitor.decided)
+        self._due = _Allowance(self._episode_scout, work, distinct, decided)
+        self._catch_up()
+        if not self._enough:
+            return None
+        # The search is already long, so it goes on only if it may soon reach a run as deep.
+        deepest = max((scout.length_of(name) for name, scout in self._findings.items()), default=0)
+        levels = deepest - len(self._totals)
+        is_near = projected(self._totals, levels) <= GROWTH_AFTER_FINDING * distinct
+        return None if is_near else self._reason_after_finding()
+
+    def _reason_after_finding(self) -> StopReason:
+        names = {*self._findings, *self._monitor.decided}
+        return StopReason("decided" if self._cover_all(names) else "violated")
 
     def _catch_up(self, *, waits: bool = True) -> None:
         """Count the walks that are due.
@@ -156,20 +176,20 @@ class Companion:
         due = self._due
         if due is None:
             return
-        scout = self._scout
+        scout = due.scout
         while not self._collect_findings(due):
-            if scout.steps >= due.steps or self._watchdog.stop_reason():
+            if scout.effort >= due.effort or self._watchdog.stop_reason():
                 break
-            if scout.delegate(due.steps) and not waits:
+            if scout.delegate(due.effort) and not waits:
                 return
             scout.walk(self._watchdog)
         self._due = None
 
     def _collect_findings(self, due: _Allowance) -> bool:
         """Returns whether they suffice. Later walks are ignored, although they may have been taken."""
-        for found in [[], *self._scout.found_within(due.steps)]:
+        for found in [[], *due.scout.found_within(due.effort)]:
             wanted = self._names.difference(self._findings)
-            self._findings += [name for name in found if name in wanted]
+            self._findings |= {name: due.scout for name in found if name in wanted}
             if self._suffice(due.decided, {*self._findings}):
                 self._enough = GROWTH_AFTER_FINDING * due.states
                 return True
@@ -180,11 +200,13 @@ class Companion:
 
         It should not if a finding will soon end it, or if the hunt of a large cluster is unfinished.
         """
+        if self._scout is None:
+            return bool(self._enough)
         self._catch_up()
         if not self._enough:
             states = self._totals[-1]
             steps = min(states // STATES_PER_LAST_STEP, MAX_LAST_STEPS)
-            self._due = _Allowance(steps, states, frozenset(self._monitor.decided))
+            self._due = _Allowance(self._scout, steps, states, frozenset(self._monitor.decided))
             self._catch_up()
         return bool(self._enough) or (self._is_hopeless and self._totals[-1] < EARLY_STEPS)
 
@@ -204,8 +226,8 @@ class Companion:
         if stopped := run_until_stopped(self._catch_up):
             exploration = attrs.evolve(exploration, stopped=stopped)
         found = {
-            name: self._scout.finding(name, self._monitor.properties)
-            for name in self._findings
+            name: scout.finding(name, self._monitor.properties)
+            for name, scout in self._findings.items()
             if name not in self._monitor.decided
         }
         return with_findings(exploration, self._monitor, found)

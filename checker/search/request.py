@@ -15,6 +15,10 @@ Engine = Literal["auto", "table", "reference"]
 #: latter; explored: once every reachable state is visited.
 Until = Literal["violated", "decided", "explored"]
 
+#: Whether a search uses `search/episodes/`. also: in a hunt, and beside a breadth-first search that is
+#: too large. only: a hunt takes nothing else, and such a search pauses where they would begin.
+Episodes = Literal["also", "never", "only"]
+
 #: The reductions of `--reduce`: see docs/authors/reductions.md.
 REDUCTIONS = SYMMETRY, DEAD_MESSAGES, DEFERRED_REPLIES = (
     "symmetry", "dead-messages", "deferred-replies",
@@ -63,6 +67,7 @@ class SearchRequest:
     fills_table: bool = False
     #: Whether this is part of a deep check, in which a rule for losses applies to further outages.
     is_deep: bool = False
+    episodes: Episodes = "also"
 
     @property
     def has_levels(self) -> bool:

@@ -1,4 +1,4 @@
-"""The walks that accompany the breadth-first searches of one check. `portfolio` schedules them.
+"""The walks or episodes beside the breadth-first searches of one check. `portfolio` schedules them.
 
 Walks count in the order of their numbers. Other processes may take them ahead of time, and this one
 then repeats only those with a finding, so no result depends on who took a walk.
@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, NamedTuple, Protocol
 
 from splitbrain.search.determinism import walk_again
 from splitbrain.search.failure import NO_FAILURE
+from splitbrain.search.hunt.modes import Mode
 from splitbrain.semantics.system import System
 from splitbrain.semantics.watchdog import Watchdog
 from splitbrain.spec.properties import Property
@@ -23,6 +24,8 @@ if TYPE_CHECKING:
 SEED = 0
 #: This process takes the first walks, which show how long the others will take.
 OWN_WALKS = 8
+#: The same for rounds of episodes, each of which takes about a second.
+OWN_ROUNDS = 1
 #: Other processes start once the walks that are due would take this long in all.
 ALONE_SECONDS = 1.5
 
@@ -30,7 +33,8 @@ ALONE_SECONDS = 1.5
 class WalkSummary(NamedTuple):
     """A walk that another process has taken."""
 
-    steps: int
+    #: See `Statistics.effort`.
+    effort: int
     #: The properties that it decides.
     found: list[str]
 
@@ -53,6 +57,7 @@ class Scout:
         new_system: Callable[[], System],
         properties: Sequence[Property],
         depth: int | None,
+        mode: Mode,
         start_helpers: Callable[[], Helpers] | None = None,
     ) -> None:
         """properties: all those of the check, which determine the system."""
@@ -60,13 +65,14 @@ class Scout:
         self._wanted = {prop.name: prop for prop in properties if not prop.is_progress}
         self._new_system = new_system
         self._depth = depth
+        self._mode = mode
         self._start_helpers = start_helpers
         self._helpers: Helpers | None = None
         self._walks = 0
-        #: The steps of all walks, and one for each walk, because an empty one has a cost too.
-        self.steps = 0
+        #: That of all walks, and one for each walk, because an empty one has a cost too.
+        self.effort = 0
         self._own_seconds = 0.0
-        #: Each finding, after the number of steps that preceded its walk, and before its system.
+        #: Each finding, after the effort that preceded its walk, and before its system.
         self._findings: dict[str, tuple[int, Finding, System]] = {}
 
     @cached_property
@@ -74,17 +80,18 @@ class Scout:
         # Imported late: most searches end before it is needed.
         from splitbrain.search.hunt.hunter import Hunter
 
-        return Hunter(self._new_system, [*self._wanted.values()], SEED, self._depth)
+        return Hunter(self._new_system, [*self._wanted.values()], SEED, self._depth, self._mode)
 
-    def delegate(self, steps: int) -> bool:
+    def delegate(self, effort: int) -> bool:
         """Let other processes walk until about this total, if that pays. Returns whether they do."""
-        if self._start_helpers is None or self._walks < OWN_WALKS:
+        own_walks = OWN_ROUNDS if self._mode.takes_only_rounds else OWN_WALKS
+        if self._start_helpers is None or self._walks < own_walks:
             return False
         if self._helpers is None:
-            if self._own_seconds * steps / self.steps < ALONE_SECONDS:
+            if self._own_seconds * effort / self.effort < ALONE_SECONDS:
                 return False
             self._helpers = self._start_helpers()
-        self._helpers.order(range(self._walks, ceil(self._walks * steps / self.steps)))
+        self._helpers.order(range(self._walks, ceil(self._walks * effort / self.effort)))
         return True
 
     def walk(self, watchdog: Watchdog) -> None:
@@ -93,20 +100,21 @@ class Scout:
         summary = self._helpers.summary(self._walks, watchdog) if self._helpers else None
         # A failure ends a walk early, and may be that of a property which is no longer evaluated.
         if summary and names.union([NO_FAILURE.name]).isdisjoint(summary.found):
-            steps = summary.steps
+            effort = summary.effort
         elif watchdog.stop_reason():
             return
         else:
-            steps = self._take_walk(names, watchdog)
+            effort = self._take_walk(names, watchdog)
         self._walks += 1
-        self.steps += steps + 1
+        self.effort += effort + 1
 
     def _take_walk(self, names: set[str], watchdog: Watchdog) -> int:
-        """Returns the number of steps."""
+        """Returns its effort."""
         from splitbrain.search.hunt.findings import Investigation
 
         hunter = self._hunter
-        steps_before = hunter.statistics.steps
+        hunter.must_stop = lambda work: bool(watchdog.stop_reason())
+        effort_before = hunter.statistics.effort
         begun = monotonic()
         found = hunter.walk(self._walks, names)
         self._own_seconds += monotonic() - begun
@@ -114,16 +122,21 @@ class Scout:
             investigation = Investigation(hunter, name, finding)
             investigation.confirm()
             investigation.shorten(watchdog.is_aborted)
-            self._findings[name] = (self.steps, investigation.result, hunter.testbed({}).system)
-        return hunter.statistics.steps - steps_before
+            self._findings[name] = (self.effort, investigation.result, finding.testbed.system)
+        return hunter.statistics.effort - effort_before
 
-    def found_within(self, steps: int) -> list[list[str]]:
-        """The names of the findings of each walk so far that began within this many steps."""
+    def found_within(self, effort: int) -> list[list[str]]:
+        """The names of the findings of each walk so far that began within this effort."""
         walks: dict[int, list[str]] = {}
         for name, (before, _, _) in self._findings.items():
-            if before < steps:
+            if before < effort:
                 walks.setdefault(before, []).append(name)
         return [*walks.values()]
+
+    def length_of(self, name: str) -> int:
+        """The number of steps of a finding."""
+        _, finding, _ = self._findings[name]
+        return len(finding.run) - 1
 
     def finding(self, name: str, properties: tuple[Property, ...]) -> "Finding":
         """A finding, for a search of these properties."""

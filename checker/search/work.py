@@ -17,6 +17,11 @@ NEW_STATE_COST = 48
 ATTEMPT_COST = 1
 #: The attempts for a state whose steps a test of progress computes, with and without their limits.
 ATTEMPTS_PER_EXPANSION = 40
+#: The cost of an episode, and that of a step which is new in its round and so may call the model.
+EPISODE_COST = 1
+NEW_STEP_COST = 3
+#: The steps of episodes in one unit.
+STEPS_PER_UNIT = 3
 #: Counting the parts reads all states, so it is repeated only after they have grown by this factor.
 RECOUNT_GROWTH = 1.25
 
@@ -25,6 +30,11 @@ def work_of_walks(walks: int, steps: int, local_states: int, attempts: int) -> i
     """The work of a hunt."""
     walking = WALK_COST * walks + STEP_COST * steps + NEW_STATE_COST * local_states
     return walking + ATTEMPT_COST * attempts
+
+
+def work_of_episodes(episodes: int, steps: int, distinct_steps: int) -> int:
+    """The work of a round of episodes."""
+    return EPISODE_COST * episodes + steps // STEPS_PER_UNIT + NEW_STEP_COST * distinct_steps
 
 
 class LevelMeter:

@@ -9,7 +9,7 @@ import attrs
 #: disk: a write failed. cluster: a host was lost. Three kinds only prevent a verdict. bounds: a state
 #: constraint was exceeded. sharded: the whole graph is unavailable. held: a limit or bound truncates a
 #: run that liveness depends on. large: a reduced search takes over, so no report has this kind.
-#: deferred: why livelocks were not sought.
+#: deferred: why livelocks were not sought. paused: a deep check tries other scopes first.
 Kind = Literal[
     "time",
     "memory",
@@ -27,6 +27,7 @@ Kind = Literal[
     "held",
     "large",
     "deferred",
+    "paused",
 ]
 
 
@@ -77,6 +78,8 @@ class StopReason:
                 return "the search is large enough for reductions"
             case "deferred":
                 return "replies were deferred (select an @at_rest property alone to prevent that)"
+            case "paused":
+                return "the search was far from its end, so other scopes came first"
             case "disk":
                 return "cannot write to disk"
             case "cluster":

@@ -20,7 +20,7 @@ from splitbrain.loading.job_process import JobProcess, pack, read_job
 from splitbrain.loading.transfer import TransferError
 from splitbrain.search.failure import NO_FAILURE
 from splitbrain.search.hunt.baseline import Baseline
-from splitbrain.search.hunt.modes import HUNT_IN_MODEL
+from splitbrain.search.hunt.modes import Mode
 from splitbrain.search.portfolio import is_large_cluster
 from splitbrain.search.scout import SEED, WalkSummary
 from splitbrain.semantics.watchdog import Watchdog
@@ -29,17 +29,19 @@ from splitbrain.semantics.watchdog import Watchdog
 MAX_PROCESSES = 8
 
 
-def _process_count(plan: Plan) -> int:
-    """Only in a large cluster is the hunt most of the work. Elsewhere half of the cores keep up."""
+def _process_count(plan: Plan, mode: Mode) -> int:
+    """The search waits for episodes, and for the walks of a large cluster. Elsewhere half of the cores
+    keep up with it."""
     workers = plan.request.workers
-    wanted = workers if is_large_cluster(plan.system().ids) else max(workers // 2, 1)
+    is_most_of_the_work = mode.takes_only_rounds or is_large_cluster(plan.system().ids)
+    wanted = workers if is_most_of_the_work else max(workers // 2, 1)
     return min(wanted, MAX_PROCESSES)
 
 
 class ScoutWorkers:
     """Deals the walks out in turn. The caller takes those of a process that is missing or silent."""
 
-    def __init__(self, stack: ExitStack, plan: Plan) -> None:
+    def __init__(self, stack: ExitStack, plan: Plan, mode: Mode) -> None:
         """The processes end with the stack."""
         job = HuntJob(
             protocol=attrs.evolve(plan.protocol),
@@ -51,12 +53,12 @@ class ScoutWorkers:
             baseline=Baseline(),
             seed=SEED,
             depth=plan.request.limits.depth,
-            mode=HUNT_IN_MODEL,
+            mode=mode,
         )
         self._processes: list[JobProcess] = []
         with suppress(TransferError, OSError):
             parcel = pack(job, fingerprint(job.protocol), job.properties)
-            for _ in range(_process_count(plan)):
+            for _ in range(_process_count(plan, mode)):
                 self._processes.append(JobProcess(stack, __name__, parcel))
         self._first_unordered = 0
         self._takers: dict[int, JobProcess] = {}
@@ -92,8 +94,8 @@ class ScoutWorkers:
 
     def _receive(self, process: JobProcess, wait_seconds: float) -> None:
         for line in process.lines(wait_seconds):
-            walk, steps, found, cpu_seconds = json.loads(line)
-            self._summaries[walk] = WalkSummary(steps, found)
+            walk, effort, found, cpu_seconds = json.loads(line)
+            self._summaries[walk] = WalkSummary(effort, found)
             self._cpu_seconds[process] = cpu_seconds
 
     def _report_times(self) -> None:
@@ -109,10 +111,10 @@ def serve() -> None:
     names = {*job.wanted, NO_FAILURE.name}
     for line in sys.stdin.buffer:
         for walk in range(*map(int, line.split())):
-            steps_before = hunter.statistics.steps
+            effort_before = hunter.statistics.effort
             found = hunter.walk(walk, names)
-            steps = hunter.statistics.steps - steps_before
-            print(json.dumps([walk, steps, [*found], process_time()]), file=output, flush=True)
+            effort = hunter.statistics.effort - effort_before
+            print(json.dumps([walk, effort, [*found], process_time()]), file=output, flush=True)
             # The main process counts this walk before any later one.
             names -= found.keys() - {NO_FAILURE.name}
     exit_quickly(0)

@@ -154,7 +154,7 @@ def _take_walks(job: HuntJob, first_walk: int, stride: int, output: TextIO) -> N
     reported_at = monotonic()
 
     def show_life(work: int) -> bool:
-        """A walk with restarts takes so long that the main process would suspect a hang."""
+        """Restarts or a round take so long that the main process would suspect a hang."""
         nonlocal reported_at
         if monotonic() - reported_at >= REPORT_INTERVAL_SECONDS:
             report = WorkerReport(number - stride, [], "", [], Statistics(), [])
@@ -172,7 +172,7 @@ def _take_walks(job: HuntJob, first_walk: int, stride: int, output: TextIO) -> N
             if all(accepted.name != each.name for accepted in job.baseline.signatures):
                 times_reported[each.name] += 1
         is_due = monotonic() - reported_at >= REPORT_INTERVAL_SECONDS
-        if found or is_due or hunter.has_restarts(number + stride):
+        if found or is_due or hunter.is_long(number + stride):
             failures = [found[each.name].failure for each in confirmed]
             message = "".join(failure.message for failure in failures if failure)
             hunter.statistics.ambiguous |= hunter.testbed({}).system.subject.form_evidence.ambiguous

@@ -3,12 +3,16 @@
 A walk depends only on the seed and its number, so any process can take it again.
 """
 
+import gc
 from collections.abc import Callable, Collection, Sequence
 from functools import cached_property, partial
 from random import Random
 
+from splitbrain.search.episodes.applicability import episodes_apply
+from splitbrain.search.episodes.rounds import EpisodeSearch
 from splitbrain.search.hunt.baseline import OUTAGE, Baseline, Signature
 from splitbrain.search.hunt.causes import Sighting
+from splitbrain.search.hunt.episode_trial import EpisodeTrial
 from splitbrain.search.hunt.modes import HUNT_IN_MODEL, Mode
 from splitbrain.search.hunt.recovery.progress import LEADER
 from splitbrain.search.hunt.sampling import shares
@@ -30,6 +34,8 @@ from splitbrain.spec.properties import Property
 
 #: After this many steps the memoised calls are discarded, so that memory does not grow with time.
 RENEWAL_STEPS = 200_000
+#: The same for the results that episodes have memoised, which then take some hundreds of megabytes.
+RENEWAL_RESULTS = 500_000
 #: In this many walks, and in all sampled ones, a finding that differs from an accepted one only by
 #: further faults is returned, so that shortening can show whether it needs them.
 SCRUTINISED_WALKS = 300
@@ -60,10 +66,13 @@ class Hunter:
         self.after_walk: Callable[[Testbed, Run], None] = lambda testbed, run: None
         #: If it is set, a violation counts only in the runs that it accepts.
         self.is_claimed: RunFilter | None = None
-        #: Given the work of a walk with restarts, returns whether a limit ends it early.
+        #: Given the work of a round or a walk with restarts, returns whether a limit ends it early.
         self.must_stop: Callable[[int], bool] = lambda work: False
         #: The findings of the walks with restarts, which would take long to repeat.
         self._restart_findings: dict[int, dict[str, Finding]] = {}
+        #: The same for the rounds of episodes.
+        self._round_findings: dict[int, dict[str, Finding]] = {}
+        self._episodes: EpisodeSearch | None = None
         self._sightings: list[Sighting] = []
         self._seed = seed
         self._options = options or {}
@@ -76,6 +85,7 @@ class Hunter:
     def renew(self) -> None:
         """Discard the memoised calls, and with them all live nodes."""
         self._testbeds.renew()
+        self._episodes = None
         self._steps_since_renewal = 0
 
     def testbed(self, settings: Settings) -> Testbed:
@@ -85,22 +95,30 @@ class Hunter:
     def walk(
         self, number: int, names: Collection[str], known: Collection[str] = (), counts: bool = True
     ) -> dict[str, Finding]:
-        """Take a walk. Returns its findings for the named properties, which may include NO_FAILURE.
+        """Take a walk, and its round if it has one.
 
+        Returns the findings for the named properties, which may include NO_FAILURE.
         A panic or a stuck cluster is returned under the name of its group, unless that is `known`.
         counts: False if the walk is a repetition, which the statistics must not count again.
         """
         if self._steps_since_renewal > RENEWAL_STEPS:
             self.renew()
+        elif self._episodes and self._episodes.size > RENEWAL_RESULTS:
+            self.renew()
+            # The tables are in reference cycles.
+            gc.collect()
         random = Random(f"{self._seed} {number}")
         settings = draw_settings(random, self._options)
         statistics = self.statistics if counts else Statistics()
         steps_before = statistics.steps
         is_sampled = self._is_sampled(number, random)
-        if is_sampled:
+        if self.mode.takes_only_rounds:
+            found = {}
+            statistics.walks += 1
+        elif is_sampled:
             counted = statistics if counts else None
             found = self.sampler.walk(random, settings, names, known, self.baseline, counted)
-        elif self.has_restarts(number):
+        elif self._has_restarts(number):
             found = self._walk_with_restarts(number, names, random, counts=counts)
         else:
             testbed = self.testbed(settings)
@@ -112,6 +130,8 @@ class Hunter:
             if counts:
                 self.after_walk(testbed, tuple(trial.walk.run))
         self._steps_since_renewal += statistics.steps - steps_before
+        if self._has_round(number) and (open_names := {*names} - found.keys()):
+            found = found | self._take_round(number, open_names, counts=counts)
         new = {}
         for name, finding in found.items():
             if self.is_accepted(name, finding, strictly=is_sampled or number < SCRUTINISED_WALKS):
@@ -124,9 +144,51 @@ class Hunter:
                 new[name] = finding
         return new
 
-    def has_restarts(self, number: int) -> bool:
-        """Whether this walk consists of many short ones, and so takes seconds."""
+    def is_long(self, number: int) -> bool:
+        """Whether this walk may take seconds."""
+        return self._has_restarts(number) or self._has_round(number)
+
+    def _has_restarts(self, number: int) -> bool:
         return self.mode.restarts_walks and has_restarts(self._seed, number)
+
+    def _has_round(self, number: int) -> bool:
+        period = self.mode.round_period
+        return bool(period) and (number + 1) % period == 0 and self._episodes_apply
+
+    @cached_property
+    def _episodes_apply(self) -> bool:
+        return episodes_apply(self.testbed({}).system, self.properties)
+
+    def _must_end(self, has_finding: bool, work: int, *, counts: bool) -> bool:
+        """Whether the restarts or the round of a walk end early."""
+        if has_finding and self.mode.ends_at_finding:
+            return True
+        # A repetition must reach its finding, even if the time has run out.
+        return self.must_stop(work) if counts else has_finding
+
+    def _take_round(self, number: int, names: set[str], *, counts: bool) -> dict[str, Finding]:
+        earlier = self._round_findings.get(number, {})
+        if not counts and earlier.keys() >= names:
+            return earlier
+        testbed = self.testbed({})
+        if self._episodes is None:
+            length = self._mix.length(len(testbed.system.ids))
+            self._episodes = EpisodeSearch(testbed.system, testbed.starts, self.properties, length)
+
+        def new_trial(wanted: set[str]) -> RunTrial:
+            return RunTrial(
+                testbed, self.properties, wanted, Random(0), Statistics(), self.is_claimed
+            )
+
+        trial = EpisodeTrial(
+            self._episodes, new_trial, names, partial(self._must_end, counts=counts)
+        )
+        # A seed has the same rounds in every mode.
+        random = Random(f"{self._seed} round {number // self.mode.round_period}")
+        found = trial.run(random, self.mode.round_work, self.statistics if counts else Statistics())
+        if found:
+            self._round_findings[number] = found
+        return found
 
     def _walk_with_restarts(
         self, number: int, names: Collection[str], random: Random, *, counts: bool
@@ -139,10 +201,7 @@ class Hunter:
         trial = RunTrial(testbed, self.properties, names, random, statistics, self.is_claimed)
 
         def is_over() -> bool:
-            if trial.found and (self.mode.ends_at_finding or not counts):
-                return True
-            # A repetition must reach its finding, even if the time has run out.
-            return counts and self.must_stop(trial.work)
+            return self._must_end(bool(trial.found), trial.work, counts=counts)
 
         referee = Referee(trial.test_progress, is_over)
         drive = partial(self._mix.drive_restarts, table=testbed.table, referee=referee)

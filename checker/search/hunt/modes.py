@@ -4,6 +4,12 @@ from math import inf
 
 import attrs
 
+#: With this `round_period`, episodes get about 70 % of the work. It is a prime, so that the workers
+#: take turns.
+ROUND_PERIOD = 13
+#: With this one they get just over half, so that the walks which test progress begin sooner.
+ROUND_PERIOD_WITH_PROGRESS = 23
+
 
 @attrs.frozen(kw_only=True)
 class Mode:
@@ -17,7 +23,13 @@ class Mode:
     has_workers: bool
     #: Whether some walks restart from rare states. Only those test properties of progress.
     restarts_walks: bool = False
-    #: Whether the first finding ends the hunt, and so the restarts too.
+    #: Where `search/episodes/` applies, one walk of this many is followed by a round; 0 for none.
+    round_period: int = 0
+    #: Whether a walk consists only of its round.
+    takes_only_rounds: bool = False
+    #: The work of a round; see `search/work.py`.
+    round_work: int = 40_000
+    #: Whether the first finding ends the hunt, and so the restarts and the round too.
     ends_at_finding: bool = False
     #: Whether walks vary the adapter's options, and how much of the scope they use (`scale.py`).
     varies_scope: bool = False
@@ -42,7 +54,9 @@ class Mode:
 #: The hunt beside a breadth-first search, or in real code whose states a property must compare.
 HUNT_IN_MODEL = Mode(has_live_nodes=False, uses_all_strategies=True, has_workers=True)
 #: `--search hunt` in a model.
-GUIDED_HUNT = attrs.evolve(HUNT_IN_MODEL, restarts_walks=True)
+GUIDED_HUNT = attrs.evolve(HUNT_IN_MODEL, restarts_walks=True, round_period=ROUND_PERIOD)
+#: The search by episodes alone, beside a breadth-first search or in a deep check.
+EPISODES_ONLY = attrs.evolve(HUNT_IN_MODEL, round_period=1, takes_only_rounds=True)
 #: `--search hunt` in real code.
 HUNT_IN_CODE = Mode(
     has_live_nodes=True,

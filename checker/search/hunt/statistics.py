@@ -21,6 +21,7 @@ DISMISSED = "dismissed_suspicions"
 UNEXAMINED = "unexamined_suspicions"
 UNCHECKED = "unchecked_histories"
 SHORT_WALKS = "short_walks"
+EPISODES = "episodes"
 #: The key for each outcome of a client's operation.
 OPERATIONS = {"called": "operations", "done": "answered", "refused": "refused"}
 
@@ -35,6 +36,8 @@ class Statistics:
     longest_run: int = 0
     #: The events that were tried without taking a step.
     attempts: int = 0
+    #: The work of the rounds of episodes. Their steps count only in `coverage`.
+    episode_work: int = 0
     #: How often each event occurred before the recovery phase.
     coverage: Counter[str] = attrs.field(factory=Counter)
     tallies: Counter[str] = attrs.field(factory=Counter)
@@ -62,6 +65,18 @@ class Statistics:
     @property
     def work(self) -> int:
         """See `search/work.py`."""
+        return self.walk_work + self.episode_work
+
+    @property
+    def effort(self) -> int:
+        """The steps of walks and the work of episodes, of which a `Scout` takes only one kind.
+
+        Unlike `work`, it grows by the same amount in whichever process a walk is taken.
+        """
+        return self.steps + self.episode_work
+
+    @property
+    def walk_work(self) -> int:
         return work_of_walks(self.walks, self.steps, len(self.local_states), self.attempts)
 
     def count_operations(
@@ -82,6 +97,7 @@ class Statistics:
         self.walks += other.walks
         self.steps += other.steps
         self.attempts += other.attempts
+        self.episode_work += other.episode_work
         self.longest_run = max(self.longest_run, other.longest_run)
         self.coverage.update(other.coverage)
         self.tallies.update(other.tallies)

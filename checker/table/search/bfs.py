@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING
 
 from splitbrain.errors import SplitbrainError
 from splitbrain.search.api import Counts
-from splitbrain.search.portfolio import projected
+from splitbrain.search.projection import projected
 from splitbrain.search.runs import Run
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.watchdog import Stopped

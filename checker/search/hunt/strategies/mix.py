@@ -77,7 +77,7 @@ class StrategyMix:
         if issubclass(strategy, PlanStrategy) and not scale.is_binding:
             # A scenario needs many events, and omits the others itself.
             scale = Scale()
-        walk.max_steps = self._length(len(walk.nodes), scale.length_fraction)
+        walk.max_steps = self.length(len(walk.nodes), scale.length_fraction)
         if issubclass(strategy, PlanStrategy):
             assert roles
             interpreter = PlanInterpreter(walk, table, scale, walk.random.getrandbits(SEED_BITS))
@@ -91,16 +91,17 @@ class StrategyMix:
 
     def drive_restarts(self, walk: Walk, table: EventTable, referee: Referee) -> None:
         """Like `drive`, for a walk that `has_restarts`."""
-        walk.max_steps = self._length(len(walk.nodes), 1)
+        walk.max_steps = self.length(len(walk.nodes))
         run_scenario = partial(self.drive, walk, table, None, Scale())
         Restarts(Scheduler(walk, table, Scale()), referee, run_scenario).run()
 
     def draw_for_driver(self, table: EventTable, random: Random) -> tuple[type[PlanStrategy], int]:
         """The strategy of a walk inside a driver, and its length."""
         strategy = _draw(self._plan_strategies, table, random)
-        return strategy, self._length(len(table.servers), strategy.length_factor)
+        return strategy, self.length(len(table.servers), strategy.length_factor)
 
-    def _length(self, node_count: int, factor: float) -> int:
+    def length(self, node_count: int, factor: float = 1) -> int:
+        """The most steps of a run."""
         if self.depth is not None:
             return self.depth
         return int(max(STEPS_PER_NODE * node_count, MIN_STEPS) * factor)

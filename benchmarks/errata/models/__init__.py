@@ -1,0 +1,1 @@
+"""Known safety errors with long runs, each written plainly from its paper, with a repaired twin."""
