@@ -1,15 +1,20 @@
 """The searches by episodes of a deep check. They only find violations, so no row counts them."""
 
-from collections import Counter
+from collections import defaultdict
 from itertools import count
 
 from splitbrain.deep.ledger import Ledger, Names
 from splitbrain.deep.space import Space, TrialScope
-from splitbrain.deep.trials import Trial, TrialResult
+from splitbrain.deep.trials import SETUP_WORK, Trial, TrialResult
 from splitbrain.deep.variations import OWN_FAULTS, scope_with, variations_of
-from splitbrain.deep.walk_scopes import WalkScopes
+from splitbrain.deep.walk_scopes import WalkScope, WalkScopes
 from splitbrain.deep.walks import shares_of
 from splitbrain.search.episodes.applicability import episodes_apply, is_screened
+
+#: The most work of one hunt in a wide scope.
+MAX_WORK = 160_000
+#: A hunt that spends less than this share of its work has run out of new cells in most of its rounds.
+SPENT_SHARE = 0.5
 
 
 class Episodes:
@@ -20,6 +25,8 @@ class Episodes:
         self._ledger = ledger
         # The base scope has the rounds of seed 0 beside its breadth-first search.
         self._seeds = count(1)
+        #: The scopes in which further rounds would show nothing new.
+        self._closed: set[TrialScope] = set()
 
     def search_early(self, work: int) -> tuple[Trial, TrialResult] | None:
         """Search the base scope, and then its bounds and sizes, each with this work.
@@ -31,8 +38,10 @@ class Episodes:
         # A further request or term is likelier to matter than a further node, and costs less.
         rows.sort(key=lambda row: row.nodes is not None)
         scopes = [TrialScope(), *(scope_with(self._space, [row, OWN_FAULTS]) for row in rows)]
-        candidates = (self._trial(scope, ledger.split(scope).claimed, work) for scope in scopes)
-        trials = [trial for trial in candidates if trial]
+        trials = []
+        for scope in scopes:
+            if names := self._screened(scope, ledger.split(scope).claimed):
+                trials.append(self._trial(scope, names, work))
         for index, trial in enumerate(trials):
             ledger.activity = f"episodes: {index + 1} of {len(trials)}"
             result = ledger.runner.run(trial, trials[index + 1 :])
@@ -42,31 +51,40 @@ class Episodes:
                 return trial, result
         return None
 
-    def search_widely(self) -> None:
-        """Spend the work of the stage in the scopes of the walks, until the check fails."""
+    def search_widely(self, scale: int) -> None:
+        """Spend the work of the stage in the scopes of the walks, unless they show nothing new.
+
+        scale: by how much a time limit has raised the work of a check.
+        """
         ledger = self._ledger
         if ledger.is_over() or ledger.has_failure() or ledger.work.remaining <= 0:
             return
         ledger.activity = "episodes"
-        weights: dict[tuple[TrialScope, Names], float] = Counter()
+        weights: dict[WalkScope, float] = defaultdict(float)
         for each, weight in WalkScopes(self._space, ledger).weighted().items():
-            if self._screened(each.scope, each.names):
-                weights[each.scope, each.names] += weight
-        shares = shares_of(ledger.work.remaining, weights)
-        candidates = (self._trial(*each, work) for each, work in shares.items())
-        trials = [trial._replace(applies_claim=True) for trial in candidates if trial]
-        for index, trial in enumerate(trials):
-            result = ledger.run(trial, trials[index + 1 :])
-            if result is None:
-                return
-            ledger.add_failure(ledger.combinations, trial, result)
-            if ledger.has_failure():
-                return
+            if names := self._screened(each.scope, each.names):
+                weights[WalkScope(each.scope, names)] += weight
+        while trials := self._divide_work(weights, scale):
+            for index, trial in enumerate(trials):
+                result = ledger.run(trial, trials[index + 1 :])
+                if result is None:
+                    return
+                ledger.add_failure(ledger.combinations, trial, result)
+                if ledger.has_failure():
+                    return
+                has_ended_early = result.work - SETUP_WORK < SPENT_SHARE * trial.work
+                if has_ended_early or result.violated:
+                    self._closed.add(trial.scope)
 
-    def _trial(self, scope: TrialScope, names: Names, work: int) -> Trial | None:
-        names = self._screened(scope, names)
-        if not names:
-            return None
+    def _divide_work(self, weights: dict[WalkScope, float], scale: int) -> list[Trial]:
+        open_weights = {each: weights[each] for each in weights if each.scope not in self._closed}
+        trials = []
+        for each, share in shares_of(self._ledger.work.remaining, open_weights).items():
+            trial = self._trial(each.scope, each.names, min(share, scale * MAX_WORK))
+            trials.append(trial._replace(applies_claim=True))
+        return trials
+
+    def _trial(self, scope: TrialScope, names: Names, work: int) -> Trial:
         return Trial(scope, names, work, "hunt", next(self._seeds), takes_episodes=True)
 
     def _screened(self, scope: TrialScope, names: Names) -> Names:

@@ -168,7 +168,7 @@ class _Stages:
         self._ledger.work.begin_stage(scale * work)
         self._walks.search(scale)
         self._ledger.work.begin_stage(scale * work)
-        self._episodes.search_widely()
+        self._episodes.search_widely(scale)
 
 
 class _Schedule:

@@ -20,6 +20,7 @@ from splitbrain.models.paxos.model import Paxos
 from splitbrain.search import portfolio, scout
 from splitbrain.search.api import Limits
 from splitbrain.search.hunt.hunter import Hunter
+from splitbrain.search.hunt.modes import EPISODES_ONLY, HUNT_IN_MODEL
 from splitbrain.search.request import SearchRequest
 from splitbrain.search.shortening import shorten
 from splitbrain.semantics.stop_reason import StopReason
@@ -199,10 +200,13 @@ def test_the_share_of_the_hunt_falls_but_its_steps_keep_growing():
     assert [portfolio.steps_due(n * 10**6) for n in millions] == [0, 2_500, 10_000, 20_000, 40_000]
 
 
-@pytest.mark.parametrize(("nodes", "processes"), [(5, 2), (7, 4)])
-def test_only_the_hunt_of_a_large_cluster_gets_every_core(nodes, processes):
+@pytest.mark.parametrize(
+    ("nodes", "mode", "processes"),
+    [(5, HUNT_IN_MODEL, 2), (7, HUNT_IN_MODEL, 4), (5, EPISODES_ONLY, 4)],
+)
+def test_only_episodes_and_the_walks_of_a_large_cluster_get_every_core(nodes, mode, processes):
     plan = plan_of("paxos/own-value-beats-accepted", nodes)[0].searched(workers=4)
-    assert scout_workers._process_count(plan) == processes
+    assert scout_workers._process_count(plan, mode) == processes
 
 
 def test_a_nearly_finished_search_takes_no_walks(early, monkeypatch):
