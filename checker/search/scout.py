@@ -33,8 +33,7 @@ ALONE_SECONDS = 1.5
 class WalkSummary(NamedTuple):
     """A walk that another process has taken."""
 
-    #: See `Statistics.effort`.
-    effort: int
+    steps: int
     #: The properties that it decides.
     found: list[str]
 
@@ -69,7 +68,8 @@ class Scout:
         self._start_helpers = start_helpers
         self._helpers: Helpers | None = None
         self._walks = 0
-        #: That of all walks, and one for each walk, because an empty one has a cost too.
+        #: The steps of all walks, and one for each walk, because an empty one has a cost too. A round
+        #: counts with all its work even if it ends early, so episodes cost little where they get stuck.
         self.effort = 0
         self._own_seconds = 0.0
         #: Each finding, after the effort that preceded its walk, and before its system.
@@ -100,21 +100,21 @@ class Scout:
         summary = self._helpers.summary(self._walks, watchdog) if self._helpers else None
         # A failure ends a walk early, and may be that of a property which is no longer evaluated.
         if summary and names.union([NO_FAILURE.name]).isdisjoint(summary.found):
-            effort = summary.effort
+            steps = summary.steps
         elif watchdog.stop_reason():
             return
         else:
-            effort = self._take_walk(names, watchdog)
+            steps = self._take_walk(names, watchdog)
         self._walks += 1
-        self.effort += effort + 1
+        self.effort += self._mode.round_work if self._mode.takes_only_rounds else steps + 1
 
     def _take_walk(self, names: set[str], watchdog: Watchdog) -> int:
-        """Returns its effort."""
+        """Returns the number of steps."""
         from splitbrain.search.hunt.findings import Investigation
 
         hunter = self._hunter
         hunter.must_stop = lambda work: bool(watchdog.stop_reason())
-        effort_before = hunter.statistics.effort
+        steps_before = hunter.statistics.steps
         begun = monotonic()
         found = hunter.walk(self._walks, names)
         self._own_seconds += monotonic() - begun
@@ -123,7 +123,7 @@ class Scout:
             investigation.confirm()
             investigation.shorten(watchdog.is_aborted)
             self._findings[name] = (self.effort, investigation.result, finding.testbed.system)
-        return hunter.statistics.effort - effort_before
+        return hunter.statistics.steps - steps_before
 
     def found_within(self, effort: int) -> list[list[str]]:
         """The names of the findings of each walk so far that began within this effort."""

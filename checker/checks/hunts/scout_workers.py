@@ -94,8 +94,8 @@ class ScoutWorkers:
 
     def _receive(self, process: JobProcess, wait_seconds: float) -> None:
         for line in process.lines(wait_seconds):
-            walk, effort, found, cpu_seconds = json.loads(line)
-            self._summaries[walk] = WalkSummary(effort, found)
+            walk, steps, found, cpu_seconds = json.loads(line)
+            self._summaries[walk] = WalkSummary(steps, found)
             self._cpu_seconds[process] = cpu_seconds
 
     def _report_times(self) -> None:
@@ -111,10 +111,10 @@ def serve() -> None:
     names = {*job.wanted, NO_FAILURE.name}
     for line in sys.stdin.buffer:
         for walk in range(*map(int, line.split())):
-            effort_before = hunter.statistics.effort
+            steps_before = hunter.statistics.steps
             found = hunter.walk(walk, names)
-            effort = hunter.statistics.effort - effort_before
-            print(json.dumps([walk, effort, [*found], process_time()]), file=output, flush=True)
+            steps = hunter.statistics.steps - steps_before
+            print(json.dumps([walk, steps, [*found], process_time()]), file=output, flush=True)
             # The main process counts this walk before any later one.
             names -= found.keys() - {NO_FAILURE.name}
     exit_quickly(0)

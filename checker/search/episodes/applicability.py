@@ -1,8 +1,12 @@
-"""Which checks the search by episodes suits. The strategies of a hunt cover the others."""
+"""Which checks the search by episodes suits.
+
+It takes no poll, joint step or report of a failure detector, and leaves those to the strategies of a
+hunt. A model that has some still gets episodes, because the runs without them are real. If nothing
+happens without them, each round ends early.
+"""
 
 from collections.abc import Iterable
 
-from splitbrain.semantics.outages import has_detector
 from splitbrain.semantics.system import System
 from splitbrain.spec.properties import Property
 
@@ -13,13 +17,10 @@ def is_screened(prop: Property) -> bool:
 
 
 def episodes_apply(system: System, properties: Iterable[Property]) -> bool:
-    """Whether an asynchronous model, whose nodes interact only by messages, has such a property."""
+    """Whether an asynchronous model with messages and no shared component has such a property."""
     if not (system.subject.has_plain_states and any(map(is_screened, properties))):
         return False
     model = system.model_cache
-    environment = system.environment
-    if model.components or has_detector(environment, model.table):
+    if model.components or system.environment.timing != "asynchronous":
         return False
-    kinds = {handler.kind for handler in model.table}
-    has_only_messages = "deliver" in kinds and kinds.isdisjoint(("poll", "meet"))
-    return has_only_messages and environment.timing == "asynchronous"
+    return bool(model.of("deliver"))

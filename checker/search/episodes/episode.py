@@ -10,7 +10,7 @@ from random import Random
 from typing import NamedTuple
 
 from splitbrain.search.episodes.position import Position, Trail
-from splitbrain.search.episodes.screening import Screening
+from splitbrain.search.episodes.screening import Scene, Screening
 from splitbrain.search.episodes.settings import Settings
 from splitbrain.search.episodes.step_kinds import StepKinds
 from splitbrain.search.episodes.tables import LocalStep, Tables
@@ -286,7 +286,7 @@ class Episode:
         node = step.node
         before = None
         if screening.step_properties:
-            before = tuple(self._locals), self._history, self._world, self._flight
+            before = Scene(tuple(self._locals), self._history, self._world, self._flight)
         self.trail = self.trail, step
         self._steps += 1
         stage.count(step)
@@ -307,7 +307,7 @@ class Episode:
         if stage.kinds:
             self._lives[node] = self._lives[node].after(stage.kinds.number(step))
 
-        after = self._locals, self._history, self._world, self._flight
+        after = Scene(self._locals, self._history, self._world, self._flight)
         suspects, is_within_bounds = screening.of_state(after)
         if before:
             suspects += screening.of_step(before, step, after)

@@ -23,8 +23,14 @@ from splitbrain.spec.locality import Fields, projection_key
 from splitbrain.spec.properties import Event, Property
 from splitbrain.spec.protocol import Envelope
 
-#: A state as properties see it: the local states, the history, the fault state and the network.
-Scene = tuple[Sequence[int], int, int, Flight | None]
+
+class Scene(NamedTuple):
+    """The part of a `Position` that properties can see."""
+
+    locals: Sequence[int]
+    history: int
+    world: int
+    flight: Flight | None
 
 
 class StateResult(NamedTuple):
@@ -63,7 +69,10 @@ class Screening:
         self._invariants = [prop for prop in properties if prop.kind == "invariant"]
         self.step_properties = [prop for prop in properties if prop.kind == "step"]
         self._sees_messages = Observes.MESSAGES in system.observed
-        self._sees_events = any(prop.words for prop in self.step_properties)
+        #: Those that also see a step which changes no view.
+        self._event_properties = [prop for prop in self.step_properties if prop.words]
+        #: By a local state, and by whether its node is up.
+        self._views = Memo[tuple[int, bool], Any](self._view)
         # A bound decides which steps exist, so it always gets the real views.
         self._use_fields(None if system.bounds else self._named_fields(properties))
 
@@ -84,7 +93,7 @@ class Screening:
         #: A *sight* stands for all views that agree on those fields.
         self._sights = Numbering[Any](partial(projection_key, fields=fields) if fields else id)
         self._sight_of_local = Memo[int, int](self._sight)
-        self._copies = Memo[tuple[int, bool], Any](lambda key: self._copy(self._view(*key)))
+        self._copies: dict[int, Any] = {}
         self._state_results: dict[Hashable, StateResult] = {}
         self._step_results: dict[Hashable, tuple[Property, ...]] = {}
 
@@ -93,21 +102,25 @@ class Screening:
         """The number of memoised results."""
         return len(self._state_results) + len(self._step_results)
 
-    def _view(self, local: int, is_up: bool = True) -> Any:
+    def _view(self, key: tuple[int, bool]) -> Any:
+        local, is_up = key
         return self._system.model_cache.view(self._tables.locals.values[local], is_up)
 
     def _sight(self, local: int) -> int:
-        return self._sights.number(self._view(local))
+        return self._sights.number(self._views[local, True])
 
     def _copy(self, view: Any) -> Any:
+        """Each view has one, so that `is` gives the same answers as for the views."""
         cls = view.__class__
         if self._fields is None or not can_be_recorded(cls):
             return view
-        copy = object.__new__(cls)
-        for field in attrs.fields(cls):
-            value = getattr(view, field.name) if field.name in self._fields else _Unread()
-            object.__setattr__(copy, field.name, value)
-        return copy
+        if id(view) not in self._copies:
+            copy = object.__new__(cls)
+            for field in attrs.fields(cls):
+                value = getattr(view, field.name) if field.name in self._fields else _Unread()
+                object.__setattr__(copy, field.name, value)
+            self._copies[id(view)] = copy
+        return self._copies[id(view)]
 
     def _key(self, scene: Scene) -> Hashable:
         locals_, history, world, flight = scene
@@ -119,31 +132,26 @@ class Screening:
         """Raises CallError if a view or a bound fails."""
         result = self._state_results.get(self._key(scene))
         if result is None:
-            state = self._state(scene)
-            suspects = tuple([p for p in self._invariants if not self._holds(p, scene, state)])
-            result = StateResult(suspects, self._system.is_within(state))
+            suspects = tuple([prop for prop in self._invariants if not self._holds(prop, scene)])
+            is_within = not self._system.bounds or self._system.is_within(self._state(scene))
+            result = StateResult(suspects, is_within)
             # The fields may have changed.
             self._state_results[self._key(scene)] = result
         return result
 
     def of_step(self, before: Scene, step: LocalStep, after: Scene) -> tuple[Property, ...]:
         """The step properties that seem to fail."""
-        if not self._sees_events:
-            is_same_view = self._view(step.before) is self._view(step.after)
-            if is_same_view and before[2] == after[2]:
-                return ()
-        suspects = self._step_results.get(self._step_key(before, step, after))
+        has_changed = self._view_in(before, step.node) is not self._view_in(after, step.node)
+        properties = self.step_properties if has_changed else self._event_properties
+        if not properties:
+            return ()
+        event = id(step) if self._event_properties else step.node
+        suspects = self._step_results.get((self._key(before), event, has_changed, self._key(after)))
         if suspects is None:
-            state = self._state(after)
             origin = before, step
-            properties = self.step_properties
-            suspects = tuple([p for p in properties if not self._holds(p, after, state, origin)])
-            self._step_results[self._step_key(before, step, after)] = suspects
+            suspects = tuple([prop for prop in properties if not self._holds(prop, after, origin)])
+            self._step_results[self._key(before), event, has_changed, self._key(after)] = suspects
         return suspects
-
-    def _step_key(self, before: Scene, step: LocalStep, after: Scene) -> Hashable:
-        event = id(step) if self._sees_events else step.node
-        return self._key(before), event, self._key(after)
 
     def _state(self, scene: Scene) -> ClusterState:
         locals_, history, world, flight = scene
@@ -155,28 +163,27 @@ class Screening:
             tables.histories.values[history],
         )
 
-    def _views(self, scene: Scene) -> tuple[Any, ...]:
-        locals_, _, world, _ = scene
-        down = self._tables.fault_states[world].down
-        return tuple([self._copies[local, node not in down] for node, local in enumerate(locals_)])
+    def _view_in(self, scene: Scene, node: int) -> Any:
+        is_up = node not in self._tables.fault_states[scene.world].down
+        return self._views[scene.locals[node], is_up]
+
+    def _copies_in(self, scene: Scene) -> tuple[Any, ...]:
+        return tuple([self._copy(self._view_in(scene, node)) for node in range(len(scene.locals))])
 
     def _holds(
-        self,
-        prop: Property,
-        scene: Scene,
-        state: ClusterState,
-        origin: tuple[Scene, LocalStep] | None = None,
+        self, prop: Property, scene: Scene, origin: tuple[Scene, LocalStep] | None = None
     ) -> bool:
-        """origin: for a step property, the step that has led to the state."""
-        views = self._views(scene)
+        """origin: for a step property, the step that has led to the scene."""
+        # A view that fails is an error of its own, and so must not be caught below.
+        views = self._copies_in(scene)
+        old_views = self._copies_in(origin[0]) if origin else ()
+        state = self._state(scene)
         try:
             if origin is None:
                 return self._monitor.value_in(prop, views, state) is True
             before, step = origin
-            old_views = self._views(before)
-            event = _event_of(step)
             value = self._monitor.value_of_step(
-                prop, old_views, views, self._state(before), state, event
+                prop, old_views, views, self._state(before), state, _event_of(step)
             )
             return value is True
         except MemoryError:
@@ -186,7 +193,7 @@ class Screening:
                 # Repeating the run reports the error with its location.
                 return False
         self._use_fields(None)
-        return self._holds(prop, scene, state, origin)
+        return self._holds(prop, scene, origin)
 
 
 def _event_of(step: LocalStep) -> Event:

@@ -68,14 +68,6 @@ class Statistics:
         return self.walk_work + self.episode_work
 
     @property
-    def effort(self) -> int:
-        """The steps of walks and the work of episodes, of which a `Scout` takes only one kind.
-
-        Unlike `work`, it grows by the same amount in whichever process a walk is taken.
-        """
-        return self.steps + self.episode_work
-
-    @property
     def walk_work(self) -> int:
         return work_of_walks(self.walks, self.steps, len(self.local_states), self.attempts)
 

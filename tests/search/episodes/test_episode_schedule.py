@@ -1,0 +1,191 @@
+"""Episodes beside a breadth-first search, and before the base scope of a deep check."""
+
+from itertools import accumulate
+
+import pytest
+from attrs import evolve, frozen
+
+import splitbrain as sb
+from benchmarks.errata.models.register import Faulty, Repaired
+from splitbrain.checks.check import check
+from splitbrain.checks.grades import Grade
+from splitbrain.deep import schedule
+from splitbrain.loading.transfer import MARK
+from splitbrain.search import episode_schedule, portfolio, scout
+from splitbrain.search.episode_schedule import MIN_LENGTH, EpisodeSchedule
+from splitbrain.semantics.stop_reason import StopReason
+from splitbrain.traces.schedule import dump
+
+
+def work_due(sizes, parts=0, depth=None):
+    totals = [*accumulate(sizes)]
+    schedule = EpisodeSchedule(
+        lambda states: parts * states // totals[-1], depth, cost=1, is_reduced=False
+    )
+    return schedule.work_due(totals)
+
+
+def growing(last):
+    return [last // 64, last // 16, last // 4, last]
+
+
+def test_a_short_search_gets_no_episodes():
+    assert work_due(growing(2_000_000)) == 0
+    assert work_due(growing(4_000_000)) > MIN_LENGTH
+
+
+def test_a_search_with_few_states_is_long_if_it_has_many_local_states():
+    assert work_due(growing(200_000), parts=1_000) == 0
+    assert work_due(growing(200_000), parts=8_000) > MIN_LENGTH
+
+
+def test_a_search_that_will_end_soon_gets_no_episodes():
+    assert work_due([10**7, 10**8, 2 * 10**8, 2 * 10**8]) == 0
+    assert work_due([10**8, 10**8, 10**6, 10**6, 10**6]) == 0
+    assert work_due(growing(10**7), depth=5) == 0
+    assert work_due(growing(10**7), depth=9) > 0
+
+
+@pytest.fixture
+def early(monkeypatch):
+    """Let a search of some hundred states be long and hopeless. Episodes get one round."""
+    monkeypatch.setattr(
+        EpisodeSchedule, "work_due", lambda self, totals: 1 if totals[-1] > 250 else 0
+    )
+
+
+def plan_of(model, **request):
+    return sb.Simulation(model).plan.searched(**request)
+
+
+def found(report):
+    counts = report.exploration.counts
+    return (
+        counts.distinct,
+        counts.transitions,
+        [(each.verdict, each.run) for each in report.results],
+    )
+
+
+@pytest.mark.release
+def test_a_deep_finding_ends_the_search_at_once_on_each_engine_and_with_workers(monkeypatch):
+    monkeypatch.setattr(episode_schedule, "MIN_STATES", 0)
+    monkeypatch.setattr(episode_schedule, "MIN_LENGTH", 1_000)
+    monkeypatch.setattr(episode_schedule, "LENGTH_FACTOR", 1_000)
+    report = check(plan_of(Faulty(), engine="reference"))
+    assert [*report.exploration.walked] == ["reads_are_fresh"]
+    assert report.exploration.counts.distinct < 10_000
+    assert found(check(plan_of(Faulty(), engine="table"))) == found(report)
+    monkeypatch.delenv(MARK)
+    monkeypatch.setattr(scout, "OWN_ROUNDS", 1)
+    monkeypatch.setattr(scout, "ALONE_SECONDS", 0)
+    assert found(check(plan_of(Faulty(), engine="table", workers=2))) == found(report)
+
+
+@frozen
+class Ask:
+    pass
+
+
+@frozen
+class Clerk:
+    id: sb.Id
+    asked: int = 0
+    served: int = 0
+
+
+@sb.invariant()
+def serves_few(nodes):
+    return sum(node.served for node in nodes) < 10
+
+
+@frozen
+class Office(sb.Protocol):
+    """Each request is served by the other two nodes, so five violate the property, in 15 steps."""
+
+    environment = sb.Environment(budget=sb.Budget(requests=4))
+    properties = (serves_few,)
+
+    def initial(self, id):
+        return Clerk(id)
+
+    @sb.request()
+    def ask(self, s):
+        return sb.Outcome(evolve(s, asked=s.asked + 1), sb.to(self.others(s), Ask()))
+
+    @sb.upon(Ask)
+    def serve(self, s, msg):
+        return sb.Outcome(evolve(s, served=s.served + 1))
+
+
+def test_episodes_change_nothing_in_a_search_that_holds(request):
+    plain = found(check(plan_of(Office())))
+    request.getfixturevalue("early")
+    assert found(check(plan_of(Office()))) == plain
+    assert plain[0] > 250
+
+
+@pytest.mark.parametrize("growth", [1, 1_000])
+def test_the_search_goes_on_to_a_shortest_run_only_if_that_is_near(early, monkeypatch, growth):
+    monkeypatch.setattr(portfolio, "GROWTH_AFTER_FINDING", growth)
+    report = check(sb.Simulation(Office(), requests=5).plan)
+    assert report.verdict == "violated"
+    assert bool(report.exploration.walked) == (growth == 1)
+
+
+def test_a_search_from_the_end_of_a_run_takes_no_episodes(early, command, tmp_path):
+    simulation = sb.Simulation(Office(), requests=5, partitions=1)
+    simulation.step(simulation.enabled("cut")[0])
+    (tmp_path / "cut.trace").write_text(dump(simulation.trace()))
+    assert command("check", f"{__file__}:Office", "--from", tmp_path / "cut.trace") == 12
+    assert "found by a hunt" not in command.out
+
+
+NO_FAULTS = {"crashes": 0, "partitions": 0, "pauses": 0, "workers": 1}
+
+
+@pytest.fixture
+def base_searches(monkeypatch):
+    """Why each has ended."""
+    reasons = []
+
+    def recorded(*arguments):
+        report = check(*arguments)
+        reasons.append(report.exploration.stopped)
+        return report
+
+    monkeypatch.setattr(schedule, "check", recorded)
+    return reasons
+
+
+def test_a_failure_in_a_row_does_not_wait_for_a_hopeless_base_scope(early, base_searches):
+    report = sb.deep_check(Office(), **NO_FAULTS)
+    assert base_searches == [StopReason("paused")]
+    assert report.verdict == "violated"
+    assert "--requests 5" in report.violations[0].command
+    base, *_ = report._table.rows
+    assert base.grade is Grade.UNDETERMINED
+
+
+def test_the_base_scope_is_continued_if_the_episodes_find_nothing(early, base_searches):
+    report = sb.deep_check(Office(), requests=4, **NO_FAULTS)
+    assert base_searches == [StopReason("paused"), None]
+    assert report.verdict == "passed"
+
+
+def test_a_base_scope_that_ends_soon_is_searched_once(base_searches):
+    sb.deep_check(Office(), requests=2, **NO_FAULTS)
+    assert base_searches == [None]
+
+
+@pytest.mark.release
+def test_episodes_follow_the_walks_in_the_wide_scopes(monkeypatch):
+    work = schedule.DEEP_WORK._replace(walks=400_000)
+    monkeypatch.setattr(schedule, "DEEP_WORK", work)
+    monkeypatch.setattr(schedule, "BASE_WORK", 1_000)
+    monkeypatch.setattr("splitbrain.deep.walks.Walks._sample_rows", lambda *arguments: None)
+    monkeypatch.setattr("splitbrain.deep.walks.Walks.search", lambda *arguments: None)
+    options = {"partitions": 0, "pauses": 0, "workers": 1}
+    (violation,) = sb.deep_check(Faulty(), **options).violations
+    assert violation.property == "reads_are_fresh"
+    assert not sb.deep_check(Repaired(), **options).violations
