@@ -1,4 +1,4 @@
-"""Repeats a reduced search until a pass confirms its assumptions."""
+"""Repeats a reduced search until a pass confirms its assumptions, or real runs settle the check."""
 
 from collections.abc import Callable
 from contextlib import suppress

@@ -10,8 +10,8 @@ In reading order:
    `ledger.py` keeps its result. `retries.py` examines a goal that a `limit` has left open.
 4. `schedule.py` lists the stages with their work. `exhaustive.py` has those that search breadth first:
    `points.py` gives their scopes, and `point_searches.py` enters the results in the rows. `walks.py`
-   hunts in the wide scopes of `walk_scopes.py`. `most_crashes.py` tries the number of crashes that the
-   model claims.
+   hunts in the wide scopes of `walk_scopes.py`. `episodes.py` searches those too, and runs first if the
+   base scope is far too large. `most_crashes.py` tries the number of crashes that the model claims.
 5. `shrinking.py` finds the minimal scope of a `DeepFinding`. `rows.py` grades a row, and `table.py` the
    check. `coverage.py` words a pass, and `next_steps.py` the advice after a failure.
 

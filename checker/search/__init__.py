@@ -17,11 +17,13 @@ one key (`orbits.py`). That is sound only if the model treats its processes alik
 verifies. `deferred/` is a further reduction with its own loop.
 
 **Walks** follow single runs, so they can find a violation but never show that a property holds.
-`walks.py` chooses steps uniformly, and `hunt/` by strategies. `shortening.py` reduces their runs.
+`walks.py` chooses steps uniformly, and `hunt/` by strategies. `episodes/` takes whole episodes as its
+steps. `shortening.py` reduces their runs.
 
 Further modules:
 
-- `portfolio.py` and `scout.py` hunt beside a breadth-first search.
+- `portfolio.py`, `episode_schedule.py` and `scout.py` hunt beside a breadth-first search, whose size
+  `projection.py` estimates.
 - `sleep_sets.py` is the partial-order reduction, and `shift_symmetry.py` that of epochs.
 - `lifting.py` turns a reduced run into a run of the model, and `fair_lassos.py` builds a lasso.
 - `failure.py` decides which exception of a model is reported, and `work.py` counts a search's work.

@@ -16,6 +16,9 @@ walk depends only on the seed and its number. `Hunter.walk` takes it in these st
 6. A finding that the user has not accepted (`baseline.py`) is repeated on fresh nodes and shortened
    (`findings.py`). A known symptom is examined again only if it may have another cause (`causes.py`).
 
+In a model, some walks are followed by a round of `search/episodes/`. `episode_trial.py` repeats its
+suspicious runs as walks, which then go through steps 4 and 6.
+
 To add a strategy, write a class in a new module of `strategies/`, and list it in HUNT_STRATEGIES in
 `mix.py`. A node is an index into `System.ids`. There are two base classes:
 

@@ -226,7 +226,7 @@ def test_a_seed_gives_one_result_with_any_workers_hash_seed_or_memory(command, m
         assert facts["tallies"]["episodes"]
         return facts["trace"]["states"]
 
-    arguments = ["check", RAFT, "--search=hunt", "--time-limit=3600", "--json", "--with-traces"]
+    arguments = ["check", RAFT, "--search=hunt", "--time-limit=3600", "--json", "--json-trace"]
     assert command(*arguments, "--workers=1") == 12
     expected = result(command.out)
     environment = os.environ | {"PYTHONHASHSEED": "77"}

@@ -96,12 +96,12 @@ class Clerk:
 
 @sb.invariant()
 def serves_few(nodes):
-    return sum(node.served for node in nodes) < 10
+    return sum(node.served for node in nodes) < 5 * (len(nodes) - 1)
 
 
 @frozen
 class Office(sb.Protocol):
-    """Each request is served by the other two nodes, so five violate the property, in 15 steps."""
+    """Each request is served by all other nodes, so five violate the property."""
 
     environment = sb.Environment(budget=sb.Budget(requests=4))
     properties = (serves_few,)
