@@ -81,7 +81,12 @@ class Task(NamedTuple):
             cost=cost,
             is_hopeless=is_large_cluster(self.system.ids) and not self.reductions,
             schedule=self._episode_schedule(cost),
+            show_episodes=self._show_episodes,
         )
+
+    def _show_episodes(self) -> None:
+        if self.progress is not None:
+            self.progress(attrs.evolve(self.tally.counts, phase="searching by episodes"))
 
     def _episode_schedule(self, cost: int) -> EpisodeSchedule | None:
         request = self.request

@@ -9,7 +9,7 @@ same on every machine and with any number of workers.
 """
 
 from collections import Counter
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from math import isqrt
 from typing import TYPE_CHECKING, NamedTuple
 
@@ -97,16 +97,19 @@ class Companion:
         cost: int,
         is_hopeless: bool,
         schedule: EpisodeSchedule | None,
+        show_episodes: Callable[[], None],
     ) -> None:
         """
         Args:
             cost: Of one state, relative to the compiled search.
             is_hopeless: Whether the search is unreduced, and has a LARGE_CLUSTER.
             schedule: None if episodes do not apply.
+            show_episodes: Called before each of their rounds, to report progress.
         """
         self._scout = scouts.walks
         self._episode_scout = scouts.episodes
         self._schedule = schedule
+        self._show_episodes = show_episodes
         self._watchdog = watchdog
         self._is_hopeless = is_hopeless
         self._names = {prop.name for prop in (*monitor.properties, NO_FAILURE)}
@@ -182,6 +185,8 @@ class Companion:
                 break
             if scout.delegate(due.effort) and not waits:
                 return
+            if scout is self._episode_scout:
+                self._show_episodes()
             scout.walk(self._watchdog)
         self._due = None
 

@@ -56,9 +56,8 @@ class EpisodeTrial:
         return self._found
 
     def examine(self, trail: Trail, suspects: Sequence[Property]) -> None:
-        # No other property is evaluated, so that a finding recurs if only its name is wanted.
-        if names := {prop.name for prop in suspects} & self._open_names():
-            self._judge(names, partial(_repeat, trail))
+        # The wanted names must not decide what is evaluated, or a finding might not recur with fewer.
+        self._judge({prop.name for prop in suspects}, partial(_repeat, trail))
 
     def examine_error(self, trail: Trail, error: CallError) -> None:
         def fail_again(walk: Walk) -> None:
@@ -72,12 +71,11 @@ class EpisodeTrial:
     def is_over(self, work: int) -> bool:
         return self._is_over(bool(self._found), work)
 
-    def _open_names(self) -> set[str]:
-        return self._names - self._found.keys()
-
     def _judge(self, names: set[str], drive: Callable[[Walk], None]) -> None:
-        trial = self._new_trial({*names, NO_FAILURE.name} & self._open_names())
-        self._found |= trial.run(drive, (), Baseline())
+        trial = self._new_trial({*names, NO_FAILURE.name})
+        for name, finding in trial.run(drive, (), Baseline()).items():
+            if name in self._names:
+                self._found.setdefault(name, finding)
 
 
 def _repeat(trail: Trail, walk: Walk) -> None:

@@ -34,8 +34,8 @@ from splitbrain.spec.properties import Property
 
 #: After this many steps the memoised calls are discarded, so that memory does not grow with time.
 RENEWAL_STEPS = 200_000
-#: The same for the results that episodes have memoised, which then take some hundreds of megabytes.
-RENEWAL_RESULTS = 500_000
+#: The same for the results that episodes have memoised, each of which takes about a kilobyte.
+RENEWAL_RESULTS = 300_000
 #: In this many walks, and in all sampled ones, a finding that differs from an accepted one only by
 #: further faults is returned, so that shortening can show whether it needs them.
 SCRUTINISED_WALKS = 300

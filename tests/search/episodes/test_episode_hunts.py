@@ -5,6 +5,7 @@ import json
 import os
 import subprocess
 import sys
+from types import SimpleNamespace
 
 import pytest
 from attrs import evolve, frozen
@@ -13,13 +14,17 @@ import splitbrain as sb
 from splitbrain.checks import kinds
 from splitbrain.checks.check import check
 from splitbrain.checks.hunts import hunting
+from splitbrain.checks.hunts.summary import HuntSummary
 from splitbrain.loading.registry import find
 from splitbrain.loading.transfer import MARK
 from splitbrain.search.api import Limits
 from splitbrain.search.episodes.applicability import episodes_apply
+from splitbrain.search.failure import NO_FAILURE
 from splitbrain.search.hunt import hunter
-from splitbrain.search.hunt.modes import ROUND_PERIOD
+from splitbrain.search.hunt.modes import EPISODES_ONLY, ROUND_PERIOD
+from splitbrain.search.hunt.statistics import Statistics
 from splitbrain.search.hunt.strategies.mix import RESTART_PERIOD
+from splitbrain.semantics.stop_reason import StopReason
 from tests.support.places import ROOT
 
 
@@ -146,6 +151,10 @@ def test_an_exception_in_a_property_has_its_run():
 
     failure = by_episodes(Relay(), divides).exploration.failure
     assert "ZeroDivisionError" in failure.what
+    # The main process of a hunt repeats a worker's round for this name alone.
+    plan = sb.Simulation(Relay(), properties=[divides]).plan
+    walker = hunter.Hunter(plan.system, plan.properties, seed=0, mode=EPISODES_ONLY)
+    assert [*walker.walk(0, [NO_FAILURE.name], counts=False)] == [NO_FAILURE.name]
 
 
 @dataclasses.dataclass(frozen=True)
@@ -224,7 +233,7 @@ def test_a_seed_gives_one_result_with_any_workers_hash_seed_or_memory(command, m
     def result(text):
         facts = json.loads(text)
         assert facts["tallies"]["episodes"]
-        return facts["trace"]["states"]
+        return facts["properties"][0]["itf"]["states"]
 
     arguments = ["check", RAFT, "--search=hunt", "--time-limit=3600", "--json", "--json-trace"]
     assert command(*arguments, "--workers=1") == 12
@@ -237,6 +246,14 @@ def test_a_seed_gives_one_result_with_any_workers_hash_seed_or_memory(command, m
     monkeypatch.delenv(MARK)
     assert command(*arguments, "--workers=3") == 12
     assert result(command.out) == expected
+
+
+@pytest.mark.parametrize(("episode_work", "is_short"), [(0, True), (500, True), (2_000, False)])
+def test_episodes_that_displace_requested_walks_cause_no_shortfall(episode_work, is_short):
+    plan = sb.Simulation(Relay()).plan.searched(limits=Limits(walks=20))
+    statistics = Statistics(walks=10, episode_work=episode_work)
+    summary = SimpleNamespace(plan=plan, statistics=statistics, stopped=StopReason("time", 1))
+    assert bool(HuntSummary._shortfall(summary)) is is_short
 
 
 def test_a_hunt_takes_its_walks_and_reports_its_episodes(command):

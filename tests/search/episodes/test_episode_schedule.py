@@ -121,8 +121,9 @@ class Office(sb.Protocol):
 def test_episodes_change_nothing_in_a_search_that_holds(request):
     plain = found(check(plan_of(Office())))
     request.getfixturevalue("early")
-    assert found(check(plan_of(Office()))) == plain
-    assert plain[0] > 250
+    phases = set()
+    assert found(check(plan_of(Office()), lambda counts: phases.add(counts.phase))) == plain
+    assert "searching by episodes" in phases
 
 
 @pytest.mark.parametrize("growth", [1, 1_000])
