@@ -9,7 +9,7 @@ from splitbrain.checks.engines import SearchResult, search
 from splitbrain.checks.plan import Plan, change_environment, environment_with, requested_environment
 from splitbrain.checks.task import Task
 from splitbrain.loading.scope import without_effect
-from splitbrain.search.api import HUNT_SECONDS, WALK_DEPTH, Counts
+from splitbrain.search.api import ENDLESS, HUNT_SECONDS, WALK_DEPTH, Counts
 from splitbrain.search.hunt.modes import (
     EPISODES_ONLY,
     GUIDED_HUNT,
@@ -228,7 +228,8 @@ def hunt_mode(plan: Plan) -> Mode:
     mode = GUIDED_HUNT
     if plan.request.episodes == "only":
         mode = EPISODES_ONLY
-    elif plan.request.episodes == "never":
+    elif plan.request.episodes == "never" or plan.request.limits.walks != ENDLESS:
+        # Episodes would keep a hunt from taking the requested walks within its time limit.
         mode = attrs.evolve(mode, round_period=0)
     elif any(prop.is_progress for prop in plan.properties):
         mode = attrs.evolve(mode, round_period=ROUND_PERIOD_WITH_PROGRESS)

@@ -100,9 +100,6 @@ class HuntSummary:
         ran_out_of_time = self.stopped is not None and self.stopped.kind == "time"
         if not ran_out_of_time or requested == ENDLESS or taken >= requested:
             return ""
-        # The user has not asked for the episodes, so they count as the walks that they have displaced.
-        if taken * self.statistics.work > requested * self.statistics.walk_work:
-            return ""
         return f"the time limit ended it after only {taken:,} of {requested:,} walks"
 
     def _needs_leader(self) -> bool:

@@ -65,11 +65,8 @@ class Statistics:
     @property
     def work(self) -> int:
         """See `search/work.py`."""
-        return self.walk_work + self.episode_work
-
-    @property
-    def walk_work(self) -> int:
-        return work_of_walks(self.walks, self.steps, len(self.local_states), self.attempts)
+        walk_work = work_of_walks(self.walks, self.steps, len(self.local_states), self.attempts)
+        return walk_work + self.episode_work
 
     def count_operations(
         self, service: SequentialObject | None, events: Iterable[ClientEvent]

@@ -3,9 +3,9 @@
 import dataclasses
 import json
 import os
+import re
 import subprocess
 import sys
-from types import SimpleNamespace
 
 import pytest
 from attrs import evolve, frozen
@@ -14,17 +14,14 @@ import splitbrain as sb
 from splitbrain.checks import kinds
 from splitbrain.checks.check import check
 from splitbrain.checks.hunts import hunting
-from splitbrain.checks.hunts.summary import HuntSummary
 from splitbrain.loading.registry import find
 from splitbrain.loading.transfer import MARK
-from splitbrain.search.api import Limits
+from splitbrain.search.api import ENDLESS, Limits
 from splitbrain.search.episodes.applicability import episodes_apply
 from splitbrain.search.failure import NO_FAILURE
 from splitbrain.search.hunt import hunter
-from splitbrain.search.hunt.modes import EPISODES_ONLY, ROUND_PERIOD
-from splitbrain.search.hunt.statistics import Statistics
+from splitbrain.search.hunt.modes import EPISODES_ONLY
 from splitbrain.search.hunt.strategies.mix import RESTART_PERIOD
-from splitbrain.semantics.stop_reason import StopReason
 from tests.support.places import ROOT
 
 
@@ -218,11 +215,12 @@ def test_episodes_get_at_least_half_of_the_work_of_a_period(has_progress):
     protocol = find("raft").build({"nodes": 5})
     wanted = [p for p in protocol.properties if p.kind in ("invariant", "step")]
     wanted += [p for p in protocol.properties if p.is_progress and has_progress]
-    plan = sb.Simulation(protocol, properties=wanted).plan.searched(search="hunt")
+    plan = sb.Simulation(protocol, properties=wanted).plan
+    plan = plan.searched(search="hunt", limits=Limits(walks=ENDLESS))
     walker = hunter.Hunter(plan.system, wanted, seed=0, mode=kinds.hunt_mode(plan))
     for number in range(RESTART_PERIOD):
         assert not walker.walk(number, [wanted[0].name])
-    assert walker.statistics.episode_work >= walker.statistics.walk_work
+    assert 2 * walker.statistics.episode_work >= walker.statistics.work
 
 
 RAFT = f"{ROOT}/benchmarks/errata/models/raft.py:Faulty3"
@@ -248,18 +246,15 @@ def test_a_seed_gives_one_result_with_any_workers_hash_seed_or_memory(command, m
     assert result(command.out) == expected
 
 
-@pytest.mark.parametrize(("episode_work", "is_short"), [(0, True), (500, True), (2_000, False)])
-def test_episodes_that_displace_requested_walks_cause_no_shortfall(episode_work, is_short):
-    plan = sb.Simulation(Relay()).plan.searched(limits=Limits(walks=20))
-    statistics = Statistics(walks=10, episode_work=episode_work)
-    summary = SimpleNamespace(plan=plan, statistics=statistics, stopped=StopReason("time", 1))
-    assert bool(HuntSummary._shortfall(summary)) is is_short
+@frozen
+class Seeing(Relay):
+    properties = (never_sees(2, 1),)
 
 
-def test_a_hunt_takes_its_walks_and_reports_its_episodes(command):
-    model = f"{__file__}:Relay"
-    arguments = "check", model, "--invariant", "len(nodes) == 2", "--search=hunt", "--workers=1"
-    assert command(*arguments, "--walks", ROUND_PERIOD - 1) == 20
-    assert "episodes" not in command.out.replace(model, "")
-    assert command(*arguments, "--walks", ROUND_PERIOD) == 20
-    assert f"{ROUND_PERIOD} walks, 300 episodes" in command.out
+def test_a_hunt_reports_its_episodes_and_takes_none_with_a_number_of_walks(command, monkeypatch):
+    monkeypatch.setattr(hunter.StrategyMix, "drive", lambda *arguments, **options: None)
+    arguments = "check", f"{__file__}:Seeing", "--search=hunt", "--workers=1"
+    assert command(*arguments) == 12
+    assert re.search(r"^seed 0: \d+ walks, \d+ episodes, ", command.out, re.MULTILINE)
+    assert command(*arguments, "--walks", 200) == 20
+    assert "seed 0: 200 walks, 0 steps" in command.out
