@@ -5,7 +5,7 @@ When their sender sends again, it has had its quorum, and the rest of its wave i
 smallest quorum without knowing the roles or the quorum system.
 """
 
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from random import Random
 from typing import NamedTuple
 
@@ -285,8 +285,8 @@ class Episode:
         screening = stage.screening
         node = step.node
         before = None
-        if screening.step_properties:
-            before = Scene(tuple(self._locals), self._history, self._world, self._flight)
+        if screening.has_step_properties:
+            before = self._scene(tuple(self._locals))
         self.trail = self.trail, step
         self._steps += 1
         stage.count(step)
@@ -307,13 +307,16 @@ class Episode:
         if stage.kinds:
             self._lives[node] = self._lives[node].after(stage.kinds.number(step))
 
-        after = Scene(self._locals, self._history, self._world, self._flight)
-        suspects, is_within_bounds = screening.of_state(after)
+        after = self._scene(self._locals)
+        suspects = screening.failing_in(after)
         if before:
-            suspects += screening.of_step(before, step, after)
+            suspects += screening.failing_on(before, step, after)
         if suspects:
             stage.suspect(suspects, self.trail, self._world)
-        self._is_at_end = not is_within_bounds or self._steps >= stage.max_steps
+        self._is_at_end = self._steps >= stage.max_steps or not screening.is_within_bounds(after)
+
+    def _scene(self, locals_: Sequence[int]) -> Scene:
+        return Scene(locals_, self._history, self._world, self._fault_state.down, self._flight)
 
 
 def _has_effect(step: LocalStep) -> bool:

@@ -102,6 +102,8 @@ class Tables:
         #: By a local state and "crash", "restart" or one of DISK_FAULTS: the outcomes.
         self.faults = Memo[tuple[int, str], list[LocalStep]](self._faults)
         self.fault_states = Memo[int, FaultState](self._fault_state)
+        #: By a local state, and by whether its node is up.
+        self.views = Memo[tuple[int, bool], Any](self._view)
         #: By a history, two local states, and whether the node is up in each: the next history.
         self.next_histories = Memo[tuple[int, int, int, bool, bool], int](self._next_history)
 
@@ -173,10 +175,14 @@ class Tables:
             disk_faults={kind: harms[kind] for kind in DISK_FAULTS},
         )
 
+    def _view(self, key: tuple[int, bool]) -> Any:
+        local, is_up = key
+        return self._model.view(self.locals.values[local], is_up)
+
     def _next_history(self, key: tuple[int, int, int, bool, bool]) -> int:
         history, before, after, was_up, is_up = key
-        old = self._model.view(self.locals.values[before], was_up)
-        new = self._model.view(self.locals.values[after], is_up)
+        old = self.views[before, was_up]
+        new = self.views[after, is_up]
         if old is new:
             return history
         values = self.system.histories.after(self.histories.values[history], old, new)

@@ -4,11 +4,11 @@ from math import inf
 
 import attrs
 
-#: With this `round_period`, episodes get about 70 % of the work. It is a prime, so that the workers
-#: take turns.
+#: With this `round_period`, episodes get about two thirds of the work. It is a prime, so that the
+#: workers take turns.
 ROUND_PERIOD = 13
 #: With this one they get just over half, so that the walks which test progress begin sooner.
-ROUND_PERIOD_WITH_PROGRESS = 23
+ROUND_PERIOD_WITH_PROGRESS = 19
 
 
 @attrs.frozen(kw_only=True)

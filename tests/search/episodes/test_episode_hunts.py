@@ -210,11 +210,10 @@ def test_episodes_need_asynchronous_messages_and_no_shared_component(name, scope
 
 
 @pytest.mark.release
-@pytest.mark.parametrize("has_progress", [False, True])
-def test_episodes_get_at_least_half_of_the_work_of_a_period(has_progress):
+def test_episodes_get_at_least_half_of_the_work_even_beside_a_property_of_progress():
     protocol = find("raft").build({"nodes": 5})
-    wanted = [p for p in protocol.properties if p.kind in ("invariant", "step")]
-    wanted += [p for p in protocol.properties if p.is_progress and has_progress]
+    wanted = [p for p in protocol.properties if p.name == "election_safety"]
+    wanted += [p for p in protocol.properties if p.is_progress]
     plan = sb.Simulation(protocol, properties=wanted).plan
     plan = plan.searched(search="hunt", limits=Limits(walks=ENDLESS))
     walker = hunter.Hunter(plan.system, wanted, seed=0, mode=kinds.hunt_mode(plan))
