@@ -9,7 +9,7 @@ from splitbrain.checks.engines import SearchResult, search
 from splitbrain.checks.plan import Plan, change_environment, environment_with, requested_environment
 from splitbrain.checks.task import Task
 from splitbrain.loading.scope import without_effect
-from splitbrain.search.api import ENDLESS, HUNT_SECONDS, WALK_DEPTH, Counts
+from splitbrain.search.api import ENDLESS, EPISODES, HUNT_SECONDS, WALK_DEPTH, Counts
 from splitbrain.search.hunt.modes import (
     EPISODES_ONLY,
     GUIDED_HUNT,
@@ -19,7 +19,6 @@ from splitbrain.search.hunt.modes import (
     ROUND_PERIOD_WITH_PROGRESS,
     Mode,
 )
-from splitbrain.search.hunt.statistics import EPISODES
 from splitbrain.search.request import Until
 from splitbrain.search.sources import is_shipped
 from splitbrain.semantics.environment import Environment

@@ -27,6 +27,8 @@ WALK_DEPTH = 100
 COMPILING = "compiling"
 VERIFYING = "checking symmetry"
 HUNTING = "hunting"
+#: The key in `Counts.tallies` for the number of episodes.
+EPISODES = "episodes"
 #: The default time limit of a hunt.
 HUNT_SECONDS = 60.0
 #: The number of a hunt's walks if the user does not limit it.

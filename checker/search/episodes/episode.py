@@ -41,7 +41,7 @@ class Stage(NamedTuple):
     #: The most steps of a run.
     max_steps: int
     #: Receives each step.
-    count: Callable[[LocalStep], None]
+    record: Callable[[LocalStep], None]
     #: Receives the properties that seem to fail at the end of a trail, and its fault state.
     suspect: Callable[[Iterable[Property], Trail, int], None]
 
@@ -289,7 +289,7 @@ class Episode:
             before = self._scene(tuple(self._locals))
         self.trail = self.trail, step
         self._steps += 1
-        stage.count(step)
+        stage.record(step)
 
         was_up = node not in self._fault_state.down
         if world is not None:

@@ -99,7 +99,7 @@ class Round:
             settings=self._settings,
             random=random,
             max_steps=search.max_steps,
-            count=self.steps.append,
+            record=self.steps.append,
             suspect=self._suspect,
         )
 

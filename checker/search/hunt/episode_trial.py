@@ -8,12 +8,13 @@ from operator import attrgetter
 from random import Random
 
 from splitbrain.errors import CallError, SplitbrainError
+from splitbrain.search.api import EPISODES
 from splitbrain.search.episodes.position import Trail, unrolled
 from splitbrain.search.episodes.rounds import EpisodeSearch, Round
 from splitbrain.search.episodes.tables import LocalStep
 from splitbrain.search.failure import NO_FAILURE
 from splitbrain.search.hunt.baseline import Baseline
-from splitbrain.search.hunt.statistics import EPISODES, Statistics
+from splitbrain.search.hunt.statistics import Statistics
 from splitbrain.search.hunt.trial import Finding, RunTrial
 from splitbrain.search.hunt.walk import Walk
 from splitbrain.semantics.state import ClusterState, Move

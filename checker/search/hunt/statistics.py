@@ -21,7 +21,6 @@ DISMISSED = "dismissed_suspicions"
 UNEXAMINED = "unexamined_suspicions"
 UNCHECKED = "unchecked_histories"
 SHORT_WALKS = "short_walks"
-EPISODES = "episodes"
 #: The key for each outcome of a client's operation.
 OPERATIONS = {"called": "operations", "done": "answered", "refused": "refused"}
 
