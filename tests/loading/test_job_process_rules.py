@@ -10,6 +10,7 @@ from splitbrain.checks.hunts import hunting, scout_workers
 from splitbrain.loading.job_process import OTHER_MODEL
 from splitbrain.loading.registry import find_all
 from splitbrain.loading.transfer import MARK, TransferError
+from splitbrain.search.hunt.modes import HUNT_IN_MODEL
 from splitbrain.semantics.watchdog import Watchdog
 from tests.support.idle_worker import refusal_of
 from tests.support.places import ROOT
@@ -60,7 +61,7 @@ def test_a_patched_model_has_the_same_finding_with_two_workers(patched, monkeypa
 def test_the_hunt_beside_a_search_gets_no_walks_of_another_model(patched):
     plan = check(patched).report.plan
     with ExitStack() as stack:
-        helpers = scout_workers.ScoutWorkers(stack, plan.searched(workers=2))
+        helpers = scout_workers.ScoutWorkers(stack, plan.searched(workers=2), HUNT_IN_MODEL)
         helpers.order(range(1))
         assert helpers.summary(0, Watchdog()) is None
 
