@@ -6,6 +6,7 @@ import sys
 import pytest
 
 from splitbrain.checks.source_import import OLD_PACKAGES
+from splitbrain.configuration.procedures import read_runbook
 from tests.compatibility.frozen import RELEASES
 from tests.locks.conftest import no_time_limits  # noqa: F401  Some programs are locks.
 from tests.locks.postgres.conftest import installed  # noqa: F401
@@ -31,6 +32,8 @@ def project(release, tmp_path, monkeypatch):
 
     for name in imported():
         monkeypatch.delitem(sys.modules, name)
+    # It caches by the name of a package, which the projects of two releases may share.
+    read_runbook.cache_clear()
     yield folder
     for name in imported():
         del sys.modules[name]
