@@ -8,7 +8,7 @@ import attrs
 #: workers take turns.
 ROUND_PERIOD = 13
 #: With this one they get just over half, so that the walks which test progress begin sooner.
-ROUND_PERIOD_WITH_PROGRESS = 19
+ROUND_PERIOD_WITH_PROGRESS = 17
 
 
 @attrs.frozen(kw_only=True)
