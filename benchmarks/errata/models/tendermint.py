@@ -101,7 +101,8 @@ class Repaired(Protocol):
         messages = list(messages)
         proposal = s.proposals.get(s.round)
         if proposal is not None:
-            value, earlier = proposal.value, proposal.valid_round
+            value = proposal.value
+            earlier = proposal.valid_round
             if s.step == "propose" and (earlier < 0 or self.has_quorum(s, Prevote(earlier, value))):
                 s = evolve(s, step="prevote")
                 if self.may_prevote(s, proposal):
