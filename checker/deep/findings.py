@@ -150,6 +150,9 @@ class DeepFinding:
             options += ["--search", trial.search]
         if trial.seed:
             options += ["--seed", str(trial.seed)]
+        if trial.takes_walks and not trial.takes_episodes and trial.walk_count > 1:
+            # Episodes between the walks could use up the time limit before the one that fails.
+            options += ["--walks", str(trial.walk_count)]
         if not trial.takes_walks and self.report.reductions:
             options.append("--reduce")
         exploration = self.report.exploration

@@ -81,7 +81,7 @@ class Trial(NamedTuple):
         limits = Limits(seconds=resources.seconds, memory=resources.memory, work=self.work)
         if self.search == "hunt":
             seconds = _NO_TIME_LIMIT_SECONDS if limits.seconds is None else limits.seconds
-            limits = attrs.evolve(limits, seconds=seconds, walks=self._walk_count())
+            limits = attrs.evolve(limits, seconds=seconds, walks=self.walk_count)
             if self.applies_claim:
                 claim = FaultClaim(space)
                 # Otherwise the walks within the claim would have no unflushed writes.
@@ -101,7 +101,9 @@ class Trial(NamedTuple):
             episodes="never",
         )
 
-    def _walk_count(self) -> int:
+    @property
+    def walk_count(self) -> int:
+        """The most walks, or rounds of episodes, that a hunt takes."""
         if self.takes_episodes:
             # In a small model the rounds end early, and so leave work unspent.
             return ceil(self.work / EPISODES_ONLY.round_work)

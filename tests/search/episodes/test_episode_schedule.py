@@ -13,6 +13,7 @@ from splitbrain.deep import schedule
 from splitbrain.loading.transfer import MARK
 from splitbrain.search import episode_schedule, portfolio, scout
 from splitbrain.search.episode_schedule import MIN_LENGTH, EpisodeSchedule
+from splitbrain.search.hunt.strategies.mix import hunt_seed
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.traces.schedule import dump
 
@@ -166,6 +167,20 @@ def test_a_failure_in_a_row_does_not_wait_for_a_hopeless_base_scope(early, base_
     assert "--requests 5" in report.violations[0].command
     base, *_ = report._table.rows
     assert base.grade is Grade.UNDETERMINED
+
+
+def test_the_command_of_a_finding_takes_the_kind_of_hunt_that_has_found_it(early):
+    table = sb.deep_check(Office(), **NO_FAULTS)._table
+    (finding,) = table.findings
+
+    def command_of(**changes):
+        trial = finding.trial._replace(search="hunt", **changes)
+        return evolve(finding, trial=trial).command(table.space)
+
+    whole_walks = hunt_seed(1, restarts_first=False)
+    assert f"--seed {whole_walks} --walks 306" in command_of(seed=whole_walks, takes_episodes=False)
+    assert "--walks" not in command_of(seed=hunt_seed(1, restarts_first=True), takes_episodes=False)
+    assert "--walks" not in command_of(seed=1, takes_episodes=True)
 
 
 def test_the_base_scope_is_continued_if_the_episodes_find_nothing(early, base_searches):
