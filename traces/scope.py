@@ -126,6 +126,8 @@ def _rules(scope: Mapping[str, Any]) -> Iterator[Assumption]:
             value = short(scope[name])
             if text := _RULES.get(name, {}).get(value, f"{name} = {value}"):
                 yield Assumption("assumes" if (name, value) in _RESTRICTIONS else "scope", text)
+    if (scope.get("links"), scope.get("crash_mode")) == ("reliable", "fading"):
+        yield Assumption("scope", "a message that has arrived need not arrive again")
 
 
 def budget_words(scope: Mapping[str, Any]) -> tuple[list[str], list[str]]:

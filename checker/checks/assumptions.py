@@ -9,7 +9,9 @@ from splitbrain.checks.plan import Plan
 from splitbrain.checks.planner import is_allowed
 from splitbrain.checks.report import Report
 from splitbrain.checks.scope_words import own_crashes, searched_plan, size_and_bounds
+from splitbrain.search.livelock import Unsought
 from splitbrain.search.monitor import Verdict
+from splitbrain.search.request import EPOCH_SHIFT
 from splitbrain.semantics.system import System
 from splitbrain.spec.properties import REACHABLE_SUFFIX, Property
 from splitbrain.traces.assumptions import Assumption, in_order
@@ -74,6 +76,8 @@ def caveats(report: Report) -> Iterator[Assumption]:
         yield from _retry_test(report)
     if report.silent:
         yield unsettled_runs(listed(report.silent))
+    else:
+        yield from _unsought_livelocks(report)
     if report.notes and report.verdict is Verdict.HOLDS:
         yield Assumption("assumes", "what the notes above say")
 
@@ -129,6 +133,14 @@ def beyond_limits(handlers: Sequence[str]) -> Assumption:
 def unsettled_runs(properties: str) -> Assumption:
     """A livelock has been found, and these properties speak only of quiescent states."""
     return Assumption("not checked", f"{properties} in the runs that never settle; some exist")
+
+
+def _unsought_livelocks(report: Report) -> Iterator[Assumption]:
+    is_skipped = isinstance(report.exploration.livelock, Unsought)
+    held = [each.property for each in report.results if each.verdict is Verdict.HOLDS]
+    names = [prop.name for prop in held if prop.kind == "at_rest"]
+    if names and (is_skipped or EPOCH_SHIFT in report.reductions):
+        yield Assumption("not checked", f"{listed(names)} in any runs that never settle")
 
 
 def _retry_test(report: Report) -> Iterator[Assumption]:

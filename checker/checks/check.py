@@ -275,10 +275,10 @@ def _task(plan: Plan, system: System, search: PlannedSearch, tally: Tally, begun
     spread = spread_of(plan.protocol) if EPOCH_SHIFT in search.reductions else None
     if spread:
         system.bound_spread(*spread)
-    # A property of quiescent states says nothing about runs that never become quiescent.
+    # A property of quiescent states can also stay false in a run that never becomes quiescent.
     resting = any(prop.kind == "at_rest" for prop in plan.properties)
-    # Livelock detection recognises faults by their spent budget, and needs states to repeat.
-    resting &= plan.environment.budget.is_finite and not spread
+    # Livelock detection needs states to repeat.
+    resting &= not spread
     resting &= not request.fills_table
     if plan.continues_a_run:
         # That run may have left a partition or a pause, which episodes do not know.
@@ -286,7 +286,7 @@ def _task(plan: Plan, system: System, search: PlannedSearch, tally: Tally, begun
     return Task(
         system,
         plan.properties,
-        attrs.evolve(request, livelocks=resting and request.until != "explored"),
+        attrs.evolve(request, livelocks=resting),
         Watchdog(request.limits.seconds, request.limits.memory, begun),
         tally,
         reductions=search.reductions,

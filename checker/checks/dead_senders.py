@@ -1,4 +1,4 @@
-"""Repeats a check whose verdict may rest on endless copies of a dead node's message.
+"""Repeats a check whose verdict may rest on copies of a message that nobody would send.
 
 A set network keeps each message, which stands for retransmission. A dead node retransmits nothing,
 so the copies can mislead in both directions:
@@ -7,6 +7,9 @@ so the copies can mislead in both directions:
   unfair. Dropping it would not show that the property holds, because no state of the search lacks
   the heartbeat: a follower that never starts an election would pass too.
 - A worker gets a job, restarts and forgets it. A second copy then reaches the goal.
+
+The second also happens with a live sender, if the links are declared reliable: a transport resends a
+message only until it has arrived.
 
 Fading crashes add the states without the message. A check begins without them, so that it has the
 counts, the traces and the checkpoints of earlier releases wherever its verdict was right.
@@ -18,7 +21,6 @@ import attrs
 
 from splitbrain.checks.plan import Plan, change_environment
 from splitbrain.checks.report import Report, Result, merged
-from splitbrain.search.lasso import Lasso
 from splitbrain.search.monitor import Verdict
 from splitbrain.semantics.outages import is_delivery_from, lasting_crashes
 from splitbrain.semantics.reductions import Observes, observed_by
@@ -27,16 +29,19 @@ from splitbrain.semantics.reductions import Observes, observed_by
 def settle_dead_senders(plan: Plan, report: Report, search: Callable[[Plan], Report]) -> Report:
     """The report itself if fading crashes give the same verdicts, and otherwise one with them."""
     environment = plan.environment
-    if environment.network != "set" or environment.crash_mode in ("abrupt", "fading"):
+    if environment.network != "set" or environment.crash_mode == "fading":
         return report
-    if report.exploration.interrupted or not plan.depends_on_crash_mode:
+    # An abrupt crash can lose the messages of a dead node.
+    has_dead_senders = environment.crash_mode != "abrupt" and plan.depends_on_crash_mode
+    has_forgetful_receivers = environment.repeats_after_restarts and plan.depends_on_links
+    if report.exploration.interrupted or not (has_dead_senders or has_forgetful_receivers):
         return report
     fading = attrs.evolve(
         plan, environment=change_environment(environment, {"crash_mode": "fading"})
     )
     # The checkpoint belongs to the first search.
     fading = fading.searched(checkpoints=None)
-    if any(each.lasso and _repeats_dead_message(each.lasso) for each in report.results):
+    if has_dead_senders and any(map(_repeats_dead_message, report.results)):
         return search(fading)
     results = [r for r in report.results if r.property.name not in report.tally.need_no_second_copy]
     goals = tuple(each.property for each in results if _may_need_second_copy(each))
@@ -54,8 +59,9 @@ def settle_dead_senders(plan: Plan, report: Report, search: Callable[[Plan], Rep
     return attrs.evolve(both, tally=report.tally)
 
 
-def _repeats_dead_message(lasso: Lasso) -> bool:
-    if not lasso.fair or lasso.loop is None:
+def _repeats_dead_message(result: Result) -> bool:
+    lasso = result.lasso
+    if lasso is None or lasso.loop is None or result.property.kind == "recoverable":
         return False
     cycle = lasso.run[lasso.loop + 1 :]
     return any(is_delivery_from(action, lasting_crashes(state.world)) for action, state in cycle)

@@ -232,7 +232,7 @@ def _unconfirmed(task: Task, found: SearchResult, routes: Routes) -> Exploration
                 continue
     monitor.recoveries.clear()
     monitor.decided = {name: monitor.decided[name] for name in runs}
-    return attrs.evolve(found.exploration, runs=runs)
+    return attrs.evolve(found.exploration, runs=runs, livelock=None)
 
 
 def _undecided(task: Task, found: SearchResult, reason: StopReason) -> SearchResult:

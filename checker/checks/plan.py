@@ -181,10 +181,13 @@ class Plan:
         if self.environment.has_abrupt_crashes:
             # Only declared links resend what such a crash has lost.
             is_default = environment["links"] == own.links == "auto"
-        if is_default or not self.environment.budget.has_outages:
+        needs_links = (
+            environment["crash_mode"] == "fading" and self.environment.repeats_after_restarts
+        )
+        if (is_default and not needs_links) or not self.environment.budget.has_outages:
             del environment["links"]
         is_clean = {environment["crash_mode"], own.crash_mode} <= {"auto", "clean"}
-        if is_clean or not self.environment.budget.has_crashes:
+        if is_clean or not (self.environment.budget.has_crashes or needs_links):
             del environment["crash_mode"]
         return {"nodes": self.protocol.nodes, **environment, **budget}
 

@@ -55,6 +55,8 @@ class Task(NamedTuple):
             return "all"
         if self.request.has_levels and any(prop.is_liveness for prop in self.properties):
             return "liveness"
+        if self.request.search == "dfs" and self.request.livelocks:
+            return "dfs-livelocks"
         recovers = any(prop.kind == "recoverable" for prop in self.properties)
         return "recovery" if recovers and self.request.has_levels else self.request.search
 

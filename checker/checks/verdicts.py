@@ -27,6 +27,7 @@ ENDLESS_REPORTS = (
     "a link loses messages only after its ends have reacted to Suspect, but that handler changes the"
     " state at every report: return () for a peer that is already suspected"
 )
+NEVER_SETTLES = "it stays false in a run that never settles"
 
 
 def results_of(
@@ -36,7 +37,7 @@ def results_of(
     exploration = confirmed.exploration
     results = [
         _recovery_result(plan, prop, exploration, monitor)
-        if prop.is_progress
+        if prop.is_progress or prop.name in monitor.recoveries
         else _result(prop, confirmed, monitor)
         for prop in plan.properties
     ]
@@ -124,6 +125,9 @@ def _recovery_result(
         case Verdict.VIOLATED:
             assert found.lasso is not None
             reason = f"unreachable from {counted(found.states, 'states')}"
+            if prop.kind == "at_rest":
+                word = monitor.value(prop, found.lasso.run[-1][1])
+                reason = f"{word}; {NEVER_SETTLES}" if isinstance(word, str) else NEVER_SETTLES
             if prop.is_liveness:
                 endless = "stutters" if found.lasso.loop is None else "repeats a cycle"
                 reason = f"a fair execution {endless} forever"

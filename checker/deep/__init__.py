@@ -11,12 +11,14 @@ In reading order:
 4. `schedule.py` lists the stages with their work. `exhaustive.py` has those that search breadth first:
    `points.py` gives their scopes, and `point_searches.py` enters the results in the rows. `walks.py`
    hunts in the wide scopes of `walk_scopes.py`. `episodes.py` searches those too, and runs first if the
-   base scope is far too large. `most_crashes.py` tries the number of crashes that the model claims.
+   base scope is far too large. `most_crashes.py` tries the number of crashes that the model claims, and
+   `beyond_declarations.py` shows what its declarations rule out.
 5. `shrinking.py` finds the minimal scope of a `DeepFinding`. `rows.py` grades a row, and `table.py` the
    check. `coverage.py` words a pass, and `next_steps.py` the advice after a failure.
 
 To add a kind of fault, add a row to `faults.py`. A pass rests on `claim.py`, `excuses.py`,
-`spec/majority.py`, `semantics/excuses.py`, `semantics/conflicts.py`, `loading/fingerprint.py`,
+`requiredness.py`, `spec/majority.py`,
+`semantics/excuses.py`, `semantics/conflicts.py`, `loading/fingerprint.py`,
 `loading/job_process.py`, `space.py:spent_scope`, `shrinking.py:limit_in`,
 `findings.py:prevents_pass` and `ledger.py:add_failure`.
 """

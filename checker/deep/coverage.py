@@ -77,6 +77,11 @@ def caveats(
     if excused and quorum.groups:
         beyond = f" and beyond {amount(quorum.crashes, 'crashes')}" if quorum.crashes else ""
         yield Assumption("assumes", f"without a majority{beyond}, {listed(excused)} may fail")
+    if (most := claimed_crashes(plan.protocol)) is not None:
+        text = (
+            f"at most {amount(most, 'crashes')} in a whole run, counting nodes that have restarted"
+        )
+        yield Assumption("assumes", f"{text} (max_crashes); @assumes can limit simultaneous ones")
     yield from declared_conditions(properties)
     yield from loss_caveats(plan, properties)
     if limited:
@@ -116,7 +121,7 @@ def _complete_scopes(space: Space, held: Sequence[DeepRow]) -> Iterator[str]:
         title = row_title(row)
         if row.name.startswith("nodes="):
             title = _base_faults(space) if has_faults(space.plan(row.held)) else "no faults"
-        if row.undecided:
+        if row.undecided or row.exempt:
             title += " for some properties"
         titles[_size_text(space, row.held)].append(title)
     for size, each in titles.items():

@@ -8,8 +8,17 @@ from splitbrain.deep.point_searches import PointSearches, Target
 from splitbrain.deep.points import Point, Points
 from splitbrain.deep.space import Space, TrialScope
 from splitbrain.deep.trials import Trial
-from splitbrain.deep.variations import Variation
+from splitbrain.deep.variations import MIN_NODES, Variation
 from splitbrain.spec.majority import asks_for_progress
+
+#: The factor of work for the smallest scope in which a row of faults can hold.
+LAST_CHANCE_FACTOR = 4
+
+
+def _is_last_chance(descent: Sequence[Point]) -> bool:
+    """Whether its first point has lower bounds, and only points with two nodes follow."""
+    first, *rest = descent
+    return first.has_lower_bounds and bool(rest) and rest[0].nodes <= MIN_NODES < first.nodes
 
 
 class ExhaustiveSearches:
@@ -72,6 +81,9 @@ class ExhaustiveSearches:
         while descents:
             targets = [Target(each[0], is_claimed) for each in descents]
             self._search_all(stage, targets, work)
+            if is_claimed and not self._ledger.is_short and not self._ledger.has_failure():
+                last_chances = [Target(each[0]) for each in descents if _is_last_chance(each)]
+                self._search_all(stage, last_chances, LAST_CHANCE_FACTOR * work)
             descents = [
                 descent[1:]
                 for descent, target in zip(descents, targets, strict=True)

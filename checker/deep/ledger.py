@@ -221,9 +221,10 @@ class Ledger:
             elif variation.is_implied:
                 self._add_base_result(row)
 
-    def insert_row(self, row: DeepRow, after: DeepRow) -> None:
-        """Add a row that belongs to no variation."""
-        self._listed_rows.insert(self._listed_rows.index(after) + 1, row)
+    def insert_row(self, row: DeepRow, after: DeepRow | None = None) -> None:
+        """Add a row that belongs to no variation, by default at the end."""
+        rows = self._listed_rows
+        rows.insert(rows.index(after) + 1 if after else len(rows), row)
 
     def _add_base_result(self, row: DeepRow) -> None:
         """Record what the plain check has shown about a fault that every scope has."""

@@ -1,9 +1,14 @@
-"""Searches the number of crashes that a model claims with `max_crashes`.
+"""Searches the number of crashes that a model claims.
 
-The other searches have two or three crashes at most, and may settle for a smaller cluster.
+The other searches have two or three crashes at most, and may settle for a smaller cluster. A model
+without `max_crashes` claims any number, so it gets the searches of `"all-but-one"`. A search that is
+cut off is followed by those of the weaker claims, which reach deeper with the same work.
 """
 
-from splitbrain.deep.ledger import Ledger, Names
+from collections.abc import Iterable, Iterator, Sequence
+
+from splitbrain.deep.ledger import Ledger
+from splitbrain.deep.requiredness import never_required
 from splitbrain.deep.rows import DeepRow
 from splitbrain.deep.space import Space, TrialScope
 from splitbrain.deep.trials import Trial, TrialResult
@@ -14,28 +19,33 @@ from splitbrain.traces.scope import amount
 
 #: The work of a search in a larger cluster, and of the walks after a search that was cut off.
 EXTRA_WORK = 40_000
+#: The weaker claims. The rows of the faults have one crash.
+FEWER_CRASHES = (3, 2)
 
 
 class MostCrashes:
-    """Adds a row for that many crashes, and one for as many restarts if those are claimed."""
+    """Adds a row for `max_crashes`, and one for as many restarts if those are claimed."""
 
     def __init__(self, space: Space, ledger: Ledger) -> None:
         self._space = space
         self._ledger = ledger
         self._rows: dict[Variation, DeepRow] = {}
-        most = claimed_crashes(space.protocol)
-        if not most or "crashes" in space.rules:
+        self._faults: list[Variation] = []
+        if "crashes" in space.rules:
             return
+        most = claimed_crashes(space.protocol)
         for variation, usual_row in ledger.rows.items():
             if variation.name in ("crashes", "restarts") and ledger.row_split(variation).claimed:
-                ledger.insert_row(self._new_row(variation, most), usual_row)
+                self._faults.append(variation)
+                if most:
+                    ledger.insert_row(self._new_row(variation, most), usual_row)
 
     def _new_row(self, variation: Variation, most: int) -> DeepRow:
         title = f"claimed {amount(most, 'crashes')}"
         if variation.name == "restarts":
             title += f" and {amount(most, 'restarts')}"
         row = DeepRow(f"max_{variation.name}", title, variation.name)
-        scope = self._scope(variation)
+        scope = self._scope(variation, most)
         if self._ledger.split(scope).claimed:
             self._rows[variation] = row
         else:
@@ -46,49 +56,93 @@ class MostCrashes:
         """Give each row a result. A check passes only with one, so this ignores the remaining work."""
         for variation, row in self._rows.items():
             if not row.is_exhausted:
-                self._search(row, self._scope(variation), work)
+                self._search(row, self._scopes(variation)[:1], work)
 
-    def search_larger_sizes(self) -> None:
-        """Two rounds of FloodSet survive two crashes among three nodes, but not among four."""
+    def search_without_rows(self, work: int, scale: int) -> None:
+        """Search the other numbers of crashes, and the larger clusters.
+
+        Two rounds of FloodSet survive two crashes among three nodes, but not among four.
+
+        Args:
+            work: That of a search at the model's own size.
+            scale: Multiplies all work.
+        """
         ledger = self._ledger
-        sizes = [each for each in ledger.rows if (each.nodes or 0) > self._space.protocol.nodes]
-        for size in sizes:
-            for variation in self._rows:
-                if ledger.row_split(size).claimed and not ledger.has_failure():
-                    self._search(ledger.combinations, self._scope(variation, size), EXTRA_WORK)
+        larger = [each for each in ledger.rows if (each.nodes or 0) > self._space.protocol.nodes]
+        series = [(scopes, scale * work) for scopes in self._remaining_at_own_size()]
+        for size in (each for each in larger if ledger.row_split(each).claimed):
+            series += [(self._scopes(fault, size), scale * EXTRA_WORK) for fault in self._faults]
+        for at, (scopes, amount_of_work) in enumerate(series):
+            if ledger.has_failure() or ledger.is_over():
+                return
+            later = (self._trial(each[0], more) for each, more in series[at + 1 :] if each)
+            self._search(ledger.combinations, scopes, amount_of_work, filter(None, later))
 
-    def _scope(self, fault: Variation, *sizes: Variation) -> TrialScope:
+    def _remaining_at_own_size(self) -> Iterator[list[TrialScope]]:
+        for fault in self._faults:
+            row = self._rows.get(fault)
+            if row is None:
+                yield self._scopes(fault)
+            elif not row.is_exhausted:
+                yield self._scopes(fault)[1:]
+
+    def _scopes(self, fault: Variation, *sizes: Variation) -> list[TrialScope]:
+        """That with the claimed crashes, and then those of the weaker claims."""
         space = self._space
         protocol = space.build(dict(scope_with(space, sizes).parameters))
-        most = claimed_crashes(protocol) or 0
-        return scope_with(space, [*sizes, *most * [fault], OWN_FAULTS])
+        most = claimed_crashes(protocol)
+        if most is None:
+            most = max(len(protocol.processes()) - 1, min(FEWER_CRASHES))
+        counts = [most, *(count for count in FEWER_CRASHES if count < most)]
+        return [self._scope(fault, count, *sizes) for count in counts if count]
 
-    def _search(self, row: DeepRow, scope: TrialScope, work: int) -> None:
-        ledger = self._ledger
-        ledger.activity = "the claimed crashes"
-        names = self._open_names(row, scope)
+    def _scope(self, fault: Variation, count: int, *sizes: Variation) -> TrialScope:
+        return scope_with(self._space, [*sizes, *count * [fault], OWN_FAULTS])
+
+    def _trial(self, scope: TrialScope, work: int) -> Trial | None:
+        """None if the model claims nothing there."""
+        names = self._ledger.split(scope).claimed
         if not names:
-            return
+            return None
         trial = Trial(scope, names, work)
-        result = self._run(row, trial._replace(seeks_suspect=ledger.needs_suspects(trial)))
-        if result and not result.is_complete:
-            seed = hunt_seed(0, restarts_first=True)
-            self._run(row, Trial(scope, names, EXTRA_WORK, "hunt", seed))
+        return trial._replace(seeks_suspect=self._ledger.needs_suspects(trial))
 
-    def _open_names(self, row: DeepRow, scope: TrialScope) -> Names:
-        """The properties to search. If a known failure recurs in the scope, the row shows it."""
+    def _search(
+        self, row: DeepRow, scopes: Sequence[TrialScope], work: int, upcoming: Iterable[Trial] = ()
+    ) -> None:
+        """Search the scopes until one is complete, and hunt in the first that is not."""
+        self._ledger.activity = "the claimed crashes"
+        has_hunted = False
+        for scope in scopes:
+            trial = self._trial(scope, work)
+            if trial is None:
+                continue
+            if self._shows_known_failure(row, trial):
+                return
+            result = self._run(row, trial, upcoming)
+            if result is None or result.is_complete:
+                return
+            if not has_hunted:
+                has_hunted = True
+                seed = hunt_seed(0, restarts_first=True)
+                self._run(row, Trial(scope, trial.properties, EXTRA_WORK, "hunt", seed))
+
+    def _shows_known_failure(self, row: DeepRow, trial: Trial) -> bool:
+        """Whether a known failure recurs in the scope of a trial. The row then shows it."""
         ledger = self._ledger
-        names = ledger.split(scope).claimed
+        names = trial.properties
         failures = [each for each in ledger.findings if each.is_failure and each.name in names]
-        known = [each for each in failures if each.recurs_in(self._space, scope)]
-        if not ledger.base_row.has_violation:
+        known = [each for each in failures if each.recurs_in(self._space, trial.scope)]
+        if not (ledger.base_row.has_violation or row is ledger.combinations):
             row.findings += known
-        return () if known else names
+        return bool(known)
 
-    def _run(self, row: DeepRow, trial: Trial) -> TrialResult | None:
+    def _run(
+        self, row: DeepRow, trial: Trial, upcoming: Iterable[Trial] = ()
+    ) -> TrialResult | None:
         """Record a trial. Returns its result, unless it has failed or was not run."""
         ledger = self._ledger
-        result = ledger.run(trial)
+        result = ledger.run(trial, upcoming)
         if result is None:
             return None
         finding = ledger.add_failure(row, trial, result)
@@ -100,6 +154,8 @@ class MostCrashes:
             row.add_sample(trial, result)
         else:
             checked = {*trial.properties}
-            row.add(trial, result, checked & {*ledger.split(trial.scope).required}, checked)
+            required = checked & {*ledger.split(trial.scope).required}
+            exempt = never_required(self._space, trial, result, row.budget)
+            row.add(trial, result, required, checked, exempt=exempt)
             row.add_full_size(trial, result, checked)
         return result

@@ -1,7 +1,8 @@
 """The declarations with which an author can answer the findings of a deep check."""
 
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 
+from splitbrain.checks.diagnosis.lagging_nodes import node_exemption
 from splitbrain.deep.claim import FaultClaim, needs_restart
 from splitbrain.deep.declarations import declarations
 from splitbrain.deep.faults import FAULTS
@@ -23,9 +24,13 @@ def next_steps(table: Table) -> Iterator[str]:
     for finding in table.findings:
         if finding.is_excused:
             yield from declarations(space, finding)
+    exemptions = node_exemptions(table)
+    # Several findings may need the same one.
+    for lines in dict.fromkeys(exemptions.values()):
+        yield from lines
     owner, _ = declared_tolerance(space.model.protocol)
     is_declared = TOLERANCE in vars(owner)
-    for condition, argument in _arguments(table):
+    for condition, argument in _arguments(table, exemptions):
         is_failure_model = argument == f'"{CRASH_STOP}"'
         if is_declared and not is_shipped(owner):
             yield f"{condition} add to the @tolerates of {owner.__name__}:"
@@ -43,8 +48,18 @@ def next_steps(table: Table) -> Iterator[str]:
             is_declared = True
 
 
-def _arguments(table: Table) -> Iterator[tuple[str, str]]:
-    """Each argument for `@tolerates`, after the words that introduce it."""
+def node_exemptions(table: Table) -> dict[DeepFinding, tuple[str, ...]]:
+    """The advice for the findings that concern only nodes which are down or cut off."""
+    findings = (*table.failures, *table.blocking_doubts)
+    advice = {each: node_exemption(each.report, each.result) for each in findings}
+    return {finding: tuple(lines) for finding, lines in advice.items() if lines}
+
+
+def _arguments(table: Table, exempt: Collection[DeepFinding]) -> Iterator[tuple[str, str]]:
+    """Each argument for `@tolerates`, after the words that introduce it.
+
+    exempt: the findings that have a narrower remedy than a limit.
+    """
     space = table.space
     size_errors = [each for each in table.failures if each.is_error and each.needed_bounds(space)]
     sizes = {name for each in size_errors for name, _ in each.needed_bounds(space)}
@@ -59,7 +74,9 @@ def _arguments(table: Table) -> Iterator[tuple[str, str]]:
         if lie_outside(table, CRASH_RECOVERY):
             words += f' They also lie outside "{CRASH_RECOVERY}", which adds restarts.'
         yield f"{words} If the algorithm assumes {CRASH_STOP},", f'"{CRASH_STOP}"'
-    keys = [_limit_key(space, each) for each in table.failures if each not in size_errors]
+    keys = [
+        _limit_key(space, each) for each in table.failures if each not in (*size_errors, *exempt)
+    ]
     if entries := [f'"{key}": "Say why."' for key in dict.fromkeys(keys) if key]:
         yield "If the model is not meant to survive this,", f"limits={_braced(entries)}"
     if any(each.depends_on_voters for each in table.doubts):

@@ -6,10 +6,11 @@ from typing import NamedTuple
 from splitbrain.deep.findings import DeepFinding
 from splitbrain.deep.ledger import Ledger, Names
 from splitbrain.deep.points import Point, Points
+from splitbrain.deep.requiredness import never_required
 from splitbrain.deep.rows import Shortfall
 from splitbrain.deep.space import Space
 from splitbrain.deep.trials import Trial, TrialResult
-from splitbrain.deep.variations import OPTIONAL, OWN_FAULTS, Variation
+from splitbrain.deep.variations import MIN_NODES, OPTIONAL, OWN_FAULTS, Variation
 from splitbrain.search.work import PART_COST
 from splitbrain.semantics.partitions import Partitions
 from splitbrain.spec.protocol import handlers
@@ -121,7 +122,9 @@ class PointSearches:
         points = self._points
         missing_nodes = (variation.nodes or points.own_nodes) - point.nodes
         lacks_own_faults = points.has_own_faults and not point.has_own_faults
-        return Shortfall(missing_nodes, point.has_lower_bounds, lacks_own_faults)
+        has_faults = bool(variation.fault) or variation is OWN_FAULTS
+        is_only_a_pair = has_faults and missing_nodes > 0 and point.nodes <= MIN_NODES
+        return Shortfall(missing_nodes, point.has_lower_bounds, lacks_own_faults, is_only_a_pair)
 
     def _share_finding(self, point: Point, finding: DeepFinding) -> None:
         """A row whose own scope has a violation shows it, even if that needs less."""
@@ -154,7 +157,8 @@ class PointSearches:
         # A smaller cluster may claim less, and a violated property is left out.
         if wanted <= {*trial.properties}:
             required = wanted & {*split.required}
-            row.add(trial, result, required, checked, self._shortfall(point, variation))
+            exempt = never_required(self._space, trial, result, row.budget)
+            row.add(trial, result, required, checked, self._shortfall(point, variation), exempt)
         if point == self._points.at_full_size(variation if variation.has_changes else OWN_FAULTS):
             row.add_full_size(trial, result, checked)
 

@@ -112,7 +112,11 @@ class Points:
         points += [point, lowered]
         fewer = [nodes for nodes in self.resizes if MIN_NODES <= nodes < self.own_nodes]
         if fewer and not variation.nodes:
-            points.append(lowered._replace(nodes=min(fewer)))
+            # Two nodes find a bug soonest, but a row of faults can hold only with more.
+            sizes = sorted(
+                {min(fewer), min((n for n in fewer if n > MIN_NODES), default=min(fewer))}
+            )
+            points += [lowered._replace(nodes=nodes) for nodes in reversed(sizes)]
         if variation is OWN_FAULTS:
             # The row of the optional properties can hold without any fault.
             points.append(points[-1]._replace(has_own_faults=False))

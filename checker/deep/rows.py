@@ -1,5 +1,6 @@
 """One row of a deep check's table, and the rules by which it holds."""
 
+from collections.abc import Set
 from typing import NamedTuple
 
 import attrs
@@ -10,9 +11,11 @@ from splitbrain.deep.findings import DeepFinding
 from splitbrain.deep.space import TrialScope
 from splitbrain.deep.trials import Trial, TrialResult, Undecided
 from splitbrain.semantics.environment import Budget
+from splitbrain.traces.scope import listed
 
 BASE = "base"
 COMBINATIONS = "combinations"
+DECLARATIONS = "declarations"
 NO_MAJORITY = "no_majority"
 NOT_SEARCHED = "not searched"
 _FAULT_ACTIONS = {field.name: field.metadata["action"] for field in attrs.fields(Budget)}
@@ -24,6 +27,8 @@ class Shortfall(NamedTuple):
     missing_nodes: int = 0
     has_lower_bounds: bool = False
     lacks_own_faults: bool = False
+    #: Whether a fault has only two nodes. One outage then stops most protocols, so nothing can fail.
+    is_only_a_pair: bool = False
 
     @property
     def in_size(self) -> tuple[int, bool]:
@@ -62,6 +67,8 @@ class DeepRow:
     #: The largest scope in which the properties hold, and those of them that it does not decide.
     held: TrialScope | None = None
     undecided: tuple[str, ...] = ()
+    #: Those that its faults excuse for good.
+    exempt: tuple[str, ...] = ()
     #: The properties that no search can decide for this row, whatever its result.
     undecidable: tuple[Undecided, ...] = ()
     #: Whether the model has kept an outage from losing messages in some search.
@@ -75,7 +82,7 @@ class DeepRow:
     #: Why the latest other scope has shown nothing.
     problem: Grade = Grade.UNDETERMINED
     reason: str = NOT_SEARCHED
-    #: That of the scope which has decided the grade so far.
+    #: How much smaller the deciding scope was than the full one.
     _shortfall: Shortfall | None = None
 
     def add(
@@ -85,12 +92,14 @@ class DeepRow:
         required: set[str],
         checked: set[str],
         shortfall: Shortfall = FULL_SCOPE,
+        exempt: Set[str] = frozenset(),
     ) -> None:
         """Record an exhaustive search without a violation.
 
         Args:
             required: The properties that must hold for the row to hold.
             checked: All that were wanted.
+            exempt: See `never_required`.
         """
         has_full_size = not any(shortfall.in_size)
         self.lacks_losses |= any(each.reason == ENDLESS_REPORTS for each in result.undecided)
@@ -112,9 +121,16 @@ class DeepRow:
         elif blocking := _blocking(trial, result, required):
             reason = f"{blocking.name}: {blocking.reason}"
             self._add_problem(Grade(blocking.verdict), reason, shortfall)
+        elif decided <= exempt:
+            reason = f"these faults excuse {listed(sorted(decided))} for good"
+            # The model's own faults would not change that.
+            self._add_problem(Grade.VACUOUS, reason, shortfall._replace(lacks_own_faults=False))
+        elif shortfall.is_only_a_pair:
+            self.add_sample(trial, result)
         elif self._shortfall is None or shortfall <= self._shortfall:
             self._shortfall = shortfall
             self.held = trial.scope
+            self.exempt = tuple(sorted(exempt))
             undecided = {each.name for each in result.undecided}
             self.undecided = tuple(sorted(undecided | (checked - {*trial.properties})))
 

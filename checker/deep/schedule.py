@@ -15,6 +15,7 @@ from splitbrain.checks.link_caveats import (
     spared_messages,
 )
 from splitbrain.checks.plan import Plan
+from splitbrain.deep.beyond_declarations import search_beyond_declarations
 from splitbrain.deep.coverage import caveats
 from splitbrain.deep.episodes import Episodes
 from splitbrain.deep.exhaustive import ExhaustiveSearches
@@ -114,6 +115,7 @@ class _Stages:
     """The searches after the base scope. `scale` multiplies the work of a stage."""
 
     def __init__(self, space: Space, ledger: Ledger, episodes: Episodes) -> None:
+        self._space = space
         self._ledger = ledger
         self._episodes = episodes
         self._exhaustive = ExhaustiveSearches(space, ledger)
@@ -136,7 +138,7 @@ class _Stages:
         self._exhaustive.search_small_scopes(DEEP_WORK.small_scope)
         self.take_walks(FIRST_WALKS_WORK, scale=1)
         self.search_rows(scale=1)
-        self._most_crashes.search_larger_sizes()
+        self.search_crashes(scale=1)
         self._exhaustive.descend(DEEP_WORK.small_scope, is_claimed=False)
         self.search_pairs(scale=1)
         self.take_walks(DEEP_WORK.walks, scale=1)
@@ -146,6 +148,7 @@ class _Stages:
         self._exhaustive.search_declared_limits(DEEP_WORK.row)
         self._ledger.work.begin_stage(DEEP_WORK.pairs)
         self._exhaustive.search_limits_with_own_faults(DEEP_WORK.pair)
+        search_beyond_declarations(self._space, self._ledger, DEEP_WORK.pair)
 
     def search_rows(self, scale: int) -> None:
         self._ledger.work.begin_stage()
@@ -154,6 +157,9 @@ class _Stages:
         row_work = DEEP_WORK.pair if self._ledger.base_row.has_violation else DEEP_WORK.row
         self._exhaustive.search_rows(scale * row_work, scale * DEEP_WORK.pair)
         self._exhaustive.descend(scale * DEEP_WORK.pair, is_claimed=True)
+
+    def search_crashes(self, scale: int) -> None:
+        self._most_crashes.search_without_rows(DEEP_WORK.row, scale)
 
     def search_pairs(self, scale: int) -> None:
         work = self._ledger.work
@@ -236,6 +242,7 @@ class _Schedule:
             scale *= ROUND_FACTOR
             spent_before = ledger.work.spent
             stages.search_rows(scale)
+            stages.search_crashes(scale)
             stages.search_pairs(scale)
             stages.take_walks(DEEP_WORK.walks, scale)
             if ledger.work.spent == spent_before:

@@ -146,8 +146,9 @@ class Shrinker:
         start, *moves = finding.result.run
         # A smaller cluster lacks some nodes, whose steps the violation may not need.
         run = (start, *(move for move in moves if move[0].process in (None, *system.ids)))
+        symptom = symptom_of(system, plan.properties[0], is_trapped=bool(finding.result.lasso))
         try:
-            return transplanted(system, run, symptom_of(system, plan.properties[0])) is not None
+            return transplanted(system, run, symptom) is not None
         except CallError as error:
             self.errors.append((Trial(scope, (finding.name,), 0), TrialResult(error=str(error))))
             return False

@@ -63,6 +63,8 @@ def row_detail(space: Space, row: DeepRow) -> str:
             text = "within the base scope"
         if row.undecided:
             text += f"; undecided: {listed(row.undecided)}"
+        if row.exempt:
+            text += f"; never required: {listed(row.exempt)}"
         return text + _full_size_text(row)
     if row.grade is Grade.SAMPLED and row.full_size:
         # The walks have had more faults, so their scope must not stand beside the depth.

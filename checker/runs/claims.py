@@ -44,7 +44,7 @@ def supported_claim(
         if why := objection(system, prop, run, trap.first, trap.loop, trap.shift):
             return f"{prop.name} is not violated: {why}"
         reason = goal_missed(system, prop, run[-1])
-    elif prop.is_progress:
+    elif prop.is_progress or (trap and prop.kind == "at_rest"):
         if trap is None:
             return (
                 f"{prop.name} is a recoverability property, but the trace marks no unrecoverable"
@@ -141,7 +141,7 @@ def _way_out(goal: Goal, state: ClusterState) -> str:
     """Why a state cannot be in a trap, or "" if it may be."""
     if goal.prop is COMING_TO_REST:
         if may_escape(goal.system, state):
-            return "a partition, a pause or a limit prevents progress"
+            return "a pause or a limit prevents progress"
         return "" if _following(goal, state) else "the cluster is quiescent"
     if not goal.is_asked(state.world):
         return f"{goal.prop.name} is not evaluated during a partition or a pause"

@@ -20,6 +20,9 @@ ONE_WAY_REVISION = 3
 FIELDS_REVISION = 4
 #: The revision of searches for `NAME_with_majority`, which excused other states up to 1785a50b.
 MAJORITY_REVISION = 6
+#: The revision of searches with partitions for a property that declares `holds="with-majority"`, and
+#: of those with fading crashes and restarts. Both missed violations up to a75c0728.
+DECLARATIONS_REVISION = 7
 
 
 @attrs.frozen
@@ -62,11 +65,18 @@ class CheckpointPolicy:
     @property
     def revision(self) -> int:
         """The revision of the rules that this search depends on."""
-        if any(SUFFIX in name for name in self.identity.get("properties", ())):
+        names = self.identity.get("properties", ())
+        scope = self.identity.get("scope", {})
+        has_sides = scope.get("partitions", "0") != "0"
+        if has_sides and any(" with-majority" in name for name in names):
+            return DECLARATIONS_REVISION
+        if scope.get("crash_mode") == "fading" and scope.get("restarts", "0") != "0":
+            return DECLARATIONS_REVISION
+        if any(SUFFIX in name for name in names):
             return MAJORITY_REVISION
         if self.declares_fields:
             return FIELDS_REVISION
-        one_way = "one-way" in self.identity.get("scope", {}).get("cuts", "")
+        one_way = "one-way" in scope.get("cuts", "")
         return ONE_WAY_REVISION if one_way else REVISION
 
     def why_outdated(self, meta: Mapping[str, Any]) -> str:

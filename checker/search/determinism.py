@@ -148,10 +148,13 @@ def _compare(
     )
 
 
-def walk_again(system: System, prop: Property, run: Run) -> None:
+def walk_again(system: System, prop: Property, run: Run, *, is_trapped: bool = False) -> None:
     """Replay the run that decides a property on a new system, without memoised results.
 
     Raises ModelError if a step is no longer enabled, or the property's value differs.
+
+    Args:
+        is_trapped: Whether the run ends in a trap.
     """
     monitor = Monitor(system, [prop], system.folds)
     decided: list[str] = []
@@ -172,7 +175,7 @@ def walk_again(system: System, prop: Property, run: Run) -> None:
         before = state
     if prop.is_liveness or prop.kind == "recovery":
         return  # The caller tests the whole lasso, or the phase.
-    if prop.kind == "recoverable":
+    if is_trapped or prop.kind == "recoverable":
         # The search proved that the goal is unreachable from there; only the state is checked here.
         decided = [prop.name] if monitor.value(prop, before) is not True else []
     if not decided and not system.subject.merges_states:

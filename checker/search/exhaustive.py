@@ -157,13 +157,13 @@ class Explorer(ReferenceSearch):
     def _analyse(self, stopped: StopReason | None) -> None:
         if stopped is None:
             self.counts.bounded = count_out_of_bounds(self.system, self.visited)
-        if not self._is_breadth_first:
+        if not isinstance(self.monitor, Monitor):
             return
         if stopped is None and self.request.livelocks:
-            self._livelock = seek_livelock(self.system, self.visited)
+            self._livelock = seek_livelock(self.monitor, self.system, self.visited, self.watchdog)
         if stopped and stopped.kind == "states" and self._goes_on:
             return
-        if isinstance(self.monitor, Monitor):
+        if self._is_breadth_first:
             judge_progress(
                 self.monitor,
                 self.system,

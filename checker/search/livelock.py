@@ -1,20 +1,29 @@
-"""Livelocks: states from which no run reaches quiescence, which `@at_rest` properties cannot see.
+"""Livelocks: states from which no run reaches quiescence.
 
 Only fault-free steps are followed (`System.fault_free_steps`): deliveries, timeouts, polls without lost
 replies, and correct reports of the failure detector. Faults, restarts, healing and client requests
-are not. These states, and all that can reach them, are never livelocks:
+are not. A state is *restless* unless it can reach one of these:
 
-- quiescent states;
-- states in which only a `limit` disables a step, because a bound proves nothing;
-- states with a partition or a paused process, because these may end.
+- a quiescent state;
+- a state in which only a `limit` disables a step, because a bound proves nothing;
+- a state with a paused process, because that will resume.
+
+An `@at_rest` property is violated if it is false in a restless state and in all that follow it. For
+example, a leader that is cut off keeps counting missed pings, and never steps down.
+
+Otherwise restless states are only reported, as a possible livelock. Retrying is normal during a
+partition, so those with one are reported only if some property never becomes true for good.
 """
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Collection, Iterable, Sequence
+from functools import cache, partial
+from typing import NamedTuple
 
 import attrs
 
 from splitbrain.search.graphs import leading_to
-from splitbrain.search.lasso import Lasso, close
+from splitbrain.search.lasso import Lasso, ProgressResult, close
+from splitbrain.search.monitor import Monitor
 from splitbrain.search.runs import Run
 from splitbrain.semantics.state import ClusterState
 from splitbrain.semantics.stop_reason import StopReason
@@ -26,8 +35,8 @@ COMING_TO_REST = Property(
     "coming-to-rest", "recoverable", lambda views: False, "The cluster becomes quiescent.", ""
 )
 
-#: The maximum number of states in which the reference engine looks for livelocks.
-MOST_STATES = 20_000
+#: The maximum number of states in which Python code looks for livelocks. It takes about a minute.
+MOST_STATES = 500_000
 
 
 @attrs.frozen
@@ -45,23 +54,40 @@ class Unsought:
     reason: StopReason
 
 
+class Restless(NamedTuple):
+    """The restless states of a complete search, by their numbers. No fault-free step leaves them."""
+
+    numbers: set[int]
+    #: Those of them that can reach one of some others, including these.
+    leading_to: Callable[[Iterable[int]], set[int]]
+    #: A state that no property can tell from the one with this number.
+    alike: Callable[[int], ClusterState]
+    #: The run to a state.
+    path: Callable[[int], Run]
+
+
 def find_livelock(
     system: System,
+    monitor: Monitor,
     states: Sequence[ClusterState],
     number: Callable[[ClusterState], int],
     path: Callable[[int], Run],
+    stop_reason: Callable[[], StopReason | None],
 ) -> Livelock | Unsought | None:
-    """Find the states of a complete search from which no run reaches quiescence.
+    """Find the restless states of a complete search, and pass them to `judge_restless`.
 
     Args:
         number: The index in `states` of an equivalent state.
         path: The run to a state.
+        stop_reason: Tests the resource limits.
     """
     if len(states) > MOST_STATES:
         return Unsought(StopReason("states", MOST_STATES))
     before: dict[int, list[int]] = {at: [] for at in range(len(states))}
     escapes = []
     for at, state in enumerate(states):
+        if stopped := stop_reason():
+            return Unsought(stopped)
         after = []
         if not may_escape(system, state):
             after = [s for _, s in (*system.fault_free_steps(state), *system.last_copies(state))]
@@ -69,15 +95,49 @@ def find_livelock(
             before[number(successor)].append(at)
         if not after:
             escapes.append(at)
-    stuck = before.keys() - leading_to(escapes, before)
-    return Livelock(len(stuck), close(system, path(min(stuck)))) if stuck else None
+    numbers = before.keys() - leading_to(escapes, before)
+    restless = Restless(
+        numbers, lambda targets: numbers & leading_to(targets, before), states.__getitem__, path
+    )
+    return judge_restless(system, monitor, restless)
+
+
+def judge_restless(system: System, monitor: Monitor, restless: Restless) -> Livelock | None:
+    """Give the monitor each `@at_rest` property that stays false. Returns the livelock to report."""
+    numbers = restless.numbers
+    if not numbers:
+        return None
+    unjudged: set[int] = set()
+    for prop in monitor.properties:
+        if prop.kind != "at_rest" or prop.name in monitor.decided:
+            continue
+        is_false = cache(partial(_is_false, monitor, prop))
+        failing = {at for at in numbers if is_false(restless.alike(at))}
+        if not failing:
+            continue
+        if trapped := numbers - restless.leading_to(numbers - failing):
+            lasso = _lasso(system, restless, trapped)
+            monitor.recoveries[prop.name] = ProgressResult(True, True, len(trapped), lasso)
+        true_for_good = numbers - restless.leading_to(failing)
+        unjudged |= numbers - restless.leading_to(true_for_good)
+    connected = {at for at in numbers if system.undisturbed(restless.alike(at))}
+    # A livelock that needs no partition matters more.
+    shown = connected or unjudged
+    return Livelock(len(shown), _lasso(system, restless, shown)) if shown else None
+
+
+def _is_false(monitor: Monitor, prop: Property, state: ClusterState) -> bool:
+    if prop.healed and not monitor.system.undisturbed(state):
+        return False
+    return monitor.value(prop, state) is not True and not monitor.is_excused(prop, state)
+
+
+def _lasso(system: System, restless: Restless, numbers: Collection[int]) -> Lasso:
+    return close(system, restless.path(min(numbers)))
 
 
 def may_escape(system: System, state: ClusterState) -> bool:
-    """Whether a state is exempt from being a livelock, although it is not quiescent."""
+    """Whether a state is not restless, although it may not be quiescent."""
     return (
-        state.world.is_transient
-        or not system.undisturbed(state)
-        or system.is_blocked_by_limit(state)
-        or not system.is_within(state)
+        state.world.is_transient or system.is_blocked_by_limit(state) or not system.is_within(state)
     )

@@ -56,8 +56,8 @@ class Monitor:
     """Evaluates properties as a search visits states and transitions.
 
     `decided` maps a property's name to the reason for its violation, or to "" for a reachability
-    property that was reached. `recoveries` has the results of recoverable and liveness properties,
-    which are known only after the search.
+    property that was reached. `recoveries` has the results that are known only after the search: those
+    of recoverable and liveness properties, and of `@at_rest` properties that stay false in a livelock.
     """
 
     def __init__(
@@ -157,13 +157,18 @@ class Monitor:
         failed_disks = frozenset(local.id for local in state.locals if stuck(local))
         if not (failed_disks or prop.excuse.may_apply(world)):
             return False
-        histories = tuple(self._histories(prop, state))
-        messages = state.flight if "messages" in prop.words else ()
-        seen = Observation(self.system.views(state), histories, messages, world)
+        seen = self.observation(prop, state)
         key = prop, failed_disks, Exact(seen)
         if key not in self._excused:
             self._excused[key] = prop.excuse.applies(seen, failed_disks)
         return self._excused[key]
+
+    def observation(self, prop: Property, state: Any) -> Observation:
+        """The arguments that a property of one state can take."""
+        histories = tuple(self._histories(prop, state))
+        messages = state.flight if "messages" in prop.words else ()
+        world = self.system.situation(state)
+        return Observation(self.system.views(state), histories, messages, world)
 
     def on_step(self, before: Any, after: Any, action: Action | Event | None = None) -> list[str]:
         """The names of the step properties that this transition violates."""
@@ -219,7 +224,7 @@ class Monitor:
             if prop.name in self.decided:
                 return Verdict.HOLDS
             return Verdict.VACUOUS if complete else Verdict.UNDETERMINED
-        if prop.name in self.decided:
+        if prop.name in self.decided or prop.name in self.recoveries:
             return Verdict.VIOLATED
         if not complete or prop.kind == "recovery":
             return Verdict.UNDETERMINED

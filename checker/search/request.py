@@ -41,7 +41,7 @@ class SearchRequest:
     workers: int = 1
     limits: Limits = attrs.field(factory=Limits)
     until: Until = "violated"
-    #: Look for livelocks after a complete breadth-first search.
+    #: Look for livelocks after a complete search.
     livelocks: bool = False
     #: The checkpoints of a breadth-first search by the table engine.
     checkpoints: CheckpointPolicy | None = None

@@ -14,6 +14,7 @@ from splitbrain.search.recovery import Explored, is_bounded, judge
 from splitbrain.search.visited import VisitedStates
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.system import System
+from splitbrain.semantics.watchdog import Watchdog
 from splitbrain.spec.properties import Property
 
 
@@ -24,9 +25,14 @@ def count_out_of_bounds(system: TransitionSystem, visited: VisitedStates) -> int
     return sum(not system.is_within(state) for state in visited.states)
 
 
-def seek_livelock(system: TransitionSystem, visited: VisitedStates) -> Livelock | Unsought | None:
-    """After a complete breadth-first search, find the states that never become quiescent."""
-    return find_livelock(cast(System, system), visited.states, visited.index_of, visited.run_to)
+def seek_livelock(
+    monitor: Monitor, system: TransitionSystem, visited: VisitedStates, watchdog: Watchdog
+) -> Livelock | Unsought | None:
+    """After a complete search, judge the states that never become quiescent."""
+    cluster = cast(System, system)
+    return find_livelock(
+        cluster, monitor, visited.states, visited.index_of, visited.run_to, watchdog.stop_reason
+    )
 
 
 def judge_progress(

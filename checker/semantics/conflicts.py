@@ -1,4 +1,4 @@
-"""Tells a conflict from a lack of progress, for a property that does not declare when it holds.
+"""Tells a conflict from a lack of progress, for a property that may need a majority.
 
 "Exactly one node leads" can fail in two ways when four nodes are split evenly:
 
@@ -9,7 +9,7 @@ That rule misses a rival of the initial leader, two leaders on one side, and a l
 In these cases the property is true of each part of the cluster, and no further node could repair it.
 """
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator
 from contextlib import suppress
 from functools import cached_property
 from random import Random
@@ -21,8 +21,8 @@ from splitbrain.errors import CallError
 from splitbrain.semantics.environment import Budget, Environment
 from splitbrain.semantics.handlers import ModelCache
 from splitbrain.semantics.system import System
-from splitbrain.spec.majority import running_in
-from splitbrain.spec.properties import Observation, Property
+from splitbrain.spec.majority import running_in, side_of
+from splitbrain.spec.properties import Observation, Property, Situation
 from splitbrain.spec.protocol import Protocol
 from splitbrain.spec.subject import subject_of
 from splitbrain.spec.values import Id, is_record
@@ -44,8 +44,16 @@ class ConflictTest:
         self._protocol = protocol
         self._ids = tuple(protocol.processes())
 
-    def is_between_sides(self, sides: Sequence[frozenset[Id]], seen: Observation) -> bool:
+    def sides(self, world: Situation) -> list[frozenset[Id]]:
+        """Each running process, with those to which its links work both ways."""
+        sides = (side_of(id, self._ids, world) for id in running_in(world, self._ids))
+        return [*dict.fromkeys(sides)]
+
+    def is_between_sides(self, seen: Observation) -> bool:
         """Whether the property is true of each side of a partition, but not of all together."""
+        sides = self.sides(seen.world)
+        if len(sides) < 2:
+            return False
         others = [side for side in sides if not self._holds_with_others_reset(side, seen)]
         if not (others or self._was_true_at_start(seen)):
             # Each side has reached the goal on its own.
@@ -92,7 +100,7 @@ class ConflictTest:
         """The clusters in which the running outsiders of a role all copy one view."""
         outsiders = [id for id in running_in(seen.world, self._ids) if id not in side]
         for owner, view in self._templates(seen):
-            copies = {id: _with_id(view, id) for id in outsiders if id.kind == owner.kind}
+            copies = {id: with_id(view, id) for id in outsiders if id.kind == owner.kind}
             yield self._replacing(seen.views, copies)
 
     def _holds_with_others_reset(self, side: frozenset[Id], seen: Observation) -> bool:
@@ -109,7 +117,7 @@ class ConflictTest:
         first_number = max(id.number for id in self._ids) + 1
         for owner, view in templates:
             for count in (1, len(self._ids) + 1):
-                more = [_with_id(view, Id(owner.kind, first_number + n)) for n in range(count)]
+                more = [with_id(view, Id(owner.kind, first_number + n)) for n in range(count)]
                 # In one place only, they might just displace `nodes[0]` or `nodes[-1]`.
                 clusters = (*seen.views, *more), (*more, *seen.views)
                 if all(self._is_true(seen._replace(views=views)) for views in clusters):
@@ -173,7 +181,8 @@ class ConflictTest:
         return [*views]
 
 
-def _with_id(view: Any, id: Id) -> Any:
+def with_id(view: Any, id: Id) -> Any:
+    """A view as another process would have it."""
     if not isinstance(getattr(view, "id", None), Id):
         return view
     if not is_record(type(view)):

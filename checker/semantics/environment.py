@@ -210,7 +210,9 @@ class Environment(_Fixed):
             suspects it. If the links are declared `"reliable"`, only a node that never returns
             loses what it has sent. `"auto"` is clean in a plain check, and abrupt in a deep check.
             `"fading"` is clean, but a set network repeats a dead node's message only finitely
-            often. A check of progress changes to it by itself if that matters.
+            often. On links that are declared `"reliable"`, it also need not repeat a message
+            after its receiver has restarted. A check of progress changes to it by itself if that
+            matters.
 
     Example:
         ```python
@@ -256,6 +258,14 @@ class Environment(_Fixed):
     def has_abrupt_crashes(self) -> bool:
         """Whether a node can crash, and lose messages by that."""
         return self.crash_mode == "abrupt" and self.budget.has_crashes
+
+    @property
+    def repeats_after_restarts(self) -> bool:
+        """Whether a set network can give a restarted node a message that it has already had, although
+        the links are declared reliable. No transport does that."""
+        budget = self.budget
+        has_restarts = bool(budget.rollouts or (budget.has_crashes and budget.restarts))
+        return self.network == "set" and self.links == "reliable" and has_restarts
 
     @property
     def has_lossy_outages(self) -> bool:

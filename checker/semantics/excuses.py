@@ -1,7 +1,8 @@
 """The forms of a property that are required only while enough nodes work.
 
-A declaration is applied literally. `NAME_with_majority` has none, and so excuses a lack of progress but
-not a conflict.
+`holds="with-all-nodes"` is applied literally. `holds="with-majority"` excuses everything without a
+majority, except a conflict between the sides of a partition. `NAME_with_majority` rests on a guess, and
+so excuses less: only a lack of progress.
 """
 
 from collections.abc import Callable
@@ -11,7 +12,7 @@ from typing import Any
 import attrs
 
 from splitbrain.semantics.conflicts import ConflictTest, Views
-from splitbrain.spec.majority import SUFFIX, Quorum, running_in, side_of
+from splitbrain.spec.majority import SUFFIX, Quorum
 from splitbrain.spec.properties import Observation, Property, Situation, Word, make_property
 from splitbrain.spec.protocol import Protocol
 from splitbrain.spec.values import Id
@@ -24,7 +25,7 @@ def as_declared(prop: Property, protocol: Protocol) -> Property:
     quorum = Quorum.declared_by(prop, protocol)
     if not quorum.groups:
         return prop
-    excuse = DeclaredExcuse(quorum)
+    excuse = DeclaredExcuse(quorum) if quorum.needs_all else SidesExcuse(prop, protocol, quorum)
     excused = _excused(prop, prop.name, excuse)
     if prop.kind != "at_rest":
         return excused
@@ -95,7 +96,7 @@ def _observation(prop: Property, views: Views, others: tuple[Any, ...]) -> Obser
 
 
 class DeclaredExcuse:
-    """The `Excuse` of a property that says what it needs."""
+    """The `Excuse` that applies whenever a quorum is lost."""
 
     def __init__(self, quorum: Quorum) -> None:
         self.quorum = quorum
@@ -116,36 +117,36 @@ class DeclaredExcuse:
         return self.may_apply(_with_down(seen.world, failed_disks))
 
 
-class MajorityExcuse(DeclaredExcuse):
-    """The `Excuse` of `NAME_with_majority`."""
+class SidesExcuse(DeclaredExcuse):
+    """The `Excuse` of `holds="with-majority"`. It spares no second leader in an even split."""
 
     def __init__(self, prop: Property, protocol: Protocol, quorum: Quorum) -> None:
         super().__init__(quorum)
         self._conflict = ConflictTest(prop, protocol)
-        self._ids = tuple(protocol.processes())
 
     def always_applies(self, world: Situation) -> bool:
         """See `Excuse`."""
-        return self.may_apply(world) and len(self._sides(world)) < 2
+        return self.may_apply(world) and len(self._conflict.sides(world)) < 2
 
     def applies(self, seen: Observation, failed_disks: frozenset[Id] = frozenset()) -> bool:
         """See `Excuse`."""
-        with_disks = _with_down(seen.world, failed_disks)
-        if not self.may_apply(with_disks):
-            return False
-        sides = self._sides(seen.world)
-        if len(sides) > 1 and self._conflict.is_between_sides(sides, seen):
+        return super().applies(seen, failed_disks) and not self._conflict.is_between_sides(seen)
+
+
+class MajorityExcuse(SidesExcuse):
+    """The `Excuse` of `NAME_with_majority`."""
+
+    def applies(self, seen: Observation, failed_disks: frozenset[Id] = frozenset()) -> bool:
+        """See `Excuse`."""
+        if not super().applies(seen, failed_disks):
             return False
         if self.quorum.is_stopped(seen.world):
             # Two survivors of five may differ only because nobody can bring them up to date.
             return True
         if self._conflict.is_between_nodes(seen):
             return False
+        with_disks = _with_down(seen.world, failed_disks)
         return self.quorum.is_stopped(with_disks) or not self._conflict.is_forbidden_state(seen)
-
-    def _sides(self, world: Situation) -> list[frozenset[Id]]:
-        sides = (side_of(id, self._ids, world) for id in running_in(world, self._ids))
-        return [*dict.fromkeys(sides)]
 
 
 def _with_down(world: Situation, ids: frozenset[Id]) -> Situation:

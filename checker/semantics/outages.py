@@ -21,7 +21,8 @@ runs in which one message of the channel is lost and another arrives later, as a
 set network would otherwise have a state for each subset of all that the node has ever sent.
 
 **A fading crash** loses nothing. In a set network, any delivery from a node that stays down may be that
-of the last copy.
+of the last copy. On reliable links, so may any delivery to a node that can still crash and restart,
+because no transport resends a message that has arrived.
 """
 
 from collections.abc import Collection, Iterable
@@ -135,7 +136,8 @@ class Outages:
         has_only_crashes = self.crashes_lose and not (budget.partitions or budget.rollouts)
         #: Whether some loss waits for the failure detector.
         self.are_noticed = self._links_lose and self._has_detector and not has_only_crashes
-        is_fading = environment.crash_mode == "fading" and budget.has_crashes
+        has_copies = budget.has_crashes or environment.repeats_after_restarts
+        is_fading = environment.crash_mode == "fading" and has_copies
         hides_delays = Reductions(environment, observed).hides_delays
         #: Whether a delivery can take a message out of a set network.
         self.have_last_copies = is_fading and environment.network == "set" and not hides_delays
@@ -173,10 +175,13 @@ class Outages:
 
     def after_last_copy(self, world: World, src: Id, dst: Id) -> World | None:
         """The fault state after a last copy has arrived on this channel; None if none can."""
-        if not (self.have_last_copies and src in world.crashed()):
-            return None
         is_open = world.steps(dst) and (src, dst) not in world.blocked
-        return world.without_restart_of(src) if is_open else None
+        if not (self.have_last_copies and is_open):
+            return None
+        if src in world.crashed():
+            return world.without_restart_of(src)
+        may_forget = self._environment.repeats_after_restarts and world.may_restart_again(dst)
+        return world if may_forget else None
 
     def silenced(self, world: World) -> frozenset[Id]:
         """The nodes whose messages a set network must stop repeating in a fair run."""

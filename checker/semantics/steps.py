@@ -346,12 +346,12 @@ class Steps:
                 yield action, attrs.evolve(state, flight=lose(state.flight, envelope), world=after)
 
     def last_copies(self, state: ClusterState, only: Envelope | None = None) -> Iterator[Move]:
-        """Deliveries after which a set network no longer repeats the message of a crashed node.
+        """Deliveries after which a set network no longer repeats the message.
 
         Args:
             only: One message that may arrive next.
         """
-        if not (self._outages.have_last_copies and state.world.down):
+        if not self._outages.have_last_copies:
             return
         for envelope in (only,) if only else state.flight:
             dst, src = envelope.channel

@@ -14,7 +14,7 @@ reads besides `id`, so that one call can serve many views.
 import inspect as signatures
 import re
 import typing
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Collection, Iterable, Sequence
 from inspect import getdoc, isfunction
 from typing import Any, Literal, NamedTuple, get_args
 
@@ -90,6 +90,21 @@ class Situation:
     down: frozenset[Id] = frozenset()
     paused: frozenset[Id] = frozenset()
     cut: frozenset[tuple[Id, Id]] = frozenset()
+
+    def reaches_majority(self, id: Id, voters: Collection[Id]) -> bool:
+        """Whether a process runs, and exchanges messages with a majority of the voters.
+
+        Args:
+            id: Any process. If it is a voter, it counts for that majority.
+            voters: All voters, including those that are down or paused.
+
+        Returns:
+            False also if the process is down or paused.
+        """
+        stopped = self.down | self.paused
+        running = [voter for voter in voters if voter not in stopped]
+        reached = [voter for voter in running if self.cut.isdisjoint([(id, voter), (voter, id)])]
+        return id not in stopped and 2 * len(reached) > len(voters)
 
 
 @attrs.frozen(cache_hash=True)
@@ -495,12 +510,13 @@ def at_rest(
     """Declare a property that must be true in every quiescent state.
 
     A state is quiescent if the cluster can take no step of its own. The function is written like an
-    `invariant`.
+    `invariant`. It is also violated if a cluster that never becomes quiescent cannot make it true.
 
     Args:
         holds: When it is required: `"always"`, `"with-majority"` (while a majority of the voters is
-            running and connected) or `"with-all-nodes"` (while there is no outage). Without it, a
-            plain check requires it always, and a deep check only with a majority.
+            running and connected) or `"with-all-nodes"` (while there is no outage). The second
+            never excuses a conflict between the sides of a partition. Without it, a plain check
+            requires the property always, and a deep check only with a majority.
         about: A `reachable` property that describes the situation of interest. If that never
             occurs, the verdict is "vacuous" instead of "holds".
         folds: The `history` variables whose values the function takes after the views.

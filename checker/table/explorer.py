@@ -118,7 +118,7 @@ class TableExplorer:
             stopped = stopped or find_rest(search.workspace)
             if stopped is None:
                 self.counts.bounded = search.workspace.count_bounded()
-            seeks_livelock = request.livelocks and request.has_levels and stopped is None
+            seeks_livelock = request.livelocks and not request.takes_walks and stopped is None
             # Only the livelock of the last pass is reported.
             if seeks_livelock and not self._context.system.has_removed_wrongly():
                 from splitbrain.table.search.livelock import find_livelock

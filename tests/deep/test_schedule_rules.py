@@ -162,7 +162,8 @@ def test_idle_workers_may_begin_the_frequent_pairs_during_the_last_row(monkeypat
     in_view = []
 
     def record(runner, trial, upcoming=()):
-        if trial.work == WORK.row:
+        # The searches of several crashes follow the rows, with the same work.
+        if trial.work == WORK.row and dict(trial.scope.rules).get("crashes", 0) < 2:
             in_view[:] = [dict(each.scope.rules).get("restarts") for each in upcoming]
         return run(runner, trial)
 

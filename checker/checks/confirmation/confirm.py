@@ -72,7 +72,7 @@ def confirm(plan: Plan, task: Task, found: SearchResult) -> Confirmed:
 
 
 def _confirm_lasso(plan: Plan, prop: Property, lasso: Lasso) -> None:
-    walk_again(plan.system(), prop, lasso.run)
+    walk_again(plan.system(), prop, lasso.run, is_trapped=True)
     if prop.is_liveness and (why := lasso_objection(plan.system(), prop, lasso)):
         raise SplitbrainError(f"the lasso of {prop.name} is wrong: {why}")
 

@@ -2,14 +2,16 @@
 
 from collections.abc import Generator, Iterator
 
-from splitbrain.checks.diagnosis.decorators import declaring_decorator
+from splitbrain.checks.diagnosis.decorators import declaring_decorator, preparation
 from splitbrain.checks.diagnosis.inactivity import names_read
+from splitbrain.checks.diagnosis.lagging_nodes import node_exemption
 from splitbrain.checks.diagnosis.walks import finish
 from splitbrain.checks.report import Report, Result
 from splitbrain.search.graphs import breadth_first
 from splitbrain.search.monitor import Monitor, Verdict
 from splitbrain.search.sources import is_shipped
-from splitbrain.semantics.excuses import MajorityExcuse
+from splitbrain.semantics.conflicts import ConflictTest
+from splitbrain.semantics.excuses import SidesExcuse
 from splitbrain.semantics.state import ClusterState
 from splitbrain.semantics.system import System
 from splitbrain.spec.majority import Quorum, asks_for_progress, lacks_voters
@@ -40,12 +42,12 @@ def outage_exemption(
     if plan.lacks_detector:
         # The verdict names that likelier cause.
         return
+    if lines := node_exemption(report, result):
+        yield from lines
+        return
     # The form that needs a majority has other arguments than the function that the author edits.
     prop = prop.declared
     name = prop.name
-    if prop.holds and not prop.is_shipped:
-        # The author has said when it is required.
-        return
     # A shipped property of quiescent states is mostly one of safety, which no outage excuses.
     if prop.is_shipped and (is_shipped(type(plan.protocol)) or not prop.is_progress):
         return
@@ -56,10 +58,19 @@ def outage_exemption(
             " nodes conflict or are in a state that it forbids, and do not merely lack progress."
         )
         return
+    if prop.holds and not prop.is_shipped:
+        # The author has said when it is required.
+        return
     if not _is_due_to_outage(system, result):
         return
     assert result.run
     _, last = result.run[-1]
+    if _do_sides_conflict(system, prop, last):
+        yield (
+            f"{name} is true of each side of the partition, but not of both together. That is a"
+            " conflict, which an exemption would hide."
+        )
+        return
     outages = "down, cut off or paused"
     condition = "world.down or world.cut or world.paused"
     if names_read(prop, {*map(type, system.views(last))}) & {"up", "down"}:
@@ -81,7 +92,7 @@ def outage_exemption(
         return
     yield (
         f"{name} fails while a node is {outages}, and such an outage need never end."
-        f" If it is not required during one, {_preparation(prop)}begin it with:"
+        f" If it is not required during one, {preparation(prop)}begin it with:"
     )
     yield f"    if {condition}:"
     yield "        return True"
@@ -99,29 +110,20 @@ def _declaration(protocol: Protocol, prop: Property, world: Situation) -> Iterat
     yield _SAYS_NOTHING
 
 
-def _preparation(prop: Property) -> str:
-    steps = []
-    if prop.is_shipped:
-        steps.append("copy it into your model")
-    if prop.kind in ("eventually", "leads_to"):
-        # With those, one short outage would meet the goal, and hide all that follows.
-        steps.append('state its goal as "nothing is pending" with @infinitely_often')
-    if prop.over != "cluster":
-        steps.append("remove over= and let it take all views")
-    if prop.fields is not None:
-        steps.append("remove fields=")
-    if "world" not in prop.words:
-        steps.append("give it a last parameter `world`")
-    return f"{', '.join(steps)}, and " if steps else ""
-
-
 def _is_conflict(system: System, result: Result) -> bool:
     """Without a majority, only a conflict is reported, and the exemption would hide it."""
     excuse = result.property.excuse
-    if not (isinstance(excuse, MajorityExcuse) and result.run):
+    if not (isinstance(excuse, SidesExcuse) and result.run):
         return False
     _, last = result.run[-1]
     return excuse.may_apply(system.situation(last))
+
+
+def _do_sides_conflict(system: System, prop: Property, state: ClusterState) -> bool:
+    if not system.subject.has_plain_states:
+        return False
+    seen = Monitor(system, (), system.folds).observation(prop, state)
+    return ConflictTest(prop, system.protocol).is_between_sides(seen)
 
 
 def _is_due_to_outage(system: System, result: Result) -> bool:

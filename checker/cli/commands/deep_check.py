@@ -35,7 +35,7 @@ from splitbrain.cli.reports.table_parts import (
 from splitbrain.cli.reports.verdict import print_assumptions, print_verdict_line
 from splitbrain.deep.findings import DeepFinding
 from splitbrain.deep.ledger import DeepListener
-from splitbrain.deep.next_steps import next_steps
+from splitbrain.deep.next_steps import next_steps, node_exemptions
 from splitbrain.deep.rows import DeepRow
 from splitbrain.deep.schedule import (
     deep_table,
@@ -184,7 +184,11 @@ def _goal_advice(table: Table) -> list[str]:
     tries_restarts = any(row.name == "restarts" and row.is_claimed for row in table.rows)
     exemption_of = partial(outage_exemption, tries_restarts=tries_restarts)
     with redirect_stdout(sys.stderr):
-        findings = [*table.failures, *table.blocking_doubts]
+        # `next_steps` has the advice for these.
+        answered = node_exemptions(table)
+        findings = [
+            each for each in (*table.failures, *table.blocking_doubts) if each not in answered
+        ]
         exemptions = [tuple(exemption_of(each.report, each.result)) for each in findings]
     # A goal that fails with a crash often fails with a partition too.
     lines = [line for exemption in dict.fromkeys(exemptions) for line in exemption]

@@ -96,9 +96,12 @@ class ProgressTest:
         return None
 
 
-def symptom_of(system: System, prop: Property) -> Symptom:
-    """How a shorter run, or one in another scope, must fail to have the same violation."""
-    if prop.is_progress:
+def symptom_of(system: System, prop: Property, *, is_trapped: bool = False) -> Symptom:
+    """How a shorter run, or one in another scope, must fail to have the same violation.
+
+    is_trapped: whether the run ends in a trap, as that of an `@at_rest` property may.
+    """
+    if prop.is_progress or is_trapped:
         return Symptom(
             Monitor(system, (), system.folds), check=ProgressTest(system, prop).violation
         )

@@ -39,7 +39,7 @@ def link_states(
 ) -> int:
     """Mark states as free if they escape or have a free successor in the same world; link the rest.
 
-    A state escapes if it has no successor in the same world, is not calm, or has a held process.
+    A state escapes if it has no successor in the same world, has a paused process, or has a held one.
     Returns the new size, or -2 on overflow.
 
     Args:
@@ -60,7 +60,7 @@ def link_states(
             continue
         unpack_visible(tables, rows, at, fields)
         world = fields[n]
-        escaping = tables.calm[world] == 0
+        escaping = tables.paused[world] != 0
         for i in range(n):
             if tables.stepping[world, i] and escapes.held[i, fields[i]]:
                 escaping = True

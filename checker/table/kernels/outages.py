@@ -83,7 +83,7 @@ def add_outage_losses(tables: Tables, scratch: Scratch) -> None:
 
 @device
 def add_last_copies(tables: Tables, scratch: Scratch) -> None:
-    """List the deliveries that take the message of a crashed node out of a set network."""
+    """List the deliveries that take their message out of a set network."""
     n = tables.n
     lists = tables.lists
     for x in range(tables.channels):

@@ -17,16 +17,17 @@ from splitbrain.table.native.fingerprint import sources_digest
 from splitbrain.table.native.kernel_cache import DRAFT, LIST, SYMBOL, TALLY
 from splitbrain.table.native.link import load
 
-_BREADTH_FIRST = "bfs", "recovery", "liveness"
+_BREADTH_FIRST = "bfs", "recovery", "liveness", "dfs-livelocks"
 _PROGRESS = "recovery", "liveness"
 #: The searches that need each module's kernels; all searches need the unlisted modules. "recovery" and
-#: "liveness" are breadth-first searches followed by that analysis.
+#: "liveness" are breadth-first searches followed by that analysis, and
+#: "dfs-livelocks" is a depth-first one.
 _NEEDED_BY = {
     "bfs": _BREADTH_FIRST, "evaluate": _BREADTH_FIRST, "escapes": _BREADTH_FIRST,
     "screening": _BREADTH_FIRST,
     "recovery": _PROGRESS, "beyond_bounds": _PROGRESS, "unaided": _PROGRESS,
     "fair_cycles": ("liveness",),
-    "dfs": ("dfs",), "shards": (), "deltas": (),
+    "dfs": ("dfs", "dfs-livelocks"), "shards": (), "deltas": (),
     "random_walks": ("random",),
 }  # fmt: skip
 
