@@ -8,24 +8,10 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
 from splitbrain.traces.assumptions import Assumption
+from splitbrain.traces.faults import FAULTS
 from splitbrain.traces.plain import short
 
-_BUDGETS = {
-    "crashes": "crashes",
-    "restarts": "restarts",
-    "lost_disks": "lost disks",
-    "damaged_disks": "damaged disks",
-    "failed_disks": "failed disks",
-    "partitions": "partitions",
-    "drops": "lost messages",
-    "duplicates": "duplicated messages",
-    "pauses": "pauses",
-    "suspicions": "false suspicions",
-    "expiries": "session expiries",
-    "drifts": "clock drifts",
-    "requests": "client requests",
-    "rollouts": "rolling restarts",
-}
+_BUDGETS = {fault.budget: fault.words for fault in FAULTS}
 _RULES = {
     "heal": {
         "any": "partitions may heal at any time",

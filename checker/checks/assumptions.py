@@ -7,14 +7,17 @@ import attrs
 from splitbrain.checks.link_caveats import loss_caveats, spared_messages, untried_losses
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.planner import is_allowed
-from splitbrain.checks.report import Report
+from splitbrain.checks.report import Report, Result
 from splitbrain.checks.scope_words import own_crashes, searched_plan, size_and_bounds
+from splitbrain.errors import CallError
+from splitbrain.search.failure import NO_FAILURE
 from splitbrain.search.livelock import Unsought
 from splitbrain.search.monitor import Verdict
 from splitbrain.search.request import EPOCH_SHIFT
 from splitbrain.semantics.system import System
-from splitbrain.spec.properties import REACHABLE_SUFFIX, Property
+from splitbrain.spec.properties import REACHABLE_SUFFIX, Property, assumptions_of, bounds_of
 from splitbrain.traces.assumptions import Assumption, in_order
+from splitbrain.traces.faults import BY_BUDGET
 from splitbrain.traces.scope import absent_faults, listed, scope_assumptions
 
 NO_DETECTOR = Assumption(
@@ -44,7 +47,16 @@ def scope_of(plan: Plan, *, keeps_spread: bool = True) -> list[Assumption]:
     """The nodes, the bounds, the budgets and the rules of the fault model."""
     if text := plan.subject.scope_text():
         return [Assumption("scope", text)]
-    return scope_assumptions(plan.scope(), size_and_bounds(plan, keeps_spread=keeps_spread))
+    size = size_and_bounds(plan, keeps_spread=keeps_spread)
+    return [*scope_assumptions(plan.scope(), size), *_assumed_faults(plan)]
+
+
+def _assumed_faults(plan: Plan) -> Iterator[Assumption]:
+    for each in assumptions_of(plan.protocol):
+        text = f"no fault breaks {each.name}"
+        yield Assumption(
+            "assumes", f"{text}: {each.sentence.rstrip('.')}" if each.sentence else text
+        )
 
 
 def _untried_faults(plan: Plan) -> Iterator[Assumption]:
@@ -71,6 +83,11 @@ def caveats(report: Report) -> Iterator[Assumption]:
         yield from spared_messages(plan)
         yield from loss_caveats(plan, plan.properties)
         yield from _untried_events(report)
+    if words := [BY_BUDGET[name].words for name in report.exploration.counts.unspent]:
+        yield Assumption("not checked", f"{listed(words)}: none happens under these assumptions")
+    for result in report.decisive:
+        if text := outside_bound(report, result):
+            yield Assumption("scope", text)
     if report.limits:
         yield beyond_limits(report.limits)
         yield from _retry_test(report)
@@ -80,6 +97,25 @@ def caveats(report: Report) -> Iterator[Assumption]:
         yield from _unsought_livelocks(report)
     if report.notes and report.verdict is Verdict.HOLDS:
         yield Assumption("assumes", "what the notes above say")
+
+
+def outside_bound(report: Report, result: Result) -> str:
+    """Says that a counterexample ends in a state that a `@bound` excludes; "" if it does not."""
+    system = result.system or report.system
+    if not (result.run and bounds_of(system.protocol)) or result.property is NO_FAILURE:
+        return ""
+    _, last = result.run[-1]
+    try:
+        names = system.exceeded_bounds(last)
+    except CallError:
+        # The search has ended at this state, without asking the bound.
+        return ""
+    if not names:
+        return ""
+    return (
+        f"the run of {result.property.name} ends outside the bound {listed(names)}, because the first"
+        " state beyond a bound is still checked; to rule out a fault, use @assumes"
+    )
 
 
 def _untried_events(report: Report) -> Iterator[Assumption]:

@@ -72,7 +72,7 @@ def _candidates(task: Task) -> list[Declaration]:
     asked = [each for prop in task.properties for each in (prop, prop.about) if each]
     if request.symmetry or DEFERRED_REPLIES in task.reductions:
         # These multiply the calls: by all renamings, and by all combinations of deferred steps.
-        readers = [each for each in (*asked, *system.bounds) if not each.blind]
+        readers = [each for each in (*asked, *system.constraints) if not each.blind]
         # Few states have the same messages.
         return [*(each for each in readers if "messages" not in each.words), *system.folds]
     if is_shipped_check(system.protocol, task.properties):

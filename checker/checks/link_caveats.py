@@ -26,7 +26,7 @@ def assumes_reliable_links(plan: Plan) -> bool:
     environment = plan.environment
     budget = environment.budget
     if environment.has_abrupt_crashes and environment.links == "auto":
-        is_reliable &= bool(budget.partitions or budget.rollouts)
+        is_reliable &= budget.has_passing_outages
     return is_reliable and plan.depends_on_links
 
 

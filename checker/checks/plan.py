@@ -25,7 +25,7 @@ from splitbrain.semantics.system import System
 from splitbrain.spec.components import parted
 from splitbrain.spec.default_properties import default_properties
 from splitbrain.spec.harness import Harness
-from splitbrain.spec.properties import Property, bounds_of, folds_of
+from splitbrain.spec.properties import Property, constraints_of, folds_of
 from splitbrain.spec.protocol import Protocol, handlers
 from splitbrain.spec.shorthands import name_of
 from splitbrain.spec.stored_values import stored_value
@@ -93,7 +93,7 @@ class Plan:
         A trace does not record which other properties were checked, and these decide the reductions.
         Early releases applied reductions whatever was observed.
         """
-        own = observed_by((*self.properties, *bounds_of(self.protocol))) & ~Observes.PROGRESS
+        own = observed_by((*self.properties, *constraints_of(self.protocol))) & ~Observes.PROGRESS
         messages = Observes.MESSAGES
         stuttering = Observes.STUTTERING
         candidates = own, own | messages, own | stuttering, messages | stuttering, Observes.NOTHING
@@ -130,12 +130,14 @@ class Plan:
     def lacks_detector(self) -> bool:
         """Whether the model handles `Suspect`, but no failure detector reports its outages."""
         budget = self.environment.budget
-        if self.environment.detector != "none" or not (budget.has_outages or budget.pauses):
+        if self.environment.detector != "none" or not (
+            budget.has_outages or budget.allows("pauses")
+        ):
             return False
         return any(handler.kind == "suspect" for handler in self.subject.handlers())
 
     def _observed(self) -> Observes:
-        observed = observed_by((*self.properties, *bounds_of(self.protocol)))
+        observed = observed_by((*self.properties, *constraints_of(self.protocol)))
         if self.environment.heals_at_rest:
             observed |= Observes.PROGRESS
         return observed
@@ -175,7 +177,7 @@ class Plan:
             del environment["gate"]
         # "any" is named only if it overrides the model's own rule, which a replay would use.
         own = own_environment(self.protocol)
-        if not budget["partitions"] or environment["heal"] == own.heal == "any":
+        if not self.environment.budget.cuts_links or environment["heal"] == own.heal == "any":
             del environment["heal"]
         is_default = "lossy" not in (environment["links"], own.links)
         if self.environment.has_abrupt_crashes:

@@ -31,7 +31,7 @@ from splitbrain.semantics.environment import Environment
 from splitbrain.semantics.reductions import Observes, observed_by
 from splitbrain.spec.components import components
 from splitbrain.spec.epochs import spread_of
-from splitbrain.spec.properties import Property, bounds_of
+from splitbrain.spec.properties import Property, bounds_of, constraints_of
 from splitbrain.spec.protocol import Protocol, handlers
 from splitbrain.spec.refinement import Refinement
 from splitbrain.spec.subject import subject_of
@@ -258,7 +258,7 @@ def _is_applicable(reduction: str, plan: Plan, prop: Property) -> bool:
 def may_remove(plan: Plan, prop: Property) -> bool:
     """Whether removing dead messages is invisible to the property."""
     bounds = bounds_of(plan.protocol)
-    observed = observed_by((prop, *bounds))
+    observed = observed_by((prop, *constraints_of(plan.protocol)))
     # Beyond a bound, dead messages are never consumed.
     unconsumed = bounds and Observes.PROGRESS in observed
     # Consuming a dead message satisfies a fairness condition, except in a model with epochs.
@@ -278,7 +278,7 @@ def may_defer(plan: Plan, prop: Property) -> bool:
         environment.network == "set"
         and environment.timing == "asynchronous"
         and budgets <= _LOCAL_BUDGETS
-        and not (joint or components(model) or bounds_of(plan.protocol))
+        and not (joint or components(model) or constraints_of(plan.protocol))
         and not spread_of(plan.protocol)
         and prop.kind in ("invariant", "step", "reachable")
         and not (prop.words or (prop.about and prop.about.words))

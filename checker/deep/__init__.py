@@ -16,7 +16,7 @@ In reading order:
 5. `shrinking.py` finds the minimal scope of a `DeepFinding`. `rows.py` grades a row, and `table.py` the
    check. `coverage.py` words a pass, and `next_steps.py` the advice after a failure.
 
-To add a kind of fault, add a row to `faults.py`. A pass rests on `claim.py`, `excuses.py`,
+A new kind of fault needs a row in `faults.py`. A pass rests on `claim.py`, `excuses.py`,
 `requiredness.py`, `spec/majority.py`,
 `semantics/excuses.py`, `semantics/conflicts.py`, `loading/fingerprint.py`,
 `loading/job_process.py`, `space.py:spent_scope`, `shrinking.py:limit_in`,

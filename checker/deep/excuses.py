@@ -9,11 +9,13 @@ from splitbrain.checks.report import Report, Result
 from splitbrain.deep.faults import total
 from splitbrain.deep.space import Space, TrialScope
 from splitbrain.search.monitor import Monitor
+from splitbrain.semantics.environment import Budget
 from splitbrain.semantics.excuses import needs_majority_when_deep, with_majority
 from splitbrain.spec.majority import SUFFIX, Quorum, VoterGroup, asks_for_progress, declared_name
 from splitbrain.spec.properties import Property
 from splitbrain.spec.protocol import Protocol
 from splitbrain.spec.tolerance import declared_tolerance
+from splitbrain.traces.faults import Effect, budgets_with
 
 
 def excusing(
@@ -99,17 +101,21 @@ def _for_size(space: Space, protocol: Protocol, quorum: Quorum) -> Quorum:
 
 def _has_only_crashes(plan: Plan, most: int) -> bool:
     budget = plan.environment.budget
-    others = budget.partitions, budget.pauses, budget.rollouts, budget.failed_disks
-    return total(budget.crashes) <= most and not any(others)
+    crashes = total(budget.crashes)
+    return crashes <= most and _count(budget, "crashes", "stops", "pauses", "cuts") == crashes
+
+
+def _count(budget: Budget, *effects: Effect) -> int:
+    return sum(total(getattr(budget, name)) for name in budgets_with(*effects))
 
 
 def _may_be_lost(group: VoterGroup, plan: Plan) -> bool:
     """It may be true needlessly, which only makes the name of a property longer."""
     budget = plan.environment.budget
-    partitions = total(budget.partitions)
+    partitions = _count(budget, "cuts")
     if partitions > 1 or (partitions and "star" in plan.environment.cuts):
         return True
-    lost = sum(map(total, (budget.crashes, budget.pauses, budget.rollouts, budget.failed_disks)))
+    lost = _count(budget, "crashes", "stops", "pauses")
     largest_side = len(group.members) - lost
     if partitions:
         largest_side = (largest_side + 1) // 2

@@ -10,7 +10,7 @@ from splitbrain.checks.verdicts import ENDLESS_REPORTS
 from splitbrain.deep.findings import DeepFinding
 from splitbrain.deep.space import TrialScope
 from splitbrain.deep.trials import Trial, TrialResult, Undecided
-from splitbrain.semantics.environment import Budget
+from splitbrain.traces.faults import BY_BUDGET, FAULTS
 from splitbrain.traces.scope import listed
 
 BASE = "base"
@@ -18,7 +18,7 @@ COMBINATIONS = "combinations"
 DECLARATIONS = "declarations"
 NO_MAJORITY = "no_majority"
 NOT_SEARCHED = "not searched"
-_FAULT_ACTIONS = {field.name: field.metadata["action"] for field in attrs.fields(Budget)}
+_FAULT_ACTIONS = {fault.budget: fault.step for fault in FAULTS}
 
 
 class Shortfall(NamedTuple):
@@ -115,7 +115,10 @@ class DeepRow:
         decided = {*trial.properties} - {each.name for each in result.undecided}
         withdrawn = [each for each in self.undecidable if each.name in decided]
         result = result._replace(undecided=(*result.undecided, *withdrawn))
-        if self._lacks_fault(result):
+        if self.budget in result.unspent:
+            reason = f"no {BY_BUDGET[self.budget].words} happen under the model's assumptions"
+            self._add_problem(Grade.VACUOUS, reason, shortfall)
+        elif self._lacks_fault(result):
             reason = f"no {_FAULT_ACTIONS[self.budget]} ever happens"
             self._add_problem(Grade.VACUOUS, reason, shortfall)
         elif blocking := _blocking(trial, result, required):

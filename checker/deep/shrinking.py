@@ -194,7 +194,7 @@ class Shrinker:
                 yield rules | {name: times - 1}
         kept = {*BUDGETS}
         is_noticed = "detector" in self._space.implied_rules and (
-            budget.has_outages or budget.pauses
+            budget.has_outages or budget.allows("pauses")
         )
         if is_noticed and asks_for_progress(finding.result.property):
             # Without its detector, even a correct model would wait forever.

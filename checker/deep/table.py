@@ -4,7 +4,7 @@ from typing import Literal
 
 import attrs
 
-from splitbrain.checks.assumptions import NO_DETECTOR, scope_of, unsettled_runs
+from splitbrain.checks.assumptions import NO_DETECTOR, outside_bound, scope_of, unsettled_runs
 from splitbrain.checks.grades import Grade
 from splitbrain.checks.report import EXIT, STUCK, Report
 from splitbrain.checks.summary import is_short
@@ -131,8 +131,10 @@ class Table:
         if self.failures:
             # Beyond the base scope, the check turns the detector on unless that was ruled out.
             is_unnoticed = self.rows[0].has_violation and self.base.plan.lacks_detector
+            texts = [outside_bound(each.report, each.result) for each in self.failures]
+            outside = [Assumption("scope", text) for text in dict.fromkeys(texts) if text]
             return in_order(
-                [NO_DETECTOR, *self.link_caveats] if is_unnoticed else self.link_caveats
+                [*([NO_DETECTOR] if is_unnoticed else []), *outside, *self.link_caveats]
             )
         if self.base_verdict is not Verdict.HOLDS:
             return in_order(self.link_caveats)

@@ -159,6 +159,8 @@ class TrialResult(NamedTuple):
     undecided: tuple[Undecided, ...] = ()
     #: The names of the faults that the scope allows but that never occurred.
     missing: tuple[str, ...] = ()
+    #: See `unspent_budgets`.
+    unspent: tuple[str, ...] = ()
     #: The handlers that have run, and whether any has flushed its writes.
     fired: tuple[str, ...] = ()
     has_synced: bool = False
@@ -214,6 +216,7 @@ def result_of(report: Report) -> TrialResult:
         violated=declared_name(result.property) if result else "",
         undecided=tuple(undecided),
         missing=tuple(report.missing),
+        unspent=counts.unspent,
         fired=tuple(report.handlers[0]),
         has_synced=report.system.model_cache.has_synced(),
         has_livelock=bool(report.silent),

@@ -6,6 +6,7 @@ from typing import NamedTuple
 
 from splitbrain.runs.positions import Step
 from splitbrain.runs.simulation import Simulation
+from splitbrain.traces.faults import ENDS
 from splitbrain.traces.naming import rename_text
 from splitbrain.traces.story import Story
 
@@ -18,7 +19,7 @@ _HEADINGS = {
     "Timers": ("timeout", "poll", "meet"),
     "Failure detection": ("suspect", "trust", "expire"),
     "Client requests": ("request",),
-    "Recovery": ("heal", "restart", "resume", "ready"),
+    "Recovery": ENDS,
     "Faults": (),
     "Partitions": ("cut",),
     NO_EFFECT: (),

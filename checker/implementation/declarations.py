@@ -4,6 +4,7 @@ import json
 from collections.abc import Mapping, Sequence
 from difflib import get_close_matches
 from functools import cache
+from inspect import isfunction
 from typing import Any
 
 import attrs
@@ -16,7 +17,7 @@ from splitbrain.implementation.node import Input
 from splitbrain.implementation.parameters import parameter_types, read_options
 from splitbrain.spec.objects import SequentialObject
 from splitbrain.spec.options import Option
-from splitbrain.spec.protocol import declared_handlers
+from splitbrain.spec.protocol import ASSUMPTION, declared_handlers
 from splitbrain.spec.recovery import DEFAULT_ROUNDS, WAIVABLE_STAGES, Recovery
 from splitbrain.spec.values import Id
 from splitbrain.spec.view_forms import PRESENT, ViewForm
@@ -61,6 +62,7 @@ def read_declarations(adapter: type) -> Declarations:
     _check_operations(declarations)
     _check_recovery(declarations)
     _check_spelling(declarations)
+    _refuse_assumptions(declarations)
     return declarations
 
 
@@ -95,6 +97,16 @@ def _instance_named(adapter: type, name: str, cls: type, error_prefix: str) -> A
         if isinstance(other_value, cls):
             raise ModelError(f"{error_prefix}.{other_name} is not used: name it {name}")
     return None
+
+
+def _refuse_assumptions(declarations: Declarations) -> None:
+    for cls in declarations.adapter.__mro__:
+        for name, member in vars(cls).items():
+            if isfunction(member) and hasattr(member, ASSUMPTION):
+                raise ModelError(
+                    f"{declarations.error_prefix}.{name} has @assumes, which only a model supports:"
+                    " remove it, and restrict the faults with a budget"
+                )
 
 
 def _check_operations(declarations: Declarations) -> None:

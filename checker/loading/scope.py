@@ -8,6 +8,7 @@ import attrs
 from splitbrain.semantics.environment import Budget, Environment
 from splitbrain.spec.protocol import Handler, Protocol, handlers
 from splitbrain.spec.subject import subject_of
+from splitbrain.traces.faults import FAULTS
 
 
 def without_effect(environment: Environment, handlers: Collection[Handler]) -> dict[str, str]:
@@ -48,6 +49,7 @@ def _for_absent_faults(budget: Budget) -> Iterator[tuple[str, str]]:
     """The options that describe a fault whose budget is 0."""
     if not budget.partitions:
         yield "cuts", "these are shapes of partitions, and partitions is 0"
+    if not budget.cuts_links:
         yield "heal", "it applies only to partitions, and partitions is 0"
     if not budget.has_outages:
         yield "links", "it applies only to crashes and partitions, and both are 0"
@@ -117,8 +119,8 @@ def faults(environment: Environment, handlers: Collection[Handler], drops: bool)
     """
     counted = drops and not any(handler.kind == "poll" for handler in handlers)
     return tuple(
-        field.metadata["action"]
-        for field in attrs.fields(Budget)
-        if field.metadata["action"] and getattr(environment.budget, field.name)
-        if field.name != "drops" or counted
+        fault.step
+        for fault in FAULTS
+        if fault.step and getattr(environment.budget, fault.budget)
+        if fault.budget != "drops" or counted
     )

@@ -16,6 +16,7 @@ from splitbrain.semantics.outages import MESSAGE_LOST
 from splitbrain.semantics.watchdog import Stopped, Watchdog
 from splitbrain.spec.epochs import Epoch
 from splitbrain.spec.values import Id, is_record
+from splitbrain.traces.faults import FAULTS
 from splitbrain.traces.plain import plain, short
 
 _KEYS = {
@@ -28,7 +29,7 @@ _KEYS = {
     "time": (str | int | float, "a string or a number"),
 }
 #: The steps that end a fault, and need no budget of their own.
-_ENDS = {"cut": "heal", "pause": "resume"}
+_ENDS = {fault.step: fault.ends for fault in FAULTS if fault.target in ("process", "network")}
 
 
 @attrs.frozen(eq=False)
@@ -92,7 +93,7 @@ class _Reader:
         handlers = start.system.model_cache.table
         faults = allowed_faults(start.system)
         self._messages = {h.message.__name__: h.message for h in handlers if h.message}
-        ends = (_ENDS[name] for name in faults if name in _ENDS)
+        ends = (end for name in faults for end in _ENDS.get(name, ()))
         self._events = [*dict.fromkeys((*map(action_name, handlers), *faults, *ends))]
 
     def line(self, file: str, number: int, row: bytes) -> LogLine:

@@ -12,6 +12,7 @@ from splitbrain.semantics.state import Action, ClusterState, Move
 from splitbrain.semantics.system import System
 from splitbrain.semantics.world import HARMS
 from splitbrain.spec.protocol import NAMED, Envelope
+from splitbrain.traces.faults import NETWORK_STEPS, steps_of
 
 #: Selects events. An event is an action with only its kind, name, process and envelope.
 EventTest = Callable[[Action], bool]
@@ -20,9 +21,9 @@ EventTest = Callable[[Action], bool]
 _PROCESS_KINDS = (
     *("timeout", "poll", "meet", "suspect", "trust", "expire", "request", "drift", "restart"),
     *HARMS,
-    *("pause", "resume"),
+    *(kind for kind in steps_of("process") if kind not in NETWORK_STEPS),
 )
-_NETWORK_KINDS = ("heal", "heartbeats")
+_NETWORK_KINDS = tuple(kind for kind in NETWORK_STEPS if kind != "cut")
 
 
 def event_of(action: Action) -> Action:
@@ -68,7 +69,5 @@ def _message_events(envelope: Envelope, identity: int) -> tuple[Action, ...]:
     """identity: keeps envelopes apart in the cache if they are equal but differ, as 1 and True do."""
     return (
         Action("deliver", type(envelope.message).__name__, envelope.dst, envelope=envelope),
-        Action("drop", "drop", envelope=envelope),
-        Action("duplicate", "duplicate", envelope=envelope),
-        Action(MESSAGE_LOST, MESSAGE_LOST, envelope=envelope),
+        *(Action(kind, kind, envelope=envelope) for kind in (*steps_of("message"), MESSAGE_LOST)),
     )

@@ -120,7 +120,7 @@ class Follower:
         system = self.system
         state = prefix[-1][1]
         if action.kind == "cut":
-            cuts = system.cuts(state.world, [state.world.blocked | frozenset(action.pairs)])
+            cuts = system.cuts_from(state, [state.world.blocked | frozenset(action.pairs)])
             return [system.cut(state, pairs) for pairs in cuts]
         envelope = self._message(prefix) if action.envelope else None
         return event_outcomes(system, state, action, envelope)

@@ -9,6 +9,7 @@ from splitbrain.semantics.state import ClusterState
 from splitbrain.semantics.storage import memory
 from splitbrain.semantics.system import System
 from splitbrain.spec.values import Id, same
+from splitbrain.traces.faults import NETWORK_STEPS
 
 #: For each file, the number of its lines that are matched.
 Cursor = tuple[int, ...]
@@ -30,7 +31,7 @@ class Matcher:
         self._nodes = [id for id in system.ids if id in self._file_of]
         self._fields = [*dict.fromkeys(field for line in lines for field in line.fields)]
         #: Handlers named like a step of the whole network. Only a line with a node means the handler.
-        self._shared = system.event_names.shared.keys() & {"cut", "heal", "heartbeats"}
+        self._shared = system.event_names.shared.keys() & {*NETWORK_STEPS}
         self._events = {self._event(line.event, line.node) for line in lines}
 
     def _event(self, name: str | None, node: Id | None) -> tuple[str | None, bool]:

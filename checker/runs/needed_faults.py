@@ -13,8 +13,8 @@ from splitbrain.search.runs import Run
 from splitbrain.semantics.outages import MESSAGE_LOST
 from splitbrain.semantics.state import ClusterState
 from splitbrain.semantics.system import System
-from splitbrain.semantics.world import HARMS
 from splitbrain.spec.properties import Property
+from splitbrain.traces.faults import DISGUISED_STEPS, FAULT_STEPS
 from splitbrain.traces.trace import Trap
 
 #: The number of steps that all repetitions with one matching may take in a model.
@@ -24,9 +24,7 @@ MOST_REAL_STEPS = 2_000
 #: The number of states in which quiescence or recovery is sought after a repetition.
 MOST_FOLLOWING = 200
 
-_FAULTS = {*HARMS, "cut", "drop", MESSAGE_LOST, "duplicate", "pause", "drift"} - {"ready"}
-#: These are faults if they spend a budget.
-_SPURIOUS = ("suspect", "expire", "poll")
+_FAULTS = {*FAULT_STEPS, MESSAGE_LOST}
 #: Without a fault, a later message may have another term, or come from another step.
 _MATCHINGS: tuple[Matching, ...] = ("content", "origin", "type")
 
@@ -36,7 +34,8 @@ def fault_steps(run: Run) -> list[int]:
     return [
         number
         for number, ((_, before), (action, after)) in enumerate(pairwise(run), 1)
-        if action.kind in _FAULTS or (action.kind in _SPURIOUS and before.world != after.world)
+        if action.kind in _FAULTS
+        or (action.kind in DISGUISED_STEPS and before.world != after.world)
     ]
 
 

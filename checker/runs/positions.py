@@ -10,7 +10,7 @@ import attrs
 from splitbrain.runs.events import EventTest, event_of
 from splitbrain.runs.recording import Recorder
 from splitbrain.search.runs import Run
-from splitbrain.semantics.outages import MESSAGE_LOST, is_last_copy
+from splitbrain.semantics.outages import MESSAGE_LOST
 from splitbrain.semantics.state import Action, ClusterState, Move
 from splitbrain.semantics.world import Pair
 from splitbrain.spec.protocol import Envelope
@@ -152,8 +152,8 @@ class Position:
 
     def cuts_within(self, blocked: frozenset[Pair]) -> Iterator[Step]:
         """The `cuts` that block no further pairs than these. The others are not listed."""
-        world = self.state.world
-        return self._cut_steps(self.recorder.system.cuts_within(world, world.blocked | blocked))
+        blocked |= self.state.world.blocked
+        return self._cut_steps(self.recorder.system.cuts_within(self.state, blocked))
 
     def _cut_steps(self, selection: Sequence[frozenset[Pair]] | None) -> Iterator[Step]:
         seen = set()
@@ -230,7 +230,7 @@ def _same_event(one: Action, other: Action) -> bool:
 def _same_action(one: Action, other: Action) -> bool:
     if not _same_event(one, other) or (one.peer, one.reads) != (other.peer, other.reads):
         return False
-    return is_last_copy(one) == is_last_copy(other) and _alike(one.sends, other.sends)
+    return one.is_last_copy == other.is_last_copy and _alike(one.sends, other.sends)
 
 
 def _alike(ours: Iterable[Envelope], theirs: Iterable[Envelope]) -> bool:

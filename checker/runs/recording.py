@@ -38,6 +38,7 @@ from splitbrain.spec.subject import subject_of
 from splitbrain.traces import trace as plain_trace
 from splitbrain.traces.actions import envelope_text
 from splitbrain.traces.changes import STILL_ON_DISK
+from splitbrain.traces.faults import NETWORK_STEPS
 from splitbrain.traces.matching import IN_FLIGHT
 from splitbrain.traces.plain import MODEL_ERROR, NOTHING, plain
 from splitbrain.traces.replay import Replay, replay, same_action, same_event
@@ -298,7 +299,7 @@ class Recorder:
     def _moves_like(self, state: ClusterState, stored: plain_trace.Action) -> Iterator[Move]:
         if stored.kind == "cut":
             blocked = state.world.blocked | self.pairs_named(stored.pairs)
-            return self.system.cut_moves(state, self.system.cuts_within(state.world, blocked))
+            return self.system.cut_moves(state, self.system.cuts_within(state, blocked))
 
         def is_wanted(event: Action) -> bool:
             return event.name == stored.name and same_event(stored, self.action(event))
@@ -390,7 +391,7 @@ class Recorder:
         self, before: ClusterState, action: Action, after: ClusterState
     ) -> tuple[str, ClusterState]:
         """Which outcome of its event a transition is, and the state that it leads to."""
-        if action.kind in ("cut", "heal", "heartbeats"):
+        if action.kind in NETWORK_STEPS:
             return "", attrs.evolve(before, world=after.world)
         # No other event is tried, because the model may fail on one that a walk has not taken.
         event_text = self.event_line(event_of(action))

@@ -16,6 +16,8 @@ from splitbrain.semantics.system import System
 from splitbrain.spec.protocol import NAMED, Handler
 from splitbrain.spec.signatures import limit_takes_model, takes_model
 from splitbrain.spec.values import Id
+from splitbrain.traces.faults import FAULT_STEPS
+from splitbrain.traces.scope import listed
 
 _AT_BOUND = "the run is at a bound of the scope"
 
@@ -33,6 +35,8 @@ def refusal(system: System, state: ClusterState, action: Action) -> str:
         return _AT_BOUND
     if action.kind != "restart" and process in state.world.down:
         return f"{process} is down"
+    if action.kind in FAULT_STEPS and _is_refused(system, state, action):
+        return f"the model assumes {listed([each.name for each in system.assumptions])}"
     handler = handler_of(system, state, action)
     if handler is None and action.name == FLUSH.name:
         return "there is nothing to flush"
@@ -43,6 +47,15 @@ def refusal(system: System, state: ClusterState, action: Action) -> str:
     if not system.subject.has_plain_states:
         return f"the adapter does not enable {action.name}"
     return _by_handler(system, state, action, handler)
+
+
+def _is_refused(system: System, state: ClusterState, action: Action) -> bool:
+    """Whether the budget allows a fault, so that only an assumption can rule it out."""
+    if not system.assumptions:
+        return False
+    steps = [(kind, id) for kind, id, _ in system.harms(state.world)]
+    steps += [(change.kind, change.process) for change in system.changes(state.world)]
+    return (action.kind, action.process) in steps
 
 
 def _by_handler(system: System, state: ClusterState, action: Action, handler: Handler) -> str:

@@ -55,7 +55,7 @@ def choose_at_random(position: Position, random: Random) -> Step | None:
     for step in position.steps:
         if step.changes_state:
             kinds[step.kind] = [*kinds.get(step.kind, ()), step]
-    if system.is_within(position.state) and len(cuts := system.cuts(position.state.world)):
+    if system.is_within(position.state) and len(cuts := system.cuts_from(position.state)):
         kinds["cut"] = cuts
     if not kinds:
         return None

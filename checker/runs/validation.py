@@ -28,6 +28,7 @@ from splitbrain.semantics.state import ClusterState, Move
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.watchdog import Stopped, Watchdog
 from splitbrain.spec.subject import subject_of
+from splitbrain.traces.faults import FAULTS
 from splitbrain.traces.plain import plain, short
 
 #: The first pass keeps a message in flight for this many lines of the log.
@@ -124,7 +125,7 @@ class _Search:
         self._monotone = (
             environment.network != "fifo"
             and environment.timing == "asynchronous"
-            and not any("messages" in bound.words for bound in system.bounds)
+            and not any("messages" in bound.words for bound in system.constraints)
         )
         self._watchdog = watchdog
         #: The runs of the current pass, and the bound of the scope that cuts one of them short.
@@ -343,9 +344,7 @@ class _Search:
             for move in system.fault_free_steps(state, limited=False):
                 if move not in within and is_allowed(move):
                     return f"the limit of {move[0].name} cuts a run short: raise it with --set"
-        budgets = [
-            (f.metadata["action"], f.name) for f in attrs.fields(Budget) if getattr(first, f.name)
-        ]
+        budgets = [(fault.step, fault.budget) for fault in FAULTS if getattr(first, fault.budget)]
         budgets += ((handler.name, "requests") for handler in system.model_cache.of("request"))
         events = {line.event for line, _ in self._matcher.heads(node.cursor)}
         spent = [

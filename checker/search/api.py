@@ -100,6 +100,8 @@ class Counts:
     last_view: int = 0
     #: For a complete search, the states outside the model's state constraints.
     bounded: int = 0
+    #: For a complete search, see `unspent_budgets`.
+    unspent: tuple[str, ...] = attrs.field(default=(), kw_only=True)
     #: HUNTING, "searching", "filling tables", COMPILING, VERIFYING or "writing".
     phase: str = "searching"
     #: Whether a property is violated while others are undecided.

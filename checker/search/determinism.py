@@ -205,9 +205,9 @@ def _happens(system: System, before: ClusterState, action: Action, state: Cluste
 
 def holds(system: System, monitor: Monitor, prop: Property, *args: Any) -> bool:
     """Evaluate a property or bound without memoising the result."""
-    return (
-        system.ask_bound(prop, *args) if prop in system.bounds else monitor.ask(prop, *args) is True
-    )
+    if prop in system.constraints:
+        return system.ask_bound(prop, *args)
+    return monitor.ask(prop, *args) is True
 
 
 def _effects(system: System, call: MemoisedCall, *args: Any) -> Any:

@@ -13,7 +13,12 @@ from splitbrain.search.api import Enough
 from splitbrain.search.monitor import Monitor
 from splitbrain.search.reference import ReferenceSearch
 from splitbrain.search.visited import NO_PARENT, VisitedStates
-from splitbrain.search.whole_graph import count_out_of_bounds, judge_progress, seek_livelock
+from splitbrain.search.whole_graph import (
+    count_out_of_bounds,
+    find_unspent,
+    judge_progress,
+    seek_livelock,
+)
 from splitbrain.semantics.partitions import MOST_LISTED
 from splitbrain.semantics.state import count_parts
 from splitbrain.semantics.stop_reason import StopReason
@@ -157,6 +162,7 @@ class Explorer(ReferenceSearch):
     def _analyse(self, stopped: StopReason | None) -> None:
         if stopped is None:
             self.counts.bounded = count_out_of_bounds(self.system, self.visited)
+            self.counts.unspent = find_unspent(self.system, self.visited)
         if not isinstance(self.monitor, Monitor):
             return
         if stopped is None and self.request.livelocks:

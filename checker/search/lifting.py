@@ -13,7 +13,7 @@ from splitbrain.errors import NotApplicableError
 from splitbrain.search.lasso import Lasso
 from splitbrain.search.request import DEAD_MESSAGES
 from splitbrain.search.runs import Run
-from splitbrain.semantics.outages import MESSAGE_LOST, is_last_copy
+from splitbrain.semantics.outages import MESSAGE_LOST
 from splitbrain.semantics.state import Action, ClusterState, Move
 from splitbrain.semantics.system import System
 from splitbrain.spec.values import same_items
@@ -57,13 +57,13 @@ def _continued(system: System, run: Run, reduced: Run) -> Run:
     """The run with the steps of a reduced one that begins where it ends."""
     moves = list(run)
     for at, (action, after) in enumerate(reduced[1:]):
-        is_last = is_last_copy(action)
+        is_last = action.is_last_copy
         while True:
             state = moves[-1][1]
             # Cuts come last, and there may be millions.
             parts = [frozenset(action.pairs) | after.world.blocked] if action.kind == "cut" else []
             steps = system.successors(state, parts if not system.partitions.listable else None)
-            alike = (m for m in steps if m[0] == action and is_last_copy(m[0]) == is_last)
+            alike = (m for m in steps if m[0] == action and m[0].is_last_copy == is_last)
             move = next((m for m in alike if _extends(m[1], after)), None)
             if move:
                 break

@@ -7,7 +7,6 @@ import attrs
 
 from splitbrain.errors import ModelError
 from splitbrain.search.runs import Run
-from splitbrain.semantics.outages import is_last_copy
 from splitbrain.semantics.state import Action, ClusterState, Move
 from splitbrain.semantics.system import System
 from splitbrain.spec.panics import Panicked
@@ -80,7 +79,7 @@ def _similar(
     action = move[0]
     world = move[1].world
     if action.kind == "cut":
-        cuts = system.cuts_within(state.world, world.blocked) if system.is_within(state) else ()
+        cuts = system.cuts_within(state, world.blocked) if system.is_within(state) else ()
         return [system.cut(state, pairs) for pairs in cuts if pairs >= {*action.pairs}]
     if action.envelope is None:
         return event_outcomes(system, state, action, None, limited=limited)
@@ -175,5 +174,5 @@ def _likeness(move: Move, wanted: Move) -> tuple[Any, ...]:
         one.label == other.label,
         one.sends == other.sends,
         same_locals,
-        is_last_copy(one) == is_last_copy(other),
+        one.is_last_copy == other.is_last_copy,
     )

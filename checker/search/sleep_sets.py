@@ -25,7 +25,8 @@ def may_sleep(system: System, properties: tuple[Property, ...], request: SearchR
     They need independent steps, which these rule out: synchronous timing, where one process's step
     enables another's timeout; symmetry, where other units sleep in a renamed state; dead-message
     removal; histories, which depend on the order of steps; step properties, which must see every
-    step; state constraints, beyond which the other order is not expanded; and shared components.
+    step; state constraints, beyond which the other order is not expanded; assumptions, under which
+    one process's step allows another's fault; and shared components.
 
     Histories and step properties concern only steps that change a view, but exempting the others
     saved only 0 to 8 percent of all steps.
@@ -34,6 +35,6 @@ def may_sleep(system: System, properties: tuple[Property, ...], request: SearchR
         request.has_levels
         and not (request.symmetry or system.dead_messages)
         and system.environment.timing == "asynchronous"
-        and not (system.folds or system.bounds or system.model_cache.components)
+        and not (system.folds or system.constraints or system.model_cache.components)
         and all(prop.kind != "step" for prop in properties)
     )

@@ -120,7 +120,9 @@ class Symmetry:
                 )
         for prop, results in evaluated.items():
             kind = "bound" if prop in system.bounds else "property"
-            evaluate = system.is_within_bound if kind == "bound" else monitor.evaluate_instance
+            if prop in system.assumptions:
+                kind = "assumption"
+            evaluate = monitor.evaluate_instance if kind == "property" else system.is_within_bound
             for args, result in agenda.items(results):
                 for by in self.renamings:
                     renamed = evaluate(prop, *self._renamed_arguments(prop, args, by))

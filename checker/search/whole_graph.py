@@ -11,6 +11,7 @@ from splitbrain.search.lasso import ProgressResult
 from splitbrain.search.livelock import Livelock, Unsought, find_livelock
 from splitbrain.search.monitor import Monitor
 from splitbrain.search.recovery import Explored, is_bounded, judge
+from splitbrain.search.unspent import unspent_budgets
 from splitbrain.search.visited import VisitedStates
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.system import System
@@ -23,6 +24,13 @@ def count_out_of_bounds(system: TransitionSystem, visited: VisitedStates) -> int
     if not (isinstance(system, System) and system.bounds):
         return 0
     return sum(not system.is_within(state) for state in visited.states)
+
+
+def find_unspent(system: TransitionSystem, visited: VisitedStates) -> tuple[str, ...]:
+    """See `unspent_budgets`."""
+    if not isinstance(system, System):
+        return ()
+    return unspent_budgets(system, (state.world for state in visited.states))
 
 
 def seek_livelock(

@@ -6,7 +6,7 @@ command line follow the same rules.
 
 from collections.abc import Sequence
 from itertools import permutations
-from typing import Any, Literal, get_args
+from typing import Any, ClassVar, Literal, get_args
 
 import attrs
 
@@ -14,6 +14,7 @@ from splitbrain.errors import ModelError, did_you_mean
 from splitbrain.semantics.network import NetworkKind
 from splitbrain.semantics.shares import Times, budget, check_names, is_unlimited
 from splitbrain.spec.values import Id
+from splitbrain.traces.faults import FAULTS, Effect, budgets_with
 
 Timing = Literal["asynchronous", "synchronous"]
 Detector = Literal["none", "perfect", "eventually-perfect"]
@@ -60,6 +61,8 @@ class _Fixed:
     __slots__ = ("given",)
     #: The fields that the caller has set, even if to their defaults.
     given: frozenset[str]
+    #: The last field that `repr` always shows. New fields come after it.
+    _LAST_EARLY_FIELD: ClassVar[str]
 
     def __new__(cls, *values: Any, **named: Any) -> Any:
         """Raise ModelError for an unknown field."""
@@ -71,6 +74,17 @@ class _Fixed:
         instance = super().__new__(cls)
         object.__setattr__(instance, "given", frozenset([*known[: len(values)], *named]))
         return instance
+
+    def __repr__(self) -> str:
+        """Omit the defaults of later fields, because catalogues store digests of this text."""
+        fields = attrs.fields(type(self))  # type: ignore[arg-type]
+        last_early = [field.name for field in fields].index(self._LAST_EARLY_FIELD)
+        texts = [
+            f"{field.name}={getattr(self, field.name)!r}"
+            for at, field in enumerate(fields)
+            if at <= last_early or getattr(self, field.name) != field.default
+        ]
+        return f"{type(self).__name__}({', '.join(texts)})"
 
     def is_chosen(self, name: str) -> bool:
         """Whether the author has set a field, even if to its default."""
@@ -84,7 +98,7 @@ class _Fixed:
         return f"has no {name!r}{did_you_mean(name, known)}; it has {', '.join(known)}"
 
 
-@attrs.frozen(cache_hash=True)
+@attrs.frozen(cache_hash=True, repr=False)
 class Budget(_Fixed):
     """The maximum number of faults of each kind, and of client requests, in one run.
 
@@ -112,20 +126,23 @@ class Budget(_Fixed):
             crashes or restarts.
     """
 
-    crashes: Times = budget("Crashes of nodes.", "crash", "role")
-    restarts: Times = budget("Restarts of crashed nodes.", "restart", "role")
-    lost_disks: Times = budget("Disks lost by crashed nodes.", "disk-lost", "role")
-    damaged_disks: Times = budget("Disks damaged while a node is down.", "disk-damaged", "role")
-    failed_disks: Times = budget("Disks on which writes fail.", "disk-failed", "role")
-    partitions: Times = budget("Network partitions; each may heal.", "cut", "link")
-    drops: int = budget("Messages lost.", "drop")
-    duplicates: int = budget("Messages delivered twice.", "duplicate")
-    pauses: Times = budget("Node pauses.", "pause", "role")
-    suspicions: int = budget("False suspicions of the failure detector.")
-    expiries: int = budget("Session expiries of healthy nodes.")
-    drifts: int = budget("Clock-drift faults.", "drift")
-    requests: int = budget("Client requests.")
-    rollouts: Times = budget("Rolling restarts of all nodes.", "stop", "role")
+    _LAST_EARLY_FIELD: ClassVar[str] = "rollouts"
+
+    # `traces/faults.py` declares each of these, in the same order.
+    crashes: Times = budget()
+    restarts: Times = budget()
+    lost_disks: Times = budget()
+    damaged_disks: Times = budget()
+    failed_disks: Times = budget()
+    partitions: Times = budget()
+    drops: int = budget()
+    duplicates: int = budget()
+    pauses: Times = budget()
+    suspicions: int = budget()
+    expiries: int = budget()
+    drifts: int = budget()
+    requests: int = budget()
+    rollouts: Times = budget()
 
     @property
     def has_shares(self) -> bool:
@@ -140,12 +157,26 @@ class Budget(_Fixed):
     @property
     def has_crashes(self) -> bool:
         """Whether a process can go down other than in a rollout. A failed disk may stop it."""
-        return bool(self.crashes or self.failed_disks)
+        return self.allows("crashes")
+
+    @property
+    def cuts_links(self) -> bool:
+        """Whether a link can be cut."""
+        return self.allows("cuts")
+
+    @property
+    def has_passing_outages(self) -> bool:
+        """Whether there can be an outage that needs no budget to end."""
+        return self.allows("stops", "cuts")
 
     @property
     def has_outages(self) -> bool:
         """Whether a process can be down, or a link cut."""
-        return bool(self.has_crashes or self.rollouts or self.partitions)
+        return self.has_crashes or self.has_passing_outages
+
+    def allows(self, *effects: Effect) -> bool:
+        """Whether some fault with one of these effects has a budget."""
+        return any(getattr(self, name) for name in budgets_with(*effects))
 
     def singles_out(self, id: Id) -> bool:
         """Whether this process has a budget of its own."""
@@ -167,13 +198,13 @@ class Budget(_Fixed):
             f"{a.kind}-{b.kind}": frozenset({a.kind, b.kind})
             for a, b in permutations((*ids, *components), 2)
         }
-        for field in attrs.fields(Budget):
-            if field.metadata["per"]:
-                known = links if field.metadata["per"] == "link" else roles
-                check_names(field.name, getattr(self, field.name), known)
+        for fault in FAULTS:
+            if fault.per:
+                known = links if fault.per == "link" else roles
+                check_names(fault.budget, getattr(self, fault.budget), known)
 
 
-@attrs.frozen
+@attrs.frozen(repr=False)
 class Environment(_Fixed):
     """A fault model: the behaviour of timers, the network and disks, and a budget of faults.
 
@@ -226,6 +257,8 @@ class Environment(_Fixed):
         ```
     """
 
+    _LAST_EARLY_FIELD: ClassVar[str] = "gate"
+
     timing: Timing = attrs.field(default="asynchronous", validator=_word)
     detector: Detector = attrs.field(default="none", validator=_word)
     network: NetworkKind = attrs.field(default="bag", validator=_word)
@@ -239,20 +272,10 @@ class Environment(_Fixed):
     links: Links = attrs.field(default="auto", validator=_word)
     crash_mode: CrashMode = attrs.field(default="auto", validator=_word)
 
-    def __repr__(self) -> str:
-        """Omit the defaults of later rules, because catalogues store digests of this text."""
-        values = attrs.asdict(self, recurse=False)
-        if self.heal == "any":
-            del values["heal"]
-        for name in LOSS_RULES:
-            if values[name] == "auto":
-                del values[name]
-        return f"{type(self).__name__}({', '.join(f'{k}={v!r}' for k, v in values.items())})"
-
     @property
     def heals_at_rest(self) -> bool:
         """Whether quiescence enables a step."""
-        return self.heal == "at-rest" and bool(self.budget.partitions)
+        return self.heal == "at-rest" and self.budget.cuts_links
 
     @property
     def has_abrupt_crashes(self) -> bool:
@@ -280,7 +303,7 @@ class Environment(_Fixed):
     @property
     def looks_at_senders(self) -> bool:
         """Whether the network's behaviour depends on the sender of a message."""
-        return self.network == "fifo" or bool(self.budget.partitions)
+        return self.network == "fifo" or self.budget.cuts_links
 
     @classmethod
     def _missing(cls, name: str, known: list[str]) -> str:

@@ -2,17 +2,9 @@
 
 from collections.abc import Sequence
 
-import attrs
-
 from splitbrain.semantics.environment import Budget
 from splitbrain.spec.protocol import NAMED, Handler
-
-#: The steps that go with a budget, but can occur after it is spent.
-SEQUELS = {
-    "pauses": ("resume",),
-    "partitions": ("heal", "heartbeats"),
-    "rollouts": ("terminate", "stop", "restart", "ready"),
-}
+from splitbrain.traces.faults import FAULTS
 
 
 def action_name(handler: Handler) -> str:
@@ -37,9 +29,9 @@ class EventNames:
 
     def __init__(self, handlers: Sequence[Handler], budget: Budget) -> None:
         built_in: set[str] = {h.kind for h in handlers if h.kind not in ("deliver", *NAMED)}
-        for field in attrs.fields(Budget):
-            if getattr(budget, field.name):
-                built_in |= {field.metadata["action"], *SEQUELS.get(field.name, ())}
+        for fault in FAULTS:
+            if getattr(budget, fault.budget):
+                built_in.update(filter(None, (fault.step, *fault.sequels)))
         #: For each name that the model shares with a built-in event of this scope, both kinds.
         self.shared: dict[str, tuple[str, str]] = {
             name: (h.kind, name)

@@ -152,6 +152,14 @@ def is_within(limit: Callable[..., Any], *args: Any) -> bool:
     return _truth(limit, result)
 
 
+def is_assumed(assumption: Callable[..., Any], *args: Any) -> bool:
+    """Evaluate an assumption. An explanation in place of False would count as true."""
+    result = call(assumption, *args)
+    if result is None or isinstance(result, str):
+        raise misused(assumption, f"returned {result!r}: return True or False")
+    return _truth(assumption, result)
+
+
 def _truth(condition: Callable[..., Any], word: Any) -> bool:
     if word.__class__ is bool:
         return word

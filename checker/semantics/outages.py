@@ -42,6 +42,7 @@ from splitbrain.semantics.state import Action
 from splitbrain.semantics.world import Pair, World
 from splitbrain.spec.protocol import Handler
 from splitbrain.spec.values import Id
+from splitbrain.traces.faults import budgets_with
 
 #: The kind and the name of the step. No handler can have this name.
 MESSAGE_LOST = "message-lost"
@@ -62,7 +63,7 @@ def loss_can_matter(
     reductions = Reductions(attrs.evolve(environment, links="lossy"), observed)
     if reductions.implicit_losses:
         return False
-    can_end = bool(budget.partitions or budget.rollouts or budget.restarts)
+    can_end = budget.has_passing_outages or bool(budget.restarts)
     return can_end or not reductions.discards_dead_letters
 
 
@@ -89,7 +90,7 @@ def has_detector(environment: Environment, handlers: Iterable[Handler]) -> bool:
 def lasting_crashes(world: World) -> frozenset[Id]:
     """The crashed nodes that are down throughout each cycle that has this fault state."""
     budget = world.budget
-    can_crash_forever = is_unlimited(budget.crashes) or is_unlimited(budget.failed_disks)
+    can_crash_forever = any(is_unlimited(getattr(budget, name)) for name in budgets_with("crashes"))
     if can_crash_forever and is_unlimited(budget.restarts):
         return world.dead() | world.gone
     return world.crashed()
@@ -100,11 +101,6 @@ def is_delivery_from(action: Action, senders: Collection[Id]) -> bool:
     return (
         action.kind == "deliver" and action.envelope is not None and action.envelope.src in senders
     )
-
-
-def is_last_copy(action: Action) -> bool:
-    """Whether a delivery takes its message out of a set network. It equals the one that does not."""
-    return action.note.partition(";")[0] == LAST_COPY
 
 
 class ChannelLoss(NamedTuple):
@@ -133,7 +129,7 @@ class Outages:
         #: Whether the system has the step.
         self.lose_messages = self._links_lose or self.crashes_lose
         budget = environment.budget
-        has_only_crashes = self.crashes_lose and not (budget.partitions or budget.rollouts)
+        has_only_crashes = self.crashes_lose and not budget.has_passing_outages
         #: Whether some loss waits for the failure detector.
         self.are_noticed = self._links_lose and self._has_detector and not has_only_crashes
         has_copies = budget.has_crashes or environment.repeats_after_restarts

@@ -5,12 +5,13 @@ A single process may have a budget too (`n2=1`), in addition to that of its role
 """
 
 from collections.abc import Iterator, Mapping
-from typing import Any, Literal
+from typing import Any
 
 import attrs
 
 from splitbrain.errors import ModelError, did_you_mean
 from splitbrain.spec.values import Id
+from splitbrain.traces.faults import BY_BUDGET
 
 #: A budget: one number for all processes, or one for each role or link.
 Times = int | Mapping[Any, int]
@@ -132,23 +133,13 @@ def check_names(kind: str, times: Times, known: Mapping[str, Any]) -> None:
         raise ModelError(f"{kind}: {times} names a link twice: give each one number")
 
 
-def budget(
-    about: str, action: str | None = None, per: Literal["role", "link"] | None = None
-) -> Any:
-    """Return a field of `Budget`.
-
-    Args:
-        about: Its help text.
-        action: The name of the step that spends it; None for a handler's step, which can also occur
-            without the budget.
-        per: Whether each role or each link may have its own number.
-    """
-    known = {"about": about, "action": action, "per": per}
-    return attrs.field(default=0, converter=shared, validator=_times, metadata=known)
+def budget() -> Any:
+    """Return a field of `Budget`."""
+    return attrs.field(default=0, converter=shared, validator=_times)
 
 
 def _times(instance: Any, field: "attrs.Attribute[Any]", value: Any) -> None:
-    per = field.metadata["per"]
+    per = BY_BUDGET[field.name].per
     if isinstance(value, Shares) and per:
         return
     if not _is_count(value):

@@ -52,6 +52,8 @@ class Action:
         reads: The peers and components that were read.
         pairs: The links that a cut blocks or a heal restores.
         by_world: Whether no model code is involved.
+        is_last_copy: Whether a delivery takes its message out of a set network. It equals the one
+            that does not.
     """
 
     kind: str
@@ -65,6 +67,7 @@ class Action:
     note: str = attrs.field(default="", eq=False)
     by_world: bool = attrs.field(default=False, eq=False)
     label: str = attrs.field(default="", eq=False)
+    is_last_copy: bool = attrs.field(default=False, eq=False)
 
     @property
     def event(self) -> Event:

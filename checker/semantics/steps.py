@@ -22,6 +22,7 @@ from splitbrain.semantics.world import Reach, World
 from splitbrain.spec.components import Share
 from splitbrain.spec.protocol import Envelope, Handler
 from splitbrain.spec.values import Id
+from splitbrain.traces.faults import FAULT_STEPS
 
 #: The steps of one process, which do not depend on the others' states.
 Step = tuple[Action, Effect]
@@ -41,8 +42,14 @@ class Steps:
         harms: Callable[[World], Iterator[tuple[str, Id, World]]],
         reductions: Reductions,
         outages: Outages,
+        allows_fault: Callable[[ClusterState, ClusterState], bool] | None,
     ) -> None:
-        """harms: the process and disk faults that a fault state allows."""
+        """
+        Args:
+            harms: The process and disk faults that a fault state allows.
+            allows_fault: See `System.allows_fault`; None if the model assumes nothing.
+        """
+        self._allows_fault = allows_fault
         self._environment = environment
         self._model_cache = model_cache
         self._network = network
@@ -170,7 +177,9 @@ class Steps:
                             continue
                         reads = (*(peer for peer, _ in heard), *_read(shared))
                         action = _action("poll", handler.name, id, effect, reads=reads)
-                        yield action, self._after(state, id, effect, state.flight, world)
+                        after = self._after(state, id, effect, state.flight, world)
+                        if not lost or self._may_happen(state, after):
+                            yield action, after
 
     def meetings(
         self, state: ClusterState, limited: bool = True, only: Only = None
@@ -201,7 +210,8 @@ class Steps:
         if state.world.budget.suspicions:
             world = self._spending(state.world, "suspicions")
             trusted = self.reach(state.world, world.detector).heard
-            yield from self._reported(state, "suspect", trusted, world, only)
+            reports = self._reported(state, "suspect", trusted, world, only)
+            yield from (move for move in reports if self._may_happen(state, move[1]))
 
     def _reported(
         self,
@@ -234,7 +244,8 @@ class Steps:
     def early_expiries(self, state: ClusterState) -> Iterator[Move]:
         """Session expiries of healthy nodes."""
         if state.world.budget.expiries:
-            yield from self._expired(state, True, self._spending(state.world, "expiries"))
+            expiries = self._expired(state, True, self._spending(state.world, "expiries"))
+            yield from (move for move in expiries if self._may_happen(state, move[1]))
 
     def _expired(self, state: ClusterState, well: bool, world: World) -> Iterator[Move]:
         """Expire each component's sessions, either of reachable or of unreachable processes."""
@@ -256,8 +267,9 @@ class Steps:
             local = state.locals[self._index[id]]
             for effect in self._model_cache.report("drift", local):
                 if self._no_ops or effect.changes(local):
-                    action = _action("drift", "drift", id, effect)
-                    yield action, self._after(state, id, effect, state.flight, world)
+                    after = self._after(state, id, effect, state.flight, world)
+                    if self._may_happen(state, after):
+                        yield _action("drift", "drift", id, effect), after
 
     # -- faults of processes and messages --------------------------------------------------
 
@@ -275,15 +287,16 @@ class Steps:
 
     def harms(self, state: ClusterState, only: Only = None) -> Iterator[Move]:
         """Faults of processes and their disks."""
-        for kind, id, after in self._harms(state.world):
+        for kind, id, world in self._harms(state.world):
             if only and only != (kind, id):
                 continue
             # A crash resets the volatile fields at once.
             for effect in self._model_cache.harmed(
                 kind, state.locals[self._index[id]], self._no_ops
             ):
-                action = _action(kind, kind, id, effect)
-                yield action, self._after(state, id, effect, state.flight, after)
+                after = self._after(state, id, effect, state.flight, world)
+                if kind not in FAULT_STEPS or self._may_happen(state, after):
+                    yield _action(kind, kind, id, effect), after
 
     def losses(
         self, state: ClusterState, spends_drops: bool, only: Envelope | None = None
@@ -308,14 +321,15 @@ class Steps:
             if only and envelope != only:
                 continue
             for kind, left, apply_fault in message_faults:
-                flight = apply_fault(state.flight, envelope)
-                action = Action(kind, kind, envelope=envelope, by_world=True)
-                yield action, attrs.evolve(state, flight=flight, world=left)
+                after = attrs.evolve(state, flight=apply_fault(state.flight, envelope), world=left)
+                if self._may_happen(state, after):
+                    yield Action(kind, kind, envelope=envelope, by_world=True), after
 
     def outage_losses(self, state: ClusterState, only: Envelope | None = None) -> Iterator[Move]:
         """Messages that are lost because a node is down or their link is cut.
 
-        A step that empties a channel is named by the first message in it.
+        A step that empties a channel is named by the first message in it. No assumption refuses one,
+        because it belongs to an outage that has already begun.
 
         Args:
             only: Restricts them to the step that loses this message.
@@ -367,7 +381,11 @@ class Steps:
                 if self._no_ops or effect.changes(local):
                     note = f"{LAST_COPY}; {action.note}" if action.note else LAST_COPY
                     after = self._after(state, dst, effect, flight, world)
-                    yield attrs.evolve(action, note=note), after
+                    yield attrs.evolve(action, note=note, is_last_copy=True), after
+
+    def _may_happen(self, before: ClusterState, after: ClusterState) -> bool:
+        """Whether the model's assumptions allow a fault."""
+        return self._allows_fault is None or self._allows_fault(before, after)
 
     def _has_noticed(self, state: ClusterState, observer: Id, peer: Id) -> bool:
         """Whether a report that suspects the peer would be no news."""

@@ -9,13 +9,13 @@ from functools import cache, partial
 from itertools import chain, product
 from typing import Any
 
-from splitbrain.errors import CallError
+from splitbrain.errors import CallError, ModelError
 from splitbrain.semantics.dead_messages import DeadMessages
 from splitbrain.semantics.environment import Environment
 from splitbrain.semantics.event_names import EventNames
 from splitbrain.semantics.handlers import ModelCache
 from splitbrain.semantics.histories import Histories
-from splitbrain.semantics.invoke import is_within
+from splitbrain.semantics.invoke import is_assumed, is_within, place
 from splitbrain.semantics.links import detector_link
 from splitbrain.semantics.live_calls import LiveCalls
 from splitbrain.semantics.merged_views import Declaration, MergedViews, Review
@@ -30,10 +30,19 @@ from splitbrain.semantics.successors import LazySuccessors
 from splitbrain.semantics.watchdog import Watchdog
 from splitbrain.semantics.world import HARMS, Change, Pair, World
 from splitbrain.spec.components import parted
-from splitbrain.spec.properties import Fold, Property, Situation, bounds_of, folds_of
+from splitbrain.spec.properties import (
+    Fold,
+    Property,
+    Situation,
+    assumptions_of,
+    bounds_of,
+    constraints_of,
+    folds_of,
+)
 from splitbrain.spec.protocol import Envelope, Protocol
 from splitbrain.spec.subject import subject_of
 from splitbrain.spec.values import Exact, Id, order_key
+from splitbrain.traces.faults import FAULT_STEPS
 
 
 class System:
@@ -77,9 +86,11 @@ class System:
         self.bounds = bounds_of(protocol)
         #: How far the epochs of a state may be apart, while a search identifies their shifts.
         self.spread: int | None = None
-        #: The memoised values of the bounds, by their arguments.
+        #: A fault happens only between two states in which these are true.
+        self.assumptions = assumptions_of(protocol)
+        #: The memoised values of the `constraints`, by their arguments.
         self.bound_results: dict[Property, dict[tuple[Any, ...], bool]] = {
-            b: {} for b in self.bounds
+            b: {} for b in self.constraints
         }
         #: By the `id()` of each envelope, which is retained to keep that id in use.
         self._keys: dict[int, tuple[Envelope, Any]] = {}
@@ -100,6 +111,7 @@ class System:
             self.harms,
             self.reductions,
             self.outages,
+            self.allows_fault if self.assumptions else None,
         )
         #: The process and disk faults, as `World.harms` names them.
         self.harmful = tuple(
@@ -132,8 +144,13 @@ class System:
         cls, protocol: Protocol, environment: Environment, properties: Sequence[Property]
     ) -> "System":
         """The system with the histories that these properties need and the reductions they allow."""
-        observed = observed_by((*properties, *bounds_of(protocol)))
+        observed = observed_by((*properties, *constraints_of(protocol)))
         return cls(protocol, environment, folds_of(properties), resting=False, observed=observed)
+
+    @property
+    def constraints(self) -> tuple[Property, ...]:
+        """The bounds and assumptions, which are evaluated, verified and tabulated alike."""
+        return (*self.bounds, *self.assumptions)
 
     def remove(self, dead_messages: DeadMessages | None) -> None:
         """Start or stop removing dead messages from the states that are made from now on."""
@@ -151,7 +168,7 @@ class System:
         self.merged_views.review = review
         # An earlier result was not tested against the guess, so it cannot stand for other views.
         self.histories.forget_calls(guesses)
-        for bound in self.bounds:
+        for bound in self.constraints:
             if bound in guesses:
                 self.bound_results[bound].clear()
 
@@ -184,7 +201,13 @@ class System:
             flight = self.network.put((), cluster.messages)
             if self.dead_messages:
                 flight = self.dead_messages.live(locals_, flight)
-            yield ClusterState(locals_, flight, self._first_world, self.histories.begun(locals_))
+            state = ClusterState(locals_, flight, self._first_world, self.histories.begun(locals_))
+            if broken := self.broken_assumption(state):
+                raise ModelError(
+                    f"{place(broken.function)} is false at the start, so the model is outside its own"
+                    " assumption: correct the assumption or the initial states"
+                )
+            yield state
 
     def from_start(self, run: tuple[Any, ...]) -> tuple[Any, ...]:
         """A run of this system as one that begins in an initial state of the model."""
@@ -230,7 +253,7 @@ class System:
         if not world.budget.partitions:
             return moves + changes
         return LazySuccessors(
-            moves, self.cuts(world, partitions), partial(self.cut, state), changes
+            moves, self.cuts_from(state, partitions), partial(self.cut, state), changes
         )
 
     def moves_of(
@@ -294,6 +317,10 @@ class System:
     def _world_moves(self, state: ClusterState) -> list[Move]:
         """The successors by `changes`, and then by a healing that needs quiescence."""
         moves = [_changed(state, *change) for change in self._changes(state.world)]
+        if self.assumptions:
+            moves = [
+                m for m in moves if m[0].kind not in FAULT_STEPS or self.allows_fault(state, m[1])
+            ]
         if state.world.blocked and self.environment.heals_at_rest and self.at_rest(state):
             moves.append(_changed(state, *_action_of(state.world.heal())))
         return moves
@@ -304,19 +331,33 @@ class System:
             return False
         return any(after != state for _, after in self._steps.deliveries(state))
 
-    def cuts_within(self, world: World, blocked: frozenset[Pair]) -> Sequence[frozenset[Pair]]:
-        """The partitions that one more cut can make, of those that block only these pairs."""
+    def cuts_within(
+        self, state: ClusterState, blocked: frozenset[Pair]
+    ) -> Sequence[frozenset[Pair]]:
+        """The `cuts_from` a state that block only these pairs."""
         known = self.partitions
         if isinstance(known, Partitions):
-            return self.cuts(world, [known[at] for at in known.within(blocked)])
-        return self.cuts(world, [pairs for pairs in known if pairs <= blocked])
+            return self.cuts_from(state, [known[at] for at in known.within(blocked)])
+        return self.cuts_from(state, [pairs for pairs in known if pairs <= blocked])
+
+    def cuts_from(
+        self, state: ClusterState, partitions: Sequence[frozenset[Pair]] | None = None
+    ) -> Sequence[frozenset[Pair]]:
+        """The `cuts` that the assumptions allow in a state."""
+        cuts = self.cuts(state.world, partitions)
+        if not (self.assumptions and cuts):
+            return cuts
+        if any("world" in each.words for each in self.assumptions):
+            return [pairs for pairs in cuts if self.allows_fault(state, self.cut(state, pairs)[1])]
+        # There may be millions, and no assumption can see them.
+        return () if self.broken_assumption(state) else cuts
 
     def cut_moves(
         self, state: ClusterState, partitions: Sequence[frozenset[Pair]] | None = None
     ) -> Iterator[Move]:
         """The cuts among the `successors`, without calling a handler."""
         if state.world.budget.partitions and self.is_within(state):
-            for pairs in self.cuts(state.world, partitions):
+            for pairs in self.cuts_from(state, partitions):
                 yield self.cut(state, pairs)
 
     @staticmethod
@@ -420,16 +461,28 @@ class System:
             low, high = self.model_cache.shifts.state_span(state)
             if high - low > self.spread:
                 return (self.bounds[-1].name,)
-        for bound in self.bounds:
-            seen: list[Any] = [] if bound.blind else [self.views(state)]
-            for word in bound.words:
+        exceeded = self._first_false(self.bounds, state)
+        return (exceeded.name,) if exceeded else ()
+
+    def broken_assumption(self, state: ClusterState) -> Property | None:
+        """The first assumption that is false in a state, if there is one."""
+        return self._first_false(self.assumptions, state)
+
+    def allows_fault(self, before: ClusterState, after: ClusterState) -> bool:
+        """Whether the assumptions allow a fault that leads from one state to another."""
+        return not (self.broken_assumption(before) or self.broken_assumption(after))
+
+    def _first_false(self, constraints: Iterable[Property], state: ClusterState) -> Property | None:
+        for constraint in constraints:
+            seen: list[Any] = [] if constraint.blind else [self.views(state)]
+            for word in constraint.words:
                 seen.append(state.flight if word == "messages" else self.situation(state))
-            if not self.is_within_bound(bound, *seen):
-                return (bound.name,)
-        return ()
+            if not self.is_within_bound(constraint, *seen):
+                return constraint
+        return None
 
     def is_within_bound(self, bound: Property, *seen: Any) -> bool:
-        """Evaluate a state constraint, with memoisation."""
+        """Evaluate one of the `constraints`, with memoisation."""
         said = self.bound_results[bound]
         if bound in self.merged_views.inferred:
             seen = self.merged_views.merged_arguments(bound, seen)
@@ -440,8 +493,8 @@ class System:
         return within
 
     def ask_bound(self, bound: Property, *seen: Any) -> bool:
-        """Evaluate a state constraint, for a caller that has its own cache."""
-        evaluate = partial(is_within, bound.function)
+        """Evaluate one of the `constraints`, for a caller that has its own cache."""
+        evaluate = partial(is_assumed if bound in self.assumptions else is_within, bound.function)
         try:
             return bool(
                 self.merged_views.call(bound, evaluate, seen[: bound.views], *seen[bound.views :])

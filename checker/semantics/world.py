@@ -15,17 +15,17 @@ from splitbrain.semantics.rollouts import NO_ROLLOUT, Rollout
 from splitbrain.semantics.shares import Times, less, process_share, share
 from splitbrain.spec.protocol import Link
 from splitbrain.spec.values import Id
+from splitbrain.traces.faults import FAULTS
 
 Pair = tuple[Id, Id]
 #: The process and disk faults and the steps of a rollout, each with the budget that allows it.
 HARMS = {
-    "crash": "crashes",
-    "disk-lost": "lost_disks",
-    "disk-damaged": "damaged_disks",
-    "disk-failed": "failed_disks",
-    "terminate": "rollouts",
-    "stop": "rollouts",
-    "ready": "rollouts",
+    step: fault.budget
+    for fault in FAULTS
+    if fault.target == "local state"
+    for step in (*fault.further_steps, fault.step, *fault.ends)
+    # `World.restarts` has that step.
+    if step and step != "restart"
 }
 
 

@@ -29,7 +29,7 @@ from splitbrain.spec.locality import (
     triggered_update,
     whole_cluster,
 )
-from splitbrain.spec.protocol import BOUND, Protocol
+from splitbrain.spec.protocol import ASSUMPTION, BOUND, Protocol
 from splitbrain.spec.shorthands import optional_parentheses
 from splitbrain.spec.signatures import check_signature
 from splitbrain.spec.values import Id, inspect
@@ -664,26 +664,44 @@ def history(
 
 def bounds_of(protocol: Protocol) -> tuple[Property, ...]:
     """The methods of a protocol that bound its states, as properties."""
+    return _conditions(protocol, BOUND, "bound")
+
+
+def assumptions_of(protocol: Protocol) -> tuple[Property, ...]:
+    """The methods of a protocol that restrict its faults, as properties."""
+    return _conditions(protocol, ASSUMPTION, "assumption")
+
+
+def constraints_of(protocol: Protocol) -> tuple[Property, ...]:
+    """Its bounds and assumptions. A reduction must hide nothing that they read."""
+    return (*bounds_of(protocol), *assumptions_of(protocol))
+
+
+def _conditions(protocol: Protocol, mark: str, noun: str) -> tuple[Property, ...]:
+    """An override keeps the decorator of its parent, unless it has the other one."""
     cls = type(protocol)
-    named = dict.fromkeys(
-        name
+    decorated = {
+        name: member
         for base in reversed(cls.__mro__)
         for name, member in vars(base).items()
-        if isfunction(member) and getattr(member, BOUND, False)
+        if isfunction(member) and (hasattr(member, BOUND) or hasattr(member, ASSUMPTION))
+    }
+    return tuple(
+        _condition(getattr(protocol, name), f"{cls.__name__}.{name}", noun)
+        for name, member in decorated.items()
+        if hasattr(member, mark)
     )
-    return tuple(_bound(getattr(protocol, name), f"{cls.__name__}.{name}") for name in named)
 
 
-def _bound(method: Callable[..., bool], name: str) -> Property:
+def _condition(method: Callable[..., bool], name: str, noun: str) -> Property:
+    subject = f"the {noun} {name}"
     words, others = _words_of(method)
     if "action" in words:
-        raise ModelError(
-            f"the bound {name} asks for an action: a bound applies to states, not steps"
-        )
+        raise ModelError(f"{subject} asks for an action: it applies to states, not steps")
     blind = bool(words) and not others
     taken: list[str] = [*words] if blind else ["views", *words]
-    check_signature(method, f"the bound {name}", ", ".join(taken))
-    _check_named_arguments(f"the bound {name}", others, taken)
+    check_signature(method, subject, ", ".join(taken))
+    _check_named_arguments(subject, others, taken)
     about = " ".join((getdoc(method) or "").split())
     return Property(method.__name__, "invariant", method, about, "", words=words, blind=blind)
 

@@ -45,7 +45,7 @@ from splitbrain.spec.events import (
 from splitbrain.spec.fairness import Condition
 from splitbrain.spec.options import refuse_options
 from splitbrain.spec.roles import Roles, named, overlap, roles_of
-from splitbrain.spec.shorthands import name_of
+from splitbrain.spec.shorthands import name_of, optional_parentheses
 from splitbrain.spec.values import Id, ids, same
 
 _NOT_INHERITED = "__splitbrain_not_inherited__"
@@ -58,6 +58,9 @@ SETTING = "splitbrain_setting"
 BOUND = "splitbrain_bound"
 #: Attribute of a model class: its namespace as written, before attrs processed it.
 BODY = "__splitbrain_body__"
+#: Attribute of a method that states an assumption about faults.
+ASSUMPTION = "splitbrain_assumption"
+
 F = TypeVar("F", bound=Callable[..., Any])
 if TYPE_CHECKING:
     # `typing.TypeVar` supports defaults only from Python 3.13.
@@ -597,7 +600,7 @@ def bound(default: Any = attrs.NOTHING) -> Any:
 
     `terms: int = bound(2)` declares a parameter. `@bound()` on a method `(self, views)` declares a
     state constraint, which can take `messages` and `world` like an `invariant`. A state that fails
-    the constraint is checked, but its successors are not explored.
+    the constraint is checked, but its successors are not explored. To rule out a fault, use `assumes`.
 
     Args:
         default: The default value of the parameter. Omit it to declare a state constraint.
@@ -610,6 +613,48 @@ def bound(default: Any = attrs.NOTHING) -> Any:
     if isfunction(default):
         return _mark_bound(default)
     return attrs.field(default=default, metadata={BOUND: True})
+
+
+@optional_parentheses
+def assumes() -> Callable[[F], F]:
+    """Declare an assumption about faults, as a method `(self, views)` that returns True or False.
+
+    A fault that would make it false does not happen, and none happens while it is false. No other
+    step is refused: handlers, requests, restarts and healing go on. It must be true at the start.
+    Like a state constraint, it can take `messages` and `world`. Reports quote its docstring.
+
+    Returns:
+        A decorator for a method of the model.
+
+    Example:
+        ```python
+        from attrs import frozen
+
+        from splitbrain import Simulation, assumes
+        from splitbrain.models.raft.model import Raft
+
+        @frozen
+        class FewFailures(Raft):
+            @assumes()
+            def minority_is_down(self, world):
+                "Most servers are running."
+                return 2 * len(world.down) < self.nodes
+
+        simulation = Simulation(FewFailures(), crashes=2, restarts=1)
+        simulation.crash("n1")
+        assert not simulation.enabled(kind="crash")
+        simulation.restart("n1")
+        simulation.crash("n2")
+        ```
+    """
+
+    def mark(method: F) -> F:
+        if not isfunction(method):
+            raise ModelError(f"@assumes is above {name_of(method)}: put it above a plain method")
+        setattr(method, ASSUMPTION, True)
+        return method
+
+    return mark
 
 
 @attrs.frozen

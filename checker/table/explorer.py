@@ -10,6 +10,7 @@ from splitbrain.search.livelock import Livelock, Unsought
 from splitbrain.search.monitor import Monitor
 from splitbrain.search.request import SearchRequest
 from splitbrain.search.symmetry import Symmetry
+from splitbrain.search.unspent import unspent_budgets
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.system import System
 from splitbrain.semantics.watchdog import Watchdog
@@ -118,6 +119,8 @@ class TableExplorer:
             stopped = stopped or find_rest(search.workspace)
             if stopped is None:
                 self.counts.bounded = search.workspace.count_bounded()
+                worlds = search.workspace.distinct_worlds()
+                self.counts.unspent = unspent_budgets(self._context.system, worlds)
             seeks_livelock = request.livelocks and not request.takes_walks and stopped is None
             # Only the livelock of the last pass is reported.
             if seeks_livelock and not self._context.system.has_removed_wrongly():

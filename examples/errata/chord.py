@@ -17,7 +17,7 @@ from typing import TypeVar
 from attrs import evolve, frozen
 
 import splitbrain as sb
-from splitbrain import FrozenDict, Id, Outcome, Outcomes, Send
+from splitbrain import Id, Outcome, Outcomes, Send
 
 T = TypeVar("T")
 
@@ -40,10 +40,6 @@ class Node:
         return self.up and bool(self.successors)
 
 
-#: The last state of each node, and whether the failures have exceeded Chord's assumption.
-Failures = tuple[FrozenDict[Id, Node], bool]
-
-
 def between(start: Id, id: Id, end: Id) -> bool:
     """Whether an id lies strictly inside an arc of the ring."""
     if start < end:
@@ -51,20 +47,16 @@ def between(start: Id, id: Id, end: Id) -> bool:
     return id > start or id < end
 
 
-@sb.history((FrozenDict(), False))
-def stranded(seen: Failures, before: Node | None, after: Node) -> Failures:
-    """Chord assumes that no failure takes the last member, or a member's last live successor."""
-    nodes, is_stranded = seen
-    nodes = nodes.set(after.id, after)
-    if not after.up:
-        members = {node.id for node in nodes.values() if node.is_member}
-        if not members or any(members.isdisjoint(nodes[id].successors) for id in members):
-            is_stranded = True
-    return nodes, is_stranded
+def keeps_successors(nodes: Sequence[Node]) -> bool:
+    """Whether there is a member, and each member has a live successor."""
+    members = [node for node in nodes if node.is_member]
+    live = {node.id for node in members}
+    return bool(members) and all(live.intersection(node.successors) for node in members)
 
 
-def is_ideal(nodes: Sequence[Node]) -> bool | str:
-    """True, or a description of the first wrong pointer."""
+@sb.recoverable(holds="always")
+def ideal_ring(nodes: Sequence[Node]) -> bool | str:
+    """If failures stop, all pointers can become right."""
     members = [node for node in nodes if node.is_member]
     ring = [node.id for node in members]
     for index, node in enumerate(members):
@@ -80,15 +72,6 @@ def is_ideal(nodes: Sequence[Node]) -> bool | str:
 # -- as published -----------------------------------------------------------------------------
 
 
-@sb.recoverable(holds="always", folds=[stranded])
-def ideal_ring(nodes: Sequence[Node], failures: Failures) -> bool | str:
-    """If failures stop, all pointers can become right."""
-    _, is_stranded = failures
-    if is_stranded:
-        return True
-    return is_ideal(nodes)
-
-
 @sb.tolerates("crash-stop")
 @frozen
 class Chord(sb.Protocol[Node]):
@@ -96,6 +79,11 @@ class Chord(sb.Protocol[Node]):
 
     environment = sb.Environment(network="set")
     properties = (ideal_ring,)
+
+    @sb.assumes()
+    def live_successor(self, nodes: Sequence[Node]) -> bool:
+        """No failure takes the last member, or a member's last live successor."""
+        return keeps_successors(nodes)
 
     def initial(self, id: Id) -> Node:
         if id.number == 1:
@@ -175,22 +163,23 @@ def base(nodes: Sequence[T]) -> tuple[T, T, T]:
     return nodes[0], nodes[len(nodes) // 2], nodes[-1]
 
 
-@sb.recoverable(holds="always", folds=[stranded])
-def ideal_with_base(nodes: Sequence[Node], failures: Failures) -> bool | str:
-    """While the base lives, all pointers can become right."""
-    _, is_stranded = failures
-    if is_stranded or not all(node.up for node in base(nodes)):
-        return True
-    return is_ideal(nodes)
-
-
 @sb.tolerates("crash-stop")
 @frozen
 class Corrected(sb.Protocol[CorrectedNode]):
     """Repaired: a node adopts a successor only together with that node's own successor."""
 
     environment = sb.Environment(network="set")
-    properties = (ideal_with_base,)
+    properties = (ideal_ring,)
+
+    @sb.assumes()
+    def live_successor(self, nodes: Sequence[Node]) -> bool:
+        """No failure takes a member's last live successor."""
+        return keeps_successors(nodes)
+
+    @sb.assumes()
+    def stable_base(self, nodes: Sequence[Node]) -> bool:
+        """The nodes of the base do not fail."""
+        return all(node.up for node in base(nodes))
 
     def initial(self, id: Id) -> CorrectedNode:
         ring = base(self.processes())

@@ -91,6 +91,10 @@ class Node:
             "A finite budget lets any node restart, and the model's coordinator does not announce "
             "itself again."
         ),
+        "leadership_stabilises, crashes>2, crashes<100": (
+            "One node stays down and another restarts twice, and the model's coordinator does not "
+            "announce itself again."
+        ),
     },
 )
 @frozen

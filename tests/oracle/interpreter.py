@@ -2,9 +2,10 @@
 
 It has no interning, memoisation or reductions, and shares no code with them. Every message keeps its
 sender, every drop is a step, and an event that changes nothing is a step too. It covers messages,
-timeouts, requests, polls, meetings, failure detectors, bounds, histories, all three networks, both
-timings, and crashes, restarts, lost disks, pauses, partitions, rollouts, drops, duplicates, lossy
-links and the modes of crashes. It omits shared components, write-back storage and recoverability.
+timeouts, requests, polls, meetings, failure detectors, bounds, assumptions, histories, all three
+networks, both timings, and crashes, restarts, lost disks, pauses, partitions, rollouts, drops,
+duplicates, lossy links and the modes of crashes. It omits shared components, write-back storage and
+recoverability.
 
 A model lists its handlers in `rules`, so that not even the decorators are trusted.
 """
@@ -374,7 +375,21 @@ class Interpreter:
             if budget is None or state.budget[budget]:
                 spent = state.spend(budget) if budget else state
                 steps.append((Action(kind, kind, id), spent._replace(**changes)))
+        if hasattr(self.model, "assumed"):
+            steps = [step for step in steps if self.is_allowed(state, *step)]
         return [(action, self.observed(state, action, after)) for action, after in steps]
+
+    def is_allowed(self, before, action, after):
+        """A step of the cluster itself has a rule."""
+        is_repair = action.kind in ("restart", "resume", "heal", "ready", "heartbeats")
+        if action.rule or is_repair or action.kind in ("request", "message-lost"):
+            return True
+        return self.is_assumed(before) and self.is_assumed(after)
+
+    def is_assumed(self, state):
+        world = SimpleNamespace(down=state.down, paused=state.paused, cut=state.cut)
+        known = {"views": self.views(state), "messages": state.letters, "world": world}
+        return self.model.assumed(*map(known.get, self.model.assumed_takes))
 
     def observed(self, before, action, after):
         """Update the history for each view that changed, the acting process first."""
@@ -405,11 +420,36 @@ class Interpreter:
         quantifier = any if claim.kind == "reachable" else all
         return quantifier(claim.function(*case, *map(known.get, claim.takes)) for case in cases)
 
+    def stays_false(self, claim, start):
+        """Whether the cluster's own steps never make it true, and no bound or pause holds one back."""
+        states = [start]
+        known = {self.key(start)}
+        for state in states:
+            timers = [rule for kind in ("timeout", "poll", "meet") for rule in self.rules(kind)]
+            nodes = [state.nodes[id] for id in state.running()]
+            if any(r.when(s) and not r.limit(self.model, s) for r, s in product(timers, nodes)):
+                return False
+            within = not hasattr(self.model, "within") or self.model.within(state.letters)
+            if state.paused or state.rolling[:1] == ("stop",) or not within:
+                return False
+            if self.value(claim, state):
+                return False
+            for action, after in self.steps(state):
+                if action.rule and after.gone == state.gone and self.key(after) not in known:
+                    known.add(self.key(after))
+                    states.append(after)
+        return True
+
     def check(self, claims, most):
-        """Map each claim to its verdict and the length of its shortest trace, if it has one."""
+        """Map each claim to its verdict and the length of its shortest trace, if it has one.
+
+        A run that never settles is measured up to the state from which its claim stays false.
+        """
         level, depth, decided, rests = [self.initial()], 0, {}, False
         visited = {self.key(level[0])}
+        levels = []
         while level:
+            levels.append(level)
             following = []
             for state in level:
                 quiet = any(c.kind == "at_rest" for c in claims) and self.quiescent(state)
@@ -434,6 +474,11 @@ class Interpreter:
                 if len(visited) > most:
                     raise TooLargeError
             level, depth = following, depth + 1
+        for claim in (c for c in claims if c.kind == "at_rest" and c.name not in decided):
+            for depth, level in enumerate(levels):
+                if any(self.stays_false(claim, state) for state in level):
+                    decided[claim.name] = "violated", depth
+                    break
         vacuous = {"reachable"} if rests else {"reachable", "at_rest"}
         return {
             c.name: ("vacuous" if c.kind in vacuous else "holds", None) for c in claims

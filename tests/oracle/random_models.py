@@ -338,6 +338,34 @@ def with_dead_senders(kind, crash_mode):
     return make
 
 
+def with_assumption(kind):
+    """Return a factory of such models with a random assumption, and with more faults."""
+
+    def make(seed):
+        case = kind(seed)
+        takes = case.pick(
+            (["views"], ["views"], ["world"], ["views", "world"], ["messages"]), "takes"
+        )
+        views = tuple(case.model.view(case.model.initial(id)) for id in case.model.processes())
+        start = {"views": views, "messages": [], "world": ([], [], [])}
+
+        def assumed(_, *args):
+            seen = [*map(described, takes, args)]
+            is_start = repr(seen) == repr([start[name] for name in takes])
+            return is_start or case.draw("assumed", seen) % 3 != 0
+
+        method = sb.assumes(signed(assumed, "assumed", ["self", *takes]))
+        body = {"assumed": method, "assumed_takes": takes}
+        case.model = type("Assuming", (type(case.model),), body)(case.model.nodes)
+        faults = [name for name in sum(FAULTS, ()) if case.scope.get(name)] or ["crashes"]
+        fault = case.pick(faults, "more")
+        if case.scope.get(fault) != "unlimited":
+            case.scope[fault] = case.scope.get(fault, 0) + 1
+        return case
+
+    return make
+
+
 def described(name, value):
     if name == "messages":
         return sorted(repr((m.src, m.dst, m.message)) for m in value)

@@ -22,6 +22,7 @@ from tests.oracle.random_models import (
     Rule,
     signed,
     with_abrupt_crashes,
+    with_assumption,
     with_dead_senders,
     with_healing,
     with_lossy_links,
@@ -185,6 +186,12 @@ def test_a_hunt_refutes_only_what_the_oracle_refutes(models):
 @pytest.mark.usefixtures("endless_reports_are_allowed")
 def test_abrupt_crashes(models, run_seed):
     assert_agreement(run_seed + models * 1_000, models, with_abrupt_crashes(FairModel))
+
+
+@pytest.mark.release(ci=1)
+@pytest.mark.parametrize("models", iterations(6, release=30, soak=300))
+def test_random_assumptions(models, run_seed):
+    assert_agreement(run_seed + models * 1_000, models, with_assumption(FairModel))
 
 
 @pytest.mark.parametrize("crash_mode", ["abrupt", "fading"])

@@ -26,6 +26,8 @@ from tests.oracle.random_models import (
     described,
     signed,
     with_abrupt_crashes,
+    with_assumption,
+    with_dead_senders,
     with_healing,
     with_lossy_links,
 )
@@ -61,7 +63,11 @@ def results(case, engine):
         if case.misdeclared and "which no view has" in str(error):
             return REFUSED
         raise
-    return {r.property.name: (r.verdict, r.run and len(r.run) - 1) for r in report.results}
+    return {r.property.name: (r.verdict, length_of(r)) for r in report.results}
+
+
+def length_of(result):
+    return result.lasso.trapped if result.lasso else result.run and len(result.run) - 1
 
 
 def assert_agreement(first_seed, models, kind=RandomModel):
@@ -149,6 +155,31 @@ def test_abrupt_crashes_reach_the_states_of_the_oracle(models):
 def test_abrupt_crashes_beside_rollouts_and_one_way_cuts(models):
     """Few models with both faults are small enough for the oracle, so each takes long to find."""
     assert_same_states(with_abrupt_crashes(OperatedModel), models)
+
+
+@pytest.mark.release(ci=2)
+@pytest.mark.parametrize(
+    "kind",
+    [RandomModel, OperatedModel, with_lossy_links(RandomModel), with_abrupt_crashes(RandomModel)],
+    ids=["random", "operated", "lossy", "abrupt"],
+)
+@pytest.mark.parametrize("models", iterations(5, release=15, soak=300))
+@pytest.mark.usefixtures("endless_reports_are_allowed")
+def test_random_assumptions(kind, models, run_seed):
+    assert_agreement(run_seed + models * 1_000, models, with_assumption(kind))
+    assert_same_states(with_assumption(kind), models)
+
+
+@pytest.mark.release(ci=1)
+@pytest.mark.parametrize("models", iterations(6, release=20, soak=200))
+@pytest.mark.usefixtures("endless_reports_are_allowed")
+def test_last_copies_before_a_restart_reach_the_states_of_the_oracle(models):
+    def make(seed):
+        case = with_dead_senders(RandomModel, "fading")(seed)
+        case.scope |= {"links": "reliable", "restarts": 1}
+        return case
+
+    assert_same_states(make, models)
 
 
 def assert_same_states(kind, models):

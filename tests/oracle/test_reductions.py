@@ -3,10 +3,13 @@
 import inspect
 from importlib import import_module
 from itertools import count, islice
+from operator import ne
 from typing import NamedTuple
 
 import pytest
+from attrs import asdict
 
+from splitbrain import assumes
 from splitbrain.checks.auto_reduction import SizeTest
 from splitbrain.checks.check import check
 from splitbrain.checks.plan import Plan, change_environment
@@ -193,3 +196,26 @@ def test_abrupt_crashes(models, run_seed):
 @pytest.mark.parametrize("models", iterations(release=10, soak=100))
 def test_fading_crashes(models, run_seed):
     assert_agreement(run_seed + models * 1_000, models, with_dead_senders(QuorumModel, "fading"))
+
+
+def assuming(seed):
+    """Its assumption is symmetric, and reads the views or the messages."""
+    case = QuorumModel(seed)
+    start = [case.model.view(case.model.initial(id)) for id in case.model.processes()]
+
+    def few_changed(self, views, world):
+        return len(world.down) + sum(map(ne, views, start)) % 2 < 2
+
+    def few_sent(self, messages, world):
+        return len(world.down) + len(messages) % 2 < 2
+
+    body = {"assumed": assumes(few_changed if seed % 3 else few_sent)}
+    case.model = type("Assuming", (type(case.model),), body)(**asdict(case.model, recurse=False))
+    case.scope |= {"crashes": 2}
+    return case
+
+
+@pytest.mark.release(ci=1)
+@pytest.mark.parametrize("models", iterations(4, release=20, soak=200))
+def test_assumptions(models, run_seed):
+    assert_agreement(run_seed + models * 1_000, models, assuming)

@@ -21,7 +21,7 @@ from splitbrain.semantics.environment import Budget
 from splitbrain.semantics.reductions import observed_by
 from splitbrain.semantics.state import ClusterState, Move
 from splitbrain.semantics.system import System
-from splitbrain.spec.properties import bounds_of
+from splitbrain.spec.properties import constraints_of
 from splitbrain.spec.protocol import Envelope
 from splitbrain.traces.scope import listed
 
@@ -64,7 +64,7 @@ def stuck_message(report: Report) -> StuckMessage | None:
     if plan.continues_a_run or is_shipped(type(plan.protocol)):
         return None
     without_faults = Budget(requests=plan.environment.budget.requests)
-    observed = observed_by(bounds_of(plan.protocol))
+    observed = observed_by(constraints_of(plan.protocol))
     for budget in dict.fromkeys([without_faults, plan.environment.budget]):
         # The model may fail on a request beyond its budget, which no search has tried.
         with suppress(_ExhaustedError, ModelError):

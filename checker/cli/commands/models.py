@@ -25,7 +25,7 @@ from splitbrain.loading.registry import Model, find, installed
 from splitbrain.loading.scope import has_fixed_processes
 from splitbrain.spec.default_properties import default_properties
 from splitbrain.spec.knobs import Knob, value_text
-from splitbrain.spec.properties import Property, bounds_of
+from splitbrain.spec.properties import Property, assumptions_of, bounds_of
 from splitbrain.spec.protocol import Protocol
 from splitbrain.spec.subject import subject_of
 from splitbrain.traces.console import open_console
@@ -148,6 +148,7 @@ def _described(model: Model) -> dict[str, Any]:
             for knob in model.knobs()
         ],
         "bounds": [{"name": b.name, "about": b.sentence} for b in bounds_of(protocol)],
+        "assumptions": [{"name": a.name, "about": a.sentence} for a in assumptions_of(protocol)],
         "events": [attrs.asdict(event) for event in describe_events(model.protocol)],
         "scope": Plan(model, protocol, environment_with(protocol, {}), ()).scope(),
         "properties": [
@@ -233,13 +234,19 @@ def _knobs(console: Console, model: Model, protocol: Protocol) -> None:
 
 
 def _bounds(console: Console, protocol: Protocol) -> None:
-    bounds = bounds_of(protocol)
-    if not bounds:
+    heading = "[bold]Bounds on states[/]  (states beyond a bound are not expanded)"
+    _conditions(console, heading, bounds_of(protocol))
+    heading = "[bold]Assumptions[/]  (a fault that would break one does not happen)"
+    _conditions(console, heading, assumptions_of(protocol))
+
+
+def _conditions(console: Console, heading: str, conditions: tuple[Property, ...]) -> None:
+    if not conditions:
         return
-    console.print("\n[bold]Bounds on states[/]  (states beyond a bound are not expanded)")
+    console.print(f"\n{heading}")
     table = _Definitions()
-    for bound in bounds:
-        table.add_row(f"  [cyan]{bound.name}[/]", escape(bound.sentence))
+    for condition in conditions:
+        table.add_row(f"  [cyan]{condition.name}[/]", escape(condition.sentence))
     console.print(table)
 
 

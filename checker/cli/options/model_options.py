@@ -27,11 +27,12 @@ from splitbrain.errors import ConfigurationError, UsageError
 from splitbrain.loading.expressions import check_names, invariants_of
 from splitbrain.loading.registry import Model, find_with_settings
 from splitbrain.search.request import SearchRequest
-from splitbrain.semantics.environment import CUTS, Budget
+from splitbrain.semantics.environment import CUTS
+from splitbrain.traces.faults import FAULTS
 
 F = TypeVar("F", bound=Callable[..., Any])
 
-BUDGETS = {field.name: field.metadata["about"] for field in attrs.fields(Budget)}
+BUDGETS = {fault.budget: fault.about for fault in FAULTS}
 
 #: How --help groups the options of a command that takes a model; a command has some of them.
 GROUPS = {

@@ -17,6 +17,7 @@ from splitbrain.search.episodes.tables import LocalStep, Tables
 from splitbrain.semantics.reductions import Observes
 from splitbrain.spec.properties import Property
 from splitbrain.spec.protocol import Envelope
+from splitbrain.traces.faults import FAULT_STEPS
 
 #: Ends the episode of a protocol whose messages never cease.
 MAX_DELIVERIES = 60
@@ -171,7 +172,8 @@ class Episode:
         if event == _RESTART:
             return self._restart(node)
         if event == _CRASH:
-            self._take_fault("crash", node, self._fault_state.crashes)
+            if not self._take_fault("crash", node, self._fault_state.crashes):
+                return False
             if self._chance(self._settings.rebooting):
                 self._restart(node)
             return True
@@ -192,14 +194,35 @@ class Episode:
         self._take_fault("restart", node, self._fault_state.restarts)
         return self._steps > steps_before
 
-    def _take_fault(self, kind: str, node: int, worlds: dict[int, int]) -> None:
-        """worlds: the next fault state for each node that may have this fault."""
+    def _take_fault(self, kind: str, node: int, worlds: dict[int, int]) -> bool:
+        """Returns whether it has taken a step.
+
+        worlds: the next fault state for each node that may have this fault.
+        """
         if self._is_at_end or node not in worlds:
-            return
-        if steps := self._tables.faults[self._locals[node], kind]:
-            step = self._choice(steps)
-            self._take(step, worlds[node])
-            self._add_wave(node, step.sends)
+            return False
+        steps = self._tables.faults[self._locals[node], kind]
+        if not steps:
+            return False
+        step = self._choice(steps)
+        if kind in FAULT_STEPS and not self._is_assumed(step, worlds[node]):
+            return False
+        self._take(step, worlds[node])
+        self._add_wave(node, step.sends)
+        return True
+
+    def _is_assumed(self, fault: LocalStep, world: int) -> bool:
+        """Whether the model's assumptions allow a fault that leads to this fault state."""
+        if not self._tables.system.assumptions:
+            return True
+        locals_ = [*self._locals]
+        locals_[fault.node] = fault.after
+        flight = self._flight
+        if flight is not None:
+            flight = self._network.put(flight, fault.effect.sends)
+        down = self._tables.fault_states[world].down
+        after = Scene(locals_, self._history, world, down, flight)
+        return self._stage.screening.allows_fault(self._scene(self._locals), after)
 
     # -- its consequences ------------------------------------------------------------------
 

@@ -74,6 +74,11 @@ class Screening:
             self._bound_results[key] = system.is_within(_state(self._tables, scene))
         return self._bound_results[key]
 
+    def allows_fault(self, before: Scene, after: Scene) -> bool:
+        """See `System.allows_fault`. Faults are rare, so only the system memoises this."""
+        tables = self._tables
+        return tables.system.allows_fault(_state(tables, before), _state(tables, after))
+
 
 class _Unread:
     """Stands for a field that a property does not name."""

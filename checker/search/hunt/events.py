@@ -6,26 +6,18 @@ from typing import Any
 
 import attrs
 
-from splitbrain.semantics.event_names import SEQUELS, family_of
+from splitbrain.semantics.event_names import family_of
 from splitbrain.semantics.outages import MESSAGE_LOST
 from splitbrain.semantics.system import System
 from splitbrain.spec.protocol import NAMED, Handler
+from splitbrain.traces.faults import BY_BUDGET
 
-#: The budget that each fault spends. The first four are in the order in which a reboot tries them.
-_FAULT_BUDGETS = {
-    "crash": "crashes",
-    "disk-lost": "lost_disks",
-    "disk-damaged": "damaged_disks",
-    "restart": "restarts",
-    "disk-failed": "failed_disks",
-    "pause": "pauses",
-    "suspect": "suspicions",
-    "expire": "expiries",
-    "drift": "drifts",
-    "cut": "partitions",
-    "drop": "drops",
-    "duplicate": "duplicates",
-}
+#: The order of the events determines the walks of a seed, so a fault that is not listed comes last. The
+#: first four are in the order in which a reboot tries them.
+_EARLY_BUDGETS = (
+    "crashes", "lost_disks", "damaged_disks", "restarts", "failed_disks", "pauses", "suspicions",
+    "expiries", "drifts", "partitions", "drops", "duplicates",
+)  # fmt: skip
 
 
 @attrs.frozen(eq=False)
@@ -175,11 +167,16 @@ def _declared_events(system: System) -> Iterator[HuntEvent]:
 
 def _fault_events(system: System) -> list[HuntEvent]:
     budget = system.environment.budget
-    spent = {kind: name for kind, name in _FAULT_BUDGETS.items() if getattr(budget, name)}
-    for name, sequels in SEQUELS.items():
-        if getattr(budget, name):
-            # The end of a fault, such as the healing of a partition, is free.
-            spent.update(dict.fromkeys(sequels, ""))
+    names = dict.fromkeys((*_EARLY_BUDGETS, *BY_BUDGET))
+    faults = [BY_BUDGET[name] for name in names if getattr(budget, name)]
+    spent = {}
+    for fault in faults:
+        kind = fault.step or next(iter(fault.disguises), None)
+        if kind and kind not in fault.further_steps:
+            spent[kind] = fault.budget
+    for fault in faults:
+        # The end of a fault, such as the healing of a partition, is free.
+        spent.update(dict.fromkeys(fault.sequels, ""))
     if system.outages.lose_messages:
         spent[MESSAGE_LOST] = ""
     return [HuntEvent(kind, kind, is_fault=True, budget=name) for kind, name in spent.items()]

@@ -13,6 +13,7 @@ from splitbrain.search.hunt.swarm import Swarm
 from splitbrain.search.hunt.walk import PendingMessage, Walk
 from splitbrain.semantics.outages import MESSAGE_LOST
 from splitbrain.semantics.state import Move
+from splitbrain.traces.faults import ENDS, NETWORK_STEPS
 
 #: The most steps in which a group settles, because some protocols never become quiescent.
 MAX_SETTLING_STEPS = 150
@@ -120,8 +121,7 @@ class Scheduler:
             return self._lose_message()
         if event.kind in ("restart", "heal") and walk.system.outages.lose_messages:
             self._maybe_lose_messages()
-        is_global = event.kind in ("heal", "heartbeats")
-        process = None if is_global else walk.system.ids[node]
+        process = None if event.kind in NETWORK_STEPS else walk.system.ids[node]
         moves = walk.system.moves_of(walk.state, event.kind, event.name, process)
         if event.kind == "meet" and partners:
             moves = [(a, after) for a, after in moves if walk.index_of[a.reads[0]] in partners]
@@ -179,9 +179,9 @@ class Scheduler:
         border = frozenset((*product(inside, outside), *product(outside, inside)))
         cuts = None
         if walk.chance(CUT_AT_BORDER_PROBABILITY):
-            cuts = system.cuts_within(walk.state.world, border)
+            cuts = system.cuts_within(walk.state, border)
         if not cuts:
-            cuts = system.cuts(walk.state.world)
+            cuts = system.cuts_from(walk.state)
         if not cuts or not system.is_within(walk.state):
             return False
         links = cuts[walk.random.randrange(len(cuts))]
@@ -221,7 +221,7 @@ class Scheduler:
         favourites = (self.walk.last_actor, self.last_disturbed, self.likely_leader(), None)
         favourite = self.walk.random.choice(favourites)
         nodes.sort(key=lambda node: node != favourite)
-        if event.kind in ("cut", "heal", "heartbeats", MESSAGE_LOST):
+        if event.kind in (*NETWORK_STEPS, MESSAGE_LOST):
             # An event of the whole network that fails for one node fails for all.
             return nodes[:1]
         return nodes
@@ -284,7 +284,8 @@ class Scheduler:
         """End most faults, and let the whole cluster become quiescent."""
         self.group = self.walk.nodes
         self.swarm = self.swarm.with_all_timers_eager(self.table)
-        for event in self.table.faults("heal", "resume", "restart"):
+        # A node that waits for its readiness probe does not keep the cluster from resting.
+        for event in self.table.faults(*(kind for kind in ENDS if kind != "ready")):
             if self.walk.chance(REPAIR_PROBABILITY):
                 for node in self.walk.nodes:
                     self.attempt(event, node)

@@ -117,6 +117,7 @@ class Arena:
         fields |= dict.fromkeys(("local_groups", "trie", "polls"), Block("int64", 0, 0))
         fields |= dict.fromkeys(("classes", "roots"), Block("int32", 0, 0))
         fields["bounds"] = Block("int64", 0)
+        fields["assumptions"] = Block("int64", 0)
         fields["own_units"] = Block("int64", sizes["i"])
         fields["units"] = Block("int64", AWAKE, a.UNIT_COLUMNS)
         self.tables = Tables(**fields)

@@ -38,7 +38,15 @@ from splitbrain.table.kernels.records import Scratch, Successors
 from splitbrain.table.kernels.sights import within_bounds
 from splitbrain.table.kernels.sleep_sets import timeout_unit
 from splitbrain.table.kernels.successors import write_successors
-from splitbrain.table.kernels.worklists import MISSES, add_event, record_miss, record_state
+from splitbrain.table.kernels.worklists import (
+    EVENTS,
+    FAULT,
+    MISSES,
+    add_event,
+    mark_faults,
+    record_miss,
+    record_state,
+)
 from splitbrain.table.native.instructions import lowest
 from splitbrain.table.native.kernel import device, inlined, linked
 from splitbrain.table.native.record import Int64_2D
@@ -252,7 +260,8 @@ def add_faults(tables: Tables, scratch: Scratch) -> None:
                 effects = tables.harms[h, i, fields[i]]
                 if effects < 0:
                     record_miss(scratch, HARM, h, i, fields[i])
-                add_event(scratch, effects, i, after)
+                unit = FAULT if tables.harming >> h & 1 else AWAKE
+                add_event(scratch, effects, i, after, -1, 0, unit)
     dropped = tables.lost[world, 1] if tables.drops else -1
     doubled = tables.doubled[world]
     if dropped >= 0 or doubled >= 0:
@@ -267,16 +276,19 @@ def add_faults(tables: Tables, scratch: Scratch) -> None:
                 continue
             for e in range(lists[at]):
                 if dropped >= 0:
-                    add_event(scratch, tables.drop, 0, dropped, c, lists[at + 2 + 3 * e])
+                    add_event(scratch, tables.drop, 0, dropped, c, lists[at + 2 + 3 * e], FAULT)
                 if doubled >= 0:
-                    add_event(scratch, tables.drop + 4, 0, doubled, c, lists[at + 3 + 3 * e])
+                    add_event(scratch, tables.drop + 4, 0, doubled, c, lists[at + 3 + 3 * e], FAULT)
     if tables.outage_loss:
         add_outage_losses(tables, scratch)
         if tables.keeps:
             add_last_copies(tables, scratch)
     at = tables.moves[world]
     for x in range(lists[at]):
-        add_event(scratch, lists[at + 1 + 2 * x], 0, lists[at + 2 + 2 * x])
+        move = at + 1 + 3 * x
+        add_event(
+            scratch, lists[move], 0, lists[move + 1], -1, 0, FAULT if lists[move + 2] else AWAKE
+        )
 
 
 @inlined
@@ -380,18 +392,22 @@ def write_enabled(
             if tables.shared:
                 add_expiries(tables, scratch, APART, world)
             if not resting:
+                listed = status[EVENTS]
                 after = tables.suspected[world]
                 if after >= 0:
                     add_reports(tables, scratch, SUSPECT, TRUSTED, after)
                 after = tables.expired[world]
                 if after >= 0:
                     add_expiries(tables, scratch, JOINED, after)
+                mark_faults(scratch, listed)
                 after = tables.requested[world]
                 if after >= 0:
                     add_requests(tables, scratch, after)
                 after = tables.drifted[world]
                 if after >= 0:
+                    listed = status[EVENTS]
                     add_drifts(tables, scratch, after)
+                    mark_faults(scratch, listed)
                 if tables.faulty[world]:
                     add_faults(tables, scratch)
         phase += 1

@@ -20,7 +20,7 @@ from splitbrain.table.encoding.schema import (
 from splitbrain.table.kernels.epochs import is_within_spread
 from splitbrain.table.kernels.fields import field
 from splitbrain.table.native.kernel import device, inlined
-from splitbrain.table.native.record import Int64_2D
+from splitbrain.table.native.record import Int64_1D, Int64_2D
 
 
 @inlined
@@ -88,14 +88,24 @@ def within_bounds(tables: Tables, rows: Int64_2D, at: int) -> int:
         within = is_within_spread(tables, rows, at)
         if within <= 0:
             return within
+    return are_true(tables, rows, at, tables.bounds, 0)
+
+
+@device
+def are_true(tables: Tables, rows: Int64_2D, at: int, footprints: Int64_1D, first: int) -> int:
+    """Whether the bounds or the assumptions are true in rows[at]; -1 if that is not known.
+
+    Args:
+        first: The number of the first one in `System.constraints`.
+    """
     views = views_of(tables, rows, at)
     if views < 0:
         return views
-    for group in range(tables.bounds.shape[0]):
-        seen = sight(tables, rows, at, views, tables.bounds[group])
+    for x in range(footprints.shape[0]):
+        seen = sight(tables, rows, at, views, footprints[x])
         if seen < 0:
             return seen
-        within = memo_get(tables.sights, memo_key(SIGHT_BOUND, seen, group))
-        if within <= 0:
-            return within
+        is_true = memo_get(tables.sights, memo_key(SIGHT_BOUND, seen, first + x))
+        if is_true <= 0:
+            return is_true
     return 1

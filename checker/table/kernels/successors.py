@@ -2,6 +2,7 @@
 
 from splitbrain.table.encoding.offsets import channel_field, history_field
 from splitbrain.table.encoding.schema import (
+    ASSUMED,
     FOLD,
     MEMO_PRUNING,
     PRUNING,
@@ -16,8 +17,9 @@ from splitbrain.table.encoding.schema import (
 from splitbrain.table.kernels.fields import change_field, field
 from splitbrain.table.kernels.joint_events import effects_with_components
 from splitbrain.table.kernels.records import Scratch, Successors
+from splitbrain.table.kernels.sights import are_true
 from splitbrain.table.kernels.sleep_sets import set_units
-from splitbrain.table.kernels.worklists import EVENTS, FULL, record_miss
+from splitbrain.table.kernels.worklists import EVENTS, FAULT, FULL, record_miss, record_state
 from splitbrain.table.native.kernel import device, linked
 from splitbrain.table.native.record import Int64_2D
 
@@ -68,6 +70,15 @@ def prune(tables: Tables, scratch: Scratch, out: Int64_2D, k: int) -> bool:
             else:
                 change_field(tables, out, k, channel_field(n, c), live ^ content)
     return complete
+
+
+@linked
+def is_assumed(tables: Tables, scratch: Scratch, rows: Int64_2D, at: int) -> int:
+    """Whether the model's assumptions are true in rows[at]. Returns 0 after a miss."""
+    is_true = are_true(tables, rows, at, tables.assumptions, tables.bounds.shape[0])
+    if is_true < 0:
+        record_state(tables, scratch, ASSUMED, rows, at)
+    return is_true > 0
 
 
 @linked
@@ -160,6 +171,9 @@ def write_successors(
                     )
             if complete and tables.prunes:
                 complete = prune(tables, scratch, out, k)
+            if complete and tables.assumptions.shape[0] and events[number, 5] == FAULT:
+                complete = is_assumed(tables, scratch, rows, at) != 0
+                complete = complete and is_assumed(tables, scratch, out, k) != 0
             if complete:
                 for x in range(words):
                     if loops or out[k, x] != rows[at, x]:

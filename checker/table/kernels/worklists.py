@@ -1,7 +1,8 @@
 """Compiled: the lists of table misses and of enabled events.
 
 A miss is its kind (see `schema.ARITY`), then up to four arguments or all fields of a state. An event
-is: effects, process, next world, consumed channel or -1, its new content, and sleep-set unit.
+is: effects, process, next world, consumed channel or -1, its new content, and sleep-set unit
+or FAULT.
 """
 
 from splitbrain.table.encoding.schema import AWAKE, Tables
@@ -14,6 +15,8 @@ from splitbrain.table.native.record import Int64_1D, Int64_2D
 MISSES = 0
 FULL = 1
 EVENTS = 2
+#: In place of the unit of an event: the model's assumptions may refuse it.
+FAULT = -1
 
 
 @device
@@ -74,3 +77,10 @@ def add_event(
     events[at, 4] = content
     events[at, 5] = unit
     scratch.status[EVENTS] = at + 1
+
+
+@device
+def mark_faults(scratch: Scratch, begin: int) -> None:
+    """Mark the listed events from this index as faults."""
+    for at in range(begin, scratch.status[EVENTS]):
+        scratch.events[at, 5] = FAULT

@@ -1,7 +1,7 @@
 """Code shared by all table searches."""
 
 from collections import Counter
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from typing import Protocol
 
 import attrs
@@ -19,6 +19,7 @@ from splitbrain.semantics.state import ClusterState
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.system import System
 from splitbrain.semantics.watchdog import Stopped, Watchdog
+from splitbrain.semantics.world import World
 from splitbrain.spec.locality import Fields
 from splitbrain.table.encoding.capacities import NORMAL, Capacities
 from splitbrain.table.encoding.interning import TableLimitError
@@ -119,7 +120,7 @@ class Workspace:
                 len(self.system.ids) if self.symmetry else 0,
                 counters,
                 self.capacities,
-                bounded=bool(self.system.bounds),
+                bounded=bool(self.system.constraints),
             )
             for _ in range(workers)
         ]
@@ -144,7 +145,7 @@ class Workspace:
         narrows_views = (
             not self.request.takes_walks
             and self.symmetry is None
-            and bool(whole or self.system.bounds)
+            and bool(whole or self.system.constraints)
             and can_track_reads(properties, self.system.folds)
         )
         return SystemTables(
@@ -161,7 +162,7 @@ class Workspace:
         merged_views = self.system.merged_views
         declared = [merged_views.fields(fold) and fold.triggers for fold in self.system.folds]
         # Random walks count views, and checkpoints store their numbers.
-        if self.request.takes_walks or self.request.checkpoints or self.system.bounds:
+        if self.request.takes_walks or self.request.checkpoints or self.system.constraints:
             return None
         return None if None in declared else tuple({name for f in declared for name in f or ()})
 
@@ -225,6 +226,17 @@ class Workspace:
                 # The result was discarded when a property or bound read another view field.
                 self.misses.resolve_all([(OUTSIDE, *self.tables.layout.unpack(rows.row(at)))], at)
         return bounded
+
+    def distinct_worlds(self) -> Iterator[World]:
+        """The fault states of the stored states. The interners also have some that no state has."""
+        processes = len(self.system.ids)
+        seen = set()
+        for at in range(self.store.size):
+            row = self.store.rows.row(at)
+            number = self.tables.layout.unpack(row, processes + 1)[processes]
+            if number not in seen:
+                seen.add(number)
+                yield self.tables.decode(row).world
 
     def set_layout(self, layout: RowLayout) -> None:
         """Switch to a new layout, and repack all rows."""

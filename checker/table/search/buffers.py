@@ -5,7 +5,7 @@ from typing import Any
 
 from splitbrain.table.encoding.capacities import Capacities
 from splitbrain.table.encoding.packing import RowLayout
-from splitbrain.table.encoding.schema import OUTSIDE
+from splitbrain.table.encoding.schema import STATE_MISSES
 from splitbrain.table.kernels.records import Keys, Scratch, Successors
 from splitbrain.table.kernels.worklists import EVENTS, FULL, MISSES, miss_count
 from splitbrain.table.native.buffer import Block
@@ -115,7 +115,7 @@ class WorkerBuffers:
         width = self.scratch.misses.shape[1]
         misses = iter_unpack(f"{width}q", self.scratch.misses.flat[width * begin : width * end])
         if width > 5:
-            misses = (miss if miss[0] == OUTSIDE else miss[:5] for miss in misses)
+            misses = (miss if miss[0] in STATE_MISSES else miss[:5] for miss in misses)
         return list(dict.fromkeys(misses))
 
 

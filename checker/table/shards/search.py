@@ -190,7 +190,7 @@ class ShardedSearch(WindowedSearch):
         most = DISK_TASK if sharding.spill else CLUSTER_TASK
         return Settings(
             members=len(workspace.system.ids) if workspace.symmetry else 0,
-            bounded=bool(workspace.system.bounds),
+            bounded=bool(workspace.system.constraints),
             sleep_sets=self._sleep_sets,
             capacities=workspace.capacities,
             memory=self._budget.limit,

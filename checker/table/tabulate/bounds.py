@@ -1,4 +1,4 @@
-"""Bound tables: which states are beyond the bounds of the model, and are not expanded."""
+"""Bound tables: which states are beyond the bounds of the model, and which break its assumptions."""
 
 from collections.abc import Sequence
 from typing import Any
@@ -14,7 +14,7 @@ from splitbrain.table.tabulate.sights import Sights, footprint_of, is_sample
 
 
 class BoundTables:
-    """The results of the model's bounds, evaluated once for each distinct input."""
+    """The results of `System.constraints`, evaluated once for each distinct input."""
 
     def __init__(
         self,
@@ -31,22 +31,33 @@ class BoundTables:
         self._keep = keep
         self._projections = projections
         self._asked = 0
-        self._bounds = [(bound, footprint_of(bound)) for bound in system.bounds]
-        footprints = Block.from_values("int64", (footprint for _, footprint in self._bounds))
-        storage.arena.update(bounds=footprints)
+        #: The kernels number the assumptions after the bounds.
+        self._groups = [(each, footprint_of(each)) for each in system.constraints]
+        storage.arena.update(
+            bounds=Block.from_values("int64", map(footprint_of, system.bounds)),
+            assumptions=Block.from_values("int64", map(footprint_of, system.assumptions)),
+        )
 
-    def fill(self, fields: Sequence[int]) -> None:
+    def fill_bounds(self, fields: Sequence[int]) -> None:
         """Find whether the state with these fields is within the bounds."""
+        self._fill_watched(fields, range(len(self._system.bounds)))
+
+    def fill_assumptions(self, fields: Sequence[int]) -> None:
+        """Find whether the assumptions are true in the state with these fields."""
+        self._fill_watched(fields, range(len(self._system.bounds), len(self._groups)))
+
+    def _fill_watched(self, fields: Sequence[int], groups: range) -> None:
         with self._projections.watched():
             version = None
             while version != self._projections.version:
                 version = self._projections.version
-                self._fill(fields)
+                self._fill(fields, groups)
 
-    def _fill(self, fields: Sequence[int]) -> None:
+    def _fill(self, fields: Sequence[int], groups: range) -> None:
         sights = self._storage.sights
         views = self._sights.intern_views(fields)
-        for group, (bound, footprint) in enumerate(self._bounds):
+        for group in groups:
+            bound, footprint = self._groups[group]
             seen = self._sights.intern(fields, views, footprint)
             within = sights.get(a.SIGHT_BOUND, seen, group)
             if within < 0:

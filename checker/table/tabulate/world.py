@@ -15,6 +15,7 @@ from splitbrain.table.encoding import schema as a
 from splitbrain.table.encoding.interning import TableLimitError
 from splitbrain.table.encoding.storage import Storage
 from splitbrain.table.tabulate.interners import Interners
+from splitbrain.traces.faults import FAULT_STEPS
 
 #: Budgets that are spent by handler events rather than by `add_faults`.
 _OF_HANDLERS = ("requests", "suspicions", "expiries", "drifts")
@@ -73,9 +74,9 @@ class WorldTables:
         moves = [
             x
             for kind, process, after in self._moves(world)
-            for x in (self._fault(kind, process), after)
+            for x in (self._fault(kind, process), after, kind in FAULT_STEPS)
         ]
-        moves_at = self._storage.lists.append((len(moves) // 2, *moves))
+        moves_at = self._storage.lists.append((len(moves) // 3, *moves))
         healing = self._healing(world)
         outages = self._outages(world)
         arena.make_room(self._interners.axes())

@@ -19,7 +19,12 @@ from splitbrain.search.hunt.episode_trial import move_of
 from splitbrain.search.monitor import Monitor
 from splitbrain.semantics.system import System
 from tests.oracle.ordinary_models import OrdinaryModel
-from tests.oracle.random_models import OperatedModel, RandomModel, with_abrupt_crashes
+from tests.oracle.random_models import (
+    OperatedModel,
+    RandomModel,
+    with_abrupt_crashes,
+    with_assumption,
+)
 
 
 class Recorder:
@@ -83,8 +88,8 @@ def suitable_cases(kind):
 @pytest.mark.parametrize("models", [25, pytest.param(120, marks=pytest.mark.release)])
 @pytest.mark.parametrize(
     "kind",
-    [RandomModel, OrdinaryModel, with_abrupt_crashes(RandomModel)],
-    ids=["random", "ordinary", "abrupt"],
+    [RandomModel, OrdinaryModel, with_abrupt_crashes(RandomModel), with_assumption(RandomModel)],
+    ids=["random", "ordinary", "abrupt", "assuming"],
 )
 def test_positions_and_suspects_agree_with_the_system(positions, monkeypatch, kind, models):
     monkeypatch.setattr(rounds, "MAX_REPORTS", 10**9)

@@ -50,7 +50,7 @@ def given_parameters(model: Protocol) -> dict[str, Any]:
 
 def conditions(system: System, properties: Sequence[Property]) -> list[Property]:
     """The bounds, properties and vacuity conditions that a search evaluates."""
-    return [*properties, *(prop.about for prop in properties if prop.about), *system.bounds]
+    return [*properties, *(prop.about for prop in properties if prop.about), *system.constraints]
 
 
 def named_calls(system: System) -> dict[str, MemoisedCall]:

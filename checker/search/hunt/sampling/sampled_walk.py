@@ -46,7 +46,7 @@ class SampledWalk(ABC):
 def can_sample(system: System) -> bool:
     """Whether the subject has a driver with plans, and the scope is one that plans can express."""
     environment = system.environment
-    if environment.timing == "synchronous" or system.bounds or not system.subject.has_plans():
+    if environment.timing == "synchronous" or system.constraints or not system.subject.has_plans():
         return False
     start = next(system.initial_states())
     is_continuation = len(system.from_start(((None, start),))) > 1

@@ -14,6 +14,7 @@ from splitbrain.search.hunt.strategies.guided.stale import HeldMessage
 from splitbrain.search.hunt.walk import PendingMessage
 from splitbrain.semantics.outages import MESSAGE_LOST
 from splitbrain.semantics.state import Action, ClusterState
+from splitbrain.traces.faults import ENDS, NETWORK_STEPS
 
 EVENT_WEIGHTS = (0.01, 0.3, 1, 1, 3)
 DELIVERY_WEIGHTS = (1, 3, 10)
@@ -43,16 +44,7 @@ MAX_SETTLING_STEPS = 40
 FINAL_REPAIR_PROBABILITY = 0.5
 
 #: The events that end a fault, or that need one in progress.
-FOLLOW_UPS = (
-    "restart",
-    "heal",
-    "resume",
-    "stop",
-    "ready",
-    "disk-lost",
-    "disk-damaged",
-    MESSAGE_LOST,
-)
+FOLLOW_UPS = (*ENDS, "stop", "disk-lost", "disk-damaged", MESSAGE_LOST)
 
 
 class _Option(NamedTuple):
@@ -228,7 +220,7 @@ class ShortWalk:
         events = self._scheduler.table.faults(*FOLLOW_UPS)
         nodes = self._random.sample(walk.nodes, len(walk.nodes))
         for event in self._random.sample(events, len(events)):
-            is_global = event.kind in ("heal", MESSAGE_LOST)
+            is_global = event.kind in (*NETWORK_STEPS, MESSAGE_LOST)
             for node in nodes[:1] if is_global else nodes:
                 if self._scheduler.attempt(event, node):
                     return True
