@@ -221,11 +221,14 @@ class Paxos(Protocol[Proposer | Acceptor]):
         return Proposer(id) if id.kind == "p" else Acceptor(id)
 
     def is_quorum(self, text: str, ids: frozenset[Id]) -> bool:
+        acceptors = self.acceptors()
+        # A proof can follow a count of the members, but not a list of all quorums.
+        members = ids & frozenset(acceptors)
         if text == "majority":
-            return 2 * len(ids) > self.nodes
+            return 2 * len(members) > len(acceptors)
         if text.isdecimal():
-            return len(ids) >= int(text)
-        return any(quorum <= ids for quorum in quorums(text, self.acceptors()))
+            return len(members) >= int(text)
+        return any(quorum <= ids for quorum in quorums(text, acceptors))
 
     # -- phase 1 ---------------------------------------------------------------------------
 

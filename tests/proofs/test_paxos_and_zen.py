@@ -5,12 +5,15 @@ from attrs import frozen
 
 from benchmarks import proof_mutants
 from benchmarks.proof_mutants import proves_agreement, proves_no_split_brain
+from splitbrain import ids
 from splitbrain.catalogue.catalogue import plan_of_bug, read
 from splitbrain.loading.registry import find
 from splitbrain.models.elasticsearch.model import Elasticsearch
 from splitbrain.models.paxos.model import Paxos
 from splitbrain.proofs import RefusedError, prove
+from splitbrain.proofs.trusted.encoding import encode
 from splitbrain.proofs.trusted.quiescence import encode_rest, verify_rest
+from splitbrain.properties.consensus import agreement
 
 pytestmark = pytest.mark.release
 
@@ -27,6 +30,20 @@ class AtMostThree(Paxos):
 
     def is_quorum(self, text, ids):
         return 2 * len(ids) > self.nodes or len(ids) >= 3
+
+
+@frozen
+class WithSpare(Paxos):
+    def acceptors(self):
+        return ids("a", self.nodes + 1)
+
+
+@frozen
+class MajorityOfNodes(WithSpare):
+    """Two halves of the acceptors are quorums if `nodes` is odd."""
+
+    def is_quorum(self, text, ids):
+        return 2 * len(ids) > self.nodes
 
 
 def test_paxos_is_proved_from_its_shipped_file(command):
@@ -49,6 +66,12 @@ def test_no_faulty_paxos_is_proved(plan):
 
 def test_a_fault_that_needs_six_acceptors_is_not_proved():
     assert not proves_agreement(AtMostThree())
+
+
+@pytest.mark.parametrize("model", [WithSpare, MajorityOfNodes])
+def test_acceptors_that_nodes_does_not_count_are_refused(model):
+    with pytest.raises(RefusedError, match="must return ids"):
+        encode(model(), agreement, write_back=False, is_extended=True)
 
 
 @pytest.mark.parametrize("nodes", [5, 7])

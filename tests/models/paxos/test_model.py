@@ -27,7 +27,7 @@ from splitbrain.models.paxos.model import (
 from splitbrain.properties.consensus import no_needless_ballot, one_value_per_ballot
 from splitbrain.search.monitor import Verdict
 from splitbrain.spec.protocol import Outcome, Outcomes, Send, handlers
-from splitbrain.spec.values import Id
+from splitbrain.spec.values import Id, ids
 from tests.support.toys import wiped
 
 pytestmark = pytest.mark.smoke
@@ -226,6 +226,20 @@ def test_a_quorum_system_that_makes_no_sense_is_refused(text: str) -> None:
     for knob in ("phase1_quorums", "phase2_quorums"):
         with pytest.raises(UsageError, match="is not a quorum system of 3 acceptors"):
             Paxos(**{knob: text})
+
+
+@pytest.mark.parametrize("text", ["majority", "2", "a1+a2"])
+@pytest.mark.parametrize("count", [2, 3, 4, 5])
+def test_a_quorum_consists_of_the_acceptors_of_a_subclass(count: int, text: str) -> None:
+    class Resized(Paxos):
+        def acceptors(self) -> tuple[Id, ...]:
+            return ids("a", count)
+
+    model = Resized(nodes=3)
+    minimal = quorums(text, model.acceptors())
+    for size in range(6):
+        for voters in map(frozenset, combinations(ids("a", 5), size)):
+            assert model.is_quorum(text, voters) == any(quorum <= voters for quorum in minimal)
 
 
 def test_quorums_of_the_two_phases_are_set_apart() -> None:
