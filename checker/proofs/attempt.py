@@ -25,7 +25,7 @@ from splitbrain.proofs.trusted.meaning import formula_of
 from splitbrain.proofs.trusted.obligations import Obligation, Obligations, Verification, verify
 from splitbrain.proofs.trusted.written import verify_written, written_formulas
 from splitbrain.proofs.validation import Validator
-from splitbrain.proofs.walks import InstanceWalker, Move
+from splitbrain.proofs.walks import InstanceWalker, Move, check_deliveries
 from splitbrain.spec.protocol import Protocol
 
 #: The number of random steps for each number of nodes: to test the translation, and to infer lemmas.
@@ -107,6 +107,7 @@ class Attempt(BaseAttempt):
                 prop = self._property
                 trace = evidence.violating_trace(sample, prop, self._write_back, self._interrupt)
                 raise FinishedError(ProofReport(Verdict.VIOLATED, prop.name, reason, trace=trace))
+            check_deliveries(model, encoding.receivers, sample.moves)
             self._is_exercised = self._is_exercised or evidence.is_exercised(sample, self._property)
             samples.append(sample)
         return samples

@@ -14,6 +14,7 @@ from splitbrain.proofs.trusted.encoding import Encoding
 from splitbrain.proofs.trusted.logic import LEAST_NODES
 from splitbrain.proofs.trusted.paths import Notes
 from splitbrain.proofs.trusted.quiescence import CutLinks, RestEncoding
+from splitbrain.proofs.trusted.receivers import Receivers
 from splitbrain.proofs.trusted.refusal import RefusedError
 from splitbrain.proofs.trusted.source import location_of
 from splitbrain.proofs.trusted.vocabulary import FieldLayout
@@ -95,7 +96,7 @@ def describe_scope(model: Protocol, encoding: Encoding, write_back: bool) -> Sco
     if parameters := _parameters(model):
         note = " (a bound is ignored where it is used in `limit`)" if bounds else ""
         covers.append(parameters + note)
-    excludes = _exclusions(model, encoding.notes)
+    excludes = _exclusions(model, encoding.notes, encoding.receivers)
     if read := sorted(bounds & encoding.notes.parameters):
         values = f"other values of the bounds that are read outside `limit`: {', '.join(read)}"
         excludes.insert(2, values)
@@ -121,7 +122,7 @@ def describe_rest_scope(model: Protocol, encoding: RestEncoding, cut_links: CutL
         "other numbers of nodes",
         "runs that never come to rest, such as endless elections or counters",
     ]
-    excludes += _exclusions(model, encoding.notes)
+    excludes += _exclusions(model, encoding.notes, encoding.receivers)
     return Scope(tuple(filter(None, covers)), tuple(excludes), _untracked(encoding.states.layout))
 
 
@@ -131,12 +132,14 @@ def _parameters(model: Protocol) -> str:
     return values and f"the parameters {values}"
 
 
-def _exclusions(model: Protocol, notes: Notes) -> list[str]:
+def _exclusions(model: Protocol, notes: Notes, receivers: Receivers) -> list[str]:
     """Return what every proof of this model excludes."""
     excludes = [
         "lost, damaged or failed disks",
         "initial states and steps in which the model raises an exception",
     ]
+    if not receivers.take_every_message:
+        excludes.append("deliveries to a role without a handler, which no random run has shown")
     if notes.assertions:
         excludes.append(
             f"each `assert` and `raise` at {lines(notes.assertions)}: assumed not to fail"

@@ -6,6 +6,8 @@ from random import Random
 from typing import Any, NamedTuple
 
 from splitbrain.errors import CallError
+from splitbrain.proofs.trusted.receivers import Receivers
+from splitbrain.proofs.trusted.source import location_of
 from splitbrain.semantics.handlers import ModelCache
 from splitbrain.semantics.histories import Histories
 from splitbrain.semantics.invoke import Effect, call
@@ -62,6 +64,14 @@ class Move(NamedTuple):
         received = type(self.envelope.message).__name__ if self.envelope else ""
         sent = type(self.effect.sends[0].message).__name__ if self.effect.sends else ""
         return self.event, self.handler.name if self.handler else received, sent
+
+
+def check_deliveries(model: Protocol, receivers: Receivers, moves: Iterable[Move]) -> None:
+    """Raise RefusedError if one of these steps sends a message to a process without a handler."""
+    location = location_of(type(model))
+    for move in moves:
+        for envelope in move.effect.sends:
+            receivers.check_delivery(location, type(envelope.message), envelope.dst.kind)
 
 
 class InstanceWalker:

@@ -12,6 +12,7 @@ from splitbrain.proofs.trusted.idleness import differs
 from splitbrain.proofs.trusted.interpreter import Interpreter
 from splitbrain.proofs.trusted.logic import Expr
 from splitbrain.proofs.trusted.nested_states import NestedStates
+from splitbrain.proofs.trusted.receivers import Receivers
 from splitbrain.proofs.trusted.refusal import RefusedError
 from splitbrain.proofs.trusted.source import location_of
 from splitbrain.proofs.trusted.vocabulary import Field
@@ -46,10 +47,10 @@ class KnownBeginnings:
                 boots = cache.beginnings.boot(process)
                 self._booted += [each for each in boots if type(each) is states.roles[process.kind]]
 
-    def check_writes(self, messages: Collection[type]) -> None:
+    def check_writes(self, receivers: Receivers) -> None:
         """Untrack each field whose first value does not fit. Raises RefusedError."""
         records = [*self._initial, *self._booted]
-        records += [message for message in self._messages() if type(message) in messages]
+        records += self._messages(receivers)
 
         def check() -> None:
             for record in records:
@@ -58,7 +59,7 @@ class KnownBeginnings:
 
         self._cx.explore(check)
 
-    def _messages(self) -> Iterator[Any]:
+    def _messages(self, receivers: Receivers) -> Iterator[Any]:
         clusters = type(self._cache.protocol).clusters
         if clusters is Protocol.clusters:
             return
@@ -67,7 +68,9 @@ class KnownBeginnings:
                 if envelope.src is None:
                     problem = "an initial message must have a known sender"
                     raise RefusedError(location_of(clusters), problem)
-                yield envelope.message
+                message = envelope.message
+                receivers.check_delivery(location_of(clusters), type(message), envelope.dst.kind)
+                yield message
 
     def facts(self, written: Collection[Field]) -> list[Expr]:
         """Return formulas that hold in every reachable state.

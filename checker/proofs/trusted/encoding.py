@@ -21,6 +21,7 @@ from splitbrain.proofs.trusted.interpreter import Interpreter
 from splitbrain.proofs.trusted.logic import NO_NODE, NO_NUMBER, NODE, NUMBER, Expr
 from splitbrain.proofs.trusted.paths import Context, Notes
 from splitbrain.proofs.trusted.processes import Processes
+from splitbrain.proofs.trusted.receivers import Receivers
 from splitbrain.proofs.trusted.refusal import RefusedError
 from splitbrain.proofs.trusted.source import location_of
 from splitbrain.proofs.trusted.steps import (
@@ -48,6 +49,7 @@ class Encoding:
 
     processes: Processes
     vocabulary: Vocabulary
+    receivers: Receivers
     numbers: dict[int, Expr]
     initial: Expr
     steps: tuple[SymbolicStep, ...]
@@ -99,15 +101,16 @@ def encode(
     processes = _find_processes(model, audit)
     roles = _find_roles(model)
     messages = message_classes(table)
+    receivers = Receivers(roles, table)
     check_records(audit, (*roles.values(), *messages))
 
     def translate(layout: FieldLayout) -> Encoding | None:
         cx = Context(processes, interrupt, is_extended=is_extended)
         interpreter = Interpreter(cx, audit, model)
         vocabulary = Vocabulary(roles, messages, layout, write_back, is_extended=is_extended)
-        encoder = StepEncoder(interpreter, vocabulary)
+        encoder = StepEncoder(interpreter, vocabulary, receivers)
         steps = tuple(encoder.encode(*event) for event in _events(roles, table, write_back))
-        initial = _encode_initial(interpreter, vocabulary)
+        initial = _encode_initial(interpreter, vocabulary, receivers)
         if layout.changed:
             return None
         histories = tuple(encode_history(interpreter, vocabulary, fold) for fold in prop.folds)
@@ -120,7 +123,16 @@ def encode(
         cx.number(0)
         tallies = encoder.tallies
         return Encoding(
-            processes, vocabulary, cx.numbers, initial, steps, tallies, histories, goal, cx.notes
+            processes,
+            vocabulary,
+            receivers,
+            cx.numbers,
+            initial,
+            steps,
+            tallies,
+            histories,
+            goal,
+            cx.notes,
         )
 
     return settled(type(model), translate)
@@ -185,7 +197,7 @@ def _find_roles(model: Protocol) -> dict[str, type]:
     return {state.id.kind: type(state) for state in ModelCache(model).beginnings.locals()}
 
 
-def _encode_initial(interpreter: Interpreter, vocabulary: Vocabulary) -> Expr:
+def _encode_initial(interpreter: Interpreter, vocabulary: Vocabulary, receivers: Receivers) -> Expr:
     """Return a formula that holds in every initial state."""
     cx = interpreter.cx
     process = logic.constant("process", NODE)
@@ -208,7 +220,7 @@ def _encode_initial(interpreter: Interpreter, vocabulary: Vocabulary) -> Expr:
         described = bags.any_item(bags.transform(cx, states, describe), lambda fact: fact.expr)
         is_initial = z3.Implies(process != NO_NODE, z3.And(vocabulary.up(process), described))
         facts = [z3.ForAll([process], is_initial)]
-        in_flight = sent_messages(cx, vocabulary, envelopes)
+        in_flight = sent_messages(cx, vocabulary, receivers, envelopes)
         for symbol in _global_relations(vocabulary):
             allowed = in_flight.get(symbol, logic.FALSE)
             facts.append(z3.ForAll(symbol.parameters, symbol(*symbol.parameters) == allowed))

@@ -24,6 +24,7 @@ from splitbrain.proofs.trusted.interpreter import Interpreter
 from splitbrain.proofs.trusted.logic import BOOL, FALSE, NO_NODE, NODE, TRUE, Expr
 from splitbrain.proofs.trusted.nested_states import NestedStates
 from splitbrain.proofs.trusted.paths import Context
+from splitbrain.proofs.trusted.receivers import Receivers
 from splitbrain.proofs.trusted.steps import PEER, SELF
 from splitbrain.proofs.trusted.values import (
     Bag,
@@ -63,12 +64,12 @@ class HandlerEncoder:
     """Translates the handlers of one model."""
 
     def __init__(
-        self, interpreter: Interpreter, states: NestedStates, messages: list[type]
+        self, interpreter: Interpreter, states: NestedStates, receivers: Receivers
     ) -> None:
         self._interpreter = interpreter
         self._cx = interpreter.cx
         self._states = states
-        self._messages = messages
+        self._receivers = receivers
         #: The fields of local states that some handler may change.
         self.written: set[Field] = set()
 
@@ -141,10 +142,10 @@ class HandlerEncoder:
 
     def _check_send(self, send: Value) -> tuple[Value, ...]:
         cx = self._cx
-        message = expect(cx, send, Send, "a sent message").fields["message"]
-        message = expect(cx, operators.narrow(cx, message), None, "a message")
-        if message.cls in self._messages:
-            self._states.check_write(cx, message)
+        fields = expect(cx, send, Send, "a sent message").fields
+        message = expect(cx, operators.narrow(cx, fields["message"]), None, "a message")
+        self._receivers.check_send(cx, message.cls, fields["dst"])
+        self._states.check_write(cx, message)
         return ()
 
 

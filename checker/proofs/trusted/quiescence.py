@@ -36,6 +36,7 @@ from splitbrain.proofs.trusted.nested_states import (
 from splitbrain.proofs.trusted.obligations import Answer, SolverRun, discharge
 from splitbrain.proofs.trusted.paths import Context, Notes
 from splitbrain.proofs.trusted.processes import AllProcesses
+from splitbrain.proofs.trusted.receivers import Receivers
 from splitbrain.proofs.trusted.shapes import ValueShape
 from splitbrain.proofs.trusted.steps import PEER, SELF
 from splitbrain.proofs.trusted.vocabulary import FieldLayout, settled
@@ -67,6 +68,7 @@ class RestEncoding:
 
     processes: AllProcesses
     states: NestedStates
+    receivers: Receivers
     numbers: dict[int, Expr]
     #: They hold in every reachable state.
     axioms: list[Expr]
@@ -131,16 +133,16 @@ def encode_rest(
     cache = ModelCache(model)
     processes = AllProcesses(cache.ids[0].kind, cache.ids)
     roles = roles_of_kinds(cache)
-    messages = message_classes(table)
-    check_records(audit, (*roles.values(), *messages))
+    check_records(audit, (*roles.values(), *message_classes(table)))
+    receivers = Receivers(roles, table)
 
     def translate(layout: FieldLayout) -> RestEncoding | None:
         cx = Context(processes, interrupt, is_extended=True)
         interpreter = Interpreter(cx, audit, model)
         states = NestedStates(roles, layout, audit)
         beginnings = KnownBeginnings(interpreter, states, cache)
-        beginnings.check_writes(messages)
-        encoder = HandlerEncoder(interpreter, states, messages)
+        beginnings.check_writes(receivers)
+        encoder = HandlerEncoder(interpreter, states, receivers)
         paths = {
             (handler, kind): encoder.encode(handler, kind)
             for handler in table
@@ -159,7 +161,9 @@ def encode_rest(
             *_required_faults(processes, states, as_declared(prop, model)),
         )
         axioms = [*grounder.axioms(cx.numbers), *known]
-        return RestEncoding(processes, states, cx.numbers, axioms, idle, violation, cx.notes)
+        return RestEncoding(
+            processes, states, receivers, cx.numbers, axioms, idle, violation, cx.notes
+        )
 
     return settled(type(model), translate)
 

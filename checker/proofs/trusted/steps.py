@@ -19,6 +19,7 @@ from splitbrain.proofs.trusted.events import (
 from splitbrain.proofs.trusted.interpreter import Interpreter
 from splitbrain.proofs.trusted.logic import BOOL, NO_NODE, NODE, Expr
 from splitbrain.proofs.trusted.paths import Context, DeadEndError
+from splitbrain.proofs.trusted.receivers import Receivers
 from splitbrain.proofs.trusted.refusal import RefusedError
 from splitbrain.proofs.trusted.shapes import PROCESS, ValueShape
 from splitbrain.proofs.trusted.source import location_of
@@ -93,14 +94,15 @@ def one_of(cx: Context, choices: Value) -> Value:
     return bags.some_element(cx, bags.elements_of(cx, choices))
 
 
-def sent_messages(cx: Context, vocabulary: Vocabulary, envelopes: Value) -> dict[Symbol, Expr]:
+def sent_messages(
+    cx: Context, vocabulary: Vocabulary, receivers: Receivers, envelopes: Value
+) -> dict[Symbol, Expr]:
     """Return formulas, over the parameters of the `sent` relations, that include these envelopes."""
 
     def row(envelope: Value) -> tuple[Value, ...]:
         fields = expect(cx, envelope, Envelope, "an envelope").fields
         message = expect(cx, operators.narrow(cx, fields["message"]), None, "a message")
-        if message.cls not in vocabulary.sent:
-            return ()  # No handler takes it.
+        receivers.check_send(cx, message.cls, fields["dst"])
         terms = [_some_process(cx, fields[end]) for end in ("src", "dst")]
         for name, shape in vocabulary.payload[message.cls].items():
             terms.append(vocabulary.term(cx, (message.cls, name), shape, message.fields[name]))
@@ -131,10 +133,13 @@ def _some_process(cx: Context, value: Value) -> Expr:
 class StepEncoder:
     """Translates the steps of one model."""
 
-    def __init__(self, interpreter: Interpreter, vocabulary: Vocabulary) -> None:
+    def __init__(
+        self, interpreter: Interpreter, vocabulary: Vocabulary, receivers: Receivers
+    ) -> None:
         self._interpreter = interpreter
         self._cx = interpreter.cx
         self._vocabulary = vocabulary
+        self._receivers = receivers
         self._model = interpreter.model.instance
         #: The history variables, by the name of their step.
         self.tallies: dict[str, MajorityTally] = {}
@@ -251,7 +256,8 @@ class StepEncoder:
             return (RecordValue(Envelope, {"src": old.fields["id"], **fields}),)
 
         envelopes = bags.transform(cx, bags.elements_of(cx, outcome.fields["sends"]), envelope)
-        for symbol, added in sent_messages(cx, self._vocabulary, envelopes).items():
+        sent = sent_messages(cx, self._vocabulary, self._receivers, envelopes)
+        for symbol, added in sent.items():
             updates[symbol] = z3.Or(updates.get(symbol, symbol(*symbol.parameters)), added)
         return new
 
