@@ -185,6 +185,10 @@ def _rest_lines(report: ProofReport) -> Iterator[str]:
     yield ""
     yield "Z3 showed that no quiescent state violates the property, whether it is reachable or not."
     yield (
+        "A proof does not cover runs that never become quiescent. Random runs found none in which the"
+        " property stays false."
+    )
+    yield (
         "A real run came to rest, so this is not vacuous. The translation agreed with Python on"
         f" {counted(report.validated_steps, 'sampled events')}."
     )

@@ -12,20 +12,28 @@ from splitbrain.checks.plan import Plan
 from splitbrain.errors import ModelError, UsageError
 from splitbrain.proofs import files, scope
 from splitbrain.proofs.at_rest.runs import RestingRuns
+from splitbrain.proofs.at_rest.traps import Trap
 from splitbrain.proofs.at_rest.validation import RestValidator
 from splitbrain.proofs.base_attempt import FIRST_STATES, BaseAttempt, FinishedError
 from splitbrain.proofs.result import ProofReport, Verdict
 from splitbrain.proofs.trusted.coverage import check_property
 from splitbrain.proofs.trusted.quiescence import RestEncoding, encode_rest, verify_rest
+from splitbrain.proofs.walks import InstanceWalker, check_deliveries
 from splitbrain.runs.recording import trace_of
 from splitbrain.search.monitor import Monitor
+from splitbrain.search.runs import Run
 from splitbrain.search.shortening import Shortener, Symptom
 from splitbrain.semantics.state import ClusterState
+from splitbrain.semantics.system import System
+from splitbrain.traces.scope import counted
 
 #: The fewest runs that are taken. They supply the states with which the translation is compared.
 _LEAST_RUNS = 4
-#: The most runs that look for a quiescent state or, if there is no proof, for a violation.
+#: The most runs that look for a quiescent state, for a violation, or for a trap.
 _MOST_RUNS = 60
+#: The number and the length of the walks that look for a message without a handler.
+_WALKS = 30
+_WALK_STEPS = 40
 #: The number of real states of each kind that are compared with the translation.
 _TESTED_STATES = 4
 _REASONS = {
@@ -54,6 +62,8 @@ class RestAttempt(BaseAttempt):
         self._report("translating the model")
         encoding = encode_rest(self._model, self._property, plan.environment, self._interrupt)
         self._notes = encoding.notes
+        if not encoding.receivers.take_every_message:
+            self._check_deliveries(encoding, random)
         self._report("bringing real runs to rest")
         runs = RestingRuns(plan.system(), plan.properties[0], random, self._interrupt)
         for count in range(_MOST_RUNS):
@@ -69,8 +79,10 @@ class RestAttempt(BaseAttempt):
             for _ in range(_MOST_RUNS):
                 self._take_run(plan, runs)
             return attrs.evolve(self._not_proved(_REASONS[verification.answer]), scope=covered)
+        self._check_trap(plan, runs)
         if not runs.is_exercised:
             return self._not_proved(self._vacuity(plan, runs))
+        self._look_for_trap(plan, random)
         name = self._property.name
         return ProofReport(
             Verdict.PROVED,
@@ -81,6 +93,32 @@ class RestAttempt(BaseAttempt):
             proof=files.proof_text(self._model, name, covered, []),
             smtlib=files.smtlib_text([(f"a quiescent state violates {name}", verification.query)]),
         )
+
+    def _check_deliveries(self, encoding: RestEncoding, random: Random) -> None:
+        """Raise RefusedError if a walk, which no budget restricts, sends a message to a wrong role."""
+        self._report("looking for a message without a handler")
+        walker = InstanceWalker(self._model, write_back=False, random=random)
+        for _ in range(_WALKS):
+            self._interrupt()
+            moves = walker.walk(walker.initial_state(), _WALK_STEPS, lambda move: True)
+            check_deliveries(self._model, encoding.receivers, moves)
+
+    def _look_for_trap(self, plan: Plan, random: Random) -> None:
+        """Finish without a proof if the property stays false after one of many more runs."""
+        self._report("looking for a run that never comes to rest")
+        plan = _with_partition(plan)
+        runs = RestingRuns(plan.system(), plan.properties[0], random, self._interrupt)
+        for _ in range(_MOST_RUNS):
+            self._take_run(plan, runs)
+            self._check_trap(plan, runs)
+
+    def _check_trap(self, plan: Plan, runs: RestingRuns) -> None:
+        """Finish without a proof if one of the runs has ended in a trap."""
+        if runs.trap is None:
+            return
+        report = self._not_proved(_trap_reason(runs.trap))
+        trace = trace_of(plan, runs.system, None, "", _shortened(runs.system, runs.trap.run))
+        raise FinishedError(attrs.evolve(report, trace=trace))
 
     def _take_run(self, plan: Plan, runs: RestingRuns) -> None:
         """Finish with a trace if the run violates the property."""
@@ -119,6 +157,35 @@ class RestAttempt(BaseAttempt):
             self._validated_steps += len(idle)
             if not validator.allows_idle(state, idle):
                 raise self._mismatch(self._model, "a state", is_open=validator.has_given_up)
+
+
+def _with_partition(plan: Plan) -> Plan:
+    """Allow at least one partition, because a proof covers partitions whatever the budget."""
+    if plan.environment.budget.partitions:
+        return plan
+    budget = attrs.evolve(plan.environment.budget, partitions=1)
+    environment = attrs.evolve(plan.environment, budget=budget)
+    if plan.protocol.objection(environment):
+        return plan
+    return attrs.evolve(plan, environment=environment)
+
+
+def _trap_reason(trap: Trap) -> str:
+    states = counted(trap.states, "states")
+    extent = f"it is false in the {states} that were searched, and the search did not end"
+    if trap.is_closed:
+        extent = f"it is false in every state that is still reachable ({trap.states:,} in all)"
+    return (
+        "no quiescent state violates it, but a random run never becomes quiescent, and the property"
+        f" stays false after the steps below. Without a further fault, healing or request, {extent}"
+    )
+
+
+def _shortened(system: System, run: Run) -> Run:
+    """Remove the steps without which a run still ends in the same state."""
+    _, end = run[-1]
+    symptom = Symptom(Monitor(system, []), check=lambda shorter: shorter[-1][1] == end)
+    return Shortener(system, run, symptom).prune(lambda: False)
 
 
 def _tested_states(runs: RestingRuns, random: Random) -> Iterator[ClusterState]:

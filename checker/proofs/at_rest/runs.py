@@ -7,6 +7,7 @@ from itertools import islice
 from random import Random
 
 from splitbrain.errors import CallError
+from splitbrain.proofs.at_rest.traps import Trap, TrapFinder
 from splitbrain.search.monitor import Monitor
 from splitbrain.search.runs import Run
 from splitbrain.semantics.state import Action, ClusterState, Move
@@ -32,6 +33,7 @@ class RestingRuns:
         self._random = random
         self._interrupt = interrupt
         self._monitor = Monitor(system, [prop])
+        self._traps = TrapFinder(system, prop, random, interrupt)
         self._starts = list(islice(system.initial_states(), _CHOICES))
         #: The states that the runs have passed through.
         self.states: list[ClusterState] = []
@@ -41,6 +43,8 @@ class RestingRuns:
         self.has_rested_whole = False
         #: A run to a quiescent state that violates the property.
         self.violation: Run | None = None
+        #: The first run after which the property stays false.
+        self.trap: Trap | None = None
 
     @property
     def is_exercised(self) -> bool:
@@ -58,14 +62,13 @@ class RestingRuns:
                     self._disturb(run)
                 self._settle(run)
                 _, state = run[-1]
+                if self.trap is None:
+                    self.trap = self._traps.find(tuple(run))
                 if not self.system.is_within(state):
                     break
                 self.settled.append(state)
                 if not state.world.down and self.system.at_rest(state):
                     self.has_rested_whole = True
-                if self.system.fault_free_steps(state):
-                    # It would hardly settle after more steps.
-                    break
                 if self._monitor.on_state(state):
                     self.violation = tuple(run)
                     break
@@ -85,11 +88,14 @@ class RestingRuns:
 
     def _settle(self, run: list[tuple[Action | None, ClusterState]]) -> None:
         """Take steps without a fault. Timers wait for messages, or few runs would come to rest."""
-        for _ in range(_SETTLING_STEPS):
+        for step in range(_SETTLING_STEPS):
             _, state = run[-1]
             if not self.system.is_within(state):
                 return
-            moves = self.system.arrivals(state) or self.system.fault_free_steps(state)
+            moves = self.system.arrivals(state)
+            # An endless exchange of messages must not hide what the timers would do.
+            if not moves or 2 * step >= _SETTLING_STEPS:
+                moves = self.system.fault_free_steps(state)
             if not moves:
                 return
             run.append(self._random.choice(moves))
