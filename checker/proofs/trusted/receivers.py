@@ -30,14 +30,14 @@ class Receivers:
     @property
     def take_every_message(self) -> bool:
         """Whether each process has a handler for every message that any process takes."""
-        return all(kinds == self._roles.keys() for kinds in self._kinds.values())
+        return all(kinds == set(self._roles) for kinds in self._kinds.values())
 
     def check_send(self, cx: Context, message: type, destination: Value) -> None:
         """Raise RefusedError if no process that the destination may be has a handler.
 
         The translation knows little about a sender or a stored id, so it cannot demand that all have.
         """
-        if self._kinds.get(message) == self._roles.keys():
+        if self._kinds.get(message) == set(self._roles):
             return
         process = bags.process_term(cx, operators.narrow(cx, destination))
         kinds = list(self._roles)
