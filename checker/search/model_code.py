@@ -23,6 +23,8 @@ from splitbrain.search.sources import model_files
 _SHIPPED = "splitbrain:"
 #: With this parameter, the Raft model of 0.2.0 has other transitions than its successors.
 _CORRECTED = ("check_quorum", "True")
+#: If a subclass of Paxos overrides this method, it has other quorums in 0.10.0 than in other releases.
+_CORRECTED_OVERRIDE = "acceptors"
 
 
 class ModelCode:
@@ -52,7 +54,8 @@ class ModelCode:
     ) -> str | None:
         """The name of the first file whose code differs from the stored digests."""
         self._read_loaded_files()
-        corrected = _CORRECTED in (knobs or {}).items()
+        definitions = [cls for cls in self._model.__mro__ if _CORRECTED_OVERRIDE in vars(cls)]
+        corrected = _CORRECTED in (knobs or {}).items() or len(definitions) > 1
         renamed = [file for name, file in self._files.items() if name not in stored]
         for name, digests in stored.items():
             source = self._source(name, renamed)

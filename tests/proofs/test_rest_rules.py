@@ -321,7 +321,8 @@ def test_a_loop_that_may_break_has_not_seen_every_reply(build):
         ("", 2, False),
         ("healed=True", 2, True),
         ("holds='with-all-nodes'", 4, True),
-        ("holds='with-majority'", 2, True),
+        # Each side has a leader, which no lack of a majority excuses.
+        ("holds='with-majority'", 2, False),
         ("holds='with-majority'", 3, False),
     ],
 )
@@ -329,6 +330,14 @@ def test_a_property_is_required_where_it_says(build, declaration, nodes, verdict
     assert (
         is_proved(build("def is_quorum(self, count): return True", declaration, nodes)) == verdict
     )
+
+
+@pytest.mark.parametrize(("member", "verdict"), [("pass", True), (HALF, False)])
+def test_an_even_split_excuses_no_leader_but_not_two(build, monkeypatch, member, verdict):
+    # Only the solver may decide.
+    monkeypatch.setattr(runs.RestingRuns, "_disturb", lambda *arguments: None)
+    edits = {"<= 1": "== 1", "Budget(partitions=1)": "Budget()"}
+    assert is_proved(build(member, "holds='with-majority'", nodes=4, edits=edits)) == verdict
 
 
 @pytest.mark.release

@@ -1,7 +1,7 @@
 """Translates a property of one state to a formula that implies it."""
 
 import inspect
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from functools import partial
 from itertools import combinations
 from types import FunctionType
@@ -22,27 +22,51 @@ def encode_goal(
     interpreter: Interpreter, states: LocalStates, prop: Property, histories: Sequence[Symbol] = ()
 ) -> Expr:
     """Return the formula that no view raises, and the property returns True on every path."""
+    return logic.negation(_may_give(interpreter, states, prop, histories, result=False))
+
+
+def may_hold_for(
+    interpreter: Interpreter, states: LocalStates, prop: Property, is_member: Callable[[Expr], Expr]
+) -> Expr:
+    """Return a formula that is true if the property is true of some processes alone, or raises."""
+    _, over = _declaration(prop)
+    if over != "cluster":
+        # A property of single processes that fails for the cluster also fails for one part of it.
+        return logic.TRUE if over == "pair" else logic.FALSE
+    return _may_give(interpreter, states, prop, (), result=True, is_member=is_member)
+
+
+def _may_give(
+    interpreter: Interpreter,
+    states: LocalStates,
+    prop: Property,
+    histories: Sequence[Symbol],
+    *,
+    result: bool,
+    is_member: Callable[[Expr], Expr] = lambda process: process != NO_NODE,
+) -> Expr:
+    """Return the formula that some path raises, or has this result. Any other than True is False."""
     cx = interpreter.cx
     function, over = _declaration(prop)
     view = partial(view_of, interpreter, states)
 
     def views() -> list[Value]:
         if over == "cluster":
-            everyone = bags.processes_where(cx, lambda process: process != NO_NODE)
+            everyone = bags.processes_where(cx, is_member)
             return [bags.collect(tuple, bags.transform(cx, everyone, lambda x: (view(x.expr),)))]
         processes = [cx.arbitrary(NODE) for _ in range(2 if over == "pair" else 1)]
         cx.assume(logic.conjunction(a != b for a, b in combinations([*processes, NO_NODE], 2)))
         return [view(process) for process in processes]
 
-    def is_violated() -> bool:
+    def has_result() -> bool:
         arguments = [*views(), *(history.elements(cx) for history in histories)]
         cx.location = location_of(function)
         cx.in_view = False
-        result = interpreter.call(interpreter.load(function), arguments, {})
-        return not cx.branch(operators.identical(cx, result, True))
+        value = interpreter.call(interpreter.load(function), arguments, {})
+        return cx.branch(operators.identical(cx, value, True)) == result
 
     cx.in_goal = True
-    cases = [path.conditions for path, is_bad in cx.explore(is_violated) if is_bad]
+    cases = [path.conditions for path, is_case in cx.explore(has_result) if is_case]
     rejected = [{each.get_id() for each in case} for case in cases]
     variables = dict(cx.goal_variables)
     for location, conditions in cx.failures:
@@ -54,7 +78,7 @@ def encode_goal(
             variables |= {new.get_id(): new for _, new in pairs}
             cases.append(logic.conjuncts(logic.substitute(case, pairs)))
             cx.notes.raising.add(location)
-    return logic.negation(logic.exists(list(variables.values()), logic.merged_disjunction(cases)))
+    return logic.exists(list(variables.values()), logic.merged_disjunction(cases))
 
 
 def _declaration(prop: Property) -> tuple[Any, str]:

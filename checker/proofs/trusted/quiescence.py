@@ -6,6 +6,7 @@ none either, but omitting that condition only admits more states.
 """
 
 from collections.abc import Callable, Iterator
+from functools import partial
 from itertools import combinations, count, permutations
 from typing import Literal, NamedTuple
 
@@ -21,7 +22,7 @@ from splitbrain.proofs.trusted.coverage import (
     covered_handlers,
     message_classes,
 )
-from splitbrain.proofs.trusted.goal import encode_goal
+from splitbrain.proofs.trusted.goal import encode_goal, may_hold_for
 from splitbrain.proofs.trusted.idleness import SPONTANEOUS, HandlerEncoder, IdlePath, answers, link
 from splitbrain.proofs.trusted.interpreter import Interpreter
 from splitbrain.proofs.trusted.logic import NO_NODE, NO_NUMBER, NODE, Expr
@@ -158,7 +159,9 @@ def encode_rest(
         violation = z3.And(
             grounder.expanded(is_false),
             *grounder.closure(witnesses),
-            *_required_faults(processes, states, as_declared(prop, model)),
+            *map(
+                grounder.expanded, _required_faults(interpreter, states, as_declared(prop, model))
+            ),
         )
         axioms = [*grounder.axioms(cx.numbers), *known]
         return RestEncoding(
@@ -169,9 +172,10 @@ def encode_rest(
 
 
 def _required_faults(
-    processes: AllProcesses, states: NestedStates, prop: Property
+    interpreter: Interpreter, states: NestedStates, prop: Property
 ) -> Iterator[Expr]:
     """Yield the conditions on the faults under which a property must be true."""
+    processes = interpreter.cx.processes
     terms = list(map(processes.term, processes.fixed))
     quorum = prop.excuse.quorum if prop.excuse else None
     if prop.healed or (quorum and quorum.needs_all):
@@ -183,7 +187,29 @@ def _required_faults(
             peers = [answers(states, member, peer, None) for peer in members if not peer.eq(member)]
             size = z3.Sum([1, *(z3.If(is_peer, 1, 0) for is_peer in peers)])
             sides.append(z3.And(states.up(member), size >= group.needed))
+        if quorum and not quorum.needs_all:
+            sides.append(_sides_conflict(interpreter, states, prop.declared, terms))
         yield z3.Or(sides)
+
+
+def _sides_conflict(
+    interpreter: Interpreter, states: NestedStates, prop: Property, terms: list[Expr]
+) -> Expr:
+    """Return the formula that there are several sides, and the property may be true of each alone."""
+
+    def is_on_side(member: Expr, process: Expr) -> Expr:
+        is_linked = z3.And(process != NO_NODE, link(member, process), link(process, member))
+        return z3.Or(process == member, is_linked)
+
+    pairs = permutations(terms, 2)
+    is_split = z3.Or([z3.And(states.up(a), states.up(b), z3.Not(link(a, b))) for a, b in pairs])
+    each_side = [
+        z3.Implies(
+            states.up(member), may_hold_for(interpreter, states, prop, partial(is_on_side, member))
+        )
+        for member in terms
+    ]
+    return z3.And(is_split, *each_side)
 
 
 class _Grounder:
