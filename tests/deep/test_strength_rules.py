@@ -1,0 +1,205 @@
+"""A stronger claim finds what a weaker one finds, and a row holds only if it could have failed."""
+
+import shlex
+
+import pytest
+from attrs import evolve, frozen
+
+import splitbrain as sb
+from splitbrain.checks.grades import Grade
+from splitbrain.deep.rows import DeepRow, Shortfall
+from splitbrain.deep.space import TrialScope
+from splitbrain.deep.trials import Trial, TrialResult
+from splitbrain.deep.workers import TrialRunner
+from tests.support.counting import engines
+from tests.support.quorums import ALL, HALF, build_pings, write_pings
+from tests.support.streams import Stream
+
+CRASHES = {"restarts": 0, "partitions": 0, "pauses": 0, "drops": 0, "workers": 1}
+SMALL = '@tolerates(bounds={"nodes": ()})'
+#: The arguments of `@tolerates`, from the weakest claim to the strongest, for five nodes.
+CLAIMS = [
+    (["crash-stop"], 1),
+    (["crash-stop"], "minority"),
+    (["crash-stop"], 3),
+    (["crash-stop"], "all-but-one"),
+    (["crash-stop"], None),
+    (["crash-recovery"], None),
+    ([], None),
+]
+
+
+@pytest.fixture(autouse=True)
+def no_walks(monkeypatch):
+    """A lucky walk must not make up for a search that is missing."""
+    monkeypatch.setattr("splitbrain.deep.walks.Walks.search", lambda *arguments: None)
+    monkeypatch.setattr("splitbrain.deep.episodes.Episodes.search_widely", lambda *arguments: None)
+
+
+@frozen
+class Node:
+    id: sb.Id
+    has_begun: bool = False
+
+
+@frozen
+class Fragile(sb.Protocol):
+    #: It fails once this many of five nodes are down.
+    fatal: int = 2
+
+    def promises(self):
+        @sb.invariant
+        def survives(nodes, world):
+            return len(nodes) < 5 or len(world.down) < self.fatal
+
+        return (survives,)
+
+    def initial(self, id):
+        return Node(id)
+
+    @sb.timeout(when=lambda s: s.id.number == 1)
+    def begin(self, s):
+        return sb.Outcome(evolve(s, has_begun=True))
+
+
+def claiming(parent, faults, most, sizes=(5,), **body):
+    claim = sb.tolerates(*faults, max_crashes=most, bounds={"nodes": sizes})
+    return claim(type("Claiming", (parent,), {"__module__": __name__, **body}))
+
+
+# -- ordered claims ---------------------------------------------------------------------------------
+
+
+@pytest.mark.release(readme=1, ci=3)
+@pytest.mark.parametrize(("fatal", "nodes"), [(3, 3), (2, 3), (4, 3), (4, 5), (3, 5)])
+def test_a_stronger_claim_fails_wherever_a_weaker_one_does(fatal, nodes):
+    models = [claiming(Fragile, *claim)(nodes=nodes, fatal=fatal) for claim in CLAIMS]
+    verdicts = [sb.deep_check(model, **CRASHES).verdict for model in models]
+    assert verdicts == ["passed"] * (fatal - 1) + ["violated"] * (len(CLAIMS) - fatal + 1)
+
+
+@pytest.mark.ci(readme=1)
+@pytest.mark.parametrize("most", [None, "all-but-one"])
+def test_a_search_that_is_cut_off_is_followed_by_those_of_weaker_claims(monkeypatch, most):
+    run = TrialRunner.run
+
+    def cut_off(runner, trial, upcoming=()):
+        has_too_many = dict(trial.scope.rules).get("crashes", 0) > 3
+        return TrialResult(states=9) if has_too_many else run(runner, trial)
+
+    monkeypatch.setattr(TrialRunner, "run", cut_off)
+    model = claiming(Fragile, ["crash-stop"], most)(nodes=5, fatal=3)
+    assert sb.deep_check(model, **CRASHES).verdict == "violated"
+
+
+def test_the_report_counts_the_claimed_crashes_for_a_whole_run():
+    report = sb.deep_check(claiming(Fragile, ["crash-stop"], "minority", ())(), **CRASHES)
+    assert "at most 1 crash in a whole run" in repr(report)
+    assert "@assumes" in repr(report)
+
+
+# -- a declared majority ----------------------------------------------------------------------------
+
+
+@engines
+@pytest.mark.parametrize("kind", ["at_rest", "recoverable", "eventually_always"])
+def test_an_even_split_excuses_no_leader_but_not_two(tmp_path, kind, engine):
+    declared = f'{kind}(holds="with-majority")'
+    for body, verdict in (("pass", "holds"), (HALF, "violated")):
+        model = evolve(build_pings(tmp_path / verdict, body, kind=declared), nodes=4)
+        assert sb.check(model, partitions=1, engine=engine).verdict == verdict
+
+
+def test_a_plain_check_advises_no_exemption_for_a_split_brain(tmp_path, command):
+    model = write_pings(tmp_path, "def is_quorum(self, count):\n    return True")
+    assert command("check", model, "--partitions", 1) == 12
+    assert "That is a conflict" in " ".join(command.out.split())
+    assert "holds=" not in command.out
+
+
+# -- rows that test nothing -------------------------------------------------------------------------
+
+
+def test_a_row_whose_faults_excuse_every_property_is_vacuous(tmp_path):
+    model = build_pings(tmp_path, ALL, SMALL, 'at_rest(holds="with-all-nodes")')
+    grades = sb.deep_check(model, partitions=0, pauses=0, drops=0, workers=1).grades
+    # It is required again after the restart.
+    assert (grades["crashes"], grades["restarts"]) == (Grade.VACUOUS, Grade.HOLDS)
+
+
+def test_the_claimed_crashes_are_vacuous_if_the_last_one_takes_the_majority(tmp_path):
+    above = '@tolerates(max_crashes=2, bounds={"nodes": ()})'
+    model = build_pings(tmp_path, "pass", above, 'at_rest(holds="with-majority")')
+    grades = sb.deep_check(model, **CRASHES).grades
+    assert (grades["crashes"], grades["max_crashes"]) == (Grade.HOLDS, Grade.VACUOUS)
+
+
+def test_a_row_names_the_property_that_it_never_required(tmp_path, command):
+    body = "properties = (goal, invariant(lambda nodes: len(nodes) == 3))"
+    model = write_pings(tmp_path, body, SMALL, 'at_rest(holds="with-all-nodes")')
+    options = [f"--{name}={value}" for name, value in CRASHES.items()]
+    rows = command.json("check", model, "--deep", *options)["rows"]
+    [row] = [each for each in rows if each["name"] == "crashes"]
+    assert (row["grade"], row["detail"]) == ("holds", "1 crash; never required: goal")
+
+
+@pytest.mark.parametrize(("is_only_a_pair", "grade"), [(True, Grade.SAMPLED), (False, Grade.HOLDS)])
+def test_a_row_of_faults_needs_more_than_two_nodes(is_only_a_pair, grade):
+    row = DeepRow("crashes", "crash", "crashes")
+    shortfall = Shortfall(missing_nodes=1, is_only_a_pair=is_only_a_pair)
+    trial = Trial(TrialScope(), ("a",), work=1)
+    row.add(trial, TrialResult(states=9, is_complete=True), {"a"}, {"a"}, shortfall)
+    assert row.grade is grade
+
+
+def test_only_the_rows_of_faults_are_sampled_if_three_nodes_are_too_many(monkeypatch):
+    run = TrialRunner.run
+
+    def cut_off(runner, trial, upcoming=()):
+        is_pair = ("nodes", 2) in trial.scope.parameters
+        return run(runner, trial) if is_pair else TrialResult(states=9)
+
+    monkeypatch.setattr(TrialRunner, "run", cut_off)
+    grades = sb.deep_check(claiming(Fragile, [], None, (2,))(), **CRASHES).grades
+    assert (grades["crashes"], grades["nodes=2"]) == (Grade.SAMPLED, Grade.HOLDS)
+
+
+def test_a_row_is_not_vacuous_only_because_it_lacks_the_models_own_faults():
+    prop = sb.invariant(about=lambda nodes, world: bool(world.down))(lambda nodes: len(nodes) == 3)
+    own = {
+        "environment": sb.Environment(budget=sb.Budget(crashes=1)),
+        "promises": lambda _: (prop,),
+    }
+    model = claiming(Fragile, [], None, (), **own)
+    grades = sb.deep_check(model(), restarts=0, partitions=0, workers=1).grades
+    assert grades["pauses"] is Grade.HOLDS
+
+
+# -- what a declaration rules out -------------------------------------------------------------------
+
+
+@sb.at_rest(holds="always")
+def none_or_both(nodes, world):
+    receiver = nodes[1]
+    return len(receiver.numbers) != 1 or receiver.id in world.down or bool(world.cut)
+
+
+@pytest.mark.parametrize(("rule", "word"), [("links", "reliable"), ("crash_mode", "clean")])
+def test_a_declared_rule_keeps_its_run_as_a_limit(rule, word):
+    environment = sb.Environment(**{rule: word})
+    model = claiming(
+        Stream, [], None, (), environment=environment, promises=lambda _: (none_or_both,)
+    )
+    scope = {"pauses": 0, "drops": 0, "duplicates": 0, "restarts": 0, "workers": 1}
+    scope |= {"crashes": 0} if rule == "links" else {"partitions": 0}
+    report = sb.deep_check(model(), **scope)
+    assert (report.verdict, report.grades["declarations"]) == ("passed", Grade.LIMIT)
+    assert f'The model declares {rule}="{word}".' in [each.limit for each in report.violations]
+
+
+def test_a_need_for_all_nodes_keeps_its_run_as_a_limit(tmp_path, command):
+    model = write_pings(tmp_path, ALL, SMALL, 'at_rest(holds="with-all-nodes")')
+    options = [f"--{name}={value}" for name, value in CRASHES.items()]
+    [finding] = command.json("check", model, "--deep", *options)["findings"]
+    assert "with-all-nodes" in finding["limit"]
+    assert command(*shlex.split(finding["command"])[1:]) == 12
