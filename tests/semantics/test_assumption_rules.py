@@ -120,6 +120,20 @@ def test_while_it_is_false_faults_stop_but_repairs_go_on():
     assert kinds(simulation) == {"restart", "heal", "resume"}
 
 
+def test_not_even_a_fault_that_would_make_it_true_again_happens():
+    model = assuming(lambda self, replicas: all(r.has_value for r in replicas if r.up))
+    simulation = sb.Simulation(model(), **REBOOTS)
+    simulation.crash(N1)
+    simulation.restart(N1)
+    assert "crash" not in kinds(simulation)
+
+
+def test_it_can_refuse_some_partitions():
+    model = assuming(lambda self, world: (N1, N2) not in world.cut)
+    cuts = sb.Simulation(model(), partitions=1).enabled(kind="cut")
+    assert [step.label for step in cuts] == ["partition: n1 n2 | n3"]
+
+
 def test_a_refused_step_is_an_error():
     simulation = sb.Simulation(Assuming(), **REBOOTS)
     simulation.crash(N1)
