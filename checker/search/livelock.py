@@ -118,8 +118,9 @@ def judge_restless(system: System, monitor: Monitor, restless: Restless) -> Live
         if trapped := numbers - restless.leading_to(numbers - failing):
             lasso = _lasso(system, restless, trapped)
             monitor.recoveries[prop.name] = ProgressResult(True, True, len(trapped), lasso)
-        true_for_good = numbers - restless.leading_to(failing)
-        unjudged |= numbers - restless.leading_to(true_for_good)
+        else:
+            true_for_good = numbers - restless.leading_to(failing)
+            unjudged |= numbers - restless.leading_to(true_for_good)
     connected = {at for at in numbers if system.undisturbed(restless.alike(at))}
     # A livelock that needs no partition matters more.
     shown = connected or unjudged
