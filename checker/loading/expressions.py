@@ -8,14 +8,15 @@ import ast
 import builtins
 import linecache
 import sys
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from enum import Enum
 from typing import Any
 
 import attrs
 
 from splitbrain.errors import UsageError, did_you_mean
-from splitbrain.loading.literal_comparisons import GUARDS, GuardedComparisons
+from splitbrain.loading.expression_guards import GuardInserter, guard_variables
+from splitbrain.loading.text_comparisons import TextCheck, compared_literals, names_beside_text
 from splitbrain.spec.properties import Property, make_property
 from splitbrain.spec.protocol import Protocol
 
@@ -37,23 +38,51 @@ def invariants_of(expressions: Sequence[str], model: type[Protocol]) -> tuple[Pr
 def invariant_of(expression: str, name: str, model: type[Protocol]) -> Property:
     """The invariant with this name. Raises UsageError if the text is no expression."""
     enums = _enums(model)
-    source = _definition(GuardedComparisons(enums).visit(_parsed(expression)), name)
+    source = function_source(expression, name)
     file = f"<{name}>"
     # Errors and guards read the source of a function from this cache.
     linecache.cache[file] = len(source), None, [source], file
-    namespace: dict[str, Any] = {**enums, **GUARDS, "__name__": file}
-    exec(compile(source, file, "exec"), namespace)
+    tree = ast.parse(source)
+    check = TextCheck(compared_literals(tree), names_beside_text(_classes(model).values()))
+    guarded = ast.fix_missing_locations(GuardInserter(enums).visit(tree))
+    namespace: dict[str, Any] = {**enums, **guard_variables(check), "__name__": file}
+    exec(compile(guarded, file, "exec"), namespace)
     prop = make_property("invariant", namespace[name])
     return attrs.evolve(prop, sentence=" ".join(expression.splitlines()), expression=expression)
 
 
 def function_source(expression: str, name: str) -> str:
     """The definition of a function that returns the expression, without any guard."""
-    return _definition(_parsed(expression), name)
+    return f"def {name}({NODES}): return {ast.unparse(_parsed(expression))}\n"
 
 
-def _definition(tree: ast.expr, name: str) -> str:
-    return f"def {name}({NODES}): return {ast.unparse(tree)}\n"
+def view_attributes(expression: str) -> set[str]:
+    """The names of the attributes that an expression may read from a view."""
+    tree = _parsed(expression)
+    loops = [node for node in ast.walk(tree) if isinstance(node, ast.comprehension)]
+    over_fields = [loop.target for loop in loops if _is_part(loop.iter, ())]
+    parts = [name for target in over_fields for name in _bound_names(target)]
+    bound = [*_bound_names(tree)]
+    # A name that is also bound elsewhere may hold a view.
+    parts = [name for name in parts if parts.count(name) == bound.count(name)]
+    names = set[str]()
+    for node in ast.walk(tree):
+        match node:
+            case ast.Attribute(owner, name) if not _is_part(owner, parts):
+                names.add(name)
+            case ast.Call(ast.Name("getattr"), [_, ast.Constant(str(name)), *_]):
+                names.add(name)
+    return names
+
+
+def _is_part(node: ast.expr, parts: Collection[str]) -> bool:
+    """Whether it lies inside a field, as `n.log[0]` does, or is one of these variables."""
+    match node:
+        case ast.Name(name):
+            return name in parts
+        case ast.Subscript(whole) | ast.Call(ast.Attribute(whole)):
+            return _is_part(whole, parts)
+    return isinstance(node, ast.Attribute)
 
 
 def check_names(prop: Property, model: Protocol, views: Sequence[Any]) -> None:
@@ -63,7 +92,7 @@ def check_names(prop: Property, model: Protocol, views: Sequence[Any]) -> None:
         views: Those of some state.
     """
     tree = _parsed(prop.expression)
-    fields = [*dict.fromkeys(name for view in views for name in _fields_of(view))]
+    fields = [*dict.fromkeys(name for view in views for name in attributes_of(view))]
     listing = f"each view in `{NODES}` has {', '.join(fields)}"
     if any(prop.expression == each.name for each in model.properties):
         raise _error(prop.expression, f"this is a property: write --property {prop.expression}")
@@ -105,16 +134,21 @@ def _error(expression: str, problem: str) -> UsageError:
 
 def _enums(model: type[Protocol]) -> dict[str, type[Enum]]:
     """The enums that the modules of a model know by name, because an expression cannot import."""
+    return {name: cls for name, cls in _classes(model).items() if issubclass(cls, Enum)}
+
+
+def _classes(model: type[Protocol]) -> dict[str, Any]:
+    """The classes that the modules of a model know by name."""
     modules = [sys.modules.get(cls.__module__) for cls in reversed(model.__mro__)]
     return {
         name: member
         for module in modules
         for name, member in getattr(module, "__dict__", {}).items()
-        if issubclass(type(member), type) and issubclass(member, Enum)
+        if issubclass(type(member), type)
     }
 
 
-def _fields_of(view: Any) -> Iterator[str]:
+def attributes_of(view: Any) -> Iterator[str]:
     """The stored fields, and then the computed ones."""
     cls = type(view)
     stored = attrs.fields_dict(cls) if attrs.has(cls) else getattr(cls, "_fields", ())
