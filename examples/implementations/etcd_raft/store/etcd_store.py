@@ -1,7 +1,8 @@
 """A key-value store on etcd's raft 3.7.0, for `--search hunt`. Needs Go 1.26.
 
 Writes go through the log, and reads through `ReadIndex`, at any node that knows a leader. Not explored:
-lease-based reads, which rely on clocks, and several inputs in one `Ready`.
+lease-based reads, which rely on clocks, several inputs in one `Ready`, and a partly finished flush:
+a crash keeps either all writes of a flush or none.
 """
 
 from splitbrain import Recovery, Subprocess, bound, option, request, timeout

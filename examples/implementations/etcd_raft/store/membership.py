@@ -1,6 +1,7 @@
 """The store of `etcd_store.py` with membership changes.
 
 All nodes begin as voters. A removed node keeps running, and may rejoin with its id and its disk.
+Once the faults end, a joint configuration must end too.
 Not explored: changes of several nodes at once, and explicit transitions out of a joint configuration.
 """
 
@@ -28,6 +29,14 @@ def is_dispensable(self, target):
     return is_voter(self, target) and len(self.view.voters) > self.least_voters
 
 
+def joint_configuration_ends(views):
+    """Only the members of the latest leader count: a removed node may never learn of its removal."""
+    leader = max(views, key=lambda view: (view.leads, view.term))
+    members = {leader.id, *leader.voters, *leader.learners}
+    joint = [str(view.id) for view in views if view.id in members and view.outgoing]
+    return not joint or f"the configuration is still joint at {', '.join(joint)}"
+
+
 class EtcdMembership(EtcdStore):
     #: The additions, and the removals, that each node proposes.
     changes: int = bound(0)
@@ -45,6 +54,7 @@ class EtcdMembership(EtcdStore):
         EtcdStore.recovery,
         voters=lambda view: [view.voters, view.outgoing],
         learners=lambda view: view.learners,
+        goal=joint_configuration_ends,
     )
 
     @timeout(times="changes", when=lambda self, target: not is_voter(self, target))
