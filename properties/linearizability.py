@@ -15,6 +15,7 @@ from typing import Any
 
 from attrs import evolve, frozen
 
+from splitbrain.properties.clients import is_client, is_client_step, of_clients
 from splitbrain.properties.views.operations import OperationView
 from splitbrain.spec.properties import history, invariant, reachable
 from splitbrain.spec.values import Id
@@ -198,9 +199,9 @@ def _take_effect(possible: Possible, taken: Call, effect: Effect) -> Possible:
 # -- properties --------------------------------------------------------------------------------
 
 
-def _follow(seen: Seen, before: OperationView | None, after: OperationView, effect: Effect) -> Seen:
-    """Update the observed history after a client's view has changed."""
-    if after.operation is None or not seen.possible:
+def _follow(seen: Seen, before: Any, after: Any, effect: Effect) -> Seen:
+    """Update the observed history after the view of a process has changed."""
+    if not is_client_step(before, after) or after.operation is None or not seen.possible:
         return seen
     asked = (
         before is None
@@ -214,23 +215,26 @@ def _follow(seen: Seen, before: OperationView | None, after: OperationView, effe
     return seen
 
 
+@of_clients
 @history(begin(0))
-def register_seen(seen: Seen, before: OperationView | None, after: OperationView) -> Seen:
+def register_seen(seen: Seen, before: Any, after: Any) -> Seen:
     """The client history of a register whose initial value is 0."""
     return _follow(seen, before, after, register)
 
 
+@of_clients
 @history(begin(()))
-def log_seen(seen: Seen, before: OperationView | None, after: OperationView) -> Seen:
+def log_seen(seen: Seen, before: Any, after: Any) -> Seen:
     """The client history of an initially empty log."""
     return _follow(seen, before, after, log)
 
 
 @reachable()
-def a_read_follows_a_write(views: Sequence[OperationView]) -> bool:
+def a_read_follows_a_write(views: Sequence[Any]) -> bool:
     """Some client reads during or after another client's write."""
-    read = any(view.operation == Read() and view.answer for view in views)
-    return read and any(view.operation not in (None, Read()) for view in views)
+    clients: list[OperationView] = [view for view in views if is_client(view)]
+    read = any(view.operation == Read() and view.answer for view in clients)
+    return read and any(view.operation not in (None, Read()) for view in clients)
 
 
 def _judge(seen: Seen) -> bool | str:
@@ -243,14 +247,14 @@ def _judge(seen: Seen) -> bool | str:
 
 
 @invariant(about=a_read_follows_a_write, folds=[register_seen])
-def linearizable_register(views: Sequence[OperationView], seen: Seen) -> bool | str:
+def linearizable_register(views: Sequence[Any], seen: Seen) -> bool | str:
     """Every register operation appears to take effect atomically between its invocation and its
     response. [Herlihy and Wing 1990]"""
     return _judge(seen)
 
 
 @invariant(about=a_read_follows_a_write, folds=[log_seen])
-def linearizable_log(views: Sequence[OperationView], seen: Seen) -> bool | str:
+def linearizable_log(views: Sequence[Any], seen: Seen) -> bool | str:
     """Every log operation appears to take effect atomically between its invocation and its
     response. [Herlihy and Wing 1990]"""
     return _judge(seen)

@@ -7,7 +7,7 @@ from typing import Any, ClassVar
 
 import attrs
 
-from splitbrain.properties.views.operations import OperationView
+from splitbrain.properties.clients import is_client_step, of_clients
 from splitbrain.spec.clients import ClientEvent, History, linearizability
 from splitbrain.spec.objects import SequentialObject
 from splitbrain.spec.properties import Property, history
@@ -113,10 +113,11 @@ class Put:
     value: Any
 
 
+@of_clients
 @history(())
-def client_history(seen: History, before: OperationView | None, after: OperationView) -> History:
+def client_history(seen: History, before: Any, after: Any) -> History:
     """Every call and answer so far."""
-    if after.operation is None:
+    if not is_client_step(before, after) or after.operation is None:
         return seen
     calls = [event for event in seen if event.node == after.id and event.outcome == "called"]
     was_answered = bool(before and before.answer)
@@ -133,11 +134,11 @@ def client_history(seen: History, before: OperationView | None, after: Operation
 
 
 def linearizable(service: SequentialObject) -> Property:
-    """State that a model is linearizable. Its views must be instances of `OperationView`.
+    """State that a model is linearizable. The view of each client must be an `OperationView`.
 
     An operation `CompareAndSet(a, b)` calls the method `compare_and_set(state, a, b)`. Its field
     `key`, if it has one, selects the state. States contain the whole history, so bound the
-    operations.
+    operations. Other processes are skipped.
 
     Args:
         service: The object that the model implements.

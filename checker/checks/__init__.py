@@ -23,5 +23,6 @@ Before a search, `field_inference.py` guesses the fields that a property reads, 
 tries cheaper ways to show that it holds. `refining.py` tests the initial states of a refinement.
 `compiling.py` decides when to optimise the kernels, and `fallback.py` does without them.
 
-An exit code of 0 also rests on `report.py:merged` and `cli/reports/pictures.py:exit_code`.
+An exit code of 0 also rests on `report.py:merged`, `client_views.py:require_clients` and
+`cli/reports/pictures.py:exit_code`.
 """

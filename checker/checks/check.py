@@ -9,8 +9,10 @@ from time import monotonic
 import attrs
 
 from splitbrain.checks.auto_reduction import SizeTest, with_reductions
+from splitbrain.checks.client_views import require_clients
 from splitbrain.checks.confirmation.confirm import confirm, confirm_subject
 from splitbrain.checks.dead_senders import settle_dead_senders
+from splitbrain.checks.diagnosis.unchanged_fields import record_unchanged_fields
 from splitbrain.checks.earlier_form import compared_with_earlier_form
 from splitbrain.checks.engines import SearchResult
 from splitbrain.checks.field_inference import FieldInference, review_guess
@@ -311,6 +313,8 @@ def _check(plan: Plan, search: PlannedSearch, task: Task, inference: FieldInfere
         plan = attrs.evolve(plan, properties=found.monitor.properties)
         searched = monotonic()
         limits = system.model_cache.limits_reached()
+        # Confirmation adds views that no run has.
+        record_unchanged_fields(task)
         confirmed = confirm(plan, task, found)
         notes = (*confirm_subject(system, found, confirmed), *_fault_notes(system))
     notes += (*plan.notes, *found.exploration.notes, *system.merged_views.notes())
@@ -358,6 +362,7 @@ def _fault_notes(system: System) -> tuple[str, ...]:
 
 def _search(plan: Plan, task: Task, inference: FieldInference) -> SearchResult:
     try:
+        require_clients(task.system)
         guesses = inference.guesses(task)
     except Stopped as stopped:
         # A guess needs the initial views, and a limit can end a call that does not return.

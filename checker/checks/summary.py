@@ -4,8 +4,10 @@ from collections import Counter
 from collections.abc import Iterator, Sequence
 from functools import partial
 
+from splitbrain.checks.client_views import skipped_view_remarks
 from splitbrain.checks.diagnosis.inactivity import few, inactivity
 from splitbrain.checks.diagnosis.stuck_messages import stuck_message
+from splitbrain.checks.diagnosis.unchanged_fields import unchanged_field_remarks
 from splitbrain.checks.diagnosis.unrun_lines import unrun_lines
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.report import Report, Result
@@ -186,7 +188,9 @@ def remarks(report: Report) -> Iterator[str]:
         yield f"never happened in this scope: {', '.join(report.missing)}"
     yield from _omissions(report)
     yield from _id_comparisons(report)
+    yield from skipped_view_remarks(report)
     yield from inactivity(report).lines()
+    yield from unchanged_field_remarks(report)
     yield from unrun_lines(report).lines()
     if stuck := stuck_message(report):
         yield from stuck.lines()

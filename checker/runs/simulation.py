@@ -11,6 +11,7 @@ from typing import Any
 
 import attrs
 
+from splitbrain.checks.client_views import require_clients
 from splitbrain.checks.plan import (
     Plan,
     change_environment,
@@ -119,6 +120,7 @@ class Simulation:
     def _open(self, plan: Plan, system: System | None = None) -> None:
         self.plan = plan
         self.system = system or _system(plan, UNREDUCED)
+        require_clients(self.system)
         self._monitor = RunMonitor(plan, self.system)
         self._starts = tuple(Position.initial(Recorder(self.system, self.system.folds)))
         self._position = self._starts[0]

@@ -58,6 +58,7 @@ class Fold:
 
     update(seen, before, after) -> seen; `before` is None for the initial view.
     fields, is_shipped, decorated: see `Property`.
+    is_client: whether it follows the process with this view; None if it follows all.
     """
 
     name: str
@@ -66,6 +67,7 @@ class Fold:
     fields: Fields = None
     is_shipped: bool = False
     decorated: tuple[Any, ...] = attrs.field(default=(), eq=False, repr=False)
+    is_client: Callable[[Any], bool] | None = attrs.field(default=None, eq=False, repr=False)
 
     def __attrs_post_init__(self) -> None:
         if self.decorated != (self.update, self.fields):

@@ -150,3 +150,25 @@ def test_a_deep_check_offers_a_command_with_the_expression(command, ring):
     _, *words = shlex.split(report["findings"][0]["command"])
     assert expression in words
     assert command(*words) == 12
+
+
+@pytest.mark.parametrize(
+    ("expression", "message"),
+    [
+        ("[n.id for n in nodes if n.leads].count('n2') == 0", "compare str(id)"),
+        ("all(str(n.id).isupper for n in nodes)", "the method `isupper` is never called"),
+    ],
+)
+def test_a_guard_ends_the_check_with_its_reason(command, ring, expression, message):
+    assert command("check", ring, "--invariant", expression) == 75
+    assert message in " ".join(command.out.split())
+
+
+def test_json_has_the_text_of_each_expression(command, ring, tmp_path):
+    trace = tmp_path / "run.trace"
+    expressions = ("--invariant", "not nodes[2].leads", "--invariant", ONE_LEADER)
+    report = command.json("check", ring, *expressions, "--property=one_leader", "--out", trace)
+    texts = [each["expression"] for each in report["properties"]]
+    assert texts == [None, "not nodes[2].leads", ONE_LEADER]
+    replay = command.json("replay", trace, "--model", ring, *expressions[:2])
+    assert replay["expression"] == "not nodes[2].leads"

@@ -22,7 +22,7 @@ from splitbrain import (
 )
 from splitbrain.checks.plan import change_environment
 from splitbrain.errors import ModelError
-from splitbrain.properties.linearizability import linearizable_register
+from splitbrain.properties.reads import linearizable_reads
 from splitbrain.search.monitor import Monitor
 from splitbrain.semantics.system import System
 from splitbrain.spec.locality import instances, projection_key
@@ -186,8 +186,8 @@ def test_one_send_needs_no_list():
 
 
 def test_a_view_of_another_family_is_named():
-    with pytest.raises(ModelError, match=r"OperationView of every node.*n1 is a Node"):
-        check(variant(properties=(linearizable_register,))())
+    with pytest.raises(ModelError, match=r"ReadView of every node.*n1 is a Node"):
+        check(variant(properties=(linearizable_reads,))())
 
 
 @pytest.mark.parametrize(

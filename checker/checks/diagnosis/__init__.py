@@ -3,5 +3,6 @@
 `advisor` works beside a long search. It reads some stored states (`variety`), and takes `walks` on a
 system of its own to find what has no bound (`growth`) and which nodes are alike (`likeness`). After a
 complete search, `inactivity` names the parts of the model that never acted, and `stuck_messages` a
-message that is refused forever.
+message that is refused forever. After any search, `unchanged_fields` names the constant fields that
+an `--invariant` reads.
 """

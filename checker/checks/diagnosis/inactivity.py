@@ -96,7 +96,9 @@ def _constant_fields(report: Report) -> list[str]:
     if system is None:
         return []
     classes = {*map(type, system.model_cache.views_seen())}
-    read = {name for prop in report.plan.properties for name in names_read(prop, classes)}
+    # `unchanged_fields.py` names those of an --invariant.
+    properties = [prop for prop in report.plan.properties if not prop.expression]
+    read = {name for prop in properties for name in names_read(prop, classes)}
     fields = set[str]()
     changed = set[str]()
     for views in system.model_cache.views_by_process().values():

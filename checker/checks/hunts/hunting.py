@@ -14,6 +14,7 @@ from typing import Any
 
 import attrs
 
+from splitbrain.checks.diagnosis.unchanged_fields import FieldWatch
 from splitbrain.checks.engines import SearchResult
 from splitbrain.checks.hunts.findings import Findings
 from splitbrain.checks.hunts.groups import grouped
@@ -66,12 +67,16 @@ def hunt(
     wanted = [prop for prop in wanted if prop is not no_panic(prop.name)]
     if not mode.restarts_walks:
         wanted = [prop for prop in wanted if not prop.is_progress]
-    coordinator = _Coordinator(plan, task, with_goals(wanted, goals), depth, mode, goals)
+    watch = FieldWatch()
+    wanted = watch.watching(with_goals(wanted, goals))
+    coordinator = _Coordinator(plan, task, wanted, depth, mode, goals)
     stopped = run_until_stopped(coordinator.run)
     if stopped and stopped.kind == "time" and coordinator.team.has_hung_worker:
         stopped = attrs.evolve(stopped, during=stopped.during or HUNG_WORKER)
     task.tally.current_work = coordinator.statistics.work
     task.system.subject.form_evidence.ambiguous |= coordinator.statistics.ambiguous
+    watch.changed |= coordinator.team.changed_fields
+    watch.record(task.tally)
 
     own_names = {prop.name for prop in plan.protocol.properties}
     properties, findings = coordinator.findings.for_report(tuple(task.properties), own_names)

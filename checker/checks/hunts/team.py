@@ -46,6 +46,8 @@ class HuntTeam:
         self._probed_walks: dict[Worker, int] = {}
         #: Whether a worker has not finished the walk in which the time ended.
         self.has_hung_worker = False
+        #: See `WorkerReport`.
+        self.changed_fields = set[str]()
         self._has_reported_refusal = False
 
     def advance(self) -> int:
@@ -108,6 +110,7 @@ class HuntTeam:
         for report in worker.reports(wait_seconds):
             self._queue.add_report(report)
             self._hunter.statistics.add(report.statistics)
+            self.changed_fields.update(report.changed_fields)
 
     def _await_last_walks(self) -> None:
         """At the time limit, wait for one more report of each worker. No probe would follow a hang."""

@@ -3,7 +3,7 @@
 import json
 import sys
 from collections import Counter
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from contextlib import ExitStack, suppress
 from itertools import count
 from time import monotonic
@@ -11,6 +11,7 @@ from typing import Any, NamedTuple, TextIO
 
 import attrs
 
+from splitbrain.checks.diagnosis.unchanged_fields import FieldWatch
 from splitbrain.checks.hunts.findings import unrepeated_finding
 from splitbrain.errors import ModelError
 from splitbrain.host.exiting import exit_quickly
@@ -77,6 +78,8 @@ class WorkerReport(NamedTuple):
     unrepeated: list[Unrepeated]
     statistics: Statistics
     sightings: list[Sighting]
+    #: The fields that an `--invariant` reads, and that have changed in any of its walks so far.
+    changed_fields: Sequence[str] = ()
 
     def encode(self) -> str:
         """One line of JSON."""
@@ -148,7 +151,8 @@ def serve() -> None:
 
 
 def _take_walks(job: HuntJob, first_walk: int, stride: int, output: TextIO) -> None:
-    hunter = hunter_for(job)
+    watch = FieldWatch()
+    hunter = hunter_for(job._replace(properties=watch.watching(job.properties)))
     names = {*job.wanted, NO_FAILURE.name}
     times_reported = Counter[str]()
     reported_at = monotonic()
@@ -179,6 +183,7 @@ def _take_walks(job: HuntJob, first_walk: int, stride: int, output: TextIO) -> N
             report = WorkerReport(
                 number, confirmed, message, unrepeated, hunter.statistics, hunter.take_sightings()
             )
+            report = report._replace(changed_fields=sorted(watch.changed))
             print(report.encode(), file=output, flush=True)
             hunter.statistics = Statistics(evaluated=hunter.statistics.evaluated)
             reported_at = monotonic()

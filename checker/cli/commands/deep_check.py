@@ -11,7 +11,9 @@ import click
 from rich.console import Console
 from rich.text import Text
 
+from splitbrain.checks.client_views import skipped_view_remarks
 from splitbrain.checks.diagnosis.outages import outage_exemption
+from splitbrain.checks.diagnosis.unchanged_fields import unchanged_field_remarks
 from splitbrain.checks.diagnosis.undecided import ways_to_decide
 from splitbrain.checks.grades import Grade
 from splitbrain.checks.scope_words import scope_line
@@ -220,6 +222,9 @@ def _print_finding(console: Console, table: Table, finding: DeepFinding) -> None
 
 def _notes(table: Table) -> list[str]:
     notes = [*table.notes, *table.base.notes]
+    if not table.failures:
+        notes += skipped_view_remarks(table.base)
+        notes += unchanged_field_remarks(table.base, "the base scope")
     plan = table.base.plan
     if text := unlisted_text(plan):
         notes.append(text)
@@ -250,6 +255,7 @@ def _facts(table: Table, pictures: Pictures, traces: dict[DeepFinding, Trace]) -
         "interrupted": table.is_interrupted,
         "base": _scope_facts(table.space, TrialScope()),
         "checked": table.properties,
+        "expressions": {prop.name: prop.expression for prop in table.space.model.invariants},
         "rows": [_row_facts(table, row, findings) for row in table.rows],
         "findings": [_finding_facts(table, each, pictures, traces.get(each)) for each in findings],
         "notes": _notes(table),

@@ -113,6 +113,7 @@ def replay(
         facts = {
             "model": found.name,
             "property": stored.property,
+            "expression": stored.expression or None,
             "steps": stored.length,
             "replays": outcome.ok,
             "departs": outcome.departs,

@@ -6,8 +6,10 @@ from typing import Any
 import attrs
 
 from splitbrain.checks.check import Report
+from splitbrain.checks.client_views import skipped_view_remarks
 from splitbrain.checks.diagnosis.inactivity import inactivity
 from splitbrain.checks.diagnosis.stuck_messages import stuck_message
+from splitbrain.checks.diagnosis.unchanged_fields import unchanged_field_remarks, unchanged_fields
 from splitbrain.checks.diagnosis.unrun_lines import unrun_lines
 from splitbrain.checks.link_caveats import (
     assumes_clean_crashes,
@@ -49,6 +51,7 @@ def summary(report: Report, selected: Selection, pictures: Pictures) -> dict[str
             {
                 "name": r.property.name,
                 "kind": r.property.kind,
+                "expression": r.property.expression or None,
                 "verdict": str(r.verdict),
                 "reason": r.reason,
                 "trace_length": len(r.run) - 1 if r.run else None,
@@ -81,7 +84,7 @@ def summary(report: Report, selected: Selection, pictures: Pictures) -> dict[str
         "untested_failover": exploration.hunt.untested_failover,
         "handlers_covered": {"fired": len(fired), "all": len(fired) + len(silent)},
         "never_reached": report.missing,
-        "never_acted": inactivity(report)._asdict(),
+        "never_acted": never_acted(report),
         "lines_never_run": unrun_lines(report)._asdict(),
         "conditions": [each._asdict() for each in selected.assumptions(report)],
         "assumes_reliable_links": assumes_reliable_links(report.plan),
@@ -90,7 +93,7 @@ def summary(report: Report, selected: Selection, pictures: Pictures) -> dict[str
         "properties_assuming_delivery": blind_to_loss(plan, plan.properties),
         "stuck_message": stuck._asdict() if (stuck := stuck_message(report)) else None,
         "unlisted_properties": unlisted_properties(plan),
-        "notes": list(report.notes),
+        "notes": [*report.notes, *skipped_view_remarks(report), *unchanged_field_remarks(report)],
         "without_effect": report.idle_budgets,
         "livelock": livelock_of(report, pictures),
         **walked(report),
@@ -98,6 +101,16 @@ def summary(report: Report, selected: Selection, pictures: Pictures) -> dict[str
         **({"error": failure_of(ModelError(failure.message)).data()} if failure else {}),
         "not_written": [failure.data() for failure in pictures.failures],
     }
+
+
+def never_acted(report: Report) -> dict[str, list[str]]:
+    """The parts of the model that had no effect, for --json. Only a complete search shows any."""
+    found = inactivity(report)
+    fields = {*found.fields}
+    for name, unchanged in unchanged_fields(report).items():
+        if name in report.tally.complete_systems:
+            fields.update(unchanged)
+    return found._replace(fields=sorted(fields))._asdict()
 
 
 def livelock_of(report: Report, pictures: Pictures) -> dict[str, Any] | None:
