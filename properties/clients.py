@@ -30,8 +30,8 @@ def is_client_step(before: Any, after: Any) -> bool:
         client, other = (before, after) if is_client(before) else (after, before)
         raise ModelError(
             f"the view of {client.id} is an OperationView in some states, but a"
-            f" {other.__class__.__name__} in others, so linearizability could miss its calls and answers:"
-            " return an OperationView in every state of a client, with operation=None before its"
-            " first call"
+            f" {other.__class__.__name__} in others, so linearizability could miss its calls and"
+            " answers: return an OperationView in every state of a client, with operation=None before"
+            " its first call"
         )
     return is_client(after)

@@ -12,7 +12,7 @@ from splitbrain.checks.auto_reduction import SizeTest, with_reductions
 from splitbrain.checks.client_views import require_clients
 from splitbrain.checks.confirmation.confirm import confirm, confirm_subject
 from splitbrain.checks.dead_senders import settle_dead_senders
-from splitbrain.checks.diagnosis.unchanged_fields import record_unchanged_fields
+from splitbrain.checks.diagnosis.field_watch import record_unchanged_fields
 from splitbrain.checks.earlier_form import compared_with_earlier_form
 from splitbrain.checks.engines import SearchResult
 from splitbrain.checks.field_inference import FieldInference, review_guess

@@ -3,8 +3,8 @@
 from collections.abc import Generator, Iterator
 
 from splitbrain.checks.diagnosis.decorators import declaring_decorator, preparation
-from splitbrain.checks.diagnosis.inactivity import names_read
 from splitbrain.checks.diagnosis.lagging_nodes import node_exemption
+from splitbrain.checks.diagnosis.read_names import names_read
 from splitbrain.checks.diagnosis.walks import finish
 from splitbrain.checks.report import Report, Result
 from splitbrain.search.graphs import breadth_first

@@ -14,7 +14,7 @@ from typing import Any
 
 import attrs
 
-from splitbrain.checks.diagnosis.unchanged_fields import FieldWatch
+from splitbrain.checks.diagnosis.field_watch import FieldWatch
 from splitbrain.checks.engines import SearchResult
 from splitbrain.checks.hunts.findings import Findings
 from splitbrain.checks.hunts.groups import grouped
