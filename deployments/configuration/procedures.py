@@ -189,6 +189,12 @@ class Runbook:
     #: By model, the assumption that no stored value overrides the files.
     stored: Mapping[str, str] = field(factory=dict)
 
+    @property
+    def rejoined(self) -> str:
+        """The system's test that a restarted server has caught up, as a clause."""
+        # Plug-ins for 0.6 have one condition for all waits.
+        return self.terms.get("rejoined") or self.terms.get("healthy", "it has caught up")
+
     def for_changes(
         self, model: str, changes: Mapping[str, Any], deployment: Deployment | None = None
     ) -> tuple[Procedure, ...]:
@@ -225,8 +231,7 @@ class Runbook:
     def _filled(
         self, procedure: Procedure, changes: Mapping[str, Any], *, is_tried: bool
     ) -> Procedure:
-        # Plug-ins for 0.6 have one condition for all waits.
-        defaults = {"rejoined": self.terms.get("healthy", "it has caught up"), "downtime": ""}
+        defaults = {"rejoined": self.rejoined, "downtime": ""}
         # The advice of a finding has its value only in words.
         values = defaultdict(lambda: "VALUE", {**defaults, **self.terms, **changes})
         summary = Template(procedure.summary).substitute(values)

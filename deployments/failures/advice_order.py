@@ -9,7 +9,6 @@ from collections.abc import Collection, Sequence, Set
 from attrs import evolve, frozen
 
 from splitbrain.configuration.procedures import Procedure
-from splitbrain.configuration.scenarios import Question
 from splitbrain.failures.caution import caution, caution_without_order
 from splitbrain.failures.changes import Advice, AdvisedChange
 from splitbrain.failures.hazards import Statement
@@ -20,11 +19,10 @@ from splitbrain.failures.table import FailureTable, Finding
 
 @frozen
 class _Order:
-    """A sequence, and the results of its searches. `StepResult` describes those."""
+    """A sequence, and the `StepResult.obstacle` of its first step that has one."""
 
     steps: Sequence[Step]
     obstacle: str = ""
-    harms: frozenset[Question] = frozenset()
 
 
 def in_safe_order(
@@ -47,8 +45,8 @@ def in_safe_order(
     if order.obstacle:
         text = caution_without_order(advice, order.obstacle)
     else:
-        is_constrained = _is_constrained(advice, order.steps)
-        text = caution(advice, first, order.harms, is_constrained=is_constrained)
+        runbook = tables[0].check.target.system.runbook()
+        text = caution(advice, first, runbook.rejoined)
     names = [change.name for step in first for change in step.changes]
     ordered = []
     for table, parts in zip(tables, advice.fixes, strict=True):
@@ -62,17 +60,9 @@ def _needs_order(advice: Advice) -> bool:
     if any(name in advice.changes for c in changes for p in c.procedures for name in p.needs):
         return True
     if advice.statements == {Statement.NOT_KEPT}:
-        # The finding about a missing volume says as much as a caution would.
+        # The procedure for a missing volume says as much as a caution would.
         return not all(change.hazards for change in changes)
     return bool(advice.statements)
-
-
-def _is_constrained(advice: Advice, steps: Sequence[Step]) -> bool:
-    # A verified fix is also made in the files, and deploying those replaces the containers.
-    edits = (change for parts in advice.fixes for part in parts for change in part)
-    if any(not change.hazards for change in edits):
-        return True
-    return any(step.needs or len(step.changes) > 1 for step in steps)
 
 
 def _searched_order(
@@ -84,7 +74,6 @@ def _searched_order(
         if not change.has_remedy:
             return _Order(steps, f"no remedy is known for {change.name}")
     earlier: list[AdvisedChange] = []
-    harms: frozenset[Question] = frozenset()
     for step in leading(steps):
         if not step.is_deadlocked and any(change.stops_servers for change in step.changes):
             result = check_step(advice, step.changes, earlier)
@@ -94,9 +83,8 @@ def _searched_order(
             if result.obstacle:
                 names = " and ".join(change.name for change in step.changes)
                 return _Order(steps, f"for {names}, {result.obstacle}")
-            harms |= result.harms
         earlier += step.changes
-    return _Order(steps, harms=harms)
+    return _Order(steps)
 
 
 def _is_useful(edge: Edge, advice: Advice, searched: Set[Edge]) -> bool:

@@ -2,11 +2,9 @@
 
 from collections.abc import Collection, Iterable, Sequence
 
-from splitbrain.configuration.scenarios import Question
 from splitbrain.failures.changes import Advice, AdvisedChange
 from splitbrain.failures.hazards import Danger, Statement
 from splitbrain.failures.sequence import Step
-from splitbrain.failures.step_search import HARMS
 
 #: The statements that each one makes needless.
 _IMPLIES = {
@@ -15,25 +13,18 @@ _IMPLIES = {
 }
 
 
-def caution(
-    advice: Advice, steps: Sequence[Step], harms: Collection[Question], *, is_constrained: bool
-) -> str:
-    """State the hazards, and the sequence that resolves them.
-
-    Args:
-        harms: Those that the searches show if a server returns empty.
-        is_constrained: Some change of the cluster, or its deployment, has to wait for another.
-    """
+def caution(advice: Advice, steps: Sequence[Step], rejoined: str) -> str:
+    """State the hazards, and the sequence that resolves them. rejoined: as in `Runbook`."""
     statements = advice.statements
-    is_restart_harmless = statements == {Statement.NOT_KEPT}
-    if not statements or (is_restart_harmless and not is_constrained):
-        # The findings say as much.
+    if not statements:
         return ""
+    is_restart_harmless = statements == {Statement.NOT_KEPT}
     deadlocks = [step for step in steps if step.is_deadlocked]
     sentences = [f"{_state(statements)}.", *map(_without_safe_order, deadlocks)]
     if not steps:
         return sentences[0]
-    if len(steps) > 1 or not deadlocks:
+    has_order = len(steps) > 1 or not deadlocks
+    if has_order:
         sentences.append(f"First resolve {', then '.join(map(_name, steps))}.")
     if not is_restart_harmless:
         sentences.append("Until then, restart no node for another reason.")
@@ -42,11 +33,12 @@ def caution(
         sentences.append(f"Replace no container or pod before you come to {_name(moves[0])}.")
     elif is_restart_harmless:
         sentences.append("Until then, replace no container or pod for another reason.")
-    if any(change.moves_data for step in steps if step not in deadlocks for change in step.changes):
-        sentences.append("Move one server at a time, and wait until it has rejoined.")
-    if harms:
-        effects = " or ".join(text for question, text in HARMS.items() if question in harms)
-        sentences.append(f"Take its data along: a server that returns empty can {effects}.")
+    if has_order:
+        # The searches assume it. Some remedies need a full stop, or discard one side of a split.
+        sentences.append(
+            "Unless a remedy says otherwise, restart or move one server at a time, take its data"
+            f" along, and wait until {rejoined}."
+        )
     return " ".join(sentences)
 
 

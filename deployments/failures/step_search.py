@@ -30,7 +30,7 @@ from splitbrain.search.monitor import Verdict
 
 #: A remedy reaches the servers in turn. The single restart adds the elections that race with it.
 _ROWS = (ROLLING_RESTART, "restart")
-HARMS: dict[Question, str] = {"split-brain": "split the cluster", "data-loss": "lose data"}
+_HARMS: dict[Question, str] = {"split-brain": "split the cluster", "data-loss": "lose data"}
 _INEXPRESSIBLE = "the model cannot express its restarts"
 
 Changes = Collection[AdvisedChange]
@@ -44,8 +44,6 @@ class StepResult:
     causes: frozenset[AdvisedChange] = frozenset()
     #: Why the step cannot be advised in this place, as a clause; "" if it can.
     obstacle: str = ""
-    #: The harms that occur if a server returns empty, which taking its data along avoids.
-    harms: frozenset[Question] = frozenset()
 
 
 _UNFINISHED = StepResult(obstacle="a search of its restarts did not end")
@@ -61,7 +59,6 @@ class _Harm(NamedTuple):
 
 #: Each with the number of steps in its shortest run.
 _Harms = dict[_Harm, int]
-_ONLY_COPY = _Harm("restart", "data-loss", "")
 
 
 class _UnfinishedError(Exception):
@@ -98,7 +95,6 @@ class StepSearch:
         return StepResult(
             frozenset(cause for result in results for cause in result.causes),
             next((result.obstacle for result in results if result.obstacle), ""),
-            frozenset(harm for result in results for harm in result.harms),
         )
 
     def _in(
@@ -123,10 +119,11 @@ class StepSearch:
         if now is None:
             return StepResult(frozenset(causes), _INEXPRESSIBLE)
         if is_emptied:
-            return StepResult(frozenset(causes), harms=frozenset(harm.question for harm in now))
+            # The caution says to take the data along, which avoids the remaining harms.
+            return StepResult(frozenset(causes))
         # What the ideal cluster suffers in a plain restart is a known limit of the system.
         further = sorted(now.keys() - ideal.keys())
-        obstacle = f"its restarts can {HARMS[further[0].question]}" if further else ""
+        obstacle = f"its restarts can {_HARMS[further[0].question]}" if further else ""
         return StepResult(frozenset(causes), obstacle)
 
     def _harms(self, check: Check, values: Values, *, is_emptied: bool) -> _Harms | None:
@@ -140,7 +137,7 @@ class StepSearch:
         clusters = [changed for changed in checks if not changed.spec.single]
         if is_emptied and checks and not clusters:
             # A single voter is not searched. Beside other servers, it may found a new cluster.
-            return None if len(check.target.cluster.servers) > 1 else {_ONLY_COPY: 1}
+            return None if len(check.target.cluster.servers) > 1 else {}
         if not checks or (is_emptied and check.rules.emptied is None):
             return None
         try:
@@ -155,7 +152,7 @@ class StepSearch:
         evaluator = Evaluator(check, self.searcher, Policy())
         for entry in check.rules.scenarios(values):
             if isinstance(entry, Search) and entry.scenario in _ROWS:
-                asked = {q: names for q, names in entry.properties.items() if q in HARMS}
+                asked = {q: names for q, names in entry.properties.items() if q in _HARMS}
                 if asked and not (entry.real_size or entry.advisory):
                     search = evolve(entry, properties=asked)
                     yield evaluator.job(values, search), search
@@ -218,7 +215,9 @@ class _Remedies:
 def _is_unfinished(table: FailureTable) -> bool:
     """Whether a limit may have hidden a finding that makes a restart harmful."""
     parts = (part for case in table.cases for part in case.parts)
-    results = (p.result for p in parts if p.scenario in ("startup", *_ROWS) and p.question in HARMS)
+    results = (
+        p.result for p in parts if p.scenario in ("startup", *_ROWS) and p.question in _HARMS
+    )
     return any(result and result.verdict is Verdict.UNDETERMINED for result in results)
 
 
@@ -241,7 +240,7 @@ def _doubts(
         if advice.changes.get(rule) in applied:
             continue
         denial = denial_of(finding.diagnostic)
-        is_denied = any(denial.covers(row, question) for row in _ROWS for question in HARMS)
+        is_denied = any(denial.covers(row, question) for row in _ROWS for question in _HARMS)
         # An empty server must copy its data from the others.
         if is_denied or rule in damage or (is_emptied and denial == APART):
             yield rule

@@ -145,7 +145,12 @@ def test_a_restart_waits_until_the_data_is_on_a_volume():
 
 
 def test_missing_volumes_alone_need_no_caution():
-    assert in_safe_order([table(NO_VOLUME, advised("etcd/lists-only-itself"))])[0] == ""
+    assert in_safe_order([table(NO_VOLUME)])[0] == ""
+
+
+def test_a_searched_move_has_a_caution_although_nothing_waits_for_it():
+    caution, _ = in_safe_order([table(NO_VOLUME, advised("etcd/lists-only-itself"))])
+    assert "take its data along, and wait until `etcdctl endpoint health" in caution
 
 
 def test_the_data_moves_before_a_remedy_that_replaces_servers_to_save_the_latest_writes():

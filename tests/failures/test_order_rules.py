@@ -31,6 +31,7 @@ from tests.systems.projects import project
 NO_VOLUME = "storage/no-volume"
 MONITOR = "sentinel monitor main 10.0.0.1 6379 2"
 SPLIT = "one_leader_can_commit"
+ONE_AT_A_TIME = "one server at a time, take its data along, and wait until"
 
 
 class Searches:
@@ -109,7 +110,19 @@ def test_a_cause_that_also_replaces_the_containers_joins_the_move(ordered):
     caution, summaries = ordered(elasticsearch_with_one_founder(), Searches(founder_splits))
     assert steps(caution) == [["elasticsearch/separate-bootstrap", NO_VOLUME]]
     assert all("in one edit" in summary for summary in summaries.values())
-    assert "Take its data along" not in caution
+
+
+@pytest.mark.parametrize("outcome", [founder_splits, lambda name, scope: None])
+def test_an_order_states_what_its_searches_assume_whatever_they_find(ordered, outcome):
+    caution, _ = ordered(elasticsearch_with_one_founder(), Searches(outcome))
+    assert ONE_AT_A_TIME in caution
+    assert caution.endswith("`GET _cluster/health` is green.")
+
+
+def test_an_order_that_only_restarts_servers_states_the_same(ordered):
+    unsynced = warning("etcd/unsafe-no-fsync", "restart data-loss")
+    caution, _ = ordered(etcd(volume="./e{n}:/data"), Searches(), unsynced)
+    assert f"{ONE_AT_A_TIME} `etcdctl endpoint health --cluster`" in caution
 
 
 def test_without_a_violation_the_known_dangers_decide(ordered):
@@ -140,7 +153,7 @@ def test_a_harm_of_every_cluster_has_a_cause_only_if_that_shortens_it(
 
     caution, _ = ordered(grown_etcd(), Searches(outcome))
     assert [sorted(step) for step in steps(caution)] == [first]
-    assert caution.endswith("a server that returns empty can split the cluster.")
+    assert ONE_AT_A_TIME in caution
 
 
 def test_an_upgrade_does_not_join_the_move_because_the_others_still_run_the_old_release(ordered):
@@ -150,7 +163,7 @@ def test_an_upgrade_does_not_join_the_move_because_the_others_still_run_the_old_
     upgrade = warning("consul/pre-vote")
     caution, _ = ordered(consul_in_bootstrap_mode("1.19.2"), Searches(outcome), upgrade)
     assert steps(caution) == [[NO_VOLUME]]
-    assert "Take its data along" in caution
+    assert ONE_AT_A_TIME in caution
 
 
 @pytest.mark.parametrize(
@@ -181,10 +194,10 @@ def test_the_only_voter_of_a_cluster_is_not_searched_and_so_gets_no_order(ordere
     assert_unordered(*ordered(files, Searches()), "cannot express")
 
 
-def test_a_lone_server_loses_its_data_if_it_returns_empty(ordered):
+def test_a_lone_server_moves_with_its_data(ordered):
     caution, _ = ordered(etcd(members=1), Searches(), warning("settings/short-timeout"))
     assert steps(caution) == [[NO_VOLUME]]
-    assert caution.endswith("a server that returns empty can lose data.")
+    assert ONE_AT_A_TIME in caution
 
 
 def test_an_empty_server_needs_peers_that_it_reaches(ordered):

@@ -4,10 +4,11 @@ Each has a control that restarts the servers before the first remedy, and suffer
 """
 
 import json
+import re
 import shutil
 import subprocess
 from functools import partial
-from itertools import permutations
+from itertools import count, permutations
 
 import pytest
 
@@ -29,6 +30,12 @@ NO_VOLUME = "storage/no-volume"
 BOOTSTRAP = "elasticsearch/separate-bootstrap"
 LISTS_ITSELF = "etcd/lists-only-itself"
 SENTINELS = ("n4", "n5", "n6")
+TAKES_DATA = "take its data along"
+#: The meaning of the words that follow a request to Elasticsearch.
+CONDITIONS = {
+    "lists it again": lambda reply, node: node in {row["name"] for row in reply},
+    "is green": lambda reply, node: reply["status"] == "green",
+}
 
 
 def program_of(name):
@@ -47,54 +54,82 @@ def report_of(command, tmp_path):
     return audit
 
 
-def elasticsearch(program, steps, emit):
-    """Return the number of clusters, and the acknowledged documents that some node cannot read."""
+def elasticsearch(program, steps, words, emit):
+    """Take the steps, with only the precautions and the waits that the words name.
+
+    Return the number of clusters, and the acknowledged documents that some node cannot read.
+    """
     driver = Zen2Driver(ElasticsearchZen2(initial_master_nodes="1"))
     attach(driver, program)
     driver.join(NODES)
     settings = driver.discovery("n1")
+    numbers = count()
     written = []
 
     def store(node):
-        path = f"orders/_doc/{len(written)}"
+        path = f"orders/_doc/{next(numbers)}"
         # The driver returns only replies with the status 200, which a repeated write has.
-        until("a document is stored", lambda: driver.call(node, "PUT", path, {"kept": True}), 60)
-        written.append(path)
+        if any(driver.call(node, "PUT", f"{path}?timeout=1s", {"kept": True}) for _ in range(2)):
+            written.append(path)
 
-    def is_green(node):
-        return driver.call(node, "GET", "_cluster/health?wait_for_status=green&timeout=5s")
+    def is_met(node, path, condition):
+        reply = driver.call(node, "GET", f"{path}?format=json")
+        return reply and CONDITIONS[condition](reply, node)
 
+    # Each pair of nodes has the only copies of one shard.
+    assert driver.call("n1", "PUT", "orders", {"settings": {"number_of_shards": 3}})
+    until("every shard has its replica", partial(is_met, "n1", "_cluster/health", "is green"), 60)
     for _ in range(20):
         store("n1")
-    until("every shard has its replica", partial(is_green, "n1"), 60)
+    assert len(written) == 20
     for rules in steps:
         if BOOTSTRAP in rules:
             settings = {k: v for k, v in settings.items() if k != "cluster.initial_master_nodes"}
         for node, other in zip(NODES, (*NODES[1:], NODES[0]), strict=True):
             # Each edit of the Compose file replaces the container, which has no volume yet.
             stop(driver.hosts, node)
-            driver.hosts.wipe(node)
-            store(other)
+            if TAKES_DATA not in words:
+                driver.hosts.wipe(node)
             driver.launch(node, settings)
-            until(f"{node} has a master", partial(driver.follows, node), 180)
+            store(other)
+            for path, condition in re.findall(r"`GET (\S+)` ([^,.]+)", words):
+                until(f"{path} {condition}", partial(is_met, node, path, condition), 180)
             if driver.cluster_uuid(node) not in (None, driver.cluster_uuid(other)):
                 return 2, None
-            until(f"{node} has rejoined", partial(is_green, node), 60)
             store(node)
     missing = [path for path in written for node in NODES if not driver.call(node, "GET", path)]
     return len({*map(driver.cluster_uuid, NODES)}), missing
 
 
-def test_elasticsearch_keeps_one_cluster_and_all_documents(report_of):
-    program = program_of("elasticsearch-zen2")
-    steps = sequence(report_of(elasticsearch_with_one_founder()))
-    assert steps == [[BOOTSTRAP, NO_VOLUME]]
-    assert run_isolated(partial(elasticsearch, program, steps)) == (1, [])
+@pytest.fixture
+def founder(report_of):
+    """The run on real servers, and the steps and the caution that the audit prints for them."""
+    run = partial(elasticsearch, program_of("elasticsearch-zen2"))
+    report = report_of(elasticsearch_with_one_founder())
+    assert sequence(report) == [[BOOTSTRAP, NO_VOLUME]]
+    return run, sequence(report), report["caution"]
 
 
-def test_elasticsearch_splits_if_the_storage_comes_first():
-    program = program_of("elasticsearch-zen2")
-    clusters, _ = run_isolated(partial(elasticsearch, program, [[NO_VOLUME], [BOOTSTRAP]]))
+def test_elasticsearch_keeps_one_cluster_and_all_documents(founder):
+    run, steps, words = founder
+    assert run_isolated(partial(run, steps, words)) == (1, [])
+
+
+def test_elasticsearch_keeps_all_documents_by_the_printed_wait_alone(founder):
+    run, steps, words = founder
+    assert run_isolated(partial(run, steps, words.replace(TAKES_DATA, ""))) == (1, [])
+
+
+def test_elasticsearch_loses_documents_if_an_empty_node_only_has_to_be_listed(founder):
+    run, steps, _ = founder
+    _, missing = run_isolated(partial(run, steps, "`GET _cat/nodes` lists it again"))
+    assert missing
+
+
+def test_elasticsearch_splits_if_the_storage_comes_first(founder):
+    run, _, words = founder
+    steps = [[NO_VOLUME], [BOOTSTRAP]]
+    clusters, _ = run_isolated(partial(run, steps, words.replace(TAKES_DATA, "")))
     assert clusters == 2
 
 
@@ -150,7 +185,7 @@ def test_etcd_keeps_all_keys_and_does_not_split_if_a_member_returns_empty(report
     report = report_of(grown_etcd())
     steps = sequence(report)
     assert steps == [[LISTS_ITSELF, NO_VOLUME]]
-    assert "Take its data along" in report["caution"]
+    assert TAKES_DATA in report["caution"]
     assert run_isolated(partial(etcd, program, steps, True)) == []
     assert run_isolated(partial(etcd, program, steps, False)) == []
     assert run_isolated(partial(etcd, program, [[NO_VOLUME], [LISTS_ITSELF]], False))

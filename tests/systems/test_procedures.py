@@ -136,6 +136,14 @@ def test_a_risky_procedure_has_a_guide_and_steps_only_with_a_trial(system):
             assert "$rejoined" not in text or "restart one" in text.lower()
 
 
+@by_system
+def test_a_move_says_to_take_the_data_along_and_how_long_to_wait(system):
+    runbook = system.runbook()
+    for procedure in (*runbook.procedures, *runbook.shared):
+        if procedure.moves_data:
+            assert procedure.summary.endswith("take its data along, and wait until $rejoined.")
+
+
 def test_each_trial_is_a_server_test_of_the_present_steps():
     cases = {case.__name__.rpartition(".")[2]: case for case in RISKY}
     checksums = []
