@@ -15,7 +15,7 @@ from typing import Any, NamedTuple
 from attrs import evolve, frozen
 
 from splitbrain.configuration.procedures import Procedure
-from splitbrain.configuration.rules.assumptions import APART, denial_of
+from splitbrain.configuration.rules.assumptions import APART, NO_REJOIN, denial_of
 from splitbrain.configuration.scenarios import ROLLING_RESTART, Question, Search
 from splitbrain.configuration.system import Values
 from splitbrain.errors import UsageError
@@ -241,8 +241,9 @@ def _doubts(
             continue
         denial = denial_of(finding.diagnostic)
         is_denied = any(denial.covers(row, question) for row in _ROWS for question in _HARMS)
-        # An empty server must copy its data from the others.
-        if is_denied or rule in damage or (is_emptied and denial == APART):
+        # Each restarted server must rejoin, and an empty one must copy its data from the others.
+        stays_out = denial == NO_REJOIN or (is_emptied and denial == APART)
+        if is_denied or rule in damage or stays_out:
             yield rule
 
 

@@ -8,7 +8,7 @@ from attrs import evolve
 
 from splitbrain.configuration.diagnostics import Diagnostic, Place
 from splitbrain.configuration.health import MEMBER_DOWN, Health
-from splitbrain.configuration.rules.assumptions import APART, LOSES_DATA, SEARCHED
+from splitbrain.configuration.rules.assumptions import APART, LOSES_DATA, NO_COPY, NO_REJOIN, SEARCHED
 from splitbrain.failures.advice_order import in_safe_order
 from splitbrain.failures.cells import Cell
 from splitbrain.failures.evaluation import Evaluation
@@ -203,6 +203,26 @@ def test_a_lone_server_moves_with_its_data(ordered):
 def test_an_empty_server_needs_peers_that_it_reaches(ordered):
     apart = warning("network/wrong-port", denies=APART)
     assert_unordered(*ordered(etcd(), Searches(), apart), "while network/wrong-port is unresolved")
+
+
+def test_a_server_that_cannot_rejoin_is_not_moved(ordered):
+    renamed = warning("network/generated-name", denies=NO_REJOIN)
+    result = ordered(etcd(), Searches(), renamed)
+    assert_unordered(*result, "while network/generated-name is unresolved")
+
+
+def test_a_server_that_cannot_rejoin_is_not_restarted_with_its_data_either(ordered):
+    renamed = warning("network/generated-name", denies=NO_REJOIN)
+    upgrade = warning("settings/nodes-differ", denies=NO_COPY)
+    result = ordered(etcd(volume="./e{n}:/data"), Searches(), renamed, upgrade)
+    assert_unordered(*result, "while network/generated-name is unresolved")
+
+
+def test_a_remedy_that_lets_servers_rejoin_precedes_other_restarts(ordered):
+    renamed = warning("network/generated-name", denies=NO_REJOIN)
+    unsynced = warning("etcd/unsafe-no-fsync", "restart data-loss")
+    caution, _ = ordered(etcd(volume="./e{n}:/data"), Searches(), renamed, unsynced)
+    assert steps(caution) == [["network/generated-name"], ["etcd/unsafe-no-fsync"]]
 
 
 def test_a_finding_that_contradicts_the_search_comes_first(ordered):
