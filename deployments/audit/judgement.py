@@ -10,7 +10,7 @@ from attrs import evolve, field, frozen
 
 from splitbrain.checks.check import STUCK
 from splitbrain.configuration.declared import DECLARED, SETTINGS_FILE
-from splitbrain.configuration.diagnostics import Diagnostic, Place
+from splitbrain.configuration.diagnostics import AUDIT_AGAIN, Diagnostic, Place
 from splitbrain.configuration.health import Health
 from splitbrain.configuration.isolation import CHECK_FAILED
 from splitbrain.configuration.settings import with_id
@@ -191,6 +191,12 @@ class Judgement:
         return sorted(findings, key=lambda finding: finding.diagnostic.severity != "error")
 
     @property
+    def advises(self) -> bool:
+        """Whether it asks for a change of a checked cluster. A `Reader` has fixes in its messages."""
+        found = (finding.diagnostic for finding in self.findings)
+        return bool(self.tables) and any(d.fix or d.severity in ("error", "warning") for d in found)
+
+    @property
     def reason(self) -> str:
         """The first error's consequence and fix; otherwise the headline."""
         errors = (f.diagnostic.text for f in self.findings if f.diagnostic.severity == "error")
@@ -235,8 +241,9 @@ class Audit:
 
     @property
     def limits(self) -> list[str]:
-        """The limits that apply to all of its verdicts."""
-        return [NOT_VALIDATED] if any(j.tables for j in self.judgements) else []
+        """The limits that apply to all of its verdicts and remedies."""
+        limits = [NOT_VALIDATED] if any(j.tables for j in self.judgements) else []
+        return [*limits, AUDIT_AGAIN] if any(j.advises for j in self.judgements) else limits
 
     @property
     def clusters(self) -> list[Judgement]:

@@ -16,6 +16,8 @@ INVALID = "input/invalid"
 UNKNOWN = "input/unknown"
 #: A Helm chart was not rendered.
 CHART = "input/chart"
+#: Each report with a remedy says this once.
+AUDIT_AGAIN = "a remedy can cause another fault: audit the edited files before you deploy them"
 
 
 @frozen

@@ -6,7 +6,7 @@ from typing import Any
 
 from attrs import evolve, field, frozen
 
-from splitbrain.configuration.procedures import Procedure
+from splitbrain.configuration.procedures import Procedure, Risk
 from splitbrain.configuration.system import Fix
 from splitbrain.failures.cells import STATUSES, Cell, name_cells, verdict_of
 from splitbrain.failures.evaluation import Evaluation, Evaluator
@@ -15,7 +15,7 @@ from splitbrain.search.monitor import Verdict
 
 MAX_ATTEMPTS = 24
 #: The meaning of "verified", which every report states beside the fix.
-VERIFIED = "Verified on the model with the change in effect; the transition was not searched."
+VERIFIED = "Verified on the model, not on the edited files; the transition was not searched."
 
 
 @frozen
@@ -55,8 +55,12 @@ class VerifiedFix:
     def text(self) -> str:
         """The edits with their lines, and their cost."""
         edits = " and ".join(f"{edit.text} ({edit.place})" for edit in self.edits)
-        cost = f"Cost: {name_cells(self.cost)}." if self.cost else "No other cell gets worse."
-        text = f"{self.condition}{edits}. {cost}"
+        text = f"{self.condition}{edits}."
+        if self.cost:
+            text += f" Cost: {name_cells(self.cost)}."
+        elif all(procedure.risk is not Risk.UPGRADE for procedure in self.procedures):
+            # Another release also has other defaults and paths, which the search has kept.
+            text += " No other cell gets worse."
         if self.unresolved:
             text += f" The table holds only if you also resolve {' and '.join(self.unresolved)}."
         return text

@@ -8,7 +8,13 @@ from attrs import evolve
 
 from splitbrain.configuration.diagnostics import Diagnostic, Place
 from splitbrain.configuration.health import MEMBER_DOWN, Health
-from splitbrain.configuration.rules.assumptions import APART, LOSES_DATA, NO_COPY, NO_REJOIN, SEARCHED
+from splitbrain.configuration.rules.assumptions import (
+    APART,
+    LOSES_DATA,
+    NO_COPY,
+    NO_REJOIN,
+    SEARCHED,
+)
 from splitbrain.failures.advice_order import in_safe_order
 from splitbrain.failures.cells import Cell
 from splitbrain.failures.evaluation import Evaluation

@@ -12,7 +12,7 @@ import click
 from attrs import evolve, frozen
 
 from splitbrain.audit.checking import judge
-from splitbrain.audit.judgement import NOT_VALIDATED, Judgement
+from splitbrain.audit.judgement import Audit, Judgement
 from splitbrain.audit.plain import table_data
 from splitbrain.checks.check import Report, check
 from splitbrain.checks.plan import Plan, environment_with
@@ -82,7 +82,7 @@ def check_deployment(
         printer = TablePrinter(output.verbose)
         printer.answer(judgement)
         printer.judgement(judgement)
-        printer.line((NOT_VALIDATED, "dim"))
+        printer.limits(Audit([judgement]))
         printer.omitted([judgement])
         written = [path for paths in pictures.files.values() for path in paths]
         if error:
@@ -179,6 +179,7 @@ def _json(
         plan = selection.plan
         data |= {"knobs": plan.knobs(), "scope": plan.scope(), "complete": True}
         data |= {"stopped": "", "stopped_by": None}
+    data["limits"] = Audit([judgement]).limits
     return data | table_data(judgement) | {"open": unspecified(choices), "cases": cases}
 
 

@@ -46,9 +46,18 @@ def print_answer(console: "Console", selected: "Selection", sweep: "Sweep") -> N
     # Do not wrap in a pipe, so that grep finds whole sentences.
     whole = not console.is_terminal
     console.print(f"[bold {colour}]{sweep.verdict}[/]  {first}", soft_wrap=whole)
-    for line in rest:
+    for line in (*rest, *_limits(selected, sweep)):
         console.print(line, soft_wrap=whole)
     console.print()
+
+
+def _limits(selected: "Selection", sweep: "Sweep") -> list[str]:
+    """Return what limits the remedies, which are in the warnings and in a violation's reason."""
+    # Only a check of files needs it.
+    from splitbrain.configuration.diagnostics import AUDIT_AGAIN
+
+    has_warnings = selected.configuration and selected.configuration.warnings
+    return [AUDIT_AGAIN] if has_warnings or sweep.verdict is Verdict.VIOLATED else []
 
 
 def unspecified(choices: Sequence["Choice"]) -> list[dict[str, Any]]:
@@ -78,4 +87,5 @@ def answer(selected: "Selection", sweep: "Sweep") -> dict[str, Any]:
         ],
         "hosts": hosts(selected, sweep.shown),
         "warnings": list(selected.configuration.warnings) if selected.configuration else [],
+        "limits": _limits(selected, sweep),
     }

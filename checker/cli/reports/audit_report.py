@@ -67,8 +67,7 @@ def print_audit(audit: Audit, printer: TablePrinter) -> None:
         printer.heading(judgement)
         printer.judgement(judgement)
     printer.console.print()
-    for limit in audit.limits:
-        printer.line((limit, "dim"), indent=0)
+    printer.limits(audit, indent=0)
     if printer.quiet:
         _print_footnotes(audit.clusters, shown, printer)
         printer.omitted(audit.clusters, indent=0)

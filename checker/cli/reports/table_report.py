@@ -8,7 +8,8 @@ from rich.console import Console
 from rich.text import Text
 
 from splitbrain.audit.digest import Group, first_line, grouped
-from splitbrain.audit.judgement import ONLY_ERRORS, Judgement
+from splitbrain.audit.judgement import ONLY_ERRORS, Audit, Judgement
+from splitbrain.configuration.diagnostics import AUDIT_AGAIN
 from splitbrain.configuration.pods import OPERATOR_STEPS
 from splitbrain.configuration.procedures import Procedure
 from splitbrain.configuration.rules.validation import unmodelled
@@ -169,6 +170,11 @@ class TablePrinter:
             self._group(group)
         if more := len(texts) - len(shown):
             self.line(f"and {more} more; --verbose shows all")
+
+    def limits(self, audit: Audit, indent: int = 2) -> None:
+        """Print what limits all verdicts and remedies."""
+        for limit in audit.limits:
+            self.line((limit, "yellow" if limit == AUDIT_AGAIN else "dim"), indent=indent)
 
     def omitted(self, judgements: Sequence[Judgement], indent: int = 2) -> None:
         """Count the distinct assumptions and settings that only `--verbose` lists in full."""
