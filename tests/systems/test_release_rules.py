@@ -90,13 +90,20 @@ def replica_set(folder, *versions, options=""):
         ("8.0.4", "8.3.7", False),
         ("8.2.1", "8.3.7", False),
         ("4.4.9", "5.0.3", False),
+        ("4.2.24", "4.4.9", False),
+        ("3.6.23", "4.0.28", False),
         ("7.0.1", "8.2.1", True),
+        ("4.2.24", "5.0.26", True),
+        ("4.0.28", "4.4.9", True),
+        ("3.6.23", "4.2.24", True),
+        ("3.2.22", "3.6.23", True),
         ("6.0.1", "8.0.4", True),
     ],
 )
 def test_mongodb_replicates_only_within_one_upgrade_step(tmp_path, old, new, is_doubted):
     (finding,) = findings_of([replica_set(tmp_path, old, new)], "settings/nodes-differ")
     assert denial_of(finding).covers("node-down", "data-loss") == is_doubted
+    assert ("cannot run together" in finding.message) == is_doubted
 
 
 @pytest.mark.parametrize(("version", "starts"), [("8.0.23", True), ("8.3.7", False)])

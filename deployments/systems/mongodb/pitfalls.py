@@ -22,13 +22,15 @@ from splitbrain.configuration.rules.pitfalls import (
     plain,
 )
 from splitbrain.configuration.rules.runner import rule
-from splitbrain.configuration.versions import is_newer
+from splitbrain.configuration.versions import is_newer, release_of
 from splitbrain.models.systems.mongodb.config import known
 from splitbrain.models.systems.mongodb.images import STANDARD
 from splitbrain.models.systems.mongodb.replica_sets import ReplicaSet
 from splitbrain.models.systems.mongodb.settings import last
 
 NEWEST_RELEASE = "8.3"
+#: No upgrade skips one of these. It can skip the releases between two of them, such as 8.1.
+_MAJORS = "2.2 2.4 2.6 3.0 3.2 3.4 3.6 4.0 4.2 4.4 5.0 6.0 7.0 8.0"
 _PITFALLS = (
     Pitfall(
         "replication.oplogSizeMB oplogSize",
@@ -44,12 +46,7 @@ def findings(found: ReplicaSet) -> list[Diagnostic]:
     nodes = [node for node in found.servers if node.process] or found.servers
     all_found = [
         *harmful(nodes, _PITFALLS),
-        *mixed_versions(
-            nodes,
-            2,
-            "an older member is cut off once the feature version is raised",
-            denies=_effect_of_mixing(nodes),
-        ),
+        *mixed_versions(nodes, 2, *_effect_of_mixing(nodes)),
         *_election_timeout_is_short(found),
         *_only_some_members_have_a_key_file(nodes),
         *_only_some_members_use_tls(nodes),
@@ -123,16 +120,13 @@ def _only_some_members_use_tls(nodes: Sequence[Node]) -> Iterator[Diagnostic]:
         require_comparable(modes)
 
 
-def _effect_of_mixing(nodes: Sequence[Node]) -> Denial:
-    """Only the releases of one upgrade step are known to replicate with each other.
-
-    Since 5.0, a step leads to 8.0 from 7.0, and to 8.2 or 8.3 from 8.0.
-    """
-    releases = [node.workload.release for node in nodes if node.workload.version]
-    newest = max(releases, default=(0,))
+def _effect_of_mixing(nodes: Sequence[Node]) -> tuple[str, Denial]:
+    """Only the releases of one upgrade step are known to replicate with each other."""
+    series = [node.workload.release[:2] for node in nodes if node.workload.version]
+    newest = max(series, default=(0,))
     if is_newer(newest, NEWEST_RELEASE):
-        return NO_COPY
-    major = newest[0]
-    first_major = major - 1 if newest[:2] == (major, 0) else major
-    skips_a_step = major >= 5 and min(releases) < (first_major,)
-    return NO_COPY if skips_a_step else NOT_A_SCENARIO
+        return "they are not known to replicate with each other", NO_COPY
+    oldest = min(series, default=newest)
+    if any(oldest < release_of(major)[:2] < newest for major in _MAJORS.split()):
+        return "they are more than one upgrade apart, and cannot run together", NO_COPY
+    return "an older member is cut off once the feature version is raised", NOT_A_SCENARIO
