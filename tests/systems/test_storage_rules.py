@@ -68,9 +68,9 @@ def containers(image, environment=None, command=None, *, settings=None, count=3)
     return files
 
 
-def rocketmq(program, text):
+def rocketmq(program, text, release="5.3.1"):
     command = f"sh {program} -c /etc/my.conf"
-    return containers("apache/rocketmq:5.3.1", None, command, settings=("/etc/my.conf", text))
+    return containers(f"apache/rocketmq:{release}", None, command, settings=("/etc/my.conf", text))
 
 
 #: The deployment, its data directories, and whether the image declares a VOLUME at the first.
@@ -308,6 +308,16 @@ def test_each_data_directory_needs_a_volume(name, findings):
     first, *others = directories
     if dirname(first) != "/":
         assert findings(files(dirname(first), *others)) == ({HIDDEN} if is_declared else set())
+
+
+@pytest.mark.parametrize(
+    ("release", "used", "unused"),
+    [("5.1.4", "Dledger", "DLedger"), ("5.2.0", "DLedger", "Dledger")],
+)
+def test_the_folder_of_a_rocketmq_controller_was_renamed_in_5_2(findings, release, used, unused):
+    files = rocketmq("mqcontroller", CONTROLLER, release)
+    assert findings(files(f"/home/rocketmq/{used}Controller")) == set()
+    assert findings(files(f"/home/rocketmq/{unused}Controller")) == {NO_VOLUME}
 
 
 def test_a_directory_below_the_volume_of_an_image_is_hidden_too(findings):

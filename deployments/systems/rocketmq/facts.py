@@ -262,7 +262,8 @@ def _paths(server: RocketmqServer, process: Process, names: Sequence[str]) -> li
     options = system_properties(process, ("JAVA_OPT", "JAVA_OPT_EXT"))
     homes = [option.text for option in options if option.name == "user.home"][-1:]
     if kind(server) == "controller":
-        folder = f"{server['controllerType']}Controller"
+        prefix = "Dledger" if server.predates("5.2.0") else server["controllerType"]
+        folder = f"{prefix}Controller"
     else:
         folder = "store/commitlog" if names[0] == "storePathCommitLog" else "store"
     # The user of another image is unknown; a volume below either home shows which it is.
