@@ -41,8 +41,18 @@ def refuse(tree: Tree, keys: str) -> None:
             raise UnknownValueError(value.place, message, fix)
 
 
-def persistence(values: Tree) -> Storage:
+def refuse_shared_claim(values: Tree, replicas: str) -> None:
+    """Raise UnknownValueError if several pods are given one claim, instead of a template."""
+    own = values.get("persistence")
+    for claim in (own.get("existingClaim"), own.get("dataLogDir", "existingClaim")):
+        if claim.text and replicas not in ("0", "1") and own.flag("enabled", default=True):
+            message = "existingClaim names one claim for several pods, which may share their data"
+            raise UnknownValueError(claim.place, message, RENDER)
+
+
+def persistence(values: Tree, replicas: str) -> Storage:
     """Return the storage of a chart whose pods have claims unless `persistence.enabled` is false."""
+    refuse_shared_claim(values, replicas)
     place = values.get("persistence", "enabled").place
     if values.flag("persistence", "enabled", default=True):
         return Storage("persistent", "a persistent volume claim", place)

@@ -247,4 +247,4 @@ def _bitnami(values: Tree) -> list[Node]:
     servers = _servers(
         count, values.get("image", "tag"), settings, "Bitnami's chart", "consul members"
     )
-    return [evolve(server, volume=persistence(values)) for server in servers]
+    return [evolve(server, volume=persistence(values, count.text)) for server in servers]

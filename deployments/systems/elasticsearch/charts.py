@@ -79,7 +79,7 @@ def _official(values: Tree, product: str) -> NodeSet:
         Tree(values.place, "1") if single else values.get("replicas") or Tree(values.place, "3")
     )
     workload = _official_workload(values, product, prefix, version)
-    pods = NodeSet(workload, replicas.setting("replicas"), persistence(values))
+    pods = NodeSet(workload, replicas.setting("replicas"), persistence(values, replicas.text))
     pods.add(
         _file(values.get("esConfig" if product == "elasticsearch" else "config", f"{product}.yml"))
     )
@@ -157,7 +157,8 @@ def _stable(values: Tree) -> NodeSet:
     workload = Workload(
         values.place, "Helm values", "master", version.setting("elasticsearch"), notes=_NOTES
     )
-    pods = NodeSet(workload, master.get("replicas").setting("master.replicas"), persistence(master))
+    count = master.get("replicas").setting("master.replicas")
+    pods = NodeSet(workload, count, persistence(master, count.text))
     pods.generate(names.CLUSTER, values.get("cluster", "name").text or "elasticsearch")
     pods.generate(names.HOSTS, "discovery")
     pods.generate(names.INITIAL, pods.names)
@@ -184,7 +185,7 @@ def _bitnami(values: Tree, product: str) -> list[Node]:
         part = values.get(role)
         workload = Workload(values.place, "Helm values", role, version, notes=_NOTES)
         count = part.get("replicaCount") or part.get("replicas") or Tree(part.place, "2")
-        pods = NodeSet(workload, count.setting("replicaCount"), persistence(part))
+        pods = NodeSet(workload, count.setting("replicaCount"), persistence(part, count.text))
         groups.append(pods)
         roles = [role, *(extra.text for extra in part.get("extraRoles").elements)]
         if not part.flag("masterOnly", default=True):

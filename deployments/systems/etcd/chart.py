@@ -56,9 +56,8 @@ def chart(root: Tree) -> Iterator[Node]:
     )
     workload = Workload(place, "Helm values", "etcd", version, notes=notes)
     document = Document(place.file, _hook(values) | _settings(values), "chart")
-    template = Node(
-        workload, document, volume=persistence(values), unknown=tuple(_unapplied(values))
-    )
+    volume = persistence(values, replicas.text or "1")
+    template = Node(workload, document, volume=volume, unknown=tuple(_unapplied(values)))
     yield from replicate(template, replicas, "replicaCount")
 
 

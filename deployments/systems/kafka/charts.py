@@ -202,4 +202,4 @@ def _servers(
             message = f"{setting.name} replaces the value that the chart generates"
             raise UnknownValueError(setting.place, message, RENDER)
     own = [*(s for s in settings if not s.name.startswith(MANAGED)), mode]
-    return replicas(workload, count, own, persistence(pool), CHART, workload)
+    return replicas(workload, count, own, persistence(pool, count.text), CHART, workload)

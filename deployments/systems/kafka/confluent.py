@@ -150,7 +150,7 @@ def read_values(values: Tree) -> Iterator[Node]:
         evolve(workload, version=version),
         count,
         [*_unmanaged(settings), mode],
-        persistence(own),
+        persistence(own, count.text),
         CONFLUENT,
         workload,
     )

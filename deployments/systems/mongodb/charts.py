@@ -7,7 +7,7 @@ from attrs import evolve
 
 from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.formats.tree import Tree
-from splitbrain.configuration.pods import pod_count, refuse
+from splitbrain.configuration.pods import pod_count, refuse, refuse_shared_claim
 from splitbrain.configuration.settings import Document, Workload
 from splitbrain.configuration.versions import release_of
 from splitbrain.models.systems.mongodb.pods import MongoPods, value_of
@@ -111,6 +111,7 @@ def _add(
     pods: MongoPods, suffix: str, tree: Tree, count: int, ephemeral: Tree | None, **fields: Any
 ) -> None:
     _require_defaults(tree)
+    refuse_shared_claim(tree, str(count))
     options = tree.get("configuration") or tree.get("config")
     if not options.text and (journal := tree.get("enableJournal")):
         options = Tree(journal.place, {JOURNAL: journal})

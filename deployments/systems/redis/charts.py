@@ -7,7 +7,7 @@ from attrs import evolve
 from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.discovery.charts import INSTALLED
 from splitbrain.configuration.formats.tree import Tree
-from splitbrain.configuration.pods import pod_count, refuse, unordered
+from splitbrain.configuration.pods import pod_count, refuse, refuse_shared_claim, unordered
 from splitbrain.configuration.settings import Setting, Workload
 from splitbrain.models.systems.redis.command import flags
 from splitbrain.models.systems.redis.pods import RedisPods, lines
@@ -63,6 +63,7 @@ def _bitnami(values: Tree, product: str) -> Iterator[Node]:
         yield from pods.nodes(size, 1, ())
         return
     refuse(values, "existingConfigmap configmap cluster slave replica.autoscaling.hpa.enabled")
+    refuse_shared_claim(replica, size.text)
     for role in (replica, sentinel):
         refuse(role, f"{_OVERRIDES} externalMaster.enabled externalPrimary.enabled")
     name = sentinel.get("masterSet").text or sentinel.get("primarySet").text or "mymaster"
@@ -88,6 +89,7 @@ def _bitnami_cluster(values: Tree, product: str) -> Iterator[Node]:
     server = values.get("redis") or values.get("valkey")
     size = values.get("cluster", "nodes")
     refuse(server, f"{_OVERRIDES} defaultConfigOverride")
+    refuse_shared_claim(values, size.text)
     pods = _pods(values, product, values.get("persistence", "enabled"))
     nodes = pod_count(size, 6)
     replicas = pod_count(values.get("cluster", "replicas"), 1)

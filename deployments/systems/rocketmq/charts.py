@@ -7,7 +7,7 @@ from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.diagnostics import UnknownValueError
 from splitbrain.configuration.discovery.assembly import overlay
 from splitbrain.configuration.formats.tree import Tree
-from splitbrain.configuration.pods import RENDER, pod_count, within_limit
+from splitbrain.configuration.pods import RENDER, pod_count, refuse_shared_claim, within_limit
 from splitbrain.configuration.settings import Document, Workload
 from splitbrain.models.systems.rocketmq.launch import with_settings
 from splitbrain.models.systems.rocketmq.operator import pod
@@ -57,6 +57,7 @@ def _apache(values: Tree) -> Iterator[Node]:
         kept = persistence.flag("enabled") and root and root.text == "/root/store"
         yield pod(workload, document, broker.get("image", "tag"), persistence.place, bool(kept))
     hosts = [f"controller-{n}" for n in range(pod_count(controller.get("replicas"), 3))]
+    refuse_shared_claim(controller, str(len(hosts)))
     for host in hosts:
         defaults = {
             "controllerType": "jRaft",

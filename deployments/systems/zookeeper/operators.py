@@ -42,7 +42,7 @@ def chart_nodes(values: Tree) -> Iterator[Node]:
             raise UnknownValueError(value.place, "this may change forceSync or the servers")
     settings = [own.get(key).setting(key) for key in _LIMITS if own.get(key)]
     workload = platform.release(own, "cp-zookeeper")
-    yield from _pods(workload, replicas, _DATA, settings, persistence(own))
+    yield from _pods(workload, replicas, _DATA, settings, persistence(own, replicas.text))
 
 
 def _bitnami(chart: Tree) -> Iterator[Node]:
@@ -55,7 +55,7 @@ def _bitnami(chart: Tree) -> Iterator[Node]:
     _require_generated_settings(values)
     replicas = (values.get("replicaCount") or Tree(values.place, "1")).setting("replicaCount")
     settings = [values.get(key).setting(key) for key in _LIMITS if values.get(key)]
-    volume = persistence(values)
+    volume = persistence(values, replicas.text)
     version = version_of(values.get("image", "tag"))
     notes = ("these are the only values of the Helm release, and the chart is Bitnami's",)
     workload = Workload(
