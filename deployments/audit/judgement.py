@@ -17,6 +17,7 @@ from splitbrain.configuration.settings import with_id
 from splitbrain.errors import SplitbrainError
 from splitbrain.failures.cells import headline
 from splitbrain.failures.fixes import VERIFIED
+from splitbrain.failures.hazards import is_fixed
 from splitbrain.failures.table import FailureTable, Finding
 
 NO_VERDICT = "no verdict"
@@ -176,11 +177,11 @@ class Judgement:
 
     @property
     def findings(self) -> list[Finding]:
-        """All findings, errors first. An error has its table's verified fix, if there is one."""
+        """All findings, errors first. An error has its table's verified fix, if that is its remedy."""
         findings = []
         for table in self.tables:
             for finding in table.findings:
-                if table.fix and finding.cells and finding.diagnostic.severity == "error":
+                if table.fix and is_fixed(finding, table):
                     fix = f"Verified fix: {table.fix.text} {VERIFIED}"
                     diagnostic = evolve(finding.diagnostic, fix=fix)
                     finding = evolve(

@@ -118,7 +118,12 @@ def declared_procedures(finding: Finding, table: FailureTable) -> tuple[Procedur
 
 def is_fixed(finding: Finding, table: FailureTable) -> bool:
     """Whether the table's verified fix is this finding's remedy."""
-    return bool(table.fix and finding.cells) and finding.diagnostic.severity == "error"
+    if not (table.fix and finding.cells) or finding.diagnostic.severity != "error":
+        return False
+    # A stricter write concern, for example, can end the error and still leave the data unsaved.
+    needs_move = any(procedure.moves_data for procedure in declared_procedures(finding, table))
+    parts = table.fix.procedures
+    return not (needs_move and parts) or any(part.moves_data for part in parts)
 
 
 def _violations(finding: Finding, table: FailureTable, required: Collection[str]) -> list[Cell]:

@@ -312,8 +312,11 @@ def _findings(check: Check, cases: Sequence[Evaluation]) -> Iterator[Finding]:
             key = part.finding.rule, part.finding.location, part.severity
             # A milder cell with the very same explanation needs no finding of its own.
             grouped.setdefault(by_text.setdefault(str(part.finding), key), []).append(part)
+    # Each replaces the warning of its rule, and keeps its fix unless that is for one special cause.
+    advice = {d.rule: d.fix for d in check.spec.diagnostics if not d.remedy}
     for first, *others in grouped.values():
         assert first.finding and first.result and first.result.trace
         trace = first.result.trace
-        diagnostic = evolve(first.finding, denies=SEARCHED)
+        fix = first.finding.fix or advice.get(first.finding.rule, "")
+        diagnostic = evolve(first.finding, fix=fix, denies=SEARCHED)
         yield Finding(diagnostic, (first, *others), trace, host_names(check, trace.lanes))

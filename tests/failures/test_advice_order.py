@@ -243,6 +243,14 @@ def test_an_error_without_its_own_part_belongs_to_the_part_without_an_error():
     assert "Replace no container or pod before you come to redis/empty-restart." in caution
 
 
+def test_a_fix_that_moves_no_data_does_not_resolve_unsaved_data():
+    error = advised("etcd/ephemeral-storage", "restart data-loss", "error")
+    caution, (own,) = in_safe_order([table(error, UNSYNCED, fix=verified(unsafe_no_fsync=False))])
+    assert "First resolve etcd/ephemeral-storage, then etcd/unsafe-no-fsync." in caution
+    assert "must move" in own.findings[0].procedures[0].summary
+    assert "resolve etcd/ephemeral-storage first" in own.fix.procedures[0].summary
+
+
 def test_a_part_of_a_fix_that_needs_no_restart_precedes_the_move_of_the_data():
     runbook = read_runbook("splitbrain.models.systems.mongodb")
     parts = runbook.for_changes("mongodb", {"ephemeral": "none", "w": "majority"})

@@ -120,7 +120,7 @@ def assert_unsafe_is_established(report):
 def assert_each_step_has_a_remedy(report):
     for name in (name for step in sequence(report) for name in step if not name.startswith('"')):
         findings = [finding for finding in report["findings"] if finding["rule"] == name]
-        assert any(finding["fix"] or finding["procedures"] for finding in findings), name
+        assert any(finding["fix"] for finding in findings), name
 
 
 def assert_sound(report):
@@ -286,6 +286,22 @@ def test_a_minimum_that_lets_an_empty_node_elect_itself_precedes_the_move(tmp_pa
     (report,) = reports_of({"compose.yml": text}, tmp_path)
     assert sequence(report) == [["elasticsearch/minimum-too-low"], ["storage/no-volume"]]
     assert_sound(report)
+
+
+@pytest.mark.release
+@pytest.mark.parametrize("release", ["4.4.5", "7.0.5"], ids=["error", "warning"])
+def test_unsaved_data_has_its_own_remedy_if_no_verified_fix_moves_it(release, tmp_path, capsys):
+    values = f"architecture: replicaset\nimage: {{repository: bitnami/mongodb, tag: {release}}}\n"
+    values += "persistence: {enabled: false}\n"
+    (row,) = audited(write(tmp_path, {"values.yaml": values}))
+    judgement = judged(row)
+    report = table_data(judgement)
+    assert ["mongodb/ephemeral-storage"] in sequence(report)
+    assert_sound(report)
+    (finding,) = (f for f in report["findings"] if f["rule"] == "mongodb/ephemeral-storage")
+    assert finding["fix"] == "Put dbPath on a persistent volume."
+    TablePrinter().judgement(judgement)
+    assert finding["fix"] in " ".join(capsys.readouterr().out.split())
 
 
 @pytest.mark.release

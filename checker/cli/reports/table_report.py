@@ -15,6 +15,7 @@ from splitbrain.configuration.procedures import Procedure
 from splitbrain.configuration.rules.validation import unmodelled
 from splitbrain.failures.cells import HEADINGS, name_cells, rows
 from splitbrain.failures.fixes import VERIFIED, VerifiedFix
+from splitbrain.failures.hazards import is_fixed
 from splitbrain.failures.jobs import option_text
 from splitbrain.failures.preparation import Check
 from splitbrain.failures.table import FailureTable, Finding
@@ -212,7 +213,7 @@ class TablePrinter:
         errors = [f for f in table.findings if f.diagnostic.severity == "error"]
         others = [f for f in table.findings if f.diagnostic.severity != "error"]
         for group in grouped(errors):
-            has_own_fix = not (table.fix and group.first.cells)
+            has_own_fix = not is_fixed(group.first, table)
             self._group(group, with_fix=has_own_fix)
             if has_own_fix:
                 self._procedures(group.first.procedures, stated)

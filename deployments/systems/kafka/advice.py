@@ -47,7 +47,8 @@ _MINIMUM = "min_insync_replicas"
 _UNCLEAN = "unclean_leader_election_enable"
 #: The obvious remedy, a lower minimum, would trade the outage for lost records.
 _ADVICE = {
-    "kafka/min-isr-too-high": f"Use 3 replicas and {MIN_ISR}=2; with 1, records can be lost."
+    "kafka/min-isr-too-high": f"Use 3 replicas and {MIN_ISR}=2; with 1, records can be lost.",
+    "kraft/ephemeral-storage": "Use persistent volumes.",
 }
 #: A rule, the parameter that locates it, and the message.
 _Cause = tuple[str, str, str]
