@@ -192,12 +192,6 @@ class Judgement:
         return sorted(findings, key=lambda finding: finding.diagnostic.severity != "error")
 
     @property
-    def advises(self) -> bool:
-        """Whether it asks for a change of a checked cluster. A `Reader` has fixes in its messages."""
-        found = (finding.diagnostic for finding in self.findings)
-        return bool(self.tables) and any(d.fix or d.severity in ("error", "warning") for d in found)
-
-    @property
     def reason(self) -> str:
         """The first error's consequence and fix; otherwise the headline."""
         errors = (f.diagnostic.text for f in self.findings if f.diagnostic.severity == "error")
@@ -243,8 +237,12 @@ class Audit:
     @property
     def limits(self) -> list[str]:
         """The limits that apply to all of its verdicts and remedies."""
-        limits = [NOT_VALIDATED] if any(j.tables for j in self.judgements) else []
-        return [*limits, AUDIT_AGAIN] if any(j.advises for j in self.judgements) else limits
+        checked = [judgement for judgement in self.judgements if judgement.tables]
+        found = (finding.diagnostic for judgement in checked for finding in judgement.findings)
+        # A `Reader` has its fixes in its messages.
+        if any(d.fix or d.severity in ("error", "warning") for d in found):
+            return [NOT_VALIDATED, AUDIT_AGAIN]
+        return [NOT_VALIDATED] if checked else []
 
     @property
     def clusters(self) -> list[Judgement]:

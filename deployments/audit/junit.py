@@ -2,7 +2,6 @@
 
 from splitbrain.audit.judgement import INTERNAL_ERROR, NO_VERDICT, Audit, Judgement
 from splitbrain.catalogue.junit import JunitCase, junit_xml
-from splitbrain.configuration.diagnostics import AUDIT_AGAIN
 
 
 def to_junit(audit: Audit) -> str:
@@ -30,8 +29,7 @@ def _case(judgement: Judgement) -> JunitCase:
         lines.append(f"{diagnostic.severity}[{diagnostic.rule}] {diagnostic}")
         lines.extend(finding.instructions)
     lines.extend(judgement.remarks)
-    if judgement.advises:
-        lines.append(AUDIT_AGAIN)
+    lines.extend(Audit([judgement]).limits)
     return JunitCase(
         classname=place.file,
         name=judgement.title or place.file,

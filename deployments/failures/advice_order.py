@@ -6,23 +6,15 @@ moves before that step, or into the same edit, and the new sequence is searched 
 
 from collections.abc import Collection, Sequence, Set
 
-from attrs import evolve, frozen
+from attrs import evolve
 
 from splitbrain.configuration.procedures import Procedure
 from splitbrain.failures.caution import caution, caution_without_order
 from splitbrain.failures.changes import Advice, AdvisedChange
 from splitbrain.failures.hazards import Statement
 from splitbrain.failures.sequence import Edge, Step, leading, sequence
-from splitbrain.failures.step_search import StepCheck
+from splitbrain.failures.step_search import Changes, StepCheck
 from splitbrain.failures.table import FailureTable, Finding
-
-
-@frozen
-class _Order:
-    """A sequence, and the `StepResult.obstacle` of its first step that has one."""
-
-    steps: Sequence[Step]
-    obstacle: str = ""
 
 
 def in_safe_order(
@@ -40,18 +32,15 @@ def in_safe_order(
     advice = Advice.of(tables, required, accepted)
     if not _needs_order(advice):
         return "", tuple(tables)
-    order = _searched_order(advice, check_step)
-    first = leading(order.steps)
-    if order.obstacle:
-        text = caution_without_order(advice, order.obstacle)
-    else:
-        runbook = tables[0].check.target.system.runbook()
-        text = caution(advice, first, runbook.rejoined)
+    steps, obstacle = _searched_order(advice, check_step)
+    first = leading(steps)
+    rejoined = tables[0].check.target.system.runbook().rejoined
+    text = caution_without_order(advice, obstacle) if obstacle else caution(advice, first, rejoined)
     names = [change.name for step in first for change in step.changes]
     ordered = []
     for table, parts in zip(tables, advice.fixes, strict=True):
-        table = _with_waits(table, parts, advice, order)
-        ordered.append(table if order.obstacle else _in_order(table, names))
+        table = _with_waits(table, parts, advice, steps, obstacle)
+        ordered.append(table if obstacle else _in_order(table, names))
     return text, tuple(ordered)
 
 
@@ -67,12 +56,12 @@ def _needs_order(advice: Advice) -> bool:
 
 def _searched_order(
     advice: Advice, check_step: StepCheck, searched: Set[Edge] = frozenset()
-) -> _Order:
-    """searched: the edges that the searches of earlier sequences have found."""
+) -> tuple[Sequence[Step], str]:
+    """Return a sequence and its obstacle, or "". searched: the edges that searches have found."""
     steps = sequence(advice, searched)
     for change in (change for step in leading(steps) for change in step.changes):
         if not change.has_remedy:
-            return _Order(steps, f"no remedy is known for {change.name}")
+            return steps, f"no remedy is known for {change.name}"
     earlier: list[AdvisedChange] = []
     for step in leading(steps):
         if not step.is_deadlocked and any(change.stops_servers for change in step.changes):
@@ -82,9 +71,9 @@ def _searched_order(
                 return _searched_order(advice, check_step, searched | useful)
             if result.obstacle:
                 names = " and ".join(change.name for change in step.changes)
-                return _Order(steps, f"for {names}, {result.obstacle}")
+                return steps, f"for {names}, {result.obstacle}"
         earlier += step.changes
-    return _Order(steps)
+    return steps, ""
 
 
 def _is_useful(edge: Edge, advice: Advice, searched: Set[Edge]) -> bool:
@@ -100,16 +89,17 @@ def _is_useful(edge: Edge, advice: Advice, searched: Set[Edge]) -> bool:
 
 
 def _with_waits(
-    table: FailureTable, parts: Sequence[Sequence[AdvisedChange]], advice: Advice, order: _Order
+    table: FailureTable,
+    parts: Sequence[Changes],
+    advice: Advice,
+    steps: Sequence[Step],
+    obstacle: str,
 ) -> FailureTable:
     """Make each procedure of a table say what it waits for."""
-    steps = order.steps
 
-    def waiting(
-        procedure: Procedure, own: Sequence[AdvisedChange], beside: Sequence[AdvisedChange]
-    ) -> Procedure:
+    def waiting(procedure: Procedure, own: Changes, beside: Changes) -> Procedure:
         own_steps = [step for step in steps if any(change in own for change in step.changes)]
-        if not order.obstacle:
+        if not obstacle:
             return _waiting(procedure, own_steps, beside)
         is_free = not any(step.needs or c.risks for step in own_steps for c in step.changes)
         return procedure if is_free or len(advice.changes) == 1 else procedure.unordered()
@@ -134,10 +124,8 @@ def _with_waits(
     return evolve(table, fix=evolve(table.fix, procedures=tuple(procedures)))
 
 
-def _waiting(
-    procedure: Procedure, own_steps: Sequence[Step], beside: Sequence[AdvisedChange]
-) -> Procedure:
-    """beside: the changes that are printed with the procedure, in order."""
+def _waiting(procedure: Procedure, own_steps: Sequence[Step], beside: Changes) -> Procedure:
+    """beside: the changes that are printed with the procedure."""
     for step in own_steps:
         names = [change.name for change in step.changes]
         if step.is_deadlocked:

@@ -30,7 +30,7 @@ from splitbrain.search.monitor import Verdict
 
 #: A remedy reaches the servers in turn. The single restart adds the elections that race with it.
 _ROWS = (ROLLING_RESTART, "restart")
-_HARMS: dict[Question, str] = {"split-brain": "split the cluster", "data-loss": "lose data"}
+HARMS: dict[Question, str] = {"split-brain": "split the cluster", "data-loss": "lose data"}
 _INEXPRESSIBLE = "the model cannot express its restarts"
 
 Changes = Collection[AdvisedChange]
@@ -118,12 +118,9 @@ class StepSearch:
                 causes.add(change)
         if now is None:
             return StepResult(frozenset(causes), _INEXPRESSIBLE)
-        if is_emptied:
-            # The caution says to take the data along, which avoids the remaining harms.
-            return StepResult(frozenset(causes))
-        # What the ideal cluster suffers in a plain restart is a known limit of the system.
-        further = sorted(now.keys() - ideal.keys())
-        obstacle = f"its restarts can {_HARMS[further[0].question]}" if further else ""
+        # Taking the data along avoids an empty restart. The ideal cluster's harms are known limits.
+        further = [] if is_emptied else sorted(now.keys() - ideal.keys())
+        obstacle = f"its restarts can {HARMS[further[0].question]}" if further else ""
         return StepResult(frozenset(causes), obstacle)
 
     def _harms(self, check: Check, values: Values, *, is_emptied: bool) -> _Harms | None:
@@ -152,7 +149,7 @@ class StepSearch:
         evaluator = Evaluator(check, self.searcher, Policy())
         for entry in check.rules.scenarios(values):
             if isinstance(entry, Search) and entry.scenario in _ROWS:
-                asked = {q: names for q, names in entry.properties.items() if q in _HARMS}
+                asked = {q: names for q, names in entry.properties.items() if q in HARMS}
                 if asked and not (entry.real_size or entry.advisory):
                     search = evolve(entry, properties=asked)
                     yield evaluator.job(values, search), search
@@ -215,9 +212,7 @@ class _Remedies:
 def _is_unfinished(table: FailureTable) -> bool:
     """Whether a limit may have hidden a finding that makes a restart harmful."""
     parts = (part for case in table.cases for part in case.parts)
-    results = (
-        p.result for p in parts if p.scenario in ("startup", *_ROWS) and p.question in _HARMS
-    )
+    results = (p.result for p in parts if p.scenario in ("startup", *_ROWS) and p.question in HARMS)
     return any(result and result.verdict is Verdict.UNDETERMINED for result in results)
 
 
@@ -240,7 +235,7 @@ def _doubts(
         if advice.changes.get(rule) in applied:
             continue
         denial = denial_of(finding.diagnostic)
-        is_denied = any(denial.covers(row, question) for row in _ROWS for question in _HARMS)
+        is_denied = any(denial.covers(row, question) for row in _ROWS for question in HARMS)
         # Each restarted server must rejoin, and an empty one must copy its data from the others.
         stays_out = denial == NO_REJOIN or (is_emptied and denial == APART)
         if is_denied or rule in damage or stays_out:
