@@ -122,8 +122,7 @@ def is_fixed(finding: Finding, table: FailureTable) -> bool:
         return False
     # A stricter write concern, for example, can end the error and still leave the data unsaved.
     needs_move = any(procedure.moves_data for procedure in declared_procedures(finding, table))
-    parts = table.fix.procedures
-    return not (needs_move and parts) or any(part.moves_data for part in parts)
+    return not needs_move or any(part.moves_data for part in table.fix.procedures)
 
 
 def _violations(finding: Finding, table: FailureTable, required: Collection[str]) -> list[Cell]:

@@ -113,7 +113,8 @@ def explain(spec: CheckSpec, violation: Violation) -> Diagnostic | None:
         fix = "No setting prevents it: repair the links."
         return _finding("etcd/constrained-election", spec.location("nodes"), fix)
     if cause := _cause(violation):
-        return _finding(cause[0], spec.location(cause[1]))
+        fix = "Use persistent volumes." if cause[1] == "ephemeral" else ""
+        return _finding(cause[0], spec.location(cause[1]), fix)
     if not violation.property.startswith("writes_"):
         return None
     if violation.scenario == "host-down":
