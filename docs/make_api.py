@@ -29,7 +29,10 @@ OMITTED = {
         "has_shares",
         "is_finite",
         "has_crashes",
+        "cuts_links",
+        "has_passing_outages",
         "has_outages",
+        "allows",
         "singles_out",
         "plain",
         "check_roles",
@@ -46,6 +49,7 @@ OMITTED = {
     "Environment": {
         "heals_at_rest",
         "has_abrupt_crashes",
+        "repeats_after_restarts",
         "has_lossy_outages",
         "has_one_way_cuts",
         "looks_at_senders",
