@@ -13,7 +13,6 @@ from splitbrain.errors import CallError
 from splitbrain.search.failure import NO_FAILURE
 from splitbrain.search.livelock import Unsought
 from splitbrain.search.monitor import Verdict
-from splitbrain.search.request import EPOCH_SHIFT
 from splitbrain.semantics.system import System
 from splitbrain.spec.properties import REACHABLE_SUFFIX, Property, assumptions_of, bounds_of
 from splitbrain.traces.assumptions import Assumption, in_order
@@ -175,7 +174,7 @@ def _unsought_livelocks(report: Report) -> Iterator[Assumption]:
     is_skipped = isinstance(report.exploration.livelock, Unsought)
     held = [each.property for each in report.results if each.verdict is Verdict.HOLDS]
     names = [prop.name for prop in held if prop.kind == "at_rest"]
-    if names and (is_skipped or EPOCH_SHIFT in report.reductions):
+    if names and is_skipped:
         yield Assumption("not checked", f"{listed(names)} in any runs that never settle")
 
 

@@ -12,10 +12,10 @@ from splitbrain.checks.auto_reduction import SizeTest, with_reductions
 from splitbrain.checks.client_views import require_clients
 from splitbrain.checks.confirmation.confirm import confirm, confirm_subject
 from splitbrain.checks.dead_senders import settle_dead_senders
-from splitbrain.checks.diagnosis.field_watch import record_unchanged_fields
 from splitbrain.checks.earlier_form import compared_with_earlier_form
 from splitbrain.checks.engines import SearchResult
 from splitbrain.checks.field_inference import FieldInference, review_guess
+from splitbrain.checks.field_watch import record_unchanged_fields
 from splitbrain.checks.hunts.unevaluated import unevaluated
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.planner import PlannedSearch, SearchSchedule, kind_of, plan_searches
@@ -279,8 +279,6 @@ def _task(plan: Plan, system: System, search: PlannedSearch, tally: Tally, begun
         system.bound_spread(*spread)
     # A property of quiescent states can also stay false in a run that never becomes quiescent.
     resting = any(prop.kind == "at_rest" for prop in plan.properties)
-    # Livelock detection needs states to repeat.
-    resting &= not spread
     resting &= not request.fills_table
     if plan.continues_a_run:
         # That run may have left a partition or a pause, which episodes do not know.

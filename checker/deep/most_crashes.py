@@ -92,7 +92,9 @@ class MostCrashes:
         protocol = space.build(dict(scope_with(space, sizes).parameters))
         most = claimed_crashes(protocol)
         if most is None:
-            most = max(len(protocol.processes()) - 1, min(FEWER_CRASHES))
+            # A process that restarts can crash again.
+            least = max(FEWER_CRASHES) if fault.name == "restarts" else min(FEWER_CRASHES)
+            most = max(len(protocol.processes()) - 1, least)
         counts = [most, *(count for count in FEWER_CRASHES if count < most)]
         return [self._scope(fault, count, *sizes) for count in counts if count]
 

@@ -66,7 +66,7 @@ class TextCheck:
 
     def _is_meant_as_member(self, text: str, enum: type[Enum]) -> bool:
         members = enum.__members__
-        if any(member == text for member in members.values()):
+        if any(isinstance(member, str) and member == text for member in members.values()):
             return False
         spellings = [
             spelling

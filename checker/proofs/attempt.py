@@ -26,6 +26,7 @@ from splitbrain.proofs.trusted.obligations import Obligation, Obligations, Verif
 from splitbrain.proofs.trusted.written import verify_written, written_formulas
 from splitbrain.proofs.validation import Validator
 from splitbrain.proofs.walks import InstanceWalker, Move, check_deliveries
+from splitbrain.spec.properties import assumptions_of
 from splitbrain.spec.protocol import Protocol
 
 #: The number of random steps for each number of nodes: to test the translation, and to infer lemmas.
@@ -35,6 +36,10 @@ SAMPLE_STEPS = {2: 700, 3: 2500, 4: 1800, 5: 3000}
 _TESTED_STEPS = 1
 #: The state limit of the check that looks for a trace after a proof has failed.
 _TRACE_STATES = 20_000
+_WITHOUT_ASSUMPTIONS = (
+    "a proof does not use @assumes, and without that a random run violates it: search with"
+    " `splitbrain check`"
+)
 _UNEXERCISED = "the property was never exercised in sampling, so it may hold vacuously"
 
 
@@ -100,6 +105,8 @@ class Attempt(BaseAttempt):
             sample = sampler.run(steps.get(model.nodes, min(steps.values())), self._interrupt)
             if sample.violation:
                 self._check(model, _TRACE_STATES)
+                if assumptions_of(model):
+                    raise FinishedError(self._not_proved(_WITHOUT_ASSUMPTIONS))
                 reason = (
                     f"a random run with {model.nodes} nodes violates it, in the fault model of proofs:"
                     " a set network, any timing, crashes, restarts and suspicions, and no `limit`"

@@ -53,9 +53,9 @@ def _is_refused(system: System, state: ClusterState, action: Action) -> bool:
     """Whether the budget allows a fault, so that only an assumption can rule it out."""
     if not system.assumptions:
         return False
-    steps = [(kind, id) for kind, id, _ in system.harms(state.world)]
-    steps += [(change.kind, change.process) for change in system.changes(state.world)]
-    return (action.kind, action.process) in steps
+    harms = [(kind, id) for kind, id, _ in system.harms(state.world)]
+    changes = [(change.kind, change.process) for change in system.changes(state.world)]
+    return (action.kind, action.process) in (*harms, *changes)
 
 
 def _by_handler(system: System, state: ClusterState, action: Action, handler: Handler) -> str:

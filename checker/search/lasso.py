@@ -10,6 +10,8 @@ from splitbrain.semantics.system import System
 
 #: The maximum number of states to expand for the nearest quiescent state or shortest cycle.
 MAX_EXPANDED_STATES = 5_000
+#: The maximum number of steps in which a run with epochs must repeat a state.
+MAX_STEPS_TO_REPEAT = 500
 
 
 @attrs.frozen
@@ -72,6 +74,20 @@ def close(system: System, run: Run, *, restarts: bool = False) -> Lasso:
             run = run[:begun]
         places[state] = len(run) - 1
     return Lasso((*run, *cycle), trapped, len(run) - 1)
+
+
+def can_close(system: System, state: ClusterState) -> bool:
+    """Whether `close` terminates. A trap is infinite if its epochs keep growing."""
+    if system.spread is None:
+        return True
+    seen = {state}
+    while len(seen) < MAX_STEPS_TO_REPEAT:
+        moves = system.fault_free_steps(state)
+        if not moves or moves[0][1] in seen:
+            return True
+        state = moves[0][1]
+        seen.add(state)
+    return False
 
 
 def _near(system: System, start: ClusterState, restarts: bool) -> tuple[Run | None, Run]:

@@ -9,7 +9,8 @@ are not. A state is *restless* unless it can reach one of these:
 - a state with a paused process, because that will resume.
 
 An `@at_rest` property is violated if it is false in a restless state and in all that follow it. For
-example, a leader that is cut off keeps counting missed pings, and never steps down.
+example, a leader that is cut off keeps counting missed pings, and never steps down. If such a run keeps
+raising its epochs, no trace can show it, and the property is undetermined.
 
 Otherwise restless states are only reported, as a possible livelock. Retrying is normal during a
 partition, so those with one are reported only if some property never becomes true for good.
@@ -22,7 +23,7 @@ from typing import NamedTuple
 import attrs
 
 from splitbrain.search.graphs import leading_to
-from splitbrain.search.lasso import Lasso, ProgressResult, close
+from splitbrain.search.lasso import Lasso, ProgressResult, can_close, close
 from splitbrain.search.monitor import Monitor
 from splitbrain.search.runs import Run
 from splitbrain.semantics.state import ClusterState
@@ -37,6 +38,7 @@ COMING_TO_REST = Property(
 
 #: The maximum number of states in which Python code looks for livelocks. It takes about a minute.
 MOST_STATES = 500_000
+_NO_CYCLE = StopReason("epochs")
 
 
 @attrs.frozen
@@ -102,7 +104,9 @@ def find_livelock(
     return judge_restless(system, monitor, restless)
 
 
-def judge_restless(system: System, monitor: Monitor, restless: Restless) -> Livelock | None:
+def judge_restless(
+    system: System, monitor: Monitor, restless: Restless
+) -> Livelock | Unsought | None:
     """Give the monitor each `@at_rest` property that stays false. Returns the livelock to report."""
     numbers = restless.numbers
     if not numbers:
@@ -117,14 +121,19 @@ def judge_restless(system: System, monitor: Monitor, restless: Restless) -> Live
             continue
         if trapped := numbers - restless.leading_to(numbers - failing):
             lasso = _lasso(system, restless, trapped)
-            monitor.recoveries[prop.name] = ProgressResult(True, True, len(trapped), lasso)
+            stopped = None if lasso else _NO_CYCLE
+            found = ProgressResult(True, True, len(trapped), lasso, stopped=stopped)
+            monitor.recoveries[prop.name] = found
         else:
             true_for_good = numbers - restless.leading_to(failing)
             unjudged |= numbers - restless.leading_to(true_for_good)
     connected = {at for at in numbers if system.undisturbed(restless.alike(at))}
     # A livelock that needs no partition matters more.
     shown = connected or unjudged
-    return Livelock(len(shown), _lasso(system, restless, shown)) if shown else None
+    if not shown:
+        return None
+    lasso = _lasso(system, restless, shown)
+    return Livelock(len(shown), lasso) if lasso else Unsought(_NO_CYCLE)
 
 
 def _is_false(monitor: Monitor, prop: Property, state: ClusterState) -> bool:
@@ -133,8 +142,9 @@ def _is_false(monitor: Monitor, prop: Property, state: ClusterState) -> bool:
     return monitor.value(prop, state) is not True and not monitor.is_excused(prop, state)
 
 
-def _lasso(system: System, restless: Restless, numbers: Collection[int]) -> Lasso:
-    return close(system, restless.path(min(numbers)))
+def _lasso(system: System, restless: Restless, numbers: Collection[int]) -> Lasso | None:
+    run = restless.path(min(numbers))
+    return close(system, run) if can_close(system, run[-1][1]) else None
 
 
 def may_escape(system: System, state: ClusterState) -> bool:

@@ -224,8 +224,10 @@ class Monitor:
             if prop.name in self.decided:
                 return Verdict.HOLDS
             return Verdict.VACUOUS if complete else Verdict.UNDETERMINED
-        if prop.name in self.decided or prop.name in self.recoveries:
+        if prop.name in self.decided:
             return Verdict.VIOLATED
+        if trap := self.recoveries.get(prop.name):
+            return Verdict.VIOLATED if trap.lasso else Verdict.UNDETERMINED
         if not complete or prop.kind == "recovery":
             return Verdict.UNDETERMINED
         silent = prop.may_be_silent and prop.name not in self.non_vacuous

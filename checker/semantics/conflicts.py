@@ -9,7 +9,7 @@ That rule misses a rival of the initial leader, two leaders on one side, and a l
 In these cases the property is true of each part of the cluster, and no further node could repair it.
 """
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Collection, Iterable, Iterator
 from contextlib import suppress
 from functools import cached_property
 from random import Random
@@ -86,12 +86,17 @@ class ConflictTest:
     def _holds_alone(self, side: frozenset[Id], seen: Observation) -> bool:
         # The views of shared components follow those of the processes, and belong to every side.
         outside = [at for at, id in enumerate(self._ids) if id not in side]
-        views = tuple(view for at, view in enumerate(seen.views) if at not in outside)
         world = attrs.evolve(
             seen.world, down=seen.world.down & side, paused=seen.world.paused & side
         )
-        if self._is_true(seen._replace(views=views, world=world)) is False:
+        alone = seen._replace(world=world)
+        is_true = self._is_true(alone._replace(views=self._without(outside, seen.views)))
+        if is_true is False:
             return False
+        at_start = self._without(outside, self._replacing(seen.views, dict(self._initial_views)))
+        if is_true and self._is_true(alone._replace(views=at_start)) is False:
+            # The side has achieved it, as in "the highest node leads", which no stand-in would allow.
+            return True
         # It may need all views, as in `a, b, c = nodes` or `if len(running) < 2: return True`.
         clusters = self._with_stand_ins(side, seen)
         return any(self._is_true(seen._replace(views=views)) for views in clusters)
@@ -123,6 +128,9 @@ class ConflictTest:
                 if all(self._is_true(seen._replace(views=views)) for views in clusters):
                     return True
         return False
+
+    def _without(self, places: Collection[int], views: Views) -> Views:
+        return tuple(view for at, view in enumerate(views) if at not in places)
 
     def _replacing(self, views: Views, others: dict[Id, Any]) -> Views:
         return (*map(others.get, self._ids, views), *views[len(self._ids) :])

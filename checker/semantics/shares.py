@@ -146,7 +146,7 @@ def _times(instance: Any, field: "attrs.Attribute[Any]", value: Any) -> None:
         example = {
             "role": ", or one for each role, as in client=1, or node, as in n2=1",
             "link": ", or one for each link between two roles, as in lock-client=1",
-        }.get(per, "")
+        }.get(per or "", "")
         raise ModelError(
             f"{field.name}: {value!r} is not a non-negative integer{example}, or unlimited"
         )

@@ -10,6 +10,7 @@ import attrs
 #: constraint was exceeded. sharded: the whole graph is unavailable. held: a limit or bound truncates a
 #: run that liveness depends on. large: a reduced search takes over, so no report has this kind.
 #: deferred: why livelocks were not sought. paused: a deep check tries other scopes first.
+#: epochs: a run that never settles has no cycle, because its epochs keep growing.
 Kind = Literal[
     "time",
     "memory",
@@ -28,6 +29,7 @@ Kind = Literal[
     "large",
     "deferred",
     "paused",
+    "epochs",
 ]
 
 
@@ -76,6 +78,8 @@ class StopReason:
                 return "no fair cycle was found, but a limit or bound cuts a run short"
             case "large":
                 return "the search is large enough for reductions"
+            case "epochs":
+                return "a run never settles, and keeps raising its epochs"
             case "deferred":
                 return "replies were deferred (select an @at_rest property alone to prevent that)"
             case "paused":

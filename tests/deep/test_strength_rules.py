@@ -92,6 +92,32 @@ def test_a_search_that_is_cut_off_is_followed_by_those_of_weaker_claims(monkeypa
     assert sb.deep_check(model, **CRASHES).verdict == "violated"
 
 
+@frozen
+class Restarted(Node):
+    restarts: int = sb.durable(0)
+
+
+@frozen
+class Wrapping(sb.Protocol):
+    """Its number of restarts must stay below three."""
+
+    nodes: int = 2
+    properties = (sb.invariant(lambda nodes: all(node.restarts < 3 for node in nodes)),)
+
+    def initial(self, id):
+        return Restarted(id)
+
+    @sb.upon(sb.Restart)
+    def count(self, s):
+        return sb.Outcome(evolve(s, restarts=s.restarts + 1))
+
+
+@pytest.mark.parametrize(("most", "verdict"), [(2, "passed"), (3, "violated"), (None, "violated")])
+def test_processes_that_restart_crash_more_often_than_there_are_processes(most, verdict):
+    model = claiming(Wrapping, ["crash-recovery"], most, ())
+    assert sb.deep_check(model(), partitions=0, pauses=0, drops=0, workers=1).verdict == verdict
+
+
 def test_the_report_counts_the_claimed_crashes_for_a_whole_run():
     report = sb.deep_check(claiming(Fragile, ["crash-stop"], "minority", ())(), **CRASHES)
     assert "at most 1 crash in a whole run" in repr(report)
@@ -108,6 +134,69 @@ def test_an_even_split_excuses_no_leader_but_not_two(tmp_path, kind, engine):
     for body, verdict in (("pass", "holds"), (HALF, "violated")):
         model = evolve(build_pings(tmp_path / verdict, body, kind=declared), nodes=4)
         assert sb.check(model, partitions=1, engine=engine).verdict == verdict
+
+
+LOWEST_LEADS = """\
+@KIND
+def lowest_leads(nodes):
+    return [node.id for node in nodes if node.leads] == [min(node.id for node in nodes)]
+
+properties = (lowest_leads,)
+""".replace("KIND", 'at_rest(holds="with-majority")')
+
+
+@pytest.mark.parametrize(("body", "verdict"), [("", "holds"), (HALF, "violated")])
+def test_two_leaders_conflict_although_only_one_node_may_lead(tmp_path, body, verdict):
+    model = evolve(build_pings(tmp_path, LOWEST_LEADS + body), nodes=2)
+    assert sb.check(model, partitions=1).verdict == verdict
+
+
+@frozen
+class Following(sb.Protocol):
+    """Each node follows the lowest one that it reaches. Wrongly, half of the nodes suffice."""
+
+    nodes: int = 4
+
+    def initial(self, id):
+        return Follower(id)
+
+    @sb.poll(reply=lambda s: True)
+    def look(self, s, replies):
+        has_quorum = 2 * (1 + len(replies)) >= self.nodes
+        return sb.Outcome(Follower(s.id, min([s.id, *replies]) if has_quorum else None))
+
+
+@frozen
+class Follower:
+    id: sb.Id
+    leader: sb.Id | None = None
+
+
+SAME_LEADER = """\
+from attrs import frozen
+from splitbrain import at_rest
+from tests.deep.test_strength_rules import Following
+
+@at_rest(holds="with-majority")
+def same_leader(nodes, world):
+    # ADVICE
+    return len({node.leader for node in nodes}) == 1 and nodes[0].leader is not None
+
+@frozen
+class Model(Following):
+    properties = (same_leader,)
+"""
+
+
+def test_an_exempt_minority_leaves_two_leaders_in_an_even_split(tmp_path, command):
+    before = tmp_path / "before.py"
+    before.write_text(SAME_LEADER)
+    assert command("check", f"{before}:Model", "--partitions", 1) == 12
+    lines = [line for line in command.out.splitlines() if "for each in nodes" in line]
+    after = tmp_path / "after.py"
+    after.write_text(SAME_LEADER.replace("    # ADVICE", "\n".join(lines)))
+    assert command("check", f"{after}:Model", "--partitions", 1, "--nodes", 3) == 0
+    assert command("check", f"{after}:Model", "--partitions", 1) == 12
 
 
 def test_a_plain_check_advises_no_exemption_for_a_split_brain(tmp_path, command):

@@ -93,6 +93,46 @@ def test_a_limit_proves_nothing(engine):
     assert sb.check(model(), engine=engine).verdict == "holds"
 
 
+@frozen
+class Ranked(Node):
+    term: sb.Epoch = sb.durable(sb.Epoch())
+
+
+@frozen
+class WithEpochs(sb.Protocol):
+    """Two nodes lead unless one resigns. Each counts in a cycle, or raises its term instead."""
+
+    nodes: int = 2
+    spread: sb.Count = sb.epoch_spread(2)
+    resigns: bool = False
+    raises_terms: bool = False
+    properties = (one_leader,)
+
+    def initial(self, id):
+        return Ranked(id, leads=True)
+
+    @sb.poll(reply=lambda s: s.term)
+    def ping(self, s, replies):
+        s = evolve(s, leads=s.id.number == 1 or not self.resigns)
+        if not self.raises_terms:
+            return sb.Outcome(evolve(s, missed=1 - s.missed))
+        is_behind = all(s.term <= term for term in replies.values())
+        return sb.Outcome(evolve(s, term=s.term.next()) if is_behind else s)
+
+
+@engines
+@pytest.mark.parametrize(
+    ("raises_terms", "verdict"),
+    [(False, "violated"), (True, "undetermined")],
+    ids=["cycle", "growth"],
+)
+def test_epochs_hide_no_property_that_stays_false(engine, raises_terms, verdict):
+    model = WithEpochs(raises_terms=raises_terms)
+    assert sb.check(model, engine=engine).verdict == verdict
+    # No state is quiescent.
+    assert sb.check(evolve(model, resigns=True), engine=engine).verdict == "vacuous"
+
+
 @engines
 def test_a_skipped_analysis_is_among_the_conditions(engine, monkeypatch):
     monkeypatch.setattr("splitbrain.search.livelock.MOST_STATES", 1)

@@ -6,7 +6,7 @@ from typing import NamedTuple
 import attrs
 
 from splitbrain.checks.diagnosis.parts import fields_of
-from splitbrain.checks.diagnosis.read_names import names_read
+from splitbrain.checks.read_names import names_read
 from splitbrain.checks.report import Report, Result
 from splitbrain.search.monitor import Verdict
 from splitbrain.search.sources import is_shipped

@@ -78,10 +78,12 @@ def _exemptions(system: System, prop: Property) -> list[_Exemption]:
     if len(groups) != 1:
         return [down, stopped]
     voters = groups[0].members
+    # Without a majority it keeps all nodes, or it would hide two leaders in an even split.
+    reaching = keeping("world.reaches_majority(each.id, voters)") + " or {views}"
     minority = _Exemption(
         "down, paused or cut off from the majority",
         lambda id, world: not world.reaches_majority(id, voters),
-        (_voters_line(system, voters), keeping("world.reaches_majority(each.id, voters)")),
+        (_voters_line(system, voters), reaching),
     )
     return [down, stopped, minority]
 

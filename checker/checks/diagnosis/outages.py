@@ -4,8 +4,8 @@ from collections.abc import Generator, Iterator
 
 from splitbrain.checks.diagnosis.decorators import declaring_decorator, preparation
 from splitbrain.checks.diagnosis.lagging_nodes import node_exemption
-from splitbrain.checks.diagnosis.read_names import names_read
 from splitbrain.checks.diagnosis.walks import finish
+from splitbrain.checks.read_names import names_read
 from splitbrain.checks.report import Report, Result
 from splitbrain.search.graphs import breadth_first
 from splitbrain.search.monitor import Monitor, Verdict
@@ -55,7 +55,8 @@ def outage_exemption(
     if _is_conflict(system, result):
         yield (
             f"No majority works at the end of the run of {name}. That does not excuse it, because the"
-            " nodes conflict or are in a state that it forbids, and do not merely lack progress."
+            " nodes conflict or are in a state that it forbids, and do not merely lack progress. If"
+            " one side has only not learnt something yet, compare just the nodes that have."
         )
         return
     if prop.holds and not prop.is_shipped:

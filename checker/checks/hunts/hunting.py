@@ -14,8 +14,8 @@ from typing import Any
 
 import attrs
 
-from splitbrain.checks.diagnosis.field_watch import FieldWatch
 from splitbrain.checks.engines import SearchResult
+from splitbrain.checks.field_watch import FieldWatch
 from splitbrain.checks.hunts.findings import Findings
 from splitbrain.checks.hunts.groups import grouped
 from splitbrain.checks.hunts.queue import FindingQueue

@@ -10,7 +10,7 @@ from typing import Any
 
 import attrs
 
-from splitbrain.checks.diagnosis.read_names import names_read
+from splitbrain.checks.read_names import names_read
 from splitbrain.checks.tally import Tally
 from splitbrain.checks.task import Task
 from splitbrain.loading.expressions import attributes_of, view_attributes
@@ -91,7 +91,7 @@ def _fields_read(prop: Property, view: Any) -> set[str]:
     """Those that the expression names, and those that it reads through methods of the view."""
     cls = type(view)
     names = view_attributes(prop.expression)
-    for member in [getattr(cls, name, None) for name in names]:
+    for member in [getattr(cls, name) for name in names if hasattr(cls, name)]:
         names |= names_read(attrs.evolve(prop, function=member), {cls})
     return names.intersection(attributes_of(view)) - {"id"}
 
