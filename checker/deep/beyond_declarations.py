@@ -1,24 +1,36 @@
 """Shows a run that each declaration of the model rules out.
 
-The report advises `links="reliable"`, `crash_mode="clean"` and `holds="with-all-nodes"`, and an author
-may paste one over a real bug. The run then stays in the report, as a limit.
+The report advises `links="reliable"`, `crash_mode="clean"`, `holds=` and `limits=`, and an author may
+paste one over a real bug. The run then stays in the report, as a limit.
 """
 
 from collections.abc import Iterator
 from typing import NamedTuple
 
 from splitbrain.deep.findings import DeepFinding
-from splitbrain.deep.ledger import Ledger
+from splitbrain.deep.ledger import Ledger, Names
 from splitbrain.deep.rows import DECLARATIONS, DeepRow
 from splitbrain.deep.space import Space, TrialScope
-from splitbrain.deep.trials import Trial, violation_in
+from splitbrain.deep.trials import Trial, evidence_in
+from splitbrain.deep.variations import scope_with
 from splitbrain.search.hunt.strategies.mix import hunt_seed
 from splitbrain.search.sources import is_shipped
 from splitbrain.semantics.environment import LOSS_RULES
+from splitbrain.semantics.forms import ALWAYS_SUFFIX
 from splitbrain.spec.majority import SUFFIX
 
-#: The rows whose faults a declaration can make harmless, the simplest first.
-_OUTAGES = ("crashes", "partitions", "restarts", "pauses")
+#: The name of each row, and how often its fault occurs.
+Outages = tuple[tuple[str, int], ...]
+
+#: Those that a declaration can make harmless, the simplest first.
+_SINGLE_OUTAGES: Outages = (("crashes", 1), ("partitions", 1), ("restarts", 1), ("pauses", 1))
+_LOSSES_OF_MAJORITY: Outages = (
+    ("crashes", 1),
+    ("crashes", 2),
+    ("crashes", 3),
+    ("partitions", 1),
+    ("partitions", 2),
+)
 
 
 class _Declaration(NamedTuple):
@@ -35,19 +47,16 @@ def search_beyond_declarations(space: Space, ledger: Ledger, work: int) -> None:
         return
     ledger.activity = "beyond the declarations"
     row = DeepRow(DECLARATIONS, "beyond declarations", is_claimed=False)
-    for declaration in _declarations(space, ledger, work):
+    kinds = _loss_rules, _excuses, _limits_of_repeated_faults
+    for declaration in (each for kind in kinds for each in kind(space, ledger, work)):
         if finding := _first_failure(ledger, declaration):
             row.findings.append(finding)
     if row.findings:
         ledger.insert_row(row)
 
 
-def _declarations(space: Space, ledger: Ledger, work: int) -> Iterator[_Declaration]:
-    variations = {each.name: each for each in ledger.rows if each.has_changes}
-    scopes = [ledger.row_scope(variations[name]) for name in _OUTAGES if name in variations]
-    # The options may have fixed the faults, so that they have no rows.
-    scopes = [*scopes, space.scope({}, space.implied_rules)]
-    claims = {scope: names for scope in scopes if (names := ledger.split(scope).claimed)}
+def _loss_rules(space: Space, ledger: Ledger, work: int) -> Iterator[_Declaration]:
+    claims = _claims(space, ledger, _SINGLE_OUTAGES)
     for rule, losing in LOSS_RULES.items():
         word = getattr(space.environment, rule)
         if word in ("auto", losing) or rule in space.rules:
@@ -55,13 +64,52 @@ def _declarations(space: Space, ledger: Ledger, work: int) -> Iterator[_Declarat
         trials = [Trial(_with(space, each, rule), names, work) for each, names in claims.items()]
         trials = [trial for trial in trials if rule in trial.scope.losses]
         yield _Declaration(f'The model declares {rule}="{word}".', trials)
+
+
+def _excuses(space: Space, ledger: Ledger, work: int) -> Iterator[_Declaration]:
     for prop in ledger.claim.properties(space.plan(TrialScope())):
         if prop.holds == "with-all-nodes":
-            form = (prop.name + SUFFIX,)
-            trials = [
-                Trial(each, form, work) for each, names in claims.items() if prop.name in names
+            suffix, outages = SUFFIX, _SINGLE_OUTAGES
+        elif prop.holds == "with-majority" and not prop.is_shipped:
+            suffix, outages = ALWAYS_SUFFIX, _LOSSES_OF_MAJORITY
+        else:
+            continue
+        claims = _claims(space, ledger, outages)
+        scopes = [scope for scope, names in claims.items() if prop.name in names]
+        trials = [Trial(scope, (prop.name + suffix,), work) for scope in scopes]
+        yield _Declaration(f'It declares holds="{prop.holds}".', trials)
+
+
+def _limits_of_repeated_faults(space: Space, ledger: Ledger, work: int) -> Iterator[_Declaration]:
+    """A limit such as "crashes>1" has no row, so the other searches may not have met it."""
+    shown = {(each.limit, each.name) for each in ledger.findings}
+    larger = [each for each in ledger.rows if (each.nodes or 0) > space.protocol.nodes]
+    for reason, rules in ledger.claim.repeated_faults():
+        trials = []
+        for parameters in ({}, *(each.parameters for each in larger)):
+            scope = space.scope(parameters, rules | space.implied_rules)
+            names = [name for name in ledger.split(scope).unclaimed if (reason, name) not in shown]
+            names = [
+                n for n in names if ledger.claim.declared_limit(space.plan(scope), n) == reason
             ]
-            yield _Declaration('It declares holds="with-all-nodes".', trials)
+            if names:
+                trials.append(Trial(scope, tuple(names), work))
+        yield _Declaration(reason, trials)
+
+
+def _claims(space: Space, ledger: Ledger, outages: Outages) -> dict[TrialScope, Names]:
+    """The scopes of these outages, each with the properties that the model claims there."""
+    variations = {each.name: each for each in ledger.rows if each.has_changes}
+    scopes = [
+        ledger.row_scope(variations[name])
+        if count == 1
+        else scope_with(space, count * [variations[name]])
+        for name, count in outages
+        if name in variations
+    ]
+    # The options may have fixed the faults, so that they have no rows.
+    scopes.append(space.scope({}, space.implied_rules))
+    return {scope: names for scope in scopes if (names := ledger.split(scope).claimed)}
 
 
 def _with(space: Space, scope: TrialScope, rule: str) -> TrialScope:
@@ -70,15 +118,15 @@ def _with(space: Space, scope: TrialScope, rule: str) -> TrialScope:
 
 def _first_failure(ledger: Ledger, declaration: _Declaration) -> DeepFinding | None:
     runner = ledger.runner
-    waiting = [*declaration.trials]
+    waiting = [trial._replace(seeks_suspect=True) for trial in declaration.trials]
     while waiting and not ledger.is_over():
         trial = waiting.pop(0)
         result = runner.run(trial, waiting)
         if result is None:
             return None
-        report = runner.report_of(trial) if result.violated else None
-        if report and (violation := violation_in(report)):
-            return DeepFinding(trial, report, violation, trial.scope, limit=declaration.reason)
+        report = runner.report_of(trial) if result.violated or result.suspected else None
+        if report and (evidence := evidence_in(report)):
+            return DeepFinding(trial, report, evidence, trial.scope, limit=declaration.reason)
         if not (result.is_complete or result.refusal or result.error or trial.takes_walks):
             waiting.append(trial._replace(search="hunt", seed=hunt_seed(0, restarts_first=True)))
     return None

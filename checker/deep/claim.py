@@ -2,6 +2,7 @@
 
 import operator
 import re
+from collections.abc import Iterator
 from functools import cache
 from typing import Any, NamedTuple
 
@@ -10,6 +11,7 @@ import attrs
 from splitbrain.checks.plan import Plan
 from splitbrain.deep.faults import FAULTS, UNFLUSHED_WRITES, FaultKind
 from splitbrain.deep.space import Space, TrialScope, spent_budgets
+from splitbrain.deep.variations import FAULT_BUDGETS
 from splitbrain.errors import ModelError, SplitbrainError, did_you_mean
 from splitbrain.search.runs import RunFilter
 from splitbrain.semantics.environment import Budget
@@ -130,6 +132,19 @@ class FaultClaim:
             if limit.applies(plan, name) and not limit.applies(self._base, name):
                 return limit.reason
         return ""
+
+    def repeated_faults(self) -> Iterator[tuple[str, dict[str, Any]]]:
+        """The reason of each limit such as "crashes>1", and the fewest faults that it covers."""
+        for limit in self._limits:
+            exceeding = [each for each in limit.conditions if each.fault and each.comparison == ">"]
+            if not any(each.value for each in exceeding):
+                continue
+            rules: dict[str, Any] = dict.fromkeys(FAULT_BUDGETS, 0)
+            for condition in exceeding:
+                for name, value in _FAULTS[condition.name].changes.items():
+                    is_count = name in FAULT_BUDGETS
+                    rules[name] = max(rules[name], condition.value + 1) if is_count else value
+            yield limit.reason, rules
 
     def limit_of_run(self, scope: TrialScope, name: str, left: Budget) -> str:
         """Like `limit`, for a run that ends with these budgets.

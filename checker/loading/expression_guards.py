@@ -8,6 +8,7 @@ shows them to a `TextCheck`. A method or a lambda is wrapped, so that it can onl
 import ast
 import operator
 from collections.abc import Callable, Collection, Mapping, Set
+from copy import deepcopy
 from inspect import isroutine
 from types import (
     BuiltinMethodType,
@@ -69,6 +70,9 @@ class GuardInserter(ast.NodeTransformer):
                 table = _OPERATIONS
                 if len(others) == 1 and self._has_literal(left, *others):
                     table = _OPERATIONS | _WITH_LITERAL
+                    self._guard_conversion(left, others[0])
+                    if isinstance(operators[0], ast.Eq | ast.NotEq):
+                        self._guard_conversion(others[0], left)
                 return self._chain(left, [table[type(each)] for each in operators], others)
             case ast.BinOp(left, kind, right) if type(kind) in _OPERATIONS:
                 return self._chain(left, [_OPERATIONS[type(kind)]], [right])
@@ -80,6 +84,16 @@ class GuardInserter(ast.NodeTransformer):
 
     def _has_literal(self, *sides: ast.expr) -> bool:
         return any(literals.is_literal(side, self._enums) for side in sides)
+
+    def _guard_conversion(self, side: ast.expr, other: ast.expr) -> None:
+        """Show the guard the enum in `n.role.name == "leader"` or `str(n.role) == "LEADER"`."""
+        if isinstance(other, ast.Dict) or not self._has_literal(other):
+            return
+        match side:
+            case ast.Attribute(value, "name" | "value" as form):
+                side.value = _guarded("converted", value, ast.Constant(form), deepcopy(other))
+            case ast.Call(ast.Name("str"), [value]):
+                side.args = [_guarded("converted", value, ast.Constant("str"), deepcopy(other))]
 
     def _chain(self, first: ast.expr, operations: list[Operation], others: list[ast.expr]) -> Any:
         """`a == b in c` becomes `operand(a) < operand(b, eq) < operand(c, is_in)`.
@@ -119,6 +133,11 @@ class _Guard:
         """An attribute or a lambda."""
         if callable(value) and isroutine(value):
             return _Uncalled(value, self._check)
+        return value
+
+    def converted(self, value: Any, form: str, literal: Any) -> Any:
+        """A value whose text is about to be compared with a literal."""
+        self._check.conversion(value, form, literal)
         return value
 
     def built(self, value: Any) -> Any:

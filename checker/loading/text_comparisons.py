@@ -9,6 +9,7 @@ import re
 from collections.abc import Collection, Iterable, Iterator, Mapping, Set
 from enum import Enum
 from itertools import product
+from operator import attrgetter
 from typing import Any
 
 import attrs
@@ -47,6 +48,18 @@ class TextCheck:
             self.members(items, container)
         return container
 
+    def conversion(self, value: Any, form: str, literal: Any) -> None:
+        """Test text that is compared with the `name`, the `value` or the `str` of a value."""
+        if not isinstance(value, Enum):
+            return
+        convert = str if form == "str" else attrgetter(form)
+        results = [convert(member) for member in type(value)]
+        texts = filter(_is_text, literal if is_container(literal) else [literal])
+        for text in sorted(texts):
+            meant = _spelled_member(text, type(value))
+            if meant is not None and text not in results:
+                raise TypeError(f"the {form} of {meant!r} is {convert(meant)!r}, and not {text!r}")
+
     def _tested_lazily(self, items: Collection[Any], members: Iterator[Any]) -> Iterator[Any]:
         """An iterator can be read only once, and may raise beyond the member that is sought."""
         for member in members:
@@ -68,16 +81,19 @@ class TextCheck:
         members = enum.__members__
         if any(isinstance(member, str) and member == text for member in members.values()):
             return False
-        spellings = [
-            spelling
-            for name, member in members.items()
-            for spelling in (name, f"{enum.__name__}.{name}", str(member), str(member.value))
-        ]
-        if text.casefold() in map(str.casefold, spellings):
+        if _spelled_member(text, enum) is not None:
             return True
         # A field of the type `str` may hold a StrEnum as well as any other text.
         may_be_text = issubclass(enum, str) or enum.__name__ in self.mixed_enums
         return text in self.literals and not may_be_text
+
+
+def _spelled_member(text: str, enum: type[Enum]) -> Enum | None:
+    for name, member in enum.__members__.items():
+        spellings = name, f"{enum.__name__}.{name}", str(member), str(member.value)
+        if text.casefold() in map(str.casefold, spellings):
+            return member
+    return None
 
 
 def is_container(value: Any) -> bool:

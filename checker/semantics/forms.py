@@ -12,6 +12,13 @@ from splitbrain.spec.majority import SUFFIX, asks_for_progress
 from splitbrain.spec.properties import REACHABLE_SUFFIX, Property
 from splitbrain.spec.protocol import Protocol
 
+ALWAYS_SUFFIX = "_always"
+
+
+def always_required(prop: Property) -> Property:
+    """The form of a property that ignores its `holds=`."""
+    return attrs.evolve(prop, name=prop.name + ALWAYS_SUFFIX, holds="always", origin=prop)
+
 
 def stays_reachable(prop: Property) -> Property:
     """The recoverable property with the same goal, which looks beyond every `limit`.
@@ -41,6 +48,9 @@ def form_named(name: str, listed: Mapping[str, Property], protocol: Protocol) ->
     strict = listed.get(name.removesuffix(SUFFIX))
     if strict and asks_for_progress(strict):
         return with_majority(strict, protocol)
+    excused = listed.get(name.removesuffix(ALWAYS_SUFFIX))
+    if excused and excused.holds not in (None, "always"):
+        return always_required(excused)
     if name.endswith(REACHABLE_SUFFIX):
         goal = form_named(name.removesuffix(REACHABLE_SUFFIX), listed, protocol)
         if goal and asks_for_progress(goal):
@@ -57,4 +67,6 @@ def same_form(prop: Property, declared: Property, protocol: Protocol) -> Propert
         return stays_reachable(origin)
     if isinstance(prop.excuse, MajorityExcuse):
         return with_majority(origin, protocol, prop.excuse.quorum)
+    if prop.name == origin.name + ALWAYS_SUFFIX:
+        return always_required(origin)
     return as_declared(origin, protocol)

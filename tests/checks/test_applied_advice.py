@@ -334,9 +334,9 @@ def test_a_goal_about_running_nodes_is_exempted_only_from_other_outages(draft, c
     assert "world.down" not in command.out
     assert "need never end" not in command.out
     assert draft.check("--partitions=1") == violated
-    assert "give it a last parameter `world`" in command.out
-    assert ("with @infinitely_often" in command.out) == (decorator in ("eventually", LEADS_TO))
-    assert draft.printed_code().startswith("if world.cut or world.paused:")
+    assert "make the fault a limit" in " ".join(command.out.split())
+    assert "return True" not in command.out
+    assert "holds=" not in command.out
 
 
 def test_a_goal_that_fails_anyway_gets_no_exemption(draft, command):

@@ -100,6 +100,14 @@ def test_an_enum_is_known_by_its_name_and_equals_no_text(command, tmp_path):
         command("check", model, "--invariant", "all(str(n.id) != Mood.CALM for n in nodes)") == 75
     )
     assert command("check", model, "--invariant", "all(n.mood != Mood.CALM for n in nodes)") == 12
+    for test, code in [
+        ("n.mood.name != 'calm'", 75),
+        ("'CALM' != str(n.mood)", 75),
+        ("n.mood.name not in ('Calm', 'ANGRY')", 75),
+        ("n.mood.name != 'CALM'", 12),
+        ("str(n.mood) != 'Mood.CALM'", 12),
+    ]:
+        assert command("check", model, "--invariant", f"all({test} for n in nodes)") == code, test
 
 
 def test_the_order_of_a_set_must_not_matter(command, ring, monkeypatch):

@@ -37,7 +37,7 @@ class Bug:
     model: str
     prop: str
     options: str = ""
-    #: A pattern for the command of a known limit that shows this bug, and no other failure.
+    #: A pattern for the command of a known limit that shows this bug, if another is reported first.
     needs: str = ""
     #: How many lines the author pastes in turn, each from the report after the last one.
     rounds: int = 1
@@ -245,7 +245,7 @@ class Author:
             if finding.label == "violated":
                 return Evidence.VIOLATION
             has_faults = any(finding.faults <= run.faults for run in runs)
-            is_same = has_faults and re.search(bug.needs, finding.command)
+            is_same = re.search(bug.needs, finding.command) if bug.needs else has_faults
             prevents_pass = finding.label == "unknown" and code == UNDETERMINED
             if prevents_pass or (finding.label == "limit" and is_same):
                 found = max(found, self._repeated(bug, finding))

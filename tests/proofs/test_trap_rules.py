@@ -142,6 +142,14 @@ def test_the_runs_have_a_partition_whatever_the_budget(build):
     assert "stays false" in prove(build(CYCLES), partitions=0).reason
 
 
+def test_a_trap_may_need_a_restart_that_no_budget_allows(build, monkeypatch):
+    monkeypatch.setattr(attempt, "FIRST_STATES", 2_000)
+    member = """@upon(Restart)
+    def restart(self, s): return Outcome(evolve(s, leads=True, missed=1))"""
+    model = build("Node(s.id, True, 3 - s.missed) if s.missed else Node(s.id)", member=member)
+    assert prove(model).verdict == "violated"
+
+
 def test_a_model_can_object_to_that_partition(build):
     member = "def objection(self, world): return 'no cuts' if world.budget.partitions else ''"
     assert prove(build(CYCLES, member=member), partitions=0).verdict == "proved"

@@ -2,6 +2,7 @@
 
 import ast
 import re
+from collections import Counter
 from collections.abc import Callable
 
 from attrs import fields, frozen
@@ -283,9 +284,10 @@ class Finding:
 
     @property
     def faults(self):
-        """The kinds of faults that its command allows."""
-        budgets = set(re.findall(r"--([a-z-]+) (?!0\b)", self.command))
-        return budgets & {each.name.replace("_", "-") for each in fields(Budget)}
+        """How many faults of each kind its command allows."""
+        budgets = {each.name.replace("_", "-") for each in fields(Budget)}
+        options = re.findall(r"--([a-z-]+) (\d+)", self.command)
+        return Counter({name: int(count) for name, count in options if name in budgets})
 
 
 def findings_in(report, prop):

@@ -98,6 +98,11 @@ def replica_set(folder, *versions, options=""):
         ("3.6.23", "4.2.24", True),
         ("3.2.22", "3.6.23", True),
         ("6.0.1", "8.0.4", True),
+        ("5", "6", False),
+        ("4", "5.0.3", False),
+        ("5-focal", "7-jammy", True),
+        ("5.0.26", "7", True),
+        ("4.4.9", "latest", True),
     ],
 )
 def test_mongodb_replicates_only_within_one_upgrade_step(tmp_path, old, new, is_doubted):

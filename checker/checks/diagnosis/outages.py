@@ -2,7 +2,7 @@
 
 from collections.abc import Generator, Iterator
 
-from splitbrain.checks.diagnosis.decorators import declaring_decorator, preparation
+from splitbrain.checks.diagnosis.decorators import declaring_decorator
 from splitbrain.checks.diagnosis.lagging_nodes import node_exemption
 from splitbrain.checks.diagnosis.walks import finish
 from splitbrain.checks.read_names import names_read
@@ -73,13 +73,13 @@ def outage_exemption(
         )
         return
     outages = "down, cut off or paused"
-    condition = "world.down or world.cut or world.paused"
-    if names_read(prop, {*map(type, system.views(last))}) & {"up", "down"}:
-        # "Every correct process decides" says nothing if each crash is exempt.
+    is_about_running_nodes = bool(
+        names_read(prop, {*map(type, system.views(last))}) & {"up", "down"}
+    )
+    if is_about_running_nodes:
         if not (last.world.blocked or last.world.paused):
             return
         outages = "cut off or paused"
-        condition = "world.cut or world.paused"
     elif last.world.dead() and not (tries_restarts or plan.environment.budget.restarts):
         yield (
             f"{name} fails while a node is down, and no node restarts in this scope. If it is"
@@ -87,17 +87,13 @@ def outage_exemption(
             " after a restart, allow one with --restarts 1."
         )
         return
-    elif not prop.is_shipped:
-        yield f"{name} fails while a node is {outages}, and such an outage need never end."
+    yield f"{name} fails while a node is {outages}, and such an outage need never end."
+    if is_about_running_nodes or prop.is_shipped:
+        # "Every correct process decides" says nothing if `holds=` exempts each crash. An exemption
+        # inside the function would hide the run from every later report.
+        yield "If the model need not survive that, make the fault a limit, as a deep check shows."
+    else:
         yield from _declaration(plan.protocol, prop, system.situation(last))
-        return
-    yield (
-        f"{name} fails while a node is {outages}, and such an outage need never end."
-        f" If it is not required during one, {preparation(prop)}begin it with:"
-    )
-    yield f"    if {condition}:"
-    yield "        return True"
-    yield _SAYS_NOTHING
 
 
 def _declaration(protocol: Protocol, prop: Property, world: Situation) -> Iterator[str]:

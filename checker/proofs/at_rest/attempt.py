@@ -5,6 +5,7 @@ from contextlib import suppress
 from itertools import permutations
 from pathlib import Path
 from random import Random
+from typing import Any
 
 import attrs
 
@@ -106,11 +107,16 @@ class RestAttempt(BaseAttempt):
     def _look_for_trap(self, plan: Plan, random: Random) -> None:
         """Finish without a proof if the property stays false after one of many more runs."""
         self._report("looking for a run that never comes to rest")
-        plan = _with_partition(plan)
-        runs = RestingRuns(plan.system(), plan.properties[0], random, self._interrupt)
-        for _ in range(_MOST_RUNS):
-            self._take_run(plan, runs)
-            self._check_trap(plan, runs)
+        # A proof covers these faults whatever the budget.
+        for faults in (["partitions"], ["partitions", "crashes", "restarts"]):
+            wider = _with_faults(plan, faults)
+            runs = RestingRuns(wider.system(), wider.properties[0], random, self._interrupt)
+            for _ in range(_MOST_RUNS):
+                self._take_run(wider, runs)
+                self._check_trap(wider, runs)
+        # Few runs have all three faults in the right order, but a small cluster has few states.
+        budgets = {name: getattr(wider.environment.budget, name) for name in faults}
+        self._check(self._model, FIRST_STATES, **budgets)
 
     def _check_trap(self, plan: Plan, runs: RestingRuns) -> None:
         """Finish without a proof if one of the runs has ended in a trap."""
@@ -159,15 +165,15 @@ class RestAttempt(BaseAttempt):
                 raise self._mismatch(self._model, "a state", is_open=validator.has_given_up)
 
 
-def _with_partition(plan: Plan) -> Plan:
-    """Allow at least one partition, because a proof covers partitions whatever the budget."""
-    if plan.environment.budget.partitions:
-        return plan
-    budget = attrs.evolve(plan.environment.budget, partitions=1)
-    environment = attrs.evolve(plan.environment, budget=budget)
-    if plan.protocol.objection(environment):
-        return plan
-    return attrs.evolve(plan, environment=environment)
+def _with_faults(plan: Plan, names: list[str]) -> Plan:
+    """Raise each of these budgets to at least 1, unless the model objects."""
+    for name in names:
+        budget = plan.environment.budget
+        raised: dict[str, Any] = {name: getattr(budget, name) or 1}
+        environment = attrs.evolve(plan.environment, budget=attrs.evolve(budget, **raised))
+        if not plan.protocol.objection(environment):
+            plan = attrs.evolve(plan, environment=environment)
+    return plan
 
 
 def _trap_reason(trap: Trap) -> str:

@@ -1,6 +1,9 @@
 """Settings and layouts outside the models that cause needless elections, or keep members apart."""
 
+import re
 from collections.abc import Iterator, Sequence
+
+from attrs import evolve
 
 from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.diagnostics import Denial, Diagnostic, Severity
@@ -31,6 +34,7 @@ from splitbrain.models.systems.mongodb.settings import last
 NEWEST_RELEASE = "8.3"
 #: No upgrade skips one of these. It can skip the releases between two of them, such as 8.1.
 _MAJORS = "2.2 2.4 2.6 3.0 3.2 3.4 3.6 4.0 4.2 4.4 5.0 6.0 7.0 8.0"
+_FLOATING = {"2": "2.6", "3": "3.6", "4": "4.4", "8": NEWEST_RELEASE}
 _PITFALLS = (
     Pitfall(
         "replication.oplogSizeMB oplogSize",
@@ -44,9 +48,10 @@ _PITFALLS = (
 def findings(found: ReplicaSet) -> list[Diagnostic]:
     """Return the findings of a replica set, each problem once."""
     nodes = [node for node in found.servers if node.process] or found.servers
+    pinned = [*map(_with_series, nodes)]
     all_found = [
         *harmful(nodes, _PITFALLS),
-        *mixed_versions(nodes, 2, *_effect_of_mixing(nodes)),
+        *mixed_versions(pinned, 2, *_effect_of_mixing(pinned)),
         *_election_timeout_is_short(found),
         *_only_some_members_have_a_key_file(nodes),
         *_only_some_members_use_tls(nodes),
@@ -118,6 +123,16 @@ def _only_some_members_use_tls(nodes: Sequence[Node]) -> Iterator[Diagnostic]:
         )
     else:
         require_comparable(modes)
+
+
+def _with_series(node: Node) -> Node:
+    """Replace a tag such as `5` or `latest` by the newest series that it can mean."""
+    version = node.workload.version or (node.process and node.process.image)
+    floating = version and re.fullmatch(r"(\d+)(-.*)?|(.*library/)?mongo(:latest)?", version.text)
+    if not (version and floating):
+        return node
+    series = _FLOATING.get(floating[1], f"{floating[1]}.0") if floating[1] else NEWEST_RELEASE
+    return evolve(node, workload=evolve(node.workload, version=evolve(version, value=series)))
 
 
 def _effect_of_mixing(nodes: Sequence[Node]) -> tuple[str, Denial]:
