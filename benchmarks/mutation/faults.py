@@ -14,6 +14,7 @@ GRANTS = {
     "runs/continuation.py": ("_judged",),
     "checks/report.py": ("exit_code",),
     "api.py": ("assert_holds",),
+    "checks/client_views.py": ("require_clients",),
     "deep/table.py": ("verdict",),
     "deep/rows.py": ("add", "add_full_size"),
     "checks/gate.py": (),

@@ -227,6 +227,7 @@ def test_json_has_the_scope_and_the_results(command: Command, ring: str) -> None
         {
             "name": "one_leader",
             "kind": "invariant",
+            "expression": None,
             "verdict": "violated",
             "reason": "n1 and n2 both believe that they lead",
             "trace_length": 2,
