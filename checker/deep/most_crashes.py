@@ -2,10 +2,12 @@
 
 The other searches have two or three crashes at most, and may settle for a smaller cluster. A model
 without `max_crashes` claims any number, so it gets the searches of `"all-but-one"`. A search that is
-cut off is followed by those of the weaker claims, which reach deeper with the same work.
+cut off is followed by those of the weaker claims, which reach deeper with the same work, until one of
+those is cut off too.
 """
 
 from collections.abc import Iterable, Iterator, Sequence
+from typing import NamedTuple
 
 from splitbrain.deep.ledger import Ledger
 from splitbrain.deep.requiredness import never_required
@@ -19,8 +21,17 @@ from splitbrain.traces.scope import amount
 
 #: The work of a search in a larger cluster, and of the walks after a search that was cut off.
 EXTRA_WORK = 40_000
-#: The weaker claims. The rows of the faults have one crash.
-FEWER_CRASHES = (3, 2)
+#: The weaker claims, the weakest first. The rows of the faults have one crash.
+FEWER_CRASHES = (2, 3)
+
+
+class _Series(NamedTuple):
+    """The searches of one fault at one size."""
+
+    #: That with the claimed crashes, unless a row has searched it.
+    claimed: TrialScope | None
+    weaker: Sequence[TrialScope]
+    work: int
 
 
 class MostCrashes:
@@ -56,7 +67,7 @@ class MostCrashes:
         """Give each row a result. A check passes only with one, so this ignores the remaining work."""
         for variation, row in self._rows.items():
             if not row.is_exhausted:
-                self._search(row, self._scopes(variation)[:1], work)
+                self._search_claimed(row, self._scopes(variation)[0], work)
 
     def search_without_rows(self, work: int, scale: int) -> None:
         """Search the other numbers of crashes, and the larger clusters.
@@ -68,23 +79,38 @@ class MostCrashes:
             scale: Multiplies all work.
         """
         ledger = self._ledger
-        larger = [each for each in ledger.rows if (each.nodes or 0) > self._space.protocol.nodes]
-        series = [(scopes, scale * work) for scopes in self._remaining_at_own_size()]
-        for size in (each for each in larger if ledger.row_split(each).claimed):
-            series += [(self._scopes(fault, size), scale * EXTRA_WORK) for fault in self._faults]
-        for at, (scopes, amount_of_work) in enumerate(series):
+        series = [*self._at_own_size(scale * work), *self._in_larger_clusters(scale * EXTRA_WORK)]
+        for at, (claimed, weaker, amount_of_work) in enumerate(series):
             if ledger.has_failure() or ledger.is_over():
                 return
-            later = (self._trial(each[0], more) for each, more in series[at + 1 :] if each)
-            self._search(ledger.combinations, scopes, amount_of_work, filter(None, later))
+            later = (self._trial(s.claimed, s.work) for s in series[at + 1 :] if s.claimed)
+            row = ledger.combinations
+            if claimed and not self._search_claimed(
+                row, claimed, amount_of_work, filter(None, later)
+            ):
+                continue
+            self._search_weaker(weaker, amount_of_work)
 
-    def _remaining_at_own_size(self) -> Iterator[list[TrialScope]]:
+    def _at_own_size(self, work: int) -> Iterator[_Series]:
         for fault in self._faults:
+            claimed, *weaker = self._scopes(fault)
             row = self._rows.get(fault)
             if row is None:
-                yield self._scopes(fault)
+                yield _Series(claimed, weaker, work)
             elif not row.is_exhausted:
-                yield self._scopes(fault)[1:]
+                yield _Series(None, weaker, work)
+
+    def _in_larger_clusters(self, work: int) -> Iterator[_Series]:
+        ledger = self._ledger
+        for size, row in ledger.rows.items():
+            if (size.nodes or 0) <= self._space.protocol.nodes or not ledger.row_split(
+                size
+            ).claimed:
+                continue
+            for fault in self._faults:
+                claimed, *weaker = self._scopes(fault, size)
+                # If it is too large even without a crash, fewer crashes would hardly reach deeper.
+                yield _Series(claimed, weaker if row.is_exhausted else [], work)
 
     def _scopes(self, fault: Variation, *sizes: Variation) -> list[TrialScope]:
         """That with the claimed crashes, and then those of the weaker claims."""
@@ -96,7 +122,7 @@ class MostCrashes:
             least = max(FEWER_CRASHES) if fault.name == "restarts" else min(FEWER_CRASHES)
             most = max(len(protocol.processes()) - 1, least)
         counts = [most, *(count for count in FEWER_CRASHES if count < most)]
-        return [self._scope(fault, count, *sizes) for count in counts if count]
+        return [self._scope(fault, count, *sizes) for count in counts]
 
     def _scope(self, fault: Variation, count: int, *sizes: Variation) -> TrialScope:
         return scope_with(self._space, [*sizes, *count * [fault], OWN_FAULTS])
@@ -109,25 +135,29 @@ class MostCrashes:
         trial = Trial(scope, names, work)
         return trial._replace(seeks_suspect=self._ledger.needs_suspects(trial))
 
-    def _search(
-        self, row: DeepRow, scopes: Sequence[TrialScope], work: int, upcoming: Iterable[Trial] = ()
-    ) -> None:
-        """Search the scopes until one is complete, and hunt in the first that is not."""
+    def _search_claimed(
+        self, row: DeepRow, scope: TrialScope, work: int, upcoming: Iterable[Trial] = ()
+    ) -> bool:
+        """Search a scope, and hunt in it if that is cut off. Returns whether it is still open."""
         self._ledger.activity = "the claimed crashes"
-        has_hunted = False
-        for scope in scopes:
-            trial = self._trial(scope, work)
-            if trial is None:
-                continue
-            if self._shows_known_failure(row, trial):
+        trial = self._trial(scope, work)
+        if trial is None:
+            return True
+        if self._shows_known_failure(row, trial):
+            return False
+        result = self._run(row, trial, upcoming)
+        if result is None or result.is_complete:
+            return False
+        seed = hunt_seed(0, restarts_first=True)
+        self._run(row, Trial(scope, trial.properties, EXTRA_WORK, "hunt", seed))
+        return True
+
+    def _search_weaker(self, scopes: Iterable[TrialScope], work: int) -> None:
+        row = self._ledger.combinations
+        for trial in filter(None, (self._trial(scope, work) for scope in scopes)):
+            result = None if self._shows_known_failure(row, trial) else self._run(row, trial)
+            if result is None or not result.is_complete:
                 return
-            result = self._run(row, trial, upcoming)
-            if result is None or result.is_complete:
-                return
-            if not has_hunted:
-                has_hunted = True
-                seed = hunt_seed(0, restarts_first=True)
-                self._run(row, Trial(scope, trial.properties, EXTRA_WORK, "hunt", seed))
 
     def _shows_known_failure(self, row: DeepRow, trial: Trial) -> bool:
         """Whether a known failure recurs in the scope of a trial. The row then shows it."""
