@@ -145,7 +145,9 @@ class Task(NamedTuple):
         return attrs.evolve(limits, states=small), StopReason("states", small)
 
     def monitor(self) -> Monitor:
-        return Monitor(self.system, self.properties, self.system.folds)
+        monitor = Monitor(self.system, self.properties, self.system.folds)
+        monitor.seeks_suspects = self.request.seeks_suspects
+        return monitor
 
 
 def with_file(task: Task, search: "Callable[[TableFile | None], T]") -> T:

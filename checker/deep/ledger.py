@@ -284,13 +284,29 @@ class Ledger:
     def run(self, trial: Trial, upcoming: Iterable[Trial] = ()) -> TrialResult | None:
         """Run a trial, and charge its work; see `TrialRunner.run`."""
         self._show_decided_rows()
+        if name := self._only_known_suspect(trial):
+            return self._run_for_any_voters(trial, name)
         result = self._run(trial, upcoming)
         if result is None or not self._add_doubt(trial, result):
             return result
         if not result.depends_on_voters:
             return result
-        # The search has ended at that run, but another may fail whoever the voters are.
-        undecided = Undecided(result.violated or result.suspected, "undetermined", GUESSED_VOTERS)
+        return self._run_for_any_voters(trial, result.violated or result.suspected)
+
+    def _only_known_suspect(self, trial: Trial) -> str:
+        """The property of a known suspicion that depends on the voters, if a trial would only repeat
+        that; otherwise "". To find it again would take many walks."""
+        doubts = [each for each in self.findings if each.doubt and not each.prevents_pass]
+        names = [each.name for each in doubts if each.recurs_in(self._space, trial.scope)]
+        name = next((name for name in names if name in trial.properties), "")
+        if not name or trial.takes_walks or not self._is_claimed(trial, name):
+            return ""
+        result = self._run(trial._replace(skips_suspects=True, seeks_suspect=False))
+        return name if result and result.is_complete and not result.violated else ""
+
+    def _run_for_any_voters(self, trial: Trial, name: str) -> TrialResult | None:
+        """A search has ended at a run of this property, but another may fail whoever the voters are."""
+        undecided = Undecided(name, "undetermined", GUESSED_VOTERS)
         trial = trial._replace(for_any_voters=True)
         result = self._run(trial)
         if result is None:
@@ -357,7 +373,8 @@ class Ledger:
             return
         if result.has_livelock:
             self.livelocks.append(trial)
-        if result.is_complete and not (trial.for_any_voters or result.depends_on_voters):
+        is_lenient = trial.for_any_voters or trial.skips_suspects
+        if result.is_complete and not (is_lenient or result.depends_on_voters):
             self._complete[trial.scope, trial.properties] = result
             self._shrinker.add_complete(trial)
 

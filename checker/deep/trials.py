@@ -64,6 +64,8 @@ class Trial(NamedTuple):
     strict: tuple[str, ...] = ()
     #: Whether a hunt takes only rounds of episodes. Otherwise it takes none.
     takes_episodes: bool = False
+    #: Whether it seeks only confirmed violations, because a suspected one is already known.
+    skips_suspects: bool = False
 
     @property
     def takes_walks(self) -> bool:
@@ -98,6 +100,7 @@ class Trial(NamedTuple):
             limits=limits,
             reduce_when_large=reductions,
             is_deep=True,
+            seeks_suspects=not self.skips_suspects,
             episodes="never",
         )
 

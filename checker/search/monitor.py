@@ -70,6 +70,8 @@ class Monitor:
         self.decided: dict[str, str] = {}
         self.non_vacuous: set[str] = set()
         self.recoveries: dict[str, ProgressResult] = {}
+        #: Whether walks go beyond a bound that may block a goal. Otherwise that is undetermined.
+        self.seeks_suspects = True
         self.recoverable = [p for p in self.properties if p.is_progress]
         self._open = [p for p in self.properties if p.kind != "step" and not p.is_progress]
         self._steps = [p for p in self.properties if p.kind == "step"]

@@ -163,6 +163,8 @@ def find_recovery(
         lasso = close(goal.system, explored.path(trapped[0]), restarts=goal.restarts)
         return ProgressResult(met, True, len(trapped), lasso)
     if met and explored.expanded == len(states):
+        if doubtful and not goal.monitor.seeks_suspects:
+            return ProgressResult(met, True, stopped=StopReason("held"))
         beyond = BeyondBounds(goal)
         # Most steps lead to a state that was discovered later, so go backwards.
         for at in sorted(doubtful, reverse=True):

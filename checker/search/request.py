@@ -68,6 +68,8 @@ class SearchRequest:
     #: Whether this is part of a deep check, in which a rule for losses applies to further outages.
     is_deep: bool = False
     episodes: Episodes = "also"
+    #: See `Monitor.seeks_suspects`.
+    seeks_suspects: bool = True
 
     @property
     def has_levels(self) -> bool:

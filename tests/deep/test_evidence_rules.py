@@ -9,8 +9,9 @@ from splitbrain import deep_check
 from splitbrain.deep import workers
 from splitbrain.deep.ledger import DeepListener, Effort, Ledger
 from splitbrain.deep.shrinking import GUESS_WORK
-from splitbrain.deep.trials import Resources, Trial, TrialResult
+from splitbrain.deep.trials import Resources, Trial, TrialResult, run_trial
 from splitbrain.errors import ModelError
+from tests.support.counting import engines
 from tests.support.elections import space_of
 from tests.support.quorums import ALL, CLIENTS, RETRIES, WITNESS, build_pings, write_pings
 
@@ -36,6 +37,18 @@ def test_a_suspected_violation_is_no_pass_and_has_its_run(tmp_path, command, kin
     assert (result["exit_code"], finding["summary"]) == (20, "goal may fail with a crash")
     assert command(*shlex.split(finding["command"])[1:]) == 20
     assert command("replay", trace, "--model", model) == 0
+
+
+@engines
+@pytest.mark.parametrize(("skips_suspects", "suspected"), [(False, "goal"), (True, "")])
+def test_a_skipped_suspect_is_undetermined(tmp_path, engine, skips_suspects, suspected):
+    space = space_of(write_pings(tmp_path, RETRIES + ALL, SMALL.format(""), "recoverable"))
+    scope = space.scope({}, {"crashes": 1})
+    trial = Trial(scope, ("goal",), 10_000, seeks_suspect=not skips_suspects)
+    trial = trial._replace(skips_suspects=skips_suspects)
+    result, _ = run_trial(space, trial, Resources(engine), lambda: None)
+    assert result.suspected == suspected
+    assert [each.verdict for each in result.undecided] == ["undetermined"]
 
 
 def test_a_suspicion_beyond_the_claim_does_not_count(tmp_path):

@@ -6,6 +6,7 @@ from splitbrain.errors import CallError
 from splitbrain.search.effort import MAX_WALKS
 from splitbrain.search.lasso import ProgressResult, close
 from splitbrain.search.recovery import BeyondBounds, Goal, walks_beyond_bounds
+from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.table.kernels import beyond_bounds as b
 from splitbrain.table.kernels import evaluate as look
 from splitbrain.table.kernels import recovery as r
@@ -209,6 +210,8 @@ class RecoverySearch(IndexedStates):
         workspace = self._workspace
         states = Block("int32", self._size)
         states = states.part(0, b.list_last_doubtful(self._met.marks, states))
+        if len(states) and not goal.monitor.seeks_suspects:
+            return attrs.evolve(known, stopped=StopReason("held"))
         begin = 0
         many = FIRST
         while begin < len(states):
