@@ -16,7 +16,8 @@ class Node:
 
 @at_rest()
 def calm(nodes):
-    return not any(node.spins for node in nodes)
+    # It would be violated if it stayed false.
+    return not any(node.spins and node.phase for node in nodes)
 
 @frozen
 class Spinner(Protocol[Node]):

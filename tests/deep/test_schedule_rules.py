@@ -100,7 +100,9 @@ def test_a_limit_of_one_property_is_searched_with_the_work_of_a_row():
 
 
 @pytest.mark.release
-def test_a_time_limit_multiplies_the_work_of_a_row():
+def test_a_time_limit_multiplies_the_work_of_a_row(monkeypatch):
+    # That stage takes walks too.
+    monkeypatch.setattr("splitbrain.deep.schedule._Stages.search_crashes", lambda *_, **__: None)
     assert summaries(diary(shorter_than(9))) == []
     assert summaries(diary(shorter_than(9)), time_limit=3600) != []
 
@@ -243,15 +245,15 @@ def test_a_sampled_row_names_the_scope_of_its_depth_and_not_that_of_its_walks():
 
 @pytest.mark.release
 def test_a_row_gives_its_depth_beside_the_smaller_scope_that_holds(tmp_path, command, monkeypatch):
-    monkeypatch.setattr("splitbrain.deep.schedule.DEEP_WORK", WORK._replace(row=2_000))
-    name = write_variant(tmp_path, above='@tolerates(bounds={"nodes": (2,)})')
+    monkeypatch.setattr("splitbrain.deep.schedule.DEEP_WORK", WORK._replace(pair=12_000))
+    name = write_variant(tmp_path, "nodes: int = 4", above='@tolerates(bounds={"nodes": (3,)})')
     options = ["--partitions=0", "--pauses=0", "--drops=0", "--duplicates=0", "--workers=1"]
     rows = {row["name"]: row for row in command.json("check", name, "--deep", *options)["rows"]}
     search = rows["restarts"]["full_size"]
     depth = f"at full size, no violation within {search['steps']} steps"
-    assert rows["restarts"]["detail"] == f"1 crash, 1 restart, 2 nodes; {depth}"
-    assert (search["scope"]["nodes"], search["properties"]) == (3, ["one_leader"])
-    assert rows["nodes=2"]["full_size"] is None
+    assert rows["restarts"]["detail"] == f"1 crash, 1 restart, 3 nodes; {depth}"
+    assert (search["scope"]["nodes"], search["properties"]) == (4, ["one_leader"])
+    assert rows["nodes=3"]["full_size"] is None
 
 
 @pytest.mark.ci
