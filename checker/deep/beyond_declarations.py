@@ -69,9 +69,11 @@ def _loss_rules(space: Space, ledger: Ledger, work: int) -> Iterator[_Declaratio
 def _excuses(space: Space, ledger: Ledger, work: int) -> Iterator[_Declaration]:
     for prop in ledger.claim.properties(space.plan(TrialScope())):
         if prop.holds == "with-all-nodes":
-            suffix, outages = SUFFIX, _SINGLE_OUTAGES
+            suffix = SUFFIX
+            outages = _SINGLE_OUTAGES
         elif prop.holds == "with-majority" and not prop.is_shipped:
-            suffix, outages = ALWAYS_SUFFIX, _LOSSES_OF_MAJORITY
+            suffix = ALWAYS_SUFFIX
+            outages = _LOSSES_OF_MAJORITY
         else:
             continue
         claims = _claims(space, ledger, outages)

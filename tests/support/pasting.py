@@ -206,8 +206,7 @@ _KINDS = (
         Source.declare_holds,
     ),
     (
-        r"(?P<prop>\w+) fails (?:only for nodes|while a node) .*\. "
-        r"If (?:they need not meet it|it is not required during one), "
+        r"(?P<prop>\w+) fails only for nodes .*\. If they need not meet it, "
         rf"(?P<preparation>.*)begin it with:{_CODE}",
         Source.begin_property,
     ),

@@ -21,8 +21,6 @@ def declaring_decorator(prop: Property, holds: Holds) -> str:
 def preparation(prop: Property) -> str:
     """The edits that must precede an exemption inside a function, as the start of a sentence."""
     steps = []
-    if prop.is_shipped:
-        steps.append("copy it into your model")
     if prop.kind in ("eventually", "leads_to"):
         # With those, one short outage would meet the goal, and hide all that follows.
         steps.append('state its goal as "nothing is pending" with @infinitely_often')

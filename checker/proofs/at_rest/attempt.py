@@ -108,14 +108,15 @@ class RestAttempt(BaseAttempt):
         """Finish without a proof if the property stays false after one of many more runs."""
         self._report("looking for a run that never comes to rest")
         # A proof covers these faults whatever the budget.
-        for faults in (["partitions"], ["partitions", "crashes", "restarts"]):
-            wider = _with_faults(plan, faults)
+        faults = ["partitions", "crashes", "restarts"]
+        widest = _with_faults(plan, faults)
+        for wider in (_with_faults(plan, ["partitions"]), widest):
             runs = RestingRuns(wider.system(), wider.properties[0], random, self._interrupt)
             for _ in range(_MOST_RUNS):
                 self._take_run(wider, runs)
                 self._check_trap(wider, runs)
         # Few runs have all three faults in the right order, but a small cluster has few states.
-        budgets = {name: getattr(wider.environment.budget, name) for name in faults}
+        budgets = {name: getattr(widest.environment.budget, name) for name in faults}
         self._check(self._model, FIRST_STATES, **budgets)
 
     def _check_trap(self, plan: Plan, runs: RestingRuns) -> None:
