@@ -11,7 +11,11 @@ import attrs
 from splitbrain.checks.auto_reduction import SizeTest, with_reductions
 from splitbrain.checks.client_views import require_clients
 from splitbrain.checks.confirmation.confirm import confirm, confirm_subject
-from splitbrain.checks.dead_senders import settle_dead_senders
+from splitbrain.checks.dead_senders import (
+    examine_second_copies,
+    prepare_second_copies,
+    settle_dead_senders,
+)
 from splitbrain.checks.earlier_form import compared_with_earlier_form
 from splitbrain.checks.engines import SearchResult
 from splitbrain.checks.field_inference import FieldInference, review_guess
@@ -48,7 +52,7 @@ from splitbrain.search.symmetry import Symmetry
 from splitbrain.semantics.merged_views import Declaration, IncompleteFieldsError, WrongGuessError
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.system import System
-from splitbrain.semantics.watchdog import Stopped, Watchdog
+from splitbrain.semantics.watchdog import Stopped, Watchdog, run_until_stopped
 from splitbrain.spec.epochs import spread_of
 
 __all__ = ["EXIT", "STUCK", "Report", "Result", "Seconds", "check"]
@@ -186,6 +190,7 @@ class _Searches:
         if size_test:
             task.system.model_cache.keeps_calls = size_test.expects_reuse
             task = task._replace(is_large=size_test.is_large)
+        task = prepare_second_copies(plan, task)
         merged_views = task.system.merged_views
         merged_views.incomplete.update(self._incomplete_fields)
         # A symmetry is verified only on the representatives.
@@ -314,6 +319,8 @@ def _check(plan: Plan, search: PlannedSearch, task: Task, inference: FieldInfere
         # Confirmation adds views that no run has.
         record_unchanged_fields(task)
         confirmed = confirm(plan, task, found)
+        if confirmed.exploration.complete:
+            run_until_stopped(partial(examine_second_copies, task))
         notes = (*confirm_subject(system, found, confirmed), *_fault_notes(system))
     notes += (*plan.notes, *found.exploration.notes, *system.merged_views.notes())
     if not kind.is_exhaustive and not (found.exploration.failure or found.monitor.violated):

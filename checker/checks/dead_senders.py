@@ -12,7 +12,8 @@ The second also happens with a live sender, if the links are declared reliable: 
 message only until it has arrived.
 
 Fading crashes add the states without the message. A check begins without them, so that it has the
-counts, the traces and the checkpoints of earlier releases wherever its verdict was right.
+counts, the traces and the checkpoints of earlier releases wherever its verdict was right. It omits them
+if its first search shows that no second copy can have an effect (`semantics/second_copies.py`).
 """
 
 from collections.abc import Callable
@@ -20,10 +21,14 @@ from collections.abc import Callable
 import attrs
 
 from splitbrain.checks.plan import Plan, change_environment
+from splitbrain.checks.planner import kind_of
 from splitbrain.checks.report import Report, Result, merged
+from splitbrain.checks.task import Task
 from splitbrain.search.monitor import Verdict
+from splitbrain.search.request import EPOCH_SHIFT
 from splitbrain.semantics.outages import is_delivery_from, lasting_crashes
 from splitbrain.semantics.reductions import Observes, observed_by
+from splitbrain.semantics.second_copies import can_examine_second_copies, second_copies_can_matter
 
 
 def settle_dead_senders(plan: Plan, report: Report, search: Callable[[Plan], Report]) -> Report:
@@ -42,7 +47,9 @@ def settle_dead_senders(plan: Plan, report: Report, search: Callable[[Plan], Rep
     # The checkpoint belongs to the first search.
     fading = fading.searched(checkpoints=None)
     if has_dead_senders and any(map(_repeats_dead_message, report.results)):
-        return search(fading)
+        repeated = search(fading)
+        repeated.tally.earlier_states += report.tally.states
+        return repeated
     results = [r for r in report.results if r.property.name not in report.tally.need_no_second_copy]
     goals = tuple(each.property for each in results if _may_need_second_copy(each))
     if report.exploration.failure or not goals:
@@ -51,12 +58,35 @@ def settle_dead_senders(plan: Plan, report: Report, search: Callable[[Plan], Rep
     # the further ones are too.
     limits = attrs.evolve(plan.request.limits, states=None, depth=None)
     again = search(attrs.evolve(fading, properties=goals).searched(limits=limits))
+    report.tally.earlier_states += again.tally.states
     report.tally.earlier_work += again.tally.work
     report.tally.has_lacked_memory |= again.tally.has_lacked_memory
     if again.exploration.complete and again.verdict is Verdict.HOLDS:
         return attrs.evolve(report, seconds=report.seconds + again.seconds)
     both = merged(fading, [report, again], report.dropped, {})
     return attrs.evolve(both, tally=report.tally)
+
+
+def prepare_second_copies(plan: Plan, task: Task) -> Task:
+    """The task, which keeps its calls if they may show that no second search is needed."""
+    # Shifted local states do not show which of them can follow each other.
+    applies = kind_of(plan).is_exhaustive and EPOCH_SHIFT not in task.reductions
+    if not (applies and can_examine_second_copies(task.system)):
+        return task
+    task.system.model_cache.keeps_calls = True
+    return task._replace(examines_second_copies=True)
+
+
+def examine_second_copies(task: Task) -> None:
+    """After a complete search, spare its properties the second search if that is needless."""
+    if not task.examines_second_copies:
+        return
+    system = task.system
+    if system.second_copies_can_matter is None:
+        renamings = task.symmetry.renamings if task.symmetry else ()
+        system.second_copies_can_matter = second_copies_can_matter(system, renamings)
+    if not system.second_copies_can_matter:
+        task.tally.need_no_second_copy |= {prop.name for prop in task.properties}
 
 
 def _repeats_dead_message(result: Result) -> bool:

@@ -205,6 +205,7 @@ def _tables(task: Task) -> SearchResult:
 
 def _search_tables(task: Task, file: "TableFile | None") -> SearchResult:
     from splitbrain.table.explorer import TableExplorer
+    from splitbrain.table.tabulate.snapshot import OutdatedError
 
     monitor = task.monitor()
     workers = task.request.workers if task.request.has_levels else 1
@@ -220,9 +221,13 @@ def _search_tables(task: Task, file: "TableFile | None") -> SearchResult:
         file=file,
         earlier_tables=task.earlier_tables,
     )
+    exploration = _explored(task, explorer, companion)
+    lacks_answer = task.examines_second_copies and task.system.second_copies_can_matter is None
+    if lacks_answer and exploration.complete and file and file.is_restored:
+        # The file is of an incomplete search, and has none of the calls that the answer needs.
+        raise OutdatedError
     if task.unsaved is not None:
         task.unsaved.append(explorer.save)
-    exploration = _explored(task, explorer, companion)
     tables = explorer.tables if task.needs_passes else None
     return SearchResult(exploration, monitor, "table", workers, tables=tables)
 

@@ -118,8 +118,6 @@ def _concluded(
             return None
         # The pass may have ended with its last state, but has not shown that anything holds.
         return _undecided(task, found, exploration.stopped or StopReason("violated"))
-    if explorer and dead and exploration.complete and not refuted:
-        _note_second_copies(task, dead)
     _unreduce(task)
     if refuted:
         return found._replace(exploration=_unconfirmed(task, found, routes))
@@ -164,16 +162,6 @@ def _with_decisions(found: SearchResult, decisions: dict[str, _Decision]) -> Sea
             found.monitor.decided[name] = decision.reason
             runs[name] = decision.run
     return found._replace(exploration=attrs.evolve(found.exploration, runs=runs))
-
-
-def _note_second_copies(task: Task, dead: DeadMessages) -> None:
-    """Spare `dead_senders.py` its search if possible, because that one cannot defer replies."""
-    budget = task.system.environment.budget
-    # A last copy also rules out a restart of its sender, which a property could notice.
-    stays_down = budget.has_crashes and not (budget.restarts or budget.rollouts)
-    goals = {prop.name for prop in task.properties if prop.kind == "at_rest"}
-    if goals and stays_down and dead.ignores_second_copies():
-        task.tally.need_no_second_copy |= goals
 
 
 def _routes(task: Task, found: SearchResult, explorer: DeferringExplorer | None) -> Routes:

@@ -25,7 +25,7 @@ class Tally:
     #: By the name of an `--invariant`: the fields that it reads. Then those that a search saw change.
     read_fields: dict[str, set[str]] = attrs.field(factory=dict)
     changed_fields: set[str] = attrs.field(factory=set)
-    #: The `@at_rest` properties whose search has shown that fading crashes would change nothing.
+    #: The properties whose search has shown that fading crashes would change nothing.
     need_no_second_copy: set[str] = attrs.field(factory=set)
     #: If there is a limit on work: that of all passes before the current one, and that of this one.
     earlier_work: int = 0

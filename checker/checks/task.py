@@ -47,6 +47,8 @@ class Task(NamedTuple):
     is_large: Callable[[Sequence[int]], bool] | None = None
     #: Those of the previous pass.
     earlier_tables: "SystemTables | None" = None
+    #: Whether a complete search must tell if second copies can matter; see `dead_senders.py`.
+    examines_second_copies: bool = False
 
     @property
     def code(self) -> str:

@@ -11,10 +11,9 @@ from collections.abc import Callable, Iterator, Sequence
 from itertools import islice
 from typing import Any
 
-from splitbrain.errors import CallError
 from splitbrain.semantics.environment import Environment
 from splitbrain.semantics.handlers import ModelCache
-from splitbrain.semantics.invoke import Effect
+from splitbrain.semantics.invoke import Effect, are_effects
 from splitbrain.semantics.memoised_call import MemoisedCall
 from splitbrain.semantics.network import Flight
 from splitbrain.semantics.reductions import Observes
@@ -81,46 +80,6 @@ class DeadMessages:
             )
         return self._is_refuted
 
-    def ignores_second_copies(self) -> bool:
-        """After a confirmed pass: whether no message that has changed something can do so again.
-
-        A second copy may repeat the replies to the first, which a set network still has.
-        """
-        receivers: dict[tuple[int, frozenset[int]], tuple[Envelope, dict[int, Any]]] = {}
-        for local, envelope, effects in self._model.deliver.results.values():
-            for effect in effects:
-                if effect.changes(local):
-                    key = id(envelope), frozenset(map(id, effect.sends))
-                    _, locals_ = receivers.setdefault(key, (envelope, {}))
-                    locals_[id(effect.local)] = effect.local
-        return all(
-            self._only_repeats(local, envelope, replies)
-            for (_, replies), (envelope, locals_) in receivers.items()
-            for local in self._following(locals_)
-        )
-
-    def _following(self, locals_: dict[int, Any]) -> Iterator[Any]:
-        """These local states, by `id()`, and all that can follow them."""
-        seen = set(locals_)
-        waiting = [*locals_.values()]
-        for local in waiting:
-            yield local
-            for key, successor in self._successors[id(local)].items():
-                if key not in seen:
-                    seen.add(key)
-                    waiting.append(successor)
-
-    def _only_repeats(self, local: Any, envelope: Envelope, replies: frozenset[int]) -> bool:
-        """Whether a delivery keeps the local state, and sends nothing but these replies."""
-        if not replies:
-            return bool(self._model.ignores(local, envelope))
-        try:
-            effects = self._model.deliver(local, envelope)
-        except CallError:
-            # Perhaps no run has this delivery.
-            return False
-        return all(e.local is local and replies.issuperset(map(id, e.sends)) for e in effects)
-
     def _is_dead(self, local: Any, envelope: Envelope) -> bool:
         known = self._dead[id(envelope)]
         if (dead := known.get(id(local))) is not None:
@@ -159,9 +118,9 @@ class DeadMessages:
             results = list(islice(call.results.values(), self._read[call], None))
             self._read[call] += len(results)
             for *args, effects in results:
-                if type(effects) is tuple and effects and type(effects[0]) is Effect:
+                if are_effects(effects):
                     for effect in effects:
-                        yield from _transitions(call.handler, args, effect)
+                        yield from transitions(call.handler, args, effect)
                         if self._would_vanish(call, args, effect):
                             self._pinned_classes |= {type(e.message) for e in effect.sends}
         # A process that cannot restart receives nothing after a crash.
@@ -183,7 +142,7 @@ class DeadMessages:
         return consumes or not self._model.within_limit(handler, args[0])
 
 
-def _transitions(
+def transitions(
     handler: Handler | None, args: list[Any], effect: Effect
 ) -> Iterator[tuple[Any, Any]]:
     """The local states that an effect changes, before and after.

@@ -59,6 +59,11 @@ class Effect:
         return self.local is not local or bool(self.sends or self.others)
 
 
+def are_effects(result: Any) -> bool:
+    """Whether the result of a memoised call has effects, unlike that of a guard or a view."""
+    return type(result) is tuple and bool(result) and type(result[0]) is Effect
+
+
 def place(function: Callable[..., Any]) -> str:
     """File, line and name of a function of the model."""
     try:

@@ -80,6 +80,8 @@ class System:
         )
         #: Selects the dead messages, while a search removes them.
         self.dead_messages: DeadMessages | None = None
+        #: See `second_copies.py`; None until a complete search or the table cache has told.
+        self.second_copies_can_matter: bool | None = None
         #: The lanes: those of processes, then those of shared components.
         self.ids = (*self.model_cache.ids, *self.model_cache.components)
         #: The state constraints. A state that violates one is not expanded.

@@ -8,6 +8,8 @@ from splitbrain.checks import dead_senders
 from splitbrain.runs.positions import Position, retrace
 from splitbrain.runs.recording import Recorder
 from splitbrain.search.lifting import lift
+from splitbrain.search.symmetry import Symmetry
+from splitbrain.semantics.second_copies import second_copies_can_matter
 from splitbrain.semantics.system import System
 from splitbrain.traces.render import render
 from tests.support.clock import Clock
@@ -214,14 +216,203 @@ class SilentlyForgetful(Forgetful):
         return sb.Outcome(evolve(s, has_job=True))
 
 
+@pytest.mark.parametrize("reduce", [False, True])
 @pytest.mark.parametrize("model", [Forgetful(), Forgetful(remedy="reminds"), SilentlyForgetful()])
-def test_deferred_replies_notice_a_second_copy_with_an_effect(model):
-    assert sb.check(model, reduce=True).verdict == "violated"
+def test_a_second_copy_with_an_effect_is_noticed(model, reduce):
+    assert sb.check(model, reduce=reduce).verdict == "violated"
 
 
-def test_deferred_replies_need_no_second_search_if_a_copy_only_repeats_its_reply(monkeypatch):
-    def without_second_search(plan, report, search):
-        return dead_senders.settle_dead_senders(plan, report, search=None)
+@pytest.fixture
+def second_searches(monkeypatch):
+    """The number of states of each search with fading crashes."""
+    states = []
 
-    monkeypatch.setattr("splitbrain.checks.check.settle_dead_senders", without_second_search)
-    sb.check(Forgetful(remedy="needless"), reduce=True).assert_holds()
+    def counting(plan, report, search):
+        def counted_search(fading):
+            again = search(fading)
+            states.append(again.tally.states)
+            return again
+
+        return dead_senders.settle_dead_senders(plan, report, counted_search)
+
+    monkeypatch.setattr("splitbrain.checks.check.settle_dead_senders", counting)
+    return states
+
+
+@pytest.mark.parametrize(
+    "options", [{"engine": "reference"}, {"engine": "table"}, {"reduce": True}]
+)
+def test_no_second_search_follows_if_a_copy_only_repeats_its_reply(second_searches, options):
+    sb.check(Forgetful(remedy="needless"), **options).assert_holds()
+    assert not second_searches
+
+
+def test_no_second_search_follows_if_the_sender_has_used_the_only_crash(second_searches):
+    sb.check(Handover(), crashes=1, properties=GOALS[:2]).assert_holds()
+    assert not second_searches
+
+
+def test_on_reliable_links_the_receiver_of_a_last_copy_may_use_the_only_crash():
+    report = sb.check(Handover(), crashes=1, links="reliable", properties=["ends_served"])
+    assert report.verdict == "violated"
+
+
+def test_a_second_search_follows_if_an_outage_can_lose_a_reply(second_searches):
+    model = Forgetful(remedy="needless")
+    sb.check(model, restarts=1, links="lossy").assert_holds()
+    assert second_searches
+
+
+def test_the_states_of_a_second_search_are_counted(command, second_searches):
+    model = (f"{__file__}:Handover", "--set=saves_job=true", "--property=ends_served")
+    report = command.json("check", *model)
+    (again,) = second_searches
+    assert report["states_in_all_passes"] == report["distinct"] + again
+
+
+@sb.at_rest()
+def settles(nodes):
+    return len(nodes) == 2
+
+
+@sb.at_rest()
+def sender_learns_of_the_loss(nodes, world):
+    return bool(world.down) or not nodes[1].saved_job or nodes[0].saved_job
+
+
+@frozen
+class Complaining(Forgetful):
+    """After n2 has dropped its job, it answers each copy with a complaint."""
+
+    #: The node that gets the complaint. If that is n2 itself, it takes the job up again.
+    listener: int = 1
+
+    properties = (settles, keeps_its_job, sender_learns_of_the_loss)
+
+    @sb.upon(Job)
+    def job(self, s, msg, src):
+        if s.saved_job:
+            return sb.Outcome(s, [sb.Send(sb.Id("n", self.listener), Lost())])
+        return sb.Outcome(evolve(s, has_job=True))
+
+
+def test_a_new_reply_to_the_dead_sender_needs_no_second_search(second_searches):
+    sb.check(Complaining(), properties=[settles]).assert_holds()
+    assert not second_searches
+
+
+def test_a_new_message_to_another_node_needs_a_second_search():
+    assert sb.check(Complaining(listener=2), properties=[keeps_its_job]).verdict == "violated"
+
+
+@frozen
+class Heard(Complaining):
+    """The sender notes a complaint, which only a second copy of the job can cause.
+
+    A crash loses nothing, because n2 marks its job in the durable field `has_sent`.
+    """
+
+    @sb.timeout(when=lambda s: s.id == N2 and s.has_sent and not s.saved_job)
+    def forget(self, s):
+        return sb.Outcome(evolve(s, saved_job=True))
+
+    @sb.upon(Job)
+    def job(self, s, msg, src):
+        if s.saved_job:
+            return sb.Outcome(s, [sb.Send(src, Lost())])
+        return sb.Outcome(evolve(s, has_sent=True))
+
+    @sb.upon(Lost)
+    def lost(self, s, msg):
+        return sb.Outcome(evolve(s, saved_job=True))
+
+
+def test_a_new_reply_matters_if_reliable_links_have_last_copies_of_a_running_sender():
+    scope = {"crashes": {"n2": 1}, "restarts": 1, "properties": [sender_learns_of_the_loss]}
+    sb.check(Heard(), **scope).assert_holds()
+    assert sb.check(Heard(), links="reliable", **scope).verdict == "violated"
+
+
+@frozen
+class Bounded(Complaining):
+    @sb.bound()
+    def before_the_loss(self, nodes):
+        return not nodes[1].saved_job
+
+
+def test_a_new_reply_matters_beyond_a_bound():
+    assert sb.check(Bounded(), restarts=1, properties=[keeps_its_job]).verdict == "violated"
+
+
+@frozen
+class Peer:
+    id: sb.Id
+    has_sent: bool = False
+    job_from: sb.Id | None = None
+    has_dropped: bool = False
+
+
+@sb.at_rest(over="process")
+def gets_its_job_back(peer):
+    return not peer.has_dropped or peer.job_from is not None
+
+
+@frozen
+class Peers(sb.Protocol):
+    """Each peer may send a job, and may drop the job that it has got."""
+
+    nodes: int = 2
+
+    environment = sb.Environment(network="set", budget=sb.Budget(crashes=1))
+    properties = (gets_its_job_back,)
+
+    def symmetric(self):
+        return (self.processes(),)
+
+    def initial(self, id):
+        return Peer(id)
+
+    @sb.timeout(when=lambda s: not s.has_sent)
+    def hand_over(self, s):
+        return sb.Outcome(evolve(s, has_sent=True), sb.to(self.others(s), Job()))
+
+    @sb.upon(Job)
+    def job(self, s, msg, src):
+        return sb.Outcome(evolve(s, job_from=src))
+
+    @sb.timeout(when=lambda s: s.job_from and not s.has_dropped)
+    def drop(self, s):
+        return sb.Outcome(evolve(s, job_from=None, has_dropped=True))
+
+
+def test_a_second_copy_is_noticed_if_only_a_renaming_of_it_was_delivered():
+    system = System(Peers(), Peers.environment)
+    model = system.model_cache
+    (start,) = system.initial_states()
+    first, second = start.locals
+    hand_over, drop = sorted(model.of("timeout"), key=lambda handler: handler.name, reverse=True)
+
+    def job_for(receiver, sender):
+        (sent,) = model.local_event(hand_over, sender)
+        (received,) = model.deliver(receiver, *sent.sends)
+        return received.local
+
+    (swap,) = Symmetry(system).renamings
+    # n1 gets the job. Only n2 drops it, and gets it again.
+    with_job = job_for(first, second)
+    (dropped,) = model.local_event(drop, swap(with_job))
+    job_for(dropped.local, first)
+    assert not second_copies_can_matter(system, ())
+    assert second_copies_can_matter(system, [swap])
+
+
+@pytest.mark.ci
+def test_cached_tables_keep_the_answer(command, second_searches, monkeypatch, tmp_path):
+    monkeypatch.setattr("splitbrain.table.search.table_files.folder", lambda: tmp_path / "tables")
+    # The tables of an incomplete search lack the answer.
+    assert command("check", "multi-paxos", "--max-states=40000") == 20
+    assert [*tmp_path.glob("tables/*.tables")]
+    for _ in range(2):
+        report = command.json("check", "multi-paxos")
+        assert (report["verdict"], report["states_in_all_passes"]) == ("holds", report["distinct"])
+    assert not second_searches

@@ -56,17 +56,21 @@ class TableFile:
     Attributes:
         is_whole: The search ended normally, so no table is half written.
         is_outdated: The file must be ignored.
+        is_restored: The search has begun with the tables of the file.
     """
 
     def __init__(self, name: str) -> None:
         self._name = name
         self._known = 0
         self.is_whole = self.is_outdated = False
+        self.is_restored = False
 
     def restore(self, workspace: Workspace) -> None:
         """Load the file into a fresh search, if it exists."""
         place = None if self.is_outdated else folder()
         content = private_files.read(place, self._name, in_use=True) if place else None
+        self.is_restored = content is not None
+        self._known = 0
         if content is not None:
             properties = workspace.evaluation.tables
             snapshot.restore(properties, content, workspace.set_layout)
