@@ -186,7 +186,11 @@ class _Searches:
         plan = search.narrow(self._plan)
         self._tally.begin_pass()
         task = _task(plan, self._system_for(plan, search), search, self._tally, self._begun)
-        task = task._replace(scouts=self._scouts, progress=self._progress and self._report_progress)
+        task = task._replace(
+            scouts=self._scouts,
+            progress=self._progress and self._report_progress,
+            may_drop_symmetry=not self._plan.request.symmetry,
+        )
         if size_test:
             task.system.model_cache.keeps_calls = size_test.expects_reuse
             task = task._replace(is_large=size_test.is_large)

@@ -82,7 +82,7 @@ def _one_pass(
     if explorer:
         explorer.begin_next_pass()
     else:
-        explorer = DeferringExplorer(task.system, task.monitor(), task.request, task.symmetry)
+        explorer = _deferring_explorer(task)
     monitor = explorer.monitor
     explorer.counts.coverage.update(dict.fromkeys(task.coverage, 0))
     companion = task.companion(monitor, RELATIVE_STATE_COST)
@@ -92,6 +92,19 @@ def _one_pass(
     return SearchResult(
         companion.complete(exploration) if companion else exploration, monitor, "reference"
     ), explorer
+
+
+def _deferring_explorer(task: Task) -> DeferringExplorer:
+    explorer = DeferringExplorer(
+        task.system,
+        task.monitor(),
+        task.request,
+        task.symmetry,
+        may_drop_symmetry=task.may_drop_symmetry,
+    )
+    if dead := task.system.dead_messages:
+        dead.after_renaming = explorer.require_cheap_renamings
+    return explorer
 
 
 def _concluded(

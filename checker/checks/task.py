@@ -49,6 +49,8 @@ class Task(NamedTuple):
     earlier_tables: "SystemTables | None" = None
     #: Whether a complete search must tell if second copies can matter; see `dead_senders.py`.
     examines_second_copies: bool = False
+    #: False if the user has asked for the symmetry by name.
+    may_drop_symmetry: bool = False
 
     @property
     def code(self) -> str:

@@ -49,6 +49,8 @@ class DeadMessages:
         self._dead: dict[int, dict[int, bool]] = defaultdict(dict)
         self._assumed: dict[tuple[int, int], tuple[Any, Envelope]] = {}
         self._is_refuted = False
+        #: Called after the renamings of each transition are added. It may raise to end the search.
+        self.after_renaming: Callable[[], None] = lambda: None
 
     def live(self, locals_: Sequence[Any], flight: Flight) -> Flight:
         """The messages in flight that are not dead."""
@@ -73,6 +75,7 @@ class DeadMessages:
         known = self._transition_count, len(self._pinned_classes)
         for before, after in self._new_transitions():
             self._add(before, after)
+            self.after_renaming()
         if known != (self._transition_count, len(self._pinned_classes)):
             self._dead.clear()
             self._is_refuted = self._is_refuted or not all(

@@ -16,6 +16,7 @@ from splitbrain.checks.diagnosis import advisor
 from splitbrain.checks.diagnosis.growth import growing
 from splitbrain.checks.diagnosis.inactivity import inactivity
 from splitbrain.checks.diagnosis.likeness import find_likeness
+from splitbrain.checks.diagnosis.set_network import would_defer_replies
 from splitbrain.checks.diagnosis.variety import Variety
 from splitbrain.checks.plan import Plan, change_environment
 from splitbrain.checks.summary import coverage, remarks
@@ -127,15 +128,11 @@ def test_symmetry_is_suggested_for_the_nodes_that_are_alike(model, groups):
     [["--engine=reference"], ["--engine=table"], ["--engine=table", "--search=dfs"]],
     ids=" ".join,
 )
-def test_a_long_search_is_diagnosed_while_it_runs(command, monkeypatch, options):
+def test_a_long_search_is_diagnosed_while_it_runs(command, request, options):
     arguments = "check", path_of(Beating), "--max-states=500", "--json", *options
     command(*arguments)
     undisturbed = json.loads(command.out)["transitions"]
-    monkeypatch.setattr(progress, "HINT", 0)
-    monkeypatch.setattr(advisor, "TIME_SHARE", 1e9)
-    monkeypatch.setattr(advisor, "MIN_STATES", 20)
-    monkeypatch.setattr(advisor, "LARGE_STATES", 20)
-    monkeypatch.setattr("splitbrain.table.search.clock.REPORT_INTERVAL_SECONDS", 0)
+    request.getfixturevalue("quickly_large")
     command(*arguments)
     for text in ("sampled states differ most in", "still grew", "def symmetric"):
         assert command.err.count(text) == 1
@@ -167,6 +164,53 @@ def test_a_set_network_is_advised_only_without_drops_and_order(monkeypatch, scop
     found = advisor.Advisor(plan, 0, print, lambda: 1)
     found.tick(Counts(distinct=100_000, state_at=lambda fraction: with_copies))
     assert ("--network set" in found.advice[-1]) == is_advised
+
+
+@pytest.fixture
+def quickly_large(monkeypatch):
+    monkeypatch.setattr(progress, "HINT", 0)
+    monkeypatch.setattr(advisor, "TIME_SHARE", 1e9)
+    monkeypatch.setattr(advisor, "MIN_STATES", 20)
+    monkeypatch.setattr(advisor, "LARGE_STATES", 20)
+    monkeypatch.setattr("splitbrain.table.search.clock.REPORT_INTERVAL_SECONDS", 0)
+
+
+@pytest.mark.ci
+@pytest.mark.usefixtures("quickly_large")
+def test_a_large_search_gives_the_command_that_defers_replies(command):
+    assert (
+        command("check", path_of(Election), "--nodes=4", "--max-states=2000", "--no-reduce") == 20
+    )
+    arguments = offered(command)
+    assert arguments[-3:] == ["--network", "set", "--reduce"]
+    assert command.err.count(shlex.join(arguments)) == 1
+    assert "--no-reduce" not in arguments
+    assert "deferred-replies" in command.json(*arguments)["reductions"]
+
+
+@pytest.mark.parametrize(
+    ("nodes", "scope", "is_advised"),
+    [
+        (4, {}, True),
+        (3, {}, False),
+        (4, {"network": "fifo"}, False),
+        (4, {"network": "set"}, False),
+        (4, {"partitions": 1}, False),
+        (4, {"drops": 1}, False),
+    ],
+)
+def test_deferred_replies_are_advised_only_where_they_would_apply(nodes, scope, is_advised):
+    plan = evolve(plan_of(Election, **scope), protocol=Election(nodes=nodes))
+    assert would_defer_replies(plan) == is_advised
+
+
+def test_deferred_replies_are_not_advised_for_a_goal():
+    @splitbrain.at_rest()
+    def someone_leads(nodes):
+        return any(node.leads for node in nodes)
+
+    plan = evolve(plan_of(Election), protocol=Election(nodes=4))
+    assert not would_defer_replies(evolve(plan, properties=(*plan.properties, someone_leads)))
 
 
 @pytest.mark.parametrize(("states", "hints"), [(100_000, 1), (1_000_000, 2)])

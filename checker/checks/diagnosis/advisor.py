@@ -51,9 +51,11 @@ class Advisor:
         #: None until the walks have ended.
         self.growth: list[Growth] | None = None
         self._likeness = ""
-        self._suits_set_network = False
+        #: Whether no walk has shown that a duplicate of a message has an effect.
+        self.suits_set_network = False
         self._has_walked = False
-        self._has_told_variety = False
+        #: Whether it has called the search large.
+        self.is_large = False
 
     @property
     def advice(self) -> list[str]:
@@ -75,12 +77,12 @@ class Advisor:
     def _tell_variety(self) -> None:
         """The walks come first, because a missing bound or symmetry has the better remedy."""
         is_known = self._has_walked and self.variety.states == SAMPLED_STATES
-        if is_known and not self._has_told_variety:
-            self._has_told_variety = True
+        if is_known and not self.is_large:
+            self.is_large = True
             self._tell(self._variety_text())
 
     def _variety_text(self) -> str:
-        return self.variety.describe(suits_set_network=self._suits_set_network)
+        return self.variety.describe(suits_set_network=self.suits_set_network)
 
     def _sample(self, counts: Counts) -> bool:
         """Read one stored state. Returns whether it did."""
@@ -104,7 +106,7 @@ class Advisor:
                 self._tell(growth.text)
             if not is_shipped(type(self._plan.protocol)):
                 self._likeness = yield from find_likeness(self._plan)
-            self._suits_set_network = yield from suits_set_network(system)
+            self.suits_set_network = yield from suits_set_network(system)
         if self._likeness:
             self._tell(self._likeness)
         self._has_walked = True

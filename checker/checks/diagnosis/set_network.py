@@ -1,4 +1,4 @@
-"""Decides whether a set network is good advice for a model that resends messages."""
+"""Decides whether a set network is good advice for a model: for its resent messages, or for speed."""
 
 from collections.abc import Generator
 from itertools import islice
@@ -6,7 +6,12 @@ from itertools import islice
 import attrs
 
 from splitbrain.checks.diagnosis.walks import SHORT_WALK_STEPS, STYLE_COUNT, walk
+from splitbrain.checks.plan import Plan, change_environment
+from splitbrain.checks.planner import plan_searches
 from splitbrain.errors import CallError
+from splitbrain.search.deferred.explorer import LEAST_PROCESSES
+from splitbrain.search.request import DEFERRED_REPLIES, REDUCTIONS
+from splitbrain.semantics.environment import Environment
 from splitbrain.semantics.reductions import Observes
 from splitbrain.semantics.state import ClusterState
 from splitbrain.semantics.system import System
@@ -18,11 +23,35 @@ SET_NETWORK = (
 )
 
 
+def would_defer_replies(plan: Plan) -> bool:
+    """Whether `--network set --reduce` would defer replies for all properties.
+
+    Those are safety properties, which then hold on the model's own network too.
+    """
+    if not _can_become_set(plan.environment) or plan.continues_a_run:
+        return False
+    if len(plan.protocol.processes()) < LEAST_PROCESSES:
+        return False
+    environment = change_environment(plan.environment, {"network": "set"})
+    changed = attrs.evolve(plan, environment=environment)
+    changed = changed.searched(reduce=frozenset(REDUCTIONS), reduce_when_large=frozenset())
+    try:
+        schedule = plan_searches(changed)
+    except Exception:
+        # The planner refuses some options, and a plain check does not need a valid `symmetric()`.
+        return False
+    return all(DEFERRED_REPLIES in search.reductions for search in schedule.searches)
+
+
+def _can_become_set(environment: Environment) -> bool:
+    """A set network has no order, and no budgets for drops and duplicates."""
+    budget = environment.budget
+    return environment.network == "bag" and not (budget.drops or budget.duplicates)
+
+
 def suits_set_network(system: System) -> Generator[None, None, bool]:
     """Return whether no false alarm is to be expected from it. Yields after each step."""
-    budget = system.environment.budget
-    # A set network has no order, and no budgets for these.
-    if system.environment.network != "bag" or budget.drops or budget.duplicates:
+    if not _can_become_set(system.environment):
         return False
     # A property or a bound would take the delivered messages for ones in flight.
     if Observes.MESSAGES in system.observed:

@@ -56,7 +56,19 @@ class LongCheck:
             from splitbrain.checks.diagnosis.advisor import Advisor
 
             self._advisor = Advisor(plan, self._begun, _tell)
+        was_large = self._advisor.is_large
         self._advisor.tick(counts)
+        if not was_large and (step := self._deferring_step()):
+            _tell(f"{step.purpose}:\n  {step.command}")
+
+    def _deferring_step(self) -> NextStep | None:
+        """The command that defers replies, if the search is large and bounded."""
+        advisor = self._advisor
+        if not (advisor and advisor.is_large) or advisor.growth or self._options is None:
+            return None
+        from splitbrain.cli.reports.next_command import deferring_step
+
+        return deferring_step(self._plan, are_duplicates_harmless=advisor.suits_set_network)
 
     def ways_on(self, report: Report) -> WaysOn:
         """Unless the properties hold: what the search has covered, and what to try next."""
@@ -88,6 +100,8 @@ class LongCheck:
             found.lines.extend(each.text.splitlines())
         if advisor:
             found.lines.extend(advisor.advice)
+        if step := self._deferring_step():
+            found.steps.append(step)
         if self._options is not None:
             found.steps.extend(proof_advice(report, self._options))
             budgets = advisor.variety.costly_budgets() if advisor else []

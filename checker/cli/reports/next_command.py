@@ -9,6 +9,7 @@ from typing import Any, NamedTuple
 import click
 
 from splitbrain.checks.diagnosis.growth import Growth
+from splitbrain.checks.diagnosis.set_network import would_defer_replies
 from splitbrain.checks.diagnosis.variety import smaller_budget
 from splitbrain.checks.diagnosis.walks import STYLE_COUNT, finish, monitored_walks
 from splitbrain.checks.plan import Plan, change_environment
@@ -30,6 +31,8 @@ from splitbrain.search.monitor import Monitor
 from splitbrain.search.sources import is_shipped
 from splitbrain.spec.protocol import handlers
 from splitbrain.traces.scope import beyond_budget
+
+_REDUCING_FLAGS = ("--reduce", "--no-reduce", "--auto-reduce")
 
 
 class _SmallerScope(NamedTuple):
@@ -65,6 +68,19 @@ def next_commands(
             # No search with a limit on depth decides it.
             further = {"depth": None, "max_states": FURTHER * report.exploration.counts.distinct}
         yield NextStep(changed_command(words, further), "to search further")
+
+
+def deferring_step(plan: Plan, *, are_duplicates_harmless: bool) -> NextStep | None:
+    """The command that searches the same scope on a set network, if that would defer replies."""
+    if not would_defer_replies(plan):
+        return None
+    given = click.get_current_context().meta[WORDS]
+    words = [word for word in given if word not in _REDUCING_FLAGS]
+    command = changed_command(words, {"network": "set"})
+    purpose = "to defer replies on a set network, which can save most states"
+    if not are_duplicates_harmless:
+        purpose += " but also duplicates messages"
+    return NextStep(f"{command} --reduce", purpose)
 
 
 def longer_hunt(report: Report) -> Iterator[NextStep]:

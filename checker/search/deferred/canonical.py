@@ -23,6 +23,8 @@ class Canonical:
     def __init__(self, cells: Cells, symmetry: Symmetry) -> None:
         self._cells = cells
         self._symmetry = symmetry
+        #: How often it has renamed a state.
+        self.exchanges = 0
         #: For each member: its process index, its group, and its index in the group.
         self._members = [
             (cells.system.ids.index(id), group, at)
@@ -78,6 +80,7 @@ class Canonical:
 
     def exchanged(self, state: Key, p: int, q: int) -> Key:
         """A state after two members have exchanged their names."""
+        self.exchanges += 1
         cells, worlds, histories = self._tables[p, q]
         layout = self._cells.layout
         *numbers, world, history = layout.unpack(state)

@@ -13,6 +13,7 @@ from splitbrain.search.api import Counts, Enough, Exploration, Progress
 from splitbrain.search.deferred.canonical import Canonical
 from splitbrain.search.deferred.cells import Cells, Key, Leg, bits
 from splitbrain.search.deferred.expansion import DecisionPath, Expansion
+from splitbrain.search.deferred.renaming_cost import RenamingCost
 from splitbrain.search.deferred.steps import LoudChanges
 from splitbrain.search.graphs import breadth_first
 from splitbrain.search.monitor import Monitor
@@ -42,8 +43,17 @@ class DeferringExplorer:
     """Stores canonical states only. A route to one is renamed whenever the search has renamed."""
 
     def __init__(
-        self, system: System, monitor: Monitor, request: SearchRequest, symmetry: Symmetry | None
+        self,
+        system: System,
+        monitor: Monitor,
+        request: SearchRequest,
+        symmetry: Symmetry | None,
+        *,
+        may_drop_symmetry: bool = False,
     ) -> None:
+        self._renaming_cost = RenamingCost(symmetry) if symmetry and may_drop_symmetry else None
+        #: The stored states of the earlier passes.
+        self._earlier_states = 0
         self._system = system
         #: That of the current pass. All share their memoised values, from which symmetry is verified.
         self.monitor = monitor
@@ -75,6 +85,7 @@ class DeferringExplorer:
     def begin_next_pass(self) -> None:
         """Keep the local steps, unless `refine` has made some of them loud."""
         self.monitor = self.monitor.sharing(self.monitor.properties)
+        self._earlier_states += len(self._parents)
         if self._has_valid_steps:
             self._expansion.begin_pass()
         else:
@@ -140,6 +151,7 @@ class DeferringExplorer:
                     key = self._canonical(after)
                     if key != after:
                         renamed.add(after)
+                        self.require_cheap_renamings()
                     if key not in parents:
                         parents[key] = state
                         following.append(key)
@@ -159,6 +171,12 @@ class DeferringExplorer:
 
     def _canonical(self, state: Key) -> Key:
         return self._orbits(state)[0] if self._orbits else state
+
+    def require_cheap_renamings(self) -> None:
+        """Raise NotApplicableError if the search should continue without its symmetry."""
+        if self._renaming_cost and self._orbits:
+            stored_states = self._earlier_states + len(self._parents)
+            self._renaming_cost.require_gain(self._orbits, stored_states)
 
     def _is_novel(self, state: Key) -> bool:
         """Whether a process meets a message for the first time, and so may make a new transition."""
