@@ -1,6 +1,8 @@
 """Collects the parts of a picture, and draws the marks that a diagram and its legend share."""
 
-from attrs import define, field
+from typing import TypeVar
+
+from attrs import define, evolve, field
 
 from splitbrain.traces import lettering
 from splitbrain.traces.picture import AMBER, INK, RED, WHITE, Label, Line, Shape
@@ -8,6 +10,8 @@ from splitbrain.traces.picture import AMBER, INK, RED, WHITE, Label, Line, Shape
 _CROSS = 4.5
 #: The height of a line of text, as a multiple of the font size.
 LEADING = 1.35
+
+_Box = TypeVar("_Box", Shape, Label)
 
 
 @define
@@ -17,6 +21,18 @@ class Canvas:
     lines: list[Line] = field(factory=list, init=False)
     shapes: list[Shape] = field(factory=list, init=False)
     labels: list[Label] = field(factory=list, init=False)
+
+    def add_enlarged(self, other: "Canvas", factor: float) -> None:
+        """Draw another canvas at a multiple of its size."""
+        for line in other.lines:
+            points = tuple((x * factor, y * factor) for x, y in line.points)
+            self.lines.append(evolve(line, points=points, width=line.width * factor))
+        for shape in other.shapes:
+            self.shapes.append(
+                evolve(_enlarged(shape, factor), stroke_width=shape.stroke_width * factor)
+            )
+        for label in other.labels:
+            self.labels.append(evolve(_enlarged(label, factor), size=label.size * factor))
 
     def cross(self, x: float, y: float, color: str = RED, role: str = "lost") -> None:
         """Draw a cross around a point."""
@@ -65,3 +81,13 @@ class Canvas:
             self.labels.append(Label(role, line, x, y, width, size * LEADING, size, color, bold))
             y += size * LEADING
         return y
+
+
+def _enlarged(box: _Box, factor: float) -> _Box:
+    return evolve(
+        box,
+        x=box.x * factor,
+        y=box.y * factor,
+        width=box.width * factor,
+        height=box.height * factor,
+    )

@@ -1,11 +1,15 @@
-"""The head and the foot of a diagram: its claim and scope, the legend and the final table."""
+"""The head and the foot of a diagram: its claim, scope and outline, the legend and the final table."""
 
+from collections.abc import Iterator
 from itertools import accumulate
+
+from attrs import evolve
 
 from splitbrain.traces import comparison_text, lettering, summary
 from splitbrain.traces.canvas import Canvas
-from splitbrain.traces.layout import MARGIN
+from splitbrain.traces.layout import MARGIN, caption_scale
 from splitbrain.traces.legend import draw_legend
+from splitbrain.traces.outline_drawing import draw_outline
 from splitbrain.traces.picture import (
     CODE,
     FAINT,
@@ -16,7 +20,6 @@ from splitbrain.traces.picture import (
     PALE_RED,
     RED,
     SLATE,
-    Label,
     Shape,
 )
 from splitbrain.traces.story import Story
@@ -24,13 +27,25 @@ from splitbrain.traces.trace import TableCell, TableRow
 
 _SIZE = 9.5
 _PADDING = 6.0
+#: In the table of a long run, no column is squeezed below this width.
+_SQUEEZED = 170.0
 #: Equal log entries have the same colour.
 _ENTRY_COLORS = ("#d8ecd0", "#d3e4f7", "#fbf0c4", "#e6daf2", "#d0eeee", "#e8e2d6")
 
 
-def head(story: Story, page_width: float) -> tuple[Label, ...]:
-    """The claim, the model and its scope."""
+def head(story: Story, page_width: float, *, lists_outline: bool = True) -> Canvas:
+    """The claim, the model and its scope, and the outline."""
+    factor = caption_scale(story, page_width)
     canvas = Canvas()
+    y = _draw_claim(canvas, story, page_width / factor)
+    if story.outline and lists_outline:
+        draw_outline(canvas, story, y + 6, page_width / factor - 2 * MARGIN)
+    enlarged = Canvas()
+    enlarged.add_enlarged(canvas, factor)
+    return enlarged
+
+
+def _draw_claim(canvas: Canvas, story: Story, page_width: float) -> float:
     y = MARGIN
     width = page_width - 2 * MARGIN
     claim = summary.headline(story)
@@ -51,12 +66,19 @@ def head(story: Story, page_width: float) -> tuple[Label, ...]:
     if story.bug:
         # The description of the variant would repeat the title.
         compared = compared[:1]
-    canvas.paragraph("head", ". ".join(compared), (MARGIN, y + 2, width), 10, MAGENTA)
-    return tuple(canvas.labels)
+    return canvas.paragraph("head", ". ".join(compared), (MARGIN, y + 2, width), 10, MAGENTA)
 
 
 def draw_foot(canvas: Canvas, story: Story, y: float, page_width: float) -> float:
     """Draw all that follows the lanes, and return its lower edge."""
+    factor = caption_scale(story, page_width)
+    foot = Canvas()
+    bottom = _draw_foot(foot, story, y / factor, page_width / factor)
+    canvas.add_enlarged(foot, factor)
+    return bottom * factor
+
+
+def _draw_foot(canvas: Canvas, story: Story, y: float, page_width: float) -> float:
     width = page_width - 2 * MARGIN
     y = draw_legend(canvas, story, y + 8, width)
     if not summary.headline(story):
@@ -76,7 +98,9 @@ def draw_foot(canvas: Canvas, story: Story, y: float, page_width: float) -> floa
                 " (green: meets the goal)" if story.ends == "reached" else " (red: in conflict)"
             )
         y = canvas.paragraph("foot", title, (MARGIN, y + 5, width), 11, bold=True)
-        y = _draw_table(canvas, table, y + 4, width, _color(story))
+        fills = _entry_fills(table)
+        for part in _parts(table, width) if story.outline else [table]:
+            y = _draw_table(canvas, part, (y + 4, width), _color(story), fills)
     for line in summary.history_sentences(story):
         y = canvas.paragraph("foot", line, (MARGIN, y + 5, width), _SIZE)
     return y
@@ -86,15 +110,44 @@ def _color(story: Story) -> str:
     return INK if not summary.headline(story) else GREEN if story.ends == "reached" else RED
 
 
+def _parts(table: summary.FinalTable, width: float) -> Iterator[summary.FinalTable]:
+    """The table in as many parts, one below the other, as its columns need to stay readable."""
+    names, *columns = (min(size, _SQUEEZED) for size in _natural_widths(_grid(_rows(table))))
+    first = 0
+    for end in range(1, len(columns) + 1):
+        if end == len(columns) or names + sum(columns[first : end + 1]) > width:
+            rows = tuple(evolve(row, cells=row.cells[first:end]) for row in table.rows)
+            yield evolve(table, columns=table.columns[first:end], rows=rows)
+            first = end
+
+
+def _rows(table: summary.FinalTable) -> list[TableRow]:
+    return [TableRow("", tuple(map(TableCell, table.columns))), *table.rows]
+
+
+def _grid(rows: list[TableRow]) -> list[tuple[TableCell, ...]]:
+    return [(TableCell(row.name), *map(_as_drawn, row.cells)) for row in rows]
+
+
+def _entry_fills(table: summary.FinalTable) -> dict[str, str]:
+    cells = (cell for row in table.rows if row.is_entry for cell in row.cells)
+    entries = dict.fromkeys(cell.text for cell in cells if cell.text)
+    return dict(zip(entries, _ENTRY_COLORS, strict=False))
+
+
 def _draw_table(
-    canvas: Canvas, table: summary.FinalTable, y: float, width: float, color: str
+    canvas: Canvas,
+    table: summary.FinalTable,
+    place: tuple[float, float],
+    color: str,
+    fills: dict[str, str],
 ) -> float:
-    rows = [TableRow("", tuple(map(TableCell, table.columns))), *table.rows]
-    grid = [(TableCell(row.name), *map(_as_drawn, row.cells)) for row in rows]
+    """Draw a table at a place, which is its top and its width. Returns its lower edge."""
+    y, width = place
+    rows = _rows(table)
+    grid = _grid(rows)
     widths = _column_widths(grid, width)
     lefts = [*accumulate(widths, initial=MARGIN)]
-    entries = dict.fromkeys(c.text for row in rows if row.is_entry for c in row.cells if c.text)
-    fills = dict(zip(entries, _ENTRY_COLORS, strict=False))
     for row, cells in zip(rows, grid, strict=True):
         is_head = row is rows[0]
         bottom = y + 15
@@ -123,14 +176,18 @@ def _as_drawn(cell: TableCell) -> TableCell:
     return TableCell(text, cell.marked)
 
 
-def _column_widths(grid: list[tuple[TableCell, ...]], total: float) -> list[float]:
-    """Narrow columns get the width of their text, and the others share the rest."""
-    widths = [
+def _natural_widths(grid: list[tuple[TableCell, ...]]) -> list[float]:
+    return [
         max(44, *(lettering.width(cell.text, _SIZE, bold=True) for cell in column))
         + 2 * _PADDING
         + 1
         for column in zip(*grid, strict=True)
     ]
+
+
+def _column_widths(grid: list[tuple[TableCell, ...]], total: float) -> list[float]:
+    """Narrow columns get the width of their text, and the others share the rest."""
+    widths = _natural_widths(grid)
     for done, at in enumerate(sorted(range(len(widths)), key=widths.__getitem__)):
         widths[at] = min(widths[at], total / (len(widths) - done))
         total -= widths[at]

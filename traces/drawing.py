@@ -1,5 +1,6 @@
 """The space-time diagram of a trace, as a `Picture`."""
 
+from functools import partial
 from itertools import pairwise
 from math import hypot
 
@@ -26,6 +27,7 @@ from splitbrain.traces.layout import (
 )
 from splitbrain.traces.messages import LOSSES, MessageFlight
 from splitbrain.traces.naming import with_roles
+from splitbrain.traces.outline_drawing import draw_bands
 from splitbrain.traces.picture import (
     BLUE,
     CODE,
@@ -60,11 +62,12 @@ _STUB_DROP = 12.0
 _LINK_CROSS = 18.0
 
 
-def draw(trace: Trace, fold: bool = True) -> Picture:
+def draw(trace: Trace, fold: bool = True, *, lists_outline: bool = True) -> Picture:
     """The picture of a trace.
 
     Args:
         fold: As for `story`, and shorten it with `folding`.
+        lists_outline: False for a page that has the outline beside the picture.
     """
     if trace.timeline:
         return draw_timeline(story(trace), trace.timeline)
@@ -72,7 +75,7 @@ def draw(trace: Trace, fold: bool = True) -> Picture:
     told = story(trace, fold)
     if fold and not trace.unfolded:
         told = folded(without_idle_lanes(told))
-    diagram = Diagram(told)
+    diagram = Diagram(told, lists_outline=lists_outline)
     spans = state_spans(trace, diagram.story.lanes)
     return evolve(diagram.picture(), hovers=tuple(map(diagram.hover, spans)))
 
@@ -80,10 +83,11 @@ def draw(trace: Trace, fold: bool = True) -> Picture:
 class Diagram:
     """A story that is laid out, and can be drawn whole or in part."""
 
-    def __init__(self, told: Story) -> None:
+    def __init__(self, told: Story, *, lists_outline: bool = True) -> None:
         self.story = told
-        self.layout = lay_out(told, lambda width: _bottom(head(told, width)))
-        self._head = head(told, self.layout.width)
+        head_of = partial(head, told, lists_outline=lists_outline)
+        self.layout = lay_out(told, lambda width: _bottom(head_of(width)))
+        self._head = head_of(self.layout.width)
 
     def picture(self, rows: range | None = None) -> Picture:
         """The whole page, with at least all that lies in these rows."""
@@ -100,13 +104,14 @@ class _Artist(Canvas):
 
     story: Story
     layout: Layout
-    head: tuple[Label, ...]
+    head: Canvas
     #: The rows whose text and messages are drawn.
     visible: range
 
     def finish(self) -> Picture:
         self._decisive_rows()
         self._folded_rows()
+        draw_bands(self, self.story, self.layout)
         self._lifelines()
         self._operations()
         self._partitions()
@@ -127,8 +132,8 @@ class _Artist(Canvas):
             width=self.layout.width,
             height=bottom + MARGIN,
             lines=tuple(self.lines),
-            shapes=tuple(self.shapes),
-            labels=(*self.head, *self.labels),
+            shapes=(*self.head.shapes, *self.shapes),
+            labels=(*self.head.labels, *self.labels),
             title=printable(": ".join(filter(None, (self.story.title, self.story.property)))),
             rows=tuple(pairwise(borders)),
             columns=tuple((lane, column.x) for lane, column in self.layout.columns.items()),
@@ -397,7 +402,7 @@ class _Artist(Canvas):
 
     def _tag_left(self, banner: Banner, width: float) -> float:
         """A tag stands on its wall, or beside the message that it speaks of."""
-        low = MARGIN + GUTTER
+        low = self.layout.episodes.right
         high = self.layout.right - width
         if banner.kind == "trap":
             # Right of the last lane no message flies.
@@ -466,5 +471,5 @@ class _Artist(Canvas):
             self.shapes.append(Shape("fixed", "box", *frame, PALE_MAGENTA, MAGENTA, 0.8))
 
 
-def _bottom(head: tuple[Label, ...]) -> float:
-    return max((label.y + label.height for label in head), default=MARGIN) + 10
+def _bottom(head: Canvas) -> float:
+    return max((label.y + label.height for label in head.labels), default=MARGIN) + 10

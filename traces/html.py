@@ -12,7 +12,7 @@ from splitbrain.traces.drawing import draw
 from splitbrain.traces.naming import with_roles
 from splitbrain.traces.partitions import label
 from splitbrain.traces.story import story, with_senders
-from splitbrain.traces.summary import outcome
+from splitbrain.traces.summary import outcome, outline_entries
 from splitbrain.traces.svg import to_svg
 from splitbrain.traces.trace import Action, Trace
 
@@ -29,7 +29,7 @@ def to_html(trace: Trace) -> str:
     content = story(trace)
     # The next round of a cycle, or the rest of an unfinished run, may deliver what is in flight.
     fold = trace.ending != "open" and not (content.repeated() or trace.recovery)
-    picture = draw(trace)
+    picture = draw(trace, lists_outline=False)
     actions = with_senders(trace)
     steps = [
         step_details(trace, content.lanes, row, actions.get(row), fold)
@@ -42,6 +42,7 @@ def to_html(trace: Trace) -> str:
         picture=picture,
         steps=steps,
         outcome=outcome(content),
+        outline=outline_entries(content, is_whole=True),
         fix=fix,
         changed=changed_fields(trace),
     )

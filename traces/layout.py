@@ -9,7 +9,7 @@ from collections.abc import Callable, Hashable, Iterable
 from functools import lru_cache
 from itertools import accumulate
 
-from attrs import evolve, frozen
+from attrs import evolve, field, frozen
 
 from splitbrain.traces import lettering
 from splitbrain.traces.cells import LaneCell
@@ -30,6 +30,12 @@ TAG_LINE = 12.5
 TAG_PADDING = 6.0
 #: The height of the line that joins the ends of a cut link, with its marks.
 LINK = 12.0
+#: The captions of a long run are as readable as on a page of this width, however wide its own is.
+READABLE_PAGE = 1000.0
+#: The column with the labels of the episodes, and their font size, before `caption_scale`.
+EPISODE_COLUMN = 104.0
+EPISODE_FONT = 9.0
+_LEAST_OUTLINED_PAGE = 700.0
 _LINK_LIMIT = 80.0
 _LEAST_PAGE = 500.0
 _LEFT = 16.0
@@ -87,6 +93,29 @@ class Bar:
 
 
 @frozen
+class EpisodeLabels:
+    """The column between the numbers of the steps and the lanes. A short run has no such column.
+
+    Attributes:
+        lines: The label of each episode, by its first step.
+    """
+
+    scale: float = 1.0
+    width: float = 0.0
+    lines: dict[int, tuple[str, ...]] = field(factory=dict)
+
+    @property
+    def right(self) -> float:
+        """Where the lanes begin."""
+        return MARGIN + GUTTER + self.width
+
+    @property
+    def line_height(self) -> float:
+        """That of a line of a label."""
+        return 1.25 * EPISODE_FONT * self.scale
+
+
+@frozen
 class Layout:
     """Positions in points."""
 
@@ -109,6 +138,7 @@ class Layout:
     ring: float
     #: The end of the lifelines.
     foot: float
+    episodes: EpisodeLabels
 
     def channel_x(self, number: int, flight: MessageFlight) -> float:
         """Where flight `number` waits."""
@@ -179,6 +209,23 @@ def tag_width(lines: tuple[str, ...]) -> float:
     return max((lettering.width(line, 9.5, bold=True) for line in lines), default=0.0) + 14
 
 
+def caption_scale(story: Story, page_width: float) -> float:
+    """How much the captions are enlarged, so that they stay readable when the page is fitted."""
+    return max(1.0, page_width / READABLE_PAGE) if story.outline else 1.0
+
+
+def _episode_labels(story: Story, lanes_width: float) -> EpisodeLabels:
+    if not story.outline:
+        return EpisodeLabels()
+    scale = caption_scale(story, lanes_width)
+    room = (EPISODE_COLUMN - 14) * scale
+    lines = {}
+    for line in story.outline:
+        text = f"{line.numbers} {line.title}"
+        lines[line.steps[0]] = lettering.wrapped(text, room, EPISODE_FONT * scale, bold=True)
+    return EpisodeLabels(scale, EPISODE_COLUMN * scale, lines)
+
+
 def lay_out(story: Story, top: Callable[[float], float]) -> Layout:
     """Positions for `story`.
 
@@ -193,7 +240,11 @@ def lay_out(story: Story, top: Callable[[float], float]) -> Layout:
     position = {lane: place for place, lane in enumerate(story.lanes)}
     right = [position[way.envelope.dst] > position[way.envelope.src] for way in story.flights]
     channels = _channels(story.flights, right)
-    columns, walls, edge = _columns(story, blocks, right, channels)
+    columns, walls, edge = _columns(story, blocks, right, channels, MARGIN + GUTTER)
+    episodes = _episode_labels(story, edge)
+    if story.outline:
+        columns, walls, edge = _columns(story, blocks, right, channels, episodes.right)
+        edge = max(edge, _LEAST_OUTLINED_PAGE - MARGIN)
     labels = [lettering.wrapped(link.label, _LINK_LIMIT, 9.5, bold=True) for link in story.links]
     pitch = max(map(tag_width, labels), default=0.0) + 6
     slots = _slots([("", link.first, link.last + 1) for link in story.links])
@@ -206,7 +257,7 @@ def lay_out(story: Story, top: Callable[[float], float]) -> Layout:
     width = lefts[-1] + MARGIN
     # The label of an operation stands above its call.
     spare = max(0, max(map(tag_height, calls), default=0) - HEADER - _QUIET_GAP)
-    rows, heights = _rows(story, blocks, tags, labels, top(width) + HEADER + spare)
+    rows, heights = _rows(story, blocks, tags, labels, episodes, top(width) + HEADER + spare)
     bars = tuple(
         Bar(edge + pitch * (slot + 0.5) + 3, y, lines)
         for slot, y, lines in zip(slots, heights, labels, strict=True)
@@ -231,6 +282,7 @@ def lay_out(story: Story, top: Callable[[float], float]) -> Layout:
         width=width,
         ring=ring,
         foot=max(rows[-1].bottom, ring) + 18,
+        episodes=episodes,
     )
 
 
@@ -239,12 +291,12 @@ def _columns(
     blocks: dict[tuple[str, int], tuple[TextLine, ...]],
     right: list[bool],
     channels: dict[int, int],
+    x: float,
 ) -> tuple[dict[str, Column], dict[int, float], float]:
-    """Place the lanes from left to right. Returns their columns, the walls and the right edge."""
+    """Place the lanes from `x` on. Returns their columns, the walls and the right edge."""
     columns: dict[str, Column] = {}
     walls: dict[int, float] = {}
     walled = {wall.gap for partition in story.partitions for wall in partition.walls}
-    x = MARGIN + GUTTER
     for place, lane in enumerate(story.lanes):
         text = [
             line.width for (owner, _), block in blocks.items() if owner == lane for line in block
@@ -317,6 +369,7 @@ def _rows(
     blocks: dict[tuple[str, int], tuple[TextLine, ...]],
     tags: dict[int, tuple[tuple[Banner, tuple[str, ...]], ...]],
     labels: list[tuple[str, ...]],
+    episodes: EpisodeLabels,
     y: float,
 ) -> tuple[tuple[LayoutRow, ...], list[float]]:
     """The rows, and the height of each cut link.
@@ -333,7 +386,12 @@ def _rows(
     rows = []
     links = []
     y += _QUIET_GAP if story.operations else _FIRST_GAP
+    label_bottom = y
     for row in range(story.rows):
+        if row in episodes.lines:
+            # An episode is at least as high as its label.
+            y = max(y, label_bottom + _QUIET_GAP)
+            label_bottom = y + len(episodes.lines[row]) * episodes.line_height
         start = y
         dot = y + 5
         for number, (_, lines) in enumerate(tags.get(row, ())):
@@ -352,6 +410,8 @@ def _rows(
             dot = y + 5
             y += max(heights[row], 12.0)
         y = max(y, dot + 2)
+        if row == story.rows - 1:
+            y = max(y, label_bottom)
         rows.append(LayoutRow(start, dot, text, y))
         y += _GAP if row in busy else _QUIET_GAP
     return tuple(rows), links

@@ -20,9 +20,10 @@ from splitbrain.traces.comparison_text import condition
 from splitbrain.traces.crash_losses import crash_loss_text
 from splitbrain.traces.messages import MESSAGE_LOST, MessageFlight, flights
 from splitbrain.traces.naming import with_roles, without_folder
+from splitbrain.traces.outline import OutlineLine, outline
 from splitbrain.traces.partitions import Link, Pair, Partition, cut_links, order_lanes, partitions
 from splitbrain.traces.partitions import label as cut_label
-from splitbrain.traces.plain import short
+from splitbrain.traces.plain import MODEL_ERROR, short
 from splitbrain.traces.scope import may_model_a_crash, scope_text
 from splitbrain.traces.trace import (
     Action,
@@ -99,6 +100,9 @@ class Story:
     bug: KnownBug | None = None
     #: The initial cells of the lanes that are not drawn.
     idle: tuple[LaneCell, ...] = ()
+    outline: tuple[OutlineLine, ...] = ()
+    #: For an error in the model, the function that fails and how.
+    failure: str = ""
 
     def marks(self) -> dict[str, set[int]]:
         """The marked rows, by what is known about them. None need hold the wrong rule."""
@@ -203,7 +207,21 @@ def story(trace: Trace, fold: bool = False) -> Story:
         operations=trace.operations,
         recovery=trace.recovery,
         bug=trace.bug,
+        outline=outline(trace, ways),
+        failure=_failure(trace),
     )
+
+
+def _failure(trace: Trace) -> str:
+    """The note of the failing event, such as `Craq.version_reply raised KeyError: 0`."""
+    action = trace.steps[-1].action
+    if trace.property != MODEL_ERROR or action is None:
+        return ""
+    # The explorer omits that event, and then the last note is about another step.
+    note = action.note.partition("\n")[0]
+    if note not in trace.reason:
+        return ""
+    return f"{action.name} {note}" if action.kind == "property" else note
 
 
 _InRow = TypeVar("_InRow", LaneCell, Banner)

@@ -2,12 +2,14 @@
 
 import re
 from collections.abc import Collection, Iterable, Iterator
+from itertools import groupby
 from textwrap import shorten
 
 from attrs import evolve, frozen
 
 from splitbrain.traces.cells import LaneCell
 from splitbrain.traces.comparison_text import both_outcomes
+from splitbrain.traces.outline import numbers_text
 from splitbrain.traces.plain import MODEL_ERROR
 from splitbrain.traces.scope import amount, listed
 from splitbrain.traces.story import Banner, Story, in_row
@@ -15,6 +17,10 @@ from splitbrain.traces.trace import SURVIVE, ClientOperation, RecoveryPhase, Tab
 
 #: The most characters that are shown of a history.
 LONGEST_HISTORY = 400
+#: The most characters of an exception in a title.
+LONGEST_FAILURE = 120
+#: An outline with more episodes is abridged.
+MOST_EPISODES = 24
 #: A collection inside another, which a reader cannot decode without the model.
 _NESTED = re.compile(r"[({\[][^)}\]]*[({\[]")
 #: A report prints every step of a run that has at most this many.
@@ -30,6 +36,48 @@ class FinalTable:
     rows: tuple[TableRow, ...]
 
 
+@frozen
+class OutlineEntry:
+    """A line of an outline as it is shown, or a remark on the lines that are left out."""
+
+    steps: range
+    story: str
+    result: str = ""
+    is_marked: bool = False
+    #: Its steps repeat forever.
+    repeats: bool = False
+
+    @property
+    def numbers(self) -> str:
+        """Its steps, as `4-7` or `8`."""
+        return numbers_text(self.steps)
+
+
+def outline_entries(story: Story, *, is_whole: bool = False) -> list[OutlineEntry]:
+    """The lines of the outline. Of very many, only the first, the last and the marked are shown."""
+    deciding = story.deciding()
+    repeated = story.repeated()
+    entries = []
+    for line in story.outline:
+        is_marked = not deciding.isdisjoint(line.steps)
+        repeats = line.steps[0] in repeated
+        entries.append(OutlineEntry(line.steps, line.story, line.result, is_marked, repeats))
+    if is_whole or len(entries) <= MOST_EPISODES:
+        return entries
+    ends = MOST_EPISODES // 3
+    kept = {*entries[:ends], *entries[-ends:]}
+    shown = []
+    for is_kept, group in groupby(entries, lambda entry: entry in kept or entry.is_marked):
+        stretch = list(group)
+        if is_kept or len(stretch) == 1:
+            shown += stretch
+        else:
+            steps = range(stretch[0].steps.start, stretch[-1].steps.stop)
+            repeats = stretch[0].repeats
+            shown.append(OutlineEntry(steps, f"… {len(stretch)} episodes", repeats=repeats))
+    return shown
+
+
 def headline(story: Story) -> str:
     """The claim of a run; "" if it makes none."""
     if story.ends == "open" or not story.property:
@@ -37,7 +85,8 @@ def headline(story: Story) -> str:
     if story.ends == "reached":
         return f"Witness: {story.property} is reached"
     if story.property == MODEL_ERROR:
-        return "The model fails"
+        failure = shorten(story.failure, LONGEST_FAILURE, placeholder=" …")
+        return f"The model fails: {failure}" if failure else "The model fails"
     if story.trap and story.trap.bounds:
         return f"Suspected counterexample: {story.property} may be violated"
     return f"Counterexample: {story.property} is violated"

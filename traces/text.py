@@ -13,6 +13,7 @@ from rich.text import Text
 
 from splitbrain.traces.comparison_text import findings, fixed_text, heading
 from splitbrain.traces.console import plain_text
+from splitbrain.traces.lines import broken
 from splitbrain.traces.naming import with_roles
 from splitbrain.traces.plain import MODEL_ERROR
 from splitbrain.traces.steps import steps_list
@@ -23,6 +24,7 @@ from splitbrain.traces.summary import (
     history_lines,
     marks_text,
     operation_text,
+    outline_entries,
     recovery_lines,
     step_lines,
 )
@@ -60,6 +62,8 @@ class StepListing:
             return
         comparison = told.explanation.comparison
         yield from (Text(line, style="magenta") for line in heading(comparison))
+        if told.outline:
+            yield _outline(told, width)
         if self._abridged and self._trace.length > SHORT_RUN and told.deciding():
             yield _marked_steps(told)
             yield Text(f"  {ABRIDGED}", style="dim")
@@ -92,6 +96,26 @@ def whole_trace(trace: Trace) -> RenderableType:
 def trace_text(trace: Trace) -> str:
     """Everything that a trace tells, as plain text."""
     return plain_text(whole_trace(trace))
+
+
+def _outline(told: Story, width: int) -> Text:
+    """One item for each episode, with its changes in a line of their own."""
+    entries = outline_entries(told)
+    digits = max(len(entry.numbers) for entry in entries)
+    text = Text()
+    text.append("outline:\n", style="bold")
+    for entry in entries:
+        mark = ">" if entry.is_marked else "↻" if entry.repeats else " "
+        numbers = f"{mark} {entry.numbers:{digits}}  "
+        margin = " " * len(numbers)
+        room = max(width, len(margin) + 24)
+        story = Text("\n".join(broken(entry.story, room, numbers, f"{margin}  ")) + "\n")
+        story.stylize("bold red" if entry.is_marked else "dim", 0, len(numbers))
+        text.append_text(story)
+        if entry.result:
+            lines = broken(entry.result, room, f"{margin}  ⇒ ", f"{margin}    ")
+            text.append("\n".join(lines) + "\n", style="bold" if entry.is_marked else "")
+    return text
 
 
 def _marked_steps(told: Story) -> RenderableType:

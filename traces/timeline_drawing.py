@@ -63,7 +63,7 @@ class _Artist:
 
     def picture(self) -> Picture:
         canvas = self._canvas
-        canvas.labels += head(self._story, self._width)
+        canvas.labels += head(self._story, self._width).labels
         top = max(label.y + label.height for label in canvas.labels) + 14
         canvas.paragraph("lane", "time", (MARGIN, top, 40), _SIZE, SLATE)
         for lane, x in self._lane_x.items():

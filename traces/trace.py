@@ -315,6 +315,8 @@ class Explanation:
     history_changes: tuple[tuple[str, int, str], ...] = ()
     #: (row, lane, text) of the other fields and the messages that explain a violation at rest.
     waiting: tuple[tuple[str, str, str], ...] = ()
+    #: (step, lane, field, old value, new value) of each change of a field that the property read.
+    writes: tuple[tuple[int, str, str, Any, Any], ...] = ()
 
     @property
     def locates_fix(self) -> bool:

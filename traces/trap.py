@@ -1,6 +1,6 @@
 """The lines that mark a trap in a diagram: its start, and the steps that repeat forever."""
 
-from splitbrain.traces.layout import GUTTER, MARGIN, Layout, tag_height
+from splitbrain.traces.layout import MARGIN, Layout, tag_height
 from splitbrain.traces.picture import INK, RED, Line
 from splitbrain.traces.story import Story
 
@@ -16,7 +16,7 @@ def trap_lines(story: Story, layout: Layout) -> tuple[Line, ...]:
         for banner, words in tags:
             if banner.kind == "trap":
                 y = layout.rows[row].top + tag_height(words) / 2
-                ends = ((MARGIN + GUTTER, y), (layout.width - MARGIN, y))
+                ends = ((layout.episodes.right, y), (layout.width - MARGIN, y))
                 lines.append(Line("trap", ends, RED, 1.2, "dashed"))
     if repeated := story.repeated():
         # They may be the same step.

@@ -8,6 +8,7 @@ from itertools import pairwise
 
 import attrs
 
+from splitbrain.runs.culprits import culprits_of
 from splitbrain.runs.explanation import explain
 from splitbrain.runs.step_code import code_of
 from splitbrain.search.hunt.recovery.stalls import first_stall
@@ -36,7 +37,7 @@ def annotated(trace: Trace, system: System, prop: Property | None, run: Run) -> 
     if isinstance(prop, Linearizability):
         return _with_operations(trace, system, prop, run)
     if not isinstance(prop, Refinement):
-        return trace
+        return attrs.evolve(trace, culprits=culprits_of(trace))
     monitor = Monitor(system, (), system.folds)
     steps = [trace.steps[0]]
     for step, ((_, before), (_, after)) in zip(trace.steps[1:], pairwise(run), strict=True):

@@ -5,7 +5,8 @@ never affects one.
 """
 
 from collections import defaultdict
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Callable, Container, Iterator, Mapping, Sequence
+from contextlib import suppress
 from itertools import pairwise
 from types import MethodType
 from typing import Any, NamedTuple
@@ -38,10 +39,17 @@ class CellChange(NamedTuple):
 
 
 class _EditedView:
-    """A view with some values replaced. It records the names of the fields that are read."""
+    """A view with some values replaced. It records the names of the fields that are read.
 
-    def __init__(self, view: Any, values: Mapping[str, Any], read: set[str]) -> None:
+    Args:
+        derived: The computed attributes that are computed again, from the replaced values.
+    """
+
+    def __init__(
+        self, view: Any, values: Mapping[str, Any], read: set[str], derived: Container[str] = ()
+    ) -> None:
         self.__view = view
+        self.__derived = derived
         self.__values = values
         self.__read = read
 
@@ -52,6 +60,8 @@ class _EditedView:
     def __getattr__(self, name: str) -> Any:
         if name in self.__values:
             return self.__values[name]
+        if name in self.__derived and (getter := _getter(self.__view, name)):
+            return getter(self)
         value = getattr(self.__view, name)
         if isinstance(value, MethodType) and value.__self__ is self.__view:
             return MethodType(value.__func__, self)
@@ -72,6 +82,26 @@ class _EditedView:
 def watched(record: Any, read: set[str]) -> Any:
     """A stand-in for a record, which adds the name of each field that is read to the set."""
     return _EditedView(record, {}, read)
+
+
+def _getter(view: Any, name: str) -> Callable[[Any], Any] | None:
+    """The function of a computed attribute; None for any other name."""
+    attribute = getattr(type(view), name, None)
+    return attribute.fget if isinstance(attribute, property) else None
+
+
+def _derived_fields(read: set[str], views: Sequence[Any]) -> dict[str, set[str]]:
+    """The computed attributes that depend on another field that is read, with all that they read.
+
+    Such an attribute cannot change on its own, so it holds no part of a conflict.
+    """
+    inputs: dict[str, set[str]] = defaultdict(set)
+    for view in views:
+        for name in read:
+            if getter := _getter(view, name):
+                with suppress(Exception):
+                    getter(watched(view, inputs[name]))
+    return {name: fields for name, fields in inputs.items() if fields & read - {"id"}}
 
 
 def _has_field(view: Any, name: str) -> bool:
@@ -132,6 +162,8 @@ class Conflict:
         watchers = {id(v): watched(v, self._read) for views in self.views for v in views}
         self._result = self._evaluate([[watchers[id(v)] for v in views] for views in self.views])
         self.reason = self._result if isinstance(self._result, str) else ""
+        self._derived = _derived_fields(self._read, [v for views in self.views for v in views])
+        self._read = self._read.union(*self._derived.values()) - self._derived.keys()
         #: The fields that the property and its histories read, in the order of their declaration.
         self.fields = _table_fields(self._read, self.views[-1])
         self.cells = [
@@ -173,6 +205,12 @@ class Conflict:
             if not self._decides(self._result_of([each for each in kept if each is not change]))
         ]
         return (needed or kept) if self._left > 0 else []
+
+    def suffices(self, change: CellChange, value: Any, *, keeps_reason: bool = False) -> bool:
+        """Whether the result stays if one of the needed changes writes another value."""
+        edited = [c._replace(value=value) if c is change else c for c in self._sufficient]
+        result = self._result_of(edited)
+        return result == self._result if keeps_reason else self._decides(result)
 
     def repairs(self, views: Sequence[int]) -> Iterator[Cell]:
         """Each final cell of these views in which another value can reverse the result."""
@@ -241,7 +279,7 @@ class Conflict:
             return None
         self._left -= len(changes) + len(self.views[0])
         values = [self._initial(index) for index in range(len(self.views[0]))]
-        states = [[*map(_edited, self.views[0], values)]]
+        states = [[*map(self._edited, self.views[0], values)]]
         by_step: dict[int, list[CellChange]] = defaultdict(list, {self.last: []})
         for change in changes:
             by_step[change.step].append(change)
@@ -249,13 +287,13 @@ class Conflict:
             states.append([*states[-1]])
             for _, (index, name), value in by_step[step]:
                 values[index] = values[index] | {name: value}
-                states[-1][index] = _edited(self.views[step][index], values[index])
+                states[-1][index] = self._edited(self.views[step][index], values[index])
         return self._evaluate(states)
 
     def _result_with(self, cell: Cell, value: Any) -> bool | str | None:
         """The result with another final value in one cell, and the same histories."""
         views = [*self.views[-1]]
-        views[cell[0]] = _edited(views[cell[0]], {cell[1]: value})
+        views[cell[0]] = self._edited(views[cell[0]], {cell[1]: value})
         if self._prop.histories > len(self._prop.folds):
             return self._evaluate([*self.views[:-1], views])
         return self._evaluate([*self.views[-2:-1], views], self._final_histories)
@@ -286,6 +324,5 @@ class Conflict:
                         seen = fold.update(seen, old, new)
             yield seen
 
-
-def _edited(view: Any, values: Mapping[str, Any]) -> Any:
-    return _EditedView(view, values, set())
+    def _edited(self, view: Any, values: Mapping[str, Any]) -> Any:
+        return _EditedView(view, values, set(), self._derived)

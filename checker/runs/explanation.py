@@ -10,8 +10,9 @@ from attrs import evolve, frozen
 
 from splitbrain.host.signals import Timer
 from splitbrain.host.undo import restoring
-from splitbrain.runs.claims import culprits
 from splitbrain.runs.conflict import STATUS_FIELDS, Cell, CellChange, Conflict
+from splitbrain.runs.conflicting_items import writes_of_items
+from splitbrain.runs.culprits import mentioned
 from splitbrain.runs.empty_fields import empty_fields
 from splitbrain.runs.needed_faults import fault_steps, try_faults
 from splitbrain.runs.waiting import waiting_cells
@@ -117,29 +118,54 @@ def _with_conflict(found: Explanation, conflict: Conflict, system: System) -> Ex
     latest = {change.cell: change for change in conflict.changes}
     needed = conflict.needed_changes()
     marked = {change.cell for change in needed if latest[change.cell] is change}
-    named = culprits(conflict.reason, lanes) or lanes
+    named = mentioned(conflict.reason, lanes) or lanes
     acting = {c.cell[0] for c in conflict.changes if c.step == conflict.last}
     suspects = [index for index, lane in enumerate(lanes) if lane in named or index in acting]
     marked.update(conflict.repairs(suspects))
     earlier = [change for change in needed if latest[change.cell] is not change]
     decisive = sorted([*earlier, *(latest[cell] for cell in marked if cell in latest)])
-    table = _Table(conflict, marked, earlier)
+    writes = _writes(conflict, decisive, needed)
+    table = _Table(conflict, marked, earlier, writes)
     names = [*filter(table.is_informative, conflict.fields)] or conflict.fields
     return evolve(
         found,
         columns=tuple(lanes),
         rows=tuple(row for name in names for row in table.rows(name)),
-        changes=tuple((c.step, lanes[c.cell[0]], table.change_text(c)) for c in decisive),
+        changes=tuple((c.step, lanes[c.cell[0]], table.change_text(c)) for c in writes),
+        writes=tuple(
+            (step, lanes[cell[0]], cell[1], table.data(step - 1, cell), table.data(step, cell))
+            for step, cell, _ in conflict.changes
+        ),
     )
+
+
+def _writes(
+    conflict: Conflict, decisive: list[CellChange], needed: list[CellChange]
+) -> list[CellChange]:
+    """The decisive changes. That of a collection gives way to those that wrote its needed items."""
+    writes = {}
+    for change in decisive:
+        is_needed = any(change is other for other in needed)
+        is_alone = all(other.cell == change.cell for other in decisive)
+        items = writes_of_items(conflict, change, is_alone=is_alone) if is_needed else []
+        for write in items or [change]:
+            writes[write.step, write.cell] = write
+    return [writes[key] for key in sorted(writes)]
 
 
 @frozen
 class _Table:
-    """earlier: the decisive changes whose values were overwritten since."""
+    """The final table.
+
+    Attributes:
+        earlier: The decisive changes whose values were overwritten since.
+        writes: The changes that wrote the conflicting values.
+    """
 
     conflict: Conflict
     marked: set[Cell]
     earlier: list[CellChange]
+    writes: list[CellChange]
 
     def is_informative(self, name: str) -> bool:
         """False for a standard field that the model or the run does not use."""
@@ -170,7 +196,7 @@ class _Table:
     def _written_in(self, cell: Cell) -> int:
         if cell not in self.marked:
             return 0
-        return max((c.step for c in self.conflict.changes if c.cell == cell), default=0)
+        return max((c.step for c in self.writes if c.cell == cell), default=0)
 
     def _is_log(self, name: str) -> bool:
         """A tuple of fixed length, such as a ballot, is no log."""
@@ -200,14 +226,15 @@ class _Table:
 
     def change_text(self, change: CellChange) -> str:
         step, cell, _ = change
-        return "; ".join(changes(*({cell[1]: self._data(at, cell)} for at in (step - 1, step))))
+        return "; ".join(changes(*({cell[1]: self.data(at, cell)} for at in (step - 1, step))))
 
     def _text(self, step: int, cell: Cell) -> str:
         if cell not in self.conflict.cells:
             return ""
-        return cell_text(self._data(step, cell))
+        return cell_text(self.data(step, cell))
 
-    def _data(self, step: int, cell: Cell) -> Any:
+    def data(self, step: int, cell: Cell) -> Any:
+        """The value of a cell after a step, as plain data."""
         value = self.conflict.value(step, cell)
         if _is_sequence(value):
             return {"#tup": [self._item(cell, item) for item in value]}

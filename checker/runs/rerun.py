@@ -69,6 +69,7 @@ def explained(
         trace,
         # Equal steps can still add the field names of named tuples, which no file stores.
         steps=again.steps if again.steps == trace.steps else trace.steps,
+        culprits=again.culprits,
         explanation=again.explanation,
         auxiliary=again.auxiliary,
         timeline=again.timeline,

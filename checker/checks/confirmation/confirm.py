@@ -5,6 +5,7 @@ from functools import partial
 
 import attrs
 
+from splitbrain.checks.confirmation.reordering import reorder_runs
 from splitbrain.checks.engines import SearchResult
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.planner import kind_of
@@ -64,6 +65,10 @@ def confirm(plan: Plan, task: Task, found: SearchResult) -> Confirmed:
             elif prop.name not in exploration.systems and exploration.runs.get(prop.name):
                 _confirm_run(plan, task, prop, confirmed)
         _verify_reductions(plan, task, found.monitor, confirmed)
+        if kind_of(plan).finds_shortest:
+            failure = reorder_runs(plan, task.system, found.monitor, exploration)
+            if failure is not exploration.failure:
+                confirmed.exploration = attrs.evolve(exploration, failure=failure)
     except Stopped as stopped:
         confirmed.exploration = attrs.evolve(exploration, stopped=stopped.reason)
     except MemoryError:

@@ -25,6 +25,7 @@ from splitbrain.cli.options.search_options import single_search_options
 from splitbrain.cli.options.selection import Selection
 from splitbrain.cli.output import print_json
 from splitbrain.cli.reports.next_step import FURTHER, NextStep, changed_command
+from splitbrain.cli.reports.json_report import outline_of
 from splitbrain.cli.reports.pictures import Pictures, has_diagram
 from splitbrain.cli.reports.status import StatusLine
 from splitbrain.cli.reports.table_parts import (
@@ -312,6 +313,7 @@ def _finding_facts(
         "doubt": finding.doubt,
         **_scope_facts(table.space, finding.scope),
         "trace_length": len(finding.result.run or ()) - 1,
+        "outline": outline_of(finding.report, finding.result),
         "command": finding.command(table.space),
         "advice": finding.advice(table.space),
         "files": pictures.files.get(_key(table, finding), []),

@@ -32,6 +32,7 @@ from splitbrain.host.processors import cores
 from splitbrain.loading.entry_points import find_entry_point
 from splitbrain.loading.registry import find_installed
 from splitbrain.traces.console import open_console
+from splitbrain.traces.episodes import LONGEST_WITHOUT_OUTLINE
 from splitbrain.traces.errors import TraceError
 from splitbrain.traces.files import read_text, write_whole
 from splitbrain.traces.schedule import load
@@ -243,7 +244,10 @@ def _reworded(stored: Path, text: str) -> bool:
         return True
     old = load(read_text(stored))
     new = load(text)
-    return (old.reason, old.steps) != (new.reason, new.steps)
+    # A long run is ordered by episodes, and one that was stored in another order is as good.
+    is_long = old.length > LONGEST_WITHOUT_OUTLINE
+    is_reordered = is_long and sorted(old.steps) == sorted(new.steps)
+    return old.reason != new.reason or not (old.steps == new.steps or is_reordered)
 
 
 @click.command()

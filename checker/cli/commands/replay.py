@@ -24,6 +24,7 @@ from splitbrain.runs.recording import plan_of, replayed, upgraded
 from splitbrain.runs.rerun import explained, rerun
 from splitbrain.runs.stored import plan_of as plan_of_schedule
 from splitbrain.traces.console import open_console
+from splitbrain.traces.outline_data import outline_data
 from splitbrain.traces.plain import MODEL_ERROR
 from splitbrain.traces.render import render, writable
 from splitbrain.traces.schedule import Schedule, read
@@ -120,6 +121,7 @@ def replay(
             "reason": outcome.why,
             "assumed": list(outcome.assumed),
             "written": written,
+            "outline": outline_data(run) if run and outcome.ok else None,
         }
         print_json(code, {"command": "replay", **facts})
         return code

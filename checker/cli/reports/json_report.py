@@ -5,7 +5,7 @@ from typing import Any
 
 import attrs
 
-from splitbrain.checks.check import Report
+from splitbrain.checks.check import Report, Result
 from splitbrain.checks.client_views import skipped_view_remarks
 from splitbrain.checks.diagnosis.inactivity import inactivity
 from splitbrain.checks.diagnosis.stuck_messages import stuck_message
@@ -61,6 +61,7 @@ def summary(report: Report, selected: Selection, pictures: Pictures) -> dict[str
                 "shortest": r.found is None and not r.property.is_liveness if r.run else None,
                 "trace": next(iter(pictures.files.get(r.property.name, ())), None),
                 "itf": pictures.documents.get(r.property.name),
+                "outline": outline_of(report, r) if r in report.shown else None,
             }
             for r in report.results
         ],
@@ -103,6 +104,18 @@ def summary(report: Report, selected: Selection, pictures: Pictures) -> dict[str
     }
 
 
+def outline_of(report: Report, result: Result) -> list[dict[str, Any]] | None:
+    """The outline of a result's run; None if it has none."""
+    # Imported lazily, because many checks have no trace.
+    from splitbrain.runs.recording import record
+    from splitbrain.traces.episodes import LONGEST_WITHOUT_OUTLINE
+    from splitbrain.traces.outline_data import outline_data
+
+    if result.run is None or len(result.run) - 1 <= LONGEST_WITHOUT_OUTLINE:
+        return None
+    return outline_data(record(report, result))
+
+
 def never_acted(report: Report) -> dict[str, list[str]]:
     """The parts of the model that had no effect, for --json. Only a complete search shows any."""
     found = inactivity(report)
@@ -122,6 +135,7 @@ def livelock_of(report: Report, pictures: Pictures) -> dict[str, Any] | None:
         "cycle": None,
         "trace": next(iter(pictures.files.get(name, ())), None),
         "itf": pictures.documents.get(name),
+        "outline": outline_of(report, report.endless) if report.endless else None,
         "unsought": None,
     }
     match report.exploration.livelock:

@@ -1,0 +1,195 @@
+"""What an episode changes: roles, the fields that the property reads, and what a crash loses."""
+
+import re
+from collections.abc import Iterator, Mapping
+from itertools import pairwise
+from typing import Any, NamedTuple
+
+from attrs import frozen
+
+from splitbrain.traces.changes import STILL_ON_DISK, changes, value_text
+from splitbrain.traces.episodes import Episode
+from splitbrain.traces.plain import NOTHING, is_record, short, with_names
+from splitbrain.traces.trace import Trace
+
+#: A text in a field with one of these names is the role of its process.
+ROLE_FIELDS = ("role", "state", "status", "phase", "mode")
+_BLANK = (NOTHING, {"#set": []}, {"#tup": []}, {"#map": []}, [])
+
+
+@frozen
+class Change:
+    """A change of one process. `step` is the last step that contributes to it.
+
+    Attributes:
+        text: Such as `role: leader`, which gives the new value, or `log: appended x`.
+        is_marked: It writes a value that takes part in the violation.
+    """
+
+    step: int
+    process: str
+    field: str
+    text: str
+    is_marked: bool = False
+
+
+@frozen
+class Loss:
+    """A value that a process had before its crash, and does not get back. It vanishes in `step`."""
+
+    step: int
+    process: str
+    field: str
+    value: str
+
+
+class _Write(NamedTuple):
+    step: int
+    old: Any
+    new: Any
+
+
+class Changes:
+    """The changes of one run."""
+
+    def __init__(self, trace: Trace) -> None:
+        self._trace = trace
+        self._marked = {
+            (step, lane, re.split(r"[:.\[]", text)[0])
+            for step, lane, text in trace.explanation.changes
+        }
+        #: The writes of each field that the property reads, by lane and field.
+        self._read: dict[tuple[str, str], list[_Write]] = {}
+        for step, lane, field, old, new in trace.explanation.writes:
+            self._read.setdefault((lane, field), []).append(_Write(step, old, new))
+        self._losses: list[Loss] = []
+        for step, (before, after) in enumerate(pairwise(trace.steps), 1):
+            for lane in after.state.down:
+                if lane not in before.state.down:
+                    self._losses += self._lost_in_crash(lane, step)
+
+    def losses(self, episode: Episode) -> list[Loss]:
+        """The values that a process loses in an episode."""
+        return [loss for loss in self._losses if episode.first <= loss.step <= episode.last]
+
+    def _lost_in_crash(self, lane: str, crash: int) -> Iterator[Loss]:
+        """A model may lose its state at the crash or later, and may reload it at the restart."""
+        steps = self._trace.steps
+        later = range(crash + 1, len(steps))
+        restart = next((step for step in later if lane not in steps[step].state.down), crash)
+        initial = steps[0].state.processes[lane]
+        restarted = steps[restart].state.processes[lane]
+        for field, old in steps[crash - 1].state.processes[lane].items():
+            new = restarted.get(field, NOTHING)
+            if field in (STILL_ON_DISK, "up") or _is_role(field, old) or old in _BLANK:
+                continue
+            # A collection that is only shorter is not lost as a whole.
+            is_whole = not _has_parts(old) or _is_short_tuple(old, new)
+            is_reset = new in _BLANK or (is_whole and new == initial.get(field))
+            if old == new or not is_reset:
+                continue
+            values = (each.state.processes[lane].get(field) for each in steps[crash : restart + 1])
+            step = next(step for step, value in enumerate(values, crash) if value != old)
+            yield Loss(step, lane, field, value_text(old))
+
+    def of(self, episode: Episode) -> list[Change]:
+        """The changes of roles and of the fields that the property reads, in order."""
+        found = []
+        for lane in self._trace.lanes:
+            written = dict(self._role_writes(lane, episode))
+            for (owner, field), writes in self._read.items():
+                if owner == lane:
+                    written[field] = [w for w in writes if episode.first <= w.step <= episode.last]
+            for field, writes in written.items():
+                found += self._net_changes(lane, field, writes)
+            if not any(written.get(field) for field in (*ROLE_FIELDS, "leads")):
+                found += self._leadership(lane, episode)
+        return sorted(found, key=lambda change: change.step)
+
+    def of_any_field(self, episode: Episode) -> Iterator[Change]:
+        """The differences between the states before and after an episode."""
+        step = episode.last
+        before = self._trace.steps[episode.first - 1].state.processes
+        for lane, fields in self._trace.steps[step].state.processes.items():
+            for field, new in fields.items():
+                if field != STILL_ON_DISK:
+                    for text in _texts(field, before[lane].get(field, NOTHING), new):
+                        yield Change(step, lane, field, text)
+
+    def _role_writes(self, lane: str, episode: Episode) -> Iterator[tuple[str, list[_Write]]]:
+        steps = self._trace.steps
+        for field in ROLE_FIELDS:
+            writes = []
+            for step in range(episode.first, episode.last + 1):
+                old = steps[step - 1].state.processes[lane].get(field, NOTHING)
+                new = steps[step].state.processes[lane].get(field)
+                if _is_role(field, new) and old != new:
+                    writes.append(_Write(step, old, new))
+            yield field, writes
+
+    def _net_changes(self, lane: str, field: str, writes: list[_Write]) -> Iterator[Change]:
+        """The sum of the writes. It is given at each marked step too, whose value may not last."""
+        start = 0
+        for index, write in enumerate(writes):
+            is_marked = (write.step, lane, field) in self._marked
+            if is_marked or index == len(writes) - 1:
+                for text in _texts(field, writes[start].old, write.new):
+                    yield Change(write.step, lane, field, text, is_marked)
+                start = index + 1
+
+    def _leadership(self, lane: str, episode: Episode) -> Iterator[Change]:
+        steps = self._trace.steps
+        for step in range(episode.first, episode.last + 1):
+            has_led = lane in steps[step - 1].state.leads
+            leads = lane in steps[step].state.leads
+            if has_led != leads:
+                yield Change(step, lane, "leads", f"leads: {value_text(leads)}")
+
+
+def _texts(field: str, old: Any, new: Any) -> tuple[str, ...]:
+    """A single value is told by its new value alone, so that equal changes can be told once."""
+    if old == new:
+        return ()
+    if not _has_parts(new) or _is_short_tuple(old, new):
+        return (f"{field}: {value_text(new)}",)
+    old = with_names(old)
+    new = with_names(new)
+    if is_record(old) and is_record(new) and old["type"] == new["type"]:
+        parts = (f"{name} {value_text(new[name])}" for name in new if new[name] != old.get(name))
+        return (f"{field}: now {', '.join(parts)}",)
+    if _is_map(old) and _is_map(new):
+        return tuple(_entry_texts(field, old["#map"], new["#map"]))
+    if old in _BLANK:
+        return (f"{field}: {value_text(new)}",)
+    return changes({field: old}, {field: new})
+
+
+def _entry_texts(field: str, old: list[Any], new: list[Any]) -> Iterator[str]:
+    before = {short(key): value for key, value in old}
+    after = {short(key): value for key, value in new}
+    if removed := [key for key in before if key not in after]:
+        yield f"{field}: removed {', '.join(removed)}"
+    for key, value in after.items():
+        if key in before:
+            yield from _texts(f"{field}[{key}]", before[key], value)
+        else:
+            yield f"{field}[{key}]: {value_text(value)}"
+
+
+def _is_role(field: str, value: Any) -> bool:
+    return field in ROLE_FIELDS and isinstance(value, str)
+
+
+def _is_map(value: Any) -> bool:
+    return isinstance(value, Mapping) and "#map" in value
+
+
+def _has_parts(value: Any) -> bool:
+    return isinstance(value, Mapping | list) and value != NOTHING
+
+
+def _is_short_tuple(old: Any, new: Any) -> bool:
+    """Whether both are tuples of one length without parts, such as ballots."""
+    if not all(isinstance(value, Mapping) and "#tup" in value for value in (old, new)):
+        return False
+    return len(old["#tup"]) == len(new["#tup"]) <= 3 and not any(map(_has_parts, new["#tup"]))
