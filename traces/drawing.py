@@ -472,4 +472,6 @@ class _Artist(Canvas):
 
 
 def _bottom(head: Canvas) -> float:
-    return max((label.y + label.height for label in head.labels), default=MARGIN) + 10
+    edges = [label.y + label.height for label in head.labels]
+    edges += [shape.y + shape.height / 2 + 8 for shape in head.shapes]
+    return max(edges, default=MARGIN) + 10

@@ -5,11 +5,11 @@ from typing import Any
 
 from splitbrain.traces.episodes import Arrival
 from splitbrain.traces.phrases import at_most, clipped, lanes_text
-from splitbrain.traces.plain import is_record, omitted_fields, short, with_names
+from splitbrain.traces.plain import field_text, is_record, omitted_fields, with_names
 from splitbrain.traces.trace import Envelope
 
 #: The most characters of the fields of one message.
-LONGEST_FIELDS = 80
+LONGEST_FIELDS = 110
 #: A field that is too long is clipped if this many characters are left, and otherwise omitted.
 _LEAST_CLIPPED = 30
 
@@ -75,7 +75,7 @@ class MessageTeller:
 
     def _fields_text(self, fields: dict[str, Any]) -> str:
         """As many fields as there is room for. Short ones have the first claim."""
-        whole = {name: f"{name} {short(value)}" for name, value in fields.items()}
+        whole = {name: field_text(name, value) for name, value in fields.items()}
         told = {}
         room = LONGEST_FIELDS
         for name in sorted(whole, key=lambda name: len(whole[name])):

@@ -1,5 +1,7 @@
 """The legend of a diagram: the marks that have no label in the diagram itself."""
 
+import re
+
 from attrs import evolve
 
 from splitbrain.traces import lettering
@@ -72,9 +74,19 @@ def used_marks(story: Story) -> dict[str, str]:
     entries = {mark: meaning for mark, meaning in _MEANINGS.items() if present[mark]}
     if story.folded_rows and not story.explanation.locates_fix:
         entries["folded"] = "folded steps, which repeat those before them"
+    if story.culprits and _rings_marked_cells(story):
+        entries["ring"] = "meets the goal" if story.ends == "reached" else "has a conflicting value"
     if story.marks():
         entries["decisive"] = marks_text(story)
     return entries
+
+
+def _rings_marked_cells(story: Story) -> bool:
+    """Whether the rings come from the final table. Most short runs have those of their reason."""
+    if story.recovery or {*story.culprits} != story.explanation.marked_lanes:
+        return False
+    named = {lane for lane in story.lanes if re.search(rf"\b{re.escape(lane)}\b", story.reason)}
+    return bool(story.outline) or not named.issuperset(story.culprits)
 
 
 def draw_legend(canvas: Canvas, story: Story, y: float, width: float) -> float:

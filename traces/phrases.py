@@ -7,14 +7,27 @@ from splitbrain.traces.scope import listed
 
 #: A list that is more than one item longer is cut to this length.
 MOST_LISTED = 6
+_CLOSERS = {"(": ")", "[": "]", "{": "}"}
 
 
 def clipped(text: str, longest: int) -> str:
-    """The beginning of a long text. It ends between two words if it can, so no number is cut."""
+    """The beginning of a long text. If it can, it ends with a whole item, and closes its brackets."""
     if len(text) <= longest:
         return text
-    words, _, _ = text[:longest].rpartition(" ")
-    return f"{words} …" if len(words) > longest // 3 else f"{text[:longest]}…"
+    closers = ""
+    endings = []
+    for index, letter in enumerate(text[:longest]):
+        if letter in _CLOSERS:
+            closers = _CLOSERS[letter] + closers
+        elif closers.startswith(letter):
+            closers = closers[1:]
+        elif text.startswith(", ", index) and index > longest // 2:
+            endings.append((index, closers))
+    if not endings:
+        return f"{text[:longest]}…"
+    # Of the least nested commas, the last one.
+    index, closers = min(reversed(endings), key=lambda ending: len(ending[1]))
+    return f"{text[:index]}, …{closers}"
 
 
 def at_most(texts: Sequence[str]) -> str:

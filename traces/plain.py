@@ -168,7 +168,7 @@ def _fields(data: Mapping[str, Any]) -> str:
     told = {key: value for key, value in fields.items() if not _empty(value)} or fields
     if len(told) == 1 and is_record(*told.values()):
         return _fields(*told.values())
-    return ", ".join(_field(key, value) for key, value in told.items())
+    return ", ".join(field_text(key, value) for key, value in told.items())
 
 
 def omitted_fields(data: Any) -> list[str]:
@@ -179,7 +179,8 @@ def omitted_fields(data: Any) -> list[str]:
     return empty if len(empty) < len(data) - 1 else []
 
 
-def _field(key: str, value: Any) -> str:
+def field_text(key: str, value: Any) -> str:
+    """One field of a record, as `short` writes it."""
     text = short(value)
     if is_record(value) and value["type"].lower() == key.lower():
         return key + text.removeprefix(value["type"])

@@ -319,6 +319,16 @@ class Explanation:
     writes: tuple[tuple[int, str, str, Any, Any], ...] = ()
 
     @property
+    def marked_lanes(self) -> set[str]:
+        """The lanes that have a marked cell."""
+        return {
+            lane
+            for row in self.rows
+            for lane, cell in zip(self.columns, row.cells, strict=False)
+            if cell.marked
+        }
+
+    @property
     def locates_fix(self) -> bool:
         """Whether a step of the run differs with a fix that is not known to fail."""
         if not self.comparison or not self.comparison.is_fix or self.comparison.violates:

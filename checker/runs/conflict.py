@@ -101,7 +101,8 @@ def _derived_fields(read: set[str], views: Sequence[Any]) -> dict[str, set[str]]
             if getter := _getter(view, name):
                 with suppress(Exception):
                     getter(watched(view, inputs[name]))
-    return {name: fields for name, fields in inputs.items() if fields & read - {"id"}}
+    values = read - {"id", *STATUS_FIELDS}
+    return {name: fields for name, fields in inputs.items() if fields & values}
 
 
 def _has_field(view: Any, name: str) -> bool:

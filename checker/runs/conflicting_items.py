@@ -7,8 +7,11 @@ values of a conflict.
 from collections.abc import Mapping
 from typing import Any
 
+import attrs
+
 from splitbrain.runs.conflict import CellChange, Conflict
 from splitbrain.spec.frozen_dict import FrozenDict
+from splitbrain.spec.values import Id
 
 #: A larger collection is not taken apart.
 MOST_ITEMS = 32
@@ -16,8 +19,12 @@ MOST_ITEMS = 32
 _ABSENT = object()
 
 
-def writes_of_items(conflict: Conflict, change: CellChange, *, is_alone: bool) -> list[CellChange]:
-    """The changes that wrote the items on which the result depends; empty if they are unknown.
+def writes_of_items(
+    conflict: Conflict, change: CellChange, *, is_alone: bool
+) -> dict[Any, CellChange]:
+    """The items on which the result depends, by key, each with the change that wrote it.
+
+    Empty if they are unknown, or if the result also depends on an item that is missing or initial.
 
     Args:
         change: One of `Conflict.needed_changes`.
@@ -25,8 +32,8 @@ def writes_of_items(conflict: Conflict, change: CellChange, *, is_alone: bool) -
             the positions of the entries matter.
     """
     items = _items(change.value)
-    if not 1 < len(items) <= MOST_ITEMS or (type(change.value) is tuple and not is_alone):
-        return []
+    if len(items) > MOST_ITEMS or (type(change.value) is tuple and not is_alone):
+        return {}
     # The first round keeps the conflict that the reason describes, if there are several. The second
     # drops the items that only the words of the reason need.
     for keeps_reason in (True, False):
@@ -36,13 +43,14 @@ def writes_of_items(conflict: Conflict, change: CellChange, *, is_alone: bool) -
             if conflict.suffices(change, fewer, keeps_reason=keeps_reason):
                 items = others
     history = [c for c in conflict.changes if c.cell == change.cell and c.step <= change.step]
-    writes = [_write_of(conflict, change, items, key, history) for key in items]
-    found = [write for write in writes if write is not None]
-    # The result may also depend on what is missing.
-    latest = max(found, key=lambda write: write.step, default=change)
-    if not conflict.suffices(change, latest.value):
-        found.append(change)
-    return found
+    writes = {}
+    for key in items:
+        write = _write_of(conflict, change, items, key, history)
+        if write is None:
+            return {}
+        writes[key] = write
+    latest = max(writes.values(), key=lambda write: write.step, default=change)
+    return writes if conflict.suffices(change, latest.value) else {}
 
 
 def _write_of(
@@ -59,9 +67,16 @@ def _write_of(
             return write
         if earlier == items[key]:
             continue
-        if not conflict.suffices(change, _collection(change.value, items | {key: earlier})):
+        # A later step may change another field of a record than those that are in conflict.
+        with_earlier = _collection(change.value, items | {key: earlier})
+        if not (_is_record(earlier) and conflict.suffices(change, with_earlier)):
             return write
     return None
+
+
+def _is_record(value: Any) -> bool:
+    has_fields = attrs.has(type(value)) or hasattr(value, "_fields")
+    return has_fields and not isinstance(value, Id)
 
 
 def _items(value: Any) -> dict[Any, Any]:

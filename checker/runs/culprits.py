@@ -5,7 +5,7 @@ from collections.abc import Sequence
 
 from splitbrain.runs.claims import culprits
 from splitbrain.traces.outline import has_outline
-from splitbrain.traces.trace import Explanation, Trace
+from splitbrain.traces.trace import Trace
 
 #: Brackets without others inside, a quoted text, or a dotted name such as `n1.2`.
 _VALUE = re.compile(r"""[(\[{][^()\[\]{}]*[)\]}]|(?<!\w)'[^']*'|"[^"]*"|\b\w+(?:\.\w+)+""")
@@ -16,7 +16,7 @@ def culprits_of(trace: Trace) -> tuple[str, ...]:
 
     A short run keeps the processes that its reason names, unless those names are misleading.
     """
-    owners = _owners(trace.explanation)
+    owners = trace.explanation.marked_lanes
     if trace.recovery or not owners:
         return trace.culprits
     if has_outline(trace) or _is_misleading(trace, owners):
@@ -29,15 +29,6 @@ def mentioned(reason: str, lanes: Sequence[str]) -> tuple[str, ...]:
     while _VALUE.search(reason):
         reason = _VALUE.sub(" ", reason)
     return culprits(reason, lanes)
-
-
-def _owners(explanation: Explanation) -> set[str]:
-    return {
-        lane
-        for row in explanation.rows
-        for lane, cell in zip(explanation.columns, row.cells, strict=False)
-        if cell.marked
-    }
 
 
 def _is_misleading(trace: Trace, owners: set[str]) -> bool:

@@ -22,8 +22,10 @@ from splitbrain.search.runs import Run
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.system import System
 from splitbrain.semantics.watchdog import Stopped
+from splitbrain.spec.frozen_dict import FrozenDict
 from splitbrain.spec.properties import Property
 from splitbrain.traces.changes import cell_text, changes, value_text
+from splitbrain.traces.episodes import LONGEST_WITHOUT_OUTLINE
 from splitbrain.traces.plain import order, plain
 from splitbrain.traces.trace import Explanation, TableCell, TableRow, Trap
 
@@ -124,8 +126,15 @@ def _with_conflict(found: Explanation, conflict: Conflict, system: System) -> Ex
     marked.update(conflict.repairs(suspects))
     earlier = [change for change in needed if latest[change.cell] is not change]
     decisive = sorted([*earlier, *(latest[cell] for cell in marked if cell in latest)])
-    writes = _writes(conflict, decisive, needed)
-    table = _Table(conflict, marked, earlier, writes)
+    items = _item_writes(conflict, decisive, needed)
+    # The last change of a collection gives way to those that wrote its conflicting items.
+    by_place = {}
+    for change in decisive:
+        for write in items.get((change.step, change.cell), {None: change}).values():
+            by_place[write.step, write.cell] = write
+    writes = [by_place[place] for place in sorted(by_place)]
+    final_items = {cell: each for (step, cell), each in items.items() if step == latest[cell].step}
+    table = _Table(conflict, marked, earlier, writes, final_items)
     names = [*filter(table.is_informative, conflict.fields)] or conflict.fields
     return evolve(
         found,
@@ -139,18 +148,17 @@ def _with_conflict(found: Explanation, conflict: Conflict, system: System) -> Ex
     )
 
 
-def _writes(
+def _item_writes(
     conflict: Conflict, decisive: list[CellChange], needed: list[CellChange]
-) -> list[CellChange]:
-    """The decisive changes. That of a collection gives way to those that wrote its needed items."""
-    writes = {}
+) -> dict[tuple[int, Cell], dict[Any, CellChange]]:
+    """The `writes_of_items` of each decisive change that has any, by its step and cell."""
+    is_alone = len({change.cell for change in decisive}) == 1
+    found = {}
     for change in decisive:
         is_needed = any(change is other for other in needed)
-        is_alone = all(other.cell == change.cell for other in decisive)
-        items = writes_of_items(conflict, change, is_alone=is_alone) if is_needed else []
-        for write in items or [change]:
-            writes[write.step, write.cell] = write
-    return [writes[key] for key in sorted(writes)]
+        if is_needed and (items := writes_of_items(conflict, change, is_alone=is_alone)):
+            found[change.step, change.cell] = items
+    return found
 
 
 @frozen
@@ -160,12 +168,14 @@ class _Table:
     Attributes:
         earlier: The decisive changes whose values were overwritten since.
         writes: The changes that wrote the conflicting values.
+        items: The conflicting items of the final collections, as far as they are known.
     """
 
     conflict: Conflict
     marked: set[Cell]
     earlier: list[CellChange]
     writes: list[CellChange]
+    items: dict[Cell, dict[Any, CellChange]]
 
     def is_informative(self, name: str) -> bool:
         """False for a standard field that the model or the run does not use."""
@@ -186,12 +196,35 @@ class _Table:
         last = self.conflict.last
         if self._is_log(name) and any(self.conflict.value(last, cell) for cell in cells):
             yield from self._entries(name, cells)
+        elif keys := self._keys_to_show_apart(cells):
+            yield from (self._key_row(name, key, cells) for key in keys)
         else:
             texts = (
                 TableCell(self._text(last, cell), cell in self.marked, self._written_in(cell))
                 for cell in cells
             )
             yield TableRow(name, tuple(texts))
+
+    def _keys_to_show_apart(self, cells: list[Cell]) -> list[Any]:
+        """In a long run, a map has a row for each key, so that its correct entries stay unmarked."""
+        last = self.conflict.last
+        maps = [self.conflict.value(last, cell) for cell in cells if cell in self.conflict.cells]
+        marked = [cell for cell in cells if cell in self.marked]
+        if last <= LONGEST_WITHOUT_OUTLINE or not all(isinstance(m, FrozenDict) for m in maps):
+            return []
+        if not marked or not all(cell in self.items for cell in marked):
+            return []
+        keys = sorted({key for each in maps for key in each}, key=lambda key: order(_plain(key)))
+        return keys if 1 < len(keys) <= MOST_ENTRIES else []
+
+    def _key_row(self, name: str, key: Any, cells: list[Cell]) -> TableRow:
+        texts = []
+        for cell in cells:
+            entries = self.conflict.value(self.conflict.last, cell) or {}
+            text = cell_text(_plain(entries[key])) if key in entries else ""
+            write = self.items.get(cell, {}).get(key)
+            texts.append(TableCell(text, write is not None, write.step if write else 0))
+        return TableRow(f"{name}[{value_text(_plain(key))}]", tuple(texts))
 
     def _written_in(self, cell: Cell) -> int:
         if cell not in self.marked:

@@ -2,7 +2,7 @@
 
 A breadth-first search takes steps in the order of its successors, which interleaves unrelated
 exchanges. The dependencies below only propose an order. It is used if the system takes the same
-actions in that order, and reaches the same state before the step that decides the property.
+actions in that order, and reaches the same state.
 """
 
 from collections.abc import Iterator, Sequence
@@ -41,21 +41,22 @@ class _Access(NamedTuple):
     writes: set[object]
 
 
-def ordered_by_episodes(system: System, run: Run, deciding: int) -> Run:
+def ordered_by_episodes(system: System, run: Run, movable: int) -> Run:
     """The run with fewer episodes, or the run itself.
 
     Args:
-        deciding: This step and all later ones keep their places, and the states before them.
+        movable: The number of steps that may move. The state after them stays, and so does the rest.
     """
-    if not 2 < deciding <= MOST_STEPS:
+    if not 1 < movable <= MOST_STEPS:
         return run
     for pins_faults in (False, True):
-        steps = _steps(system, run[: deciding + 1], pins_faults=pins_faults)
+        # The first step that stays is planned too, because it can continue an episode.
+        steps = _steps(system, run[: movable + 2], movable, pins_faults=pins_faults)
         order = _best_order(steps)
         if _count_episodes(steps, order) >= _count_episodes(steps, sorted(steps)):
             break
-        if earlier := _taken(system, run, order[:-1]):
-            return (*earlier, *run[deciding:])
+        if earlier := _taken(system, run, order[:movable]):
+            return (*earlier, *run[movable + 1 :])
     return run
 
 
@@ -75,7 +76,7 @@ def _taken(system: System, run: Run, order: Sequence[int]) -> Run | None:
     return tuple(moves) if moves[-1][1] == run[len(order)][1] else None
 
 
-def _steps(system: System, run: Run, *, pins_faults: bool) -> dict[int, _Step]:
+def _steps(system: System, run: Run, movable: int, *, pins_faults: bool) -> dict[int, _Step]:
     steps: dict[int, _Step] = {}
     accesses: dict[int, _Access] = {}
     senders: dict[Envelope, list[int]] = {}
@@ -84,7 +85,7 @@ def _steps(system: System, run: Run, *, pins_faults: bool) -> dict[int, _Step]:
     for number, ((_, before), (action, after)) in enumerate(pairwise(run), 1):
         access = _access(system, before, action, after)
         is_fault = action.by_world or before.world.down != after.world.down
-        if action.process is None or number == len(run) - 1 or (pins_faults and is_fault):
+        if action.process is None or number > movable or (pins_faults and is_fault):
             access.writes.add("everything")
         needs = {other for other, earlier in accesses.items() if _depend(earlier, access)}
         sent = None

@@ -20,3 +20,6 @@ for (const episode of episodes) {
     });
   });
 }
+
+// The page opens at the last step. Show as much of the final table below it as there is room for.
+if (!location.hash) diagram.scrollTop = [...rows()].at(-1).offsetTop - diagram.clientHeight / 4;

@@ -24,8 +24,8 @@ from splitbrain.cli.options.deep_options import effort_for, space_of
 from splitbrain.cli.options.search_options import single_search_options
 from splitbrain.cli.options.selection import Selection
 from splitbrain.cli.output import print_json
-from splitbrain.cli.reports.next_step import FURTHER, NextStep, changed_command
 from splitbrain.cli.reports.json_report import outline_of
+from splitbrain.cli.reports.next_step import FURTHER, NextStep, changed_command
 from splitbrain.cli.reports.pictures import Pictures, has_diagram
 from splitbrain.cli.reports.status import StatusLine
 from splitbrain.cli.reports.table_parts import (
