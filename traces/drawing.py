@@ -127,6 +127,7 @@ class _Artist(Canvas):
         self._tags()
         self._texts()
         bottom = draw_foot(self, self.story, self.layout.foot + HEADER, self.layout.width)
+        subject = self.story.failure or self.story.property
         borders = [self._head_bottom() - 4, *(row.bottom + 4 for row in self.layout.rows)]
         return Picture(
             width=self.layout.width,
@@ -134,7 +135,7 @@ class _Artist(Canvas):
             lines=tuple(self.lines),
             shapes=(*self.head.shapes, *self.shapes),
             labels=(*self.head.labels, *self.labels),
-            title=printable(": ".join(filter(None, (self.story.title, self.story.property)))),
+            title=printable(": ".join(filter(None, (self.story.title, subject)))),
             rows=tuple(pairwise(borders)),
             columns=tuple((lane, column.x) for lane, column in self.layout.columns.items()),
         )

@@ -35,7 +35,12 @@ class Change:
 
 @frozen
 class Loss:
-    """A value that a process had before its crash, and does not get back. It vanishes in `step`."""
+    """A value that a process had before its crash, and does not get back.
+
+    Attributes:
+        step: The step in which it vanishes.
+        value: All of the field, or some of its items, as in `item x`.
+    """
 
     step: int
     process: str
@@ -77,20 +82,14 @@ class Changes:
         steps = self._trace.steps
         later = range(crash + 1, len(steps))
         restart = next((step for step in later if lane not in steps[step].state.down), crash)
-        initial = steps[0].state.processes[lane]
-        restarted = steps[restart].state.processes[lane]
-        for field, old in steps[crash - 1].state.processes[lane].items():
-            new = restarted.get(field, NOTHING)
-            if field in (STILL_ON_DISK, "up") or _is_role(field, old) or old in _BLANK:
+        states = [step.state.processes[lane] for step in steps[: restart + 1]]
+        for field, old in states[crash - 1].items():
+            if field in (STILL_ON_DISK, "up") or _is_role(field, old):
                 continue
-            # A collection that is only shorter is not lost as a whole.
-            is_whole = not _has_parts(old) or _is_short_tuple(old, new)
-            is_reset = new in _BLANK or (is_whole and new == initial.get(field))
-            if old == new or not is_reset:
-                continue
-            values = (each.state.processes[lane].get(field) for each in steps[crash : restart + 1])
-            step = next(step for step, value in enumerate(values, crash) if value != old)
-            yield Loss(step, lane, field, value_text(old))
+            values = [state.get(field, NOTHING) for state in states]
+            if value := _lost_value(old, values[restart], values[:crash]):
+                step = next(step for step in range(crash, restart + 1) if values[step] != old)
+                yield Loss(step, lane, field, value)
 
     def of(self, episode: Episode) -> list[Change]:
         """The changes of roles and of the fields that the property reads, in order."""
@@ -144,6 +143,33 @@ class Changes:
             leads = lane in steps[step].state.leads
             if has_led != leads:
                 yield Change(step, lane, "leads", f"leads: {value_text(leads)}")
+
+
+def _lost_value(old: Any, new: Any, earlier: list[Any]) -> str:
+    """What is missing from the new value of a field; "" unless it is empty, smaller or an earlier one."""
+    if old == new or old in _BLANK:
+        return ""
+    if new in _BLANK:
+        return value_text(old)
+    old_items = _items(old)
+    new_items = _items(new)
+    if old_items is None or new_items is None or _is_short_tuple(old, new):
+        return value_text(old) if new in earlier else ""
+    missing = [item for item in old_items if item not in new_items]
+    if not missing or any(item not in old_items for item in new_items):
+        return ""
+    noun = "item" if len(missing) == 1 else "items"
+    return f"{noun} {', '.join(missing)}"
+
+
+def _items(value: Any) -> list[str] | None:
+    """The items of a collection in words; None for any other value."""
+    value = with_names(value)
+    if _is_map(value):
+        return [f"{short(key)}: {value_text(item)}" for key, item in value["#map"]]
+    if isinstance(value, Mapping):
+        value = value.get("#set", value.get("#tup"))
+    return [*map(value_text, value)] if isinstance(value, list) else None
 
 
 def _texts(field: str, old: Any, new: Any) -> tuple[str, ...]:

@@ -53,7 +53,7 @@ class MessageTeller:
                 text += f" from {senders}"
             if receivers != actor or senders == actor:
                 text += f" to {receivers}"
-            texts.append(text)
+            texts.append(text + _repetitions(group))
         return at_most(texts)
 
     def _label(self, envelope: Envelope) -> str:
@@ -101,7 +101,14 @@ def _late_text(alike: Sequence[Arrival], label: str) -> str:
     message = f"{label} of step {first.sent}" if first.sent else f"initial {label}"
     receivers = lanes_text(arrival.envelope.dst for arrival in alike)
     again = " again" if all(arrival.is_repeated for arrival in alike) else ""
-    return f"{sender} {message} reaches {receivers}{again}"
+    count = _repetitions([arrival.envelope for arrival in alike])
+    return f"{sender} {message} reaches {receivers}{again}{count}"
+
+
+def _repetitions(alike: Sequence[Envelope]) -> str:
+    """The number of deliveries of a message, if it reaches some process more than once."""
+    channels = {(envelope.src, envelope.dst) for envelope in alike}
+    return f" ({len(alike)} deliveries)" if len(channels) < len(alike) else ""
 
 
 def _with_a_common_end(envelopes: Iterable[Envelope]) -> list[list[Envelope]]:

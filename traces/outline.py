@@ -108,8 +108,10 @@ def _line(
     if following:
         story += f": {messages.following(following, actor)}"
     result = _changes_text(changes)
-    if trace.property == MODEL_ERROR and episode.last == trace.length:
-        failure = clipped(_action(trace, trace.length).note, LONGEST_VALUE)
+    last = _action(trace, episode.last)
+    # The title of an event without a process has its note already.
+    if trace.property == MODEL_ERROR and episode.last == trace.length and last.process:
+        failure = clipped(last.note, ROOM_FOR_CHANGES)
         result = "; ".join(filter(None, (result, failure)))
     return OutlineLine(
         episode, printable(title), printable(story), printable(result), losses, tuple(changes)
@@ -149,7 +151,9 @@ def _events_text(trace: Trace, flights: Sequence[MessageFlight], steps: Sequence
 def _event_phrase(action: Action) -> str:
     if action.name == action.kind and action.kind in _VERBS:
         return _VERBS[action.kind]
-    return clipped(action_title(action), LONGEST_VALUE)
+    title = clipped(action_title(action), LONGEST_VALUE)
+    peers = [lane for lane in action.reads if lane not in (action.process, action.peer)]
+    return f"{title} (reads {lanes_text(peers)})" if peers else title
 
 
 def _lost_text(lost: Sequence[MessageFlight]) -> str:

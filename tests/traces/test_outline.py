@@ -1,0 +1,256 @@
+"""A long run begins with an outline, which states only what its steps show."""
+
+from xml.etree import ElementTree
+
+import pytest
+from attrs import evolve
+from hypothesis import Phase, given, settings
+
+from splitbrain.traces.drawing import draw
+from splitbrain.traces.html import to_html
+from splitbrain.traces.outline_data import outline_data
+from splitbrain.traces.phrases import clipped
+from splitbrain.traces.schedule import read
+from splitbrain.traces.story import story
+from splitbrain.traces.svg import to_svg
+from splitbrain.traces.text import trace_text
+from splitbrain.traces.trace import Action, Envelope, Explanation, TableCell, TableRow, Trap
+from tests.support.browser import browser, page  # noqa: F401
+from tests.support.counterexamples import STORED, stored_trace
+from tests.support.outlines import assert_true_outline, outline_texts
+from tests.support.pictures import assert_clean
+from tests.support.traces_samples import Run, random_runs
+
+LONG = [path for path in STORED if read(path).length > 12]
+
+
+def letter(src, dst, name, **fields):
+    return Envelope(src, dst, {"type": name, **fields})
+
+
+def padded(run, lane="n1"):
+    """The run with a last episode that makes it long."""
+    for _ in range(13):
+        run.local(lane, "tick")
+    return run
+
+
+def told(run, **parts):
+    trace = padded(run).trace(**parts)
+    assert_true_outline(trace)
+    return outline_texts(trace)[:-1]
+
+
+@pytest.mark.release(ci=6)
+@pytest.mark.parametrize("path", LONG, ids=lambda path: path.stem)
+def test_the_outline_of_a_stored_counterexample_is_true(path):
+    assert_true_outline(stored_trace(path))
+
+
+@pytest.mark.release(ci=1)
+@pytest.mark.parametrize("keeps", [False, True])
+def test_the_outline_of_a_random_run_is_true_and_overlaps_nothing(keeps):
+    @settings(max_examples=25, deadline=None, derandomize=True, phases=[Phase.generate])
+    @given(random_runs(keeps=keeps))
+    def check(run):
+        trace = padded(run, run.lanes[0]).trace()
+        assert_true_outline(trace)
+        assert_clean(draw(trace))
+
+    check()
+
+
+def test_only_a_run_of_more_than_twelve_steps_with_a_claim_has_an_outline():
+    trace = padded(Run("n1")).trace()
+    assert outline_texts(trace) == ["1-13 n1 tick (13 times)"]
+    for other in (evolve(trace, steps=trace.steps[:-1]), evolve(trace, ending="open")):
+        assert outline_data(other) is None
+        for text in (trace_text(other), to_html(other)):
+            assert "outline:\n" not in text and 'id="outline"' not in text
+
+
+def test_a_late_broadcast_is_one_episode_and_different_replies_stay_apart():
+    asks = [letter("n1", lane, "Ask", term=1) for lane in ("n2", "n3")]
+    yes = letter("n2", "n1", "Vote", term=1, granted=True)
+    no = letter("n3", "n1", "Vote", term=1, granted=False)
+    run = Run("n1", "n2", "n3").local("n1", "campaign", *asks).pause("n3").resume("n3")
+    run.deliver(asks[0], "Ask", yes).deliver(asks[1], "Ask", no)
+    run.deliver(yes, "Vote", leads="term 1").deliver(no, "Vote")
+    assert told(run) == [
+        "1 n1 campaign",
+        "2 n3 pauses",
+        "3 n3 resumes",
+        "4-7 n1's Ask(term 1) of step 1 reaches n2 n3: Vote(granted true) from n2 to n1,"
+        " Vote(granted false) from n3 to n1 ⇒ n1 leads: true",
+    ]
+
+
+def test_equal_messages_between_different_pairs_are_not_told_as_one():
+    first = [letter("n1", lane, "Go") for lane in ("n2", "n3")]
+    second = [letter("n2", "n4", "Pass"), letter("n3", "n5", "Pass")]
+    run = Run("n1", "n2", "n3", "n4", "n5").local("n1", "start", *first)
+    run.deliver(first[0], "Go", second[0]).deliver(first[1], "Go", second[1])
+    run.deliver(second[0], "Pass").deliver(second[1], "Pass")
+    assert told(run) == ["1-5 n1 start: Go to n2 n3, Pass from n2 to n4, Pass from n3 to n5"]
+
+
+def test_a_field_that_becomes_empty_is_told_again():
+    ask = letter("n1", "n2", "Ask", log={"#tup": [1]})
+    answer = letter("n2", "n1", "Answer", term=1, log={"#tup": []})
+    run = Run("n1", "n2").local("n1", "ask", ask).deliver(ask, "Ask", answer)
+    assert told(run.deliver(answer, "Answer")) == [
+        "1-3 n1 ask: Ask(log (1)) to n2, Answer(term 1, log ()) from n2"
+    ]
+
+
+def test_faults_of_the_network():
+    ping = letter("n1", "n2", "Ping")
+    run = Run("n1", "n2").local("n1", "ping", ping).duplicate(ping).deliver(ping, "Ping")
+    run.deliver(ping, "Ping").local("n1", "ping", ping).drop(ping)
+    run.cut(("n1", "n2"), ("n2", "n1")).heal()
+    assert told(run) == [
+        "1 n1 ping",
+        "2 the network duplicates Ping from n1 to n2",
+        "3-4 n1's Ping of step 1 reaches n2 (2 deliveries)",
+        "5 n1 ping",
+        "6 the network loses Ping from n1 to n2",
+        "7 partition: n1 | n2",
+        "8 the partition heals",
+    ]
+
+
+def test_a_set_network_delivers_a_message_again_and_after_it_is_sent_again():
+    ping = letter("n1", "n2", "Ping")
+    run = Run("n1", "n2", keeps=True).local("n1", "ping", ping).deliver(ping, "Ping")
+    run.local("n2", "wait").deliver(ping, "Ping").local("n1", "ping", ping).deliver(ping, "Ping")
+    assert told(run) == [
+        "1-2 n1 ping: Ping to n2",
+        "3 n2 wait",
+        "4 n1's Ping of step 1 reaches n2 again",
+        "5-6 n1 ping: Ping to n2",
+    ]
+
+
+@pytest.mark.parametrize(
+    ("crashed", "restarted", "forgotten"),
+    [
+        ({"term": 0}, {}, "term 2"),
+        ({}, {"term": 1}, "term 2"),
+        ({"log": {"#tup": ["a"]}}, {}, "log item b"),
+        ({"log": {"#tup": []}}, {}, "log (a, b)"),
+        # The restart reads these values from a disk.
+        ({"term": 0}, {"term": 2}, None),
+        ({"log": {"#tup": []}}, {"log": {"#tup": ["a"]}}, "log item b"),
+        # A new incarnation is no loss.
+        ({}, {"term": 3}, None),
+    ],
+)
+def test_what_a_crash_loses(crashed, restarted, forgotten):
+    run = Run("n1", term=0, log={"#tup": []}).local("n1", "elect", term=1)
+    run.local("n1", "write", term=2, log={"#tup": ["a", "b"]}).crash("n1", **crashed)
+    run.step(Action("restart", "restart", "n1"), restarted, down=())
+    ending = f", and forgets {forgotten}" if forgotten else ""
+    assert told(run)[-1].partition(" ⇒")[0] == f"3-4 n1 crashes and restarts{ending}"
+
+
+def test_a_marked_value_is_told_although_its_episode_overwrites_it():
+    ping = letter("n1", "n1", "Ping")
+    run = Run("n1", vote=0).local("n1", "vote", ping, vote=1).deliver(ping, "Ping", vote=2)
+    writes = ((1, "n1", "vote", 0, 1), (2, "n1", "vote", 1, 2))
+    assert told(run, explanation=Explanation(writes=writes))[0].endswith("⇒ n1 vote: 2")
+    run = Run("n1", vote=0).local("n1", "vote", ping, vote=1).deliver(ping, "Ping", vote=2)
+    explanation = Explanation(writes=writes, changes=((1, "n1", "vote: 0 → 1"),))
+    assert told(run, explanation=explanation)[0].endswith("⇒ n1 vote: 1, vote: 2")
+
+
+def test_a_cycle_begins_a_new_episode():
+    trace = padded(Run("n1")).trace(trap=Trap(3, loop=10))
+    assert outline_texts(trace) == ["1-10 n1 tick (10 times)", "11-13 n1 tick (3 times)"]
+    assert "↻ 11-13" in trace_text(trace)
+
+
+def test_very_many_episodes_are_abridged_except_on_the_page_and_in_the_data():
+    run = Run("n1", "n2")
+    for _ in range(30):
+        run.local("n1", "tick").local("n2", "tick")
+    trace = run.trace(explanation=Explanation(faults=(30,)))
+    outline = " ".join(trace_text(trace).partition("outline:")[2].partition("\n\n")[0].split())
+    assert "8 n2 tick 9-29 … 21 episodes > 30 n2 tick 31-52 … 22 episodes 53 n1 tick" in outline
+    assert len(outline_data(trace)) == to_html(trace).count('name="episode"') == 60
+
+
+def test_a_long_value_is_clipped_after_a_whole_item():
+    assert clipped("Entry(term 1, ballot (12, n1), value 123456)", 38) == (
+        "Entry(term 1, ballot (12, n1), …)"
+    )
+    assert clipped("x" * 50, 10) == "x" * 10 + "…"
+
+
+def test_the_text_of_a_model_stays_text():
+    nasty = "<script>&amp;\"'[bold]\n\x1b[2J"
+    ask = letter("n1", "n2", nasty, **{nasty: nasty, "long": "x" * 5000})
+    run = Run("n1", "n2", role="", note="").local("n1", nasty, ask, role=nasty, note=nasty * 200)
+    trace = padded(run.deliver(ask, nasty).crash("n1", note="").restart("n1")).trace()
+    assert_true_outline(trace)
+    assert all(len(line.text) < 600 for line in story(trace).outline)
+    picture = draw(trace)
+    assert_clean(picture)
+    texts = ElementTree.fromstring(to_svg(picture)).iterfind(".//*[@class='outline']")
+    assert any("<script>&amp;" in (each.text or "") for each in texts)
+    assert to_html(trace).count("<script>") == 1
+    outline = trace_text(trace).partition("outline:")[2].partition("\n\n")[0]
+    assert "[bold] \\x1b[2J" in " ".join(outline.split()) and "\x1b" not in outline
+
+
+def twelve_processes():
+    """Forty steps, and a final table whose values are too wide for one row."""
+    lanes = [f"n{number}" for number in range(1, 13)]
+    run = Run(*lanes, log="")
+    value = "Record(ballot (1, n1), status accepted, value something)"
+    for leader in lanes[:4]:
+        others = [lane for lane in lanes if lane != leader][-9:]
+        accepts = [letter(leader, lane, "Accept", ballot=leader, value=value) for lane in others]
+        run.local(leader, "propose", *accepts, log=value)
+        for accept in accepts:
+            run.deliver(accept, "Accept", log=f"{value} from {leader}")
+    row = TableRow("log", tuple(TableCell(value, marked=lane == "n12") for lane in lanes))
+    return run.trace("n12", explanation=Explanation(tuple(lanes), (row,)))
+
+
+def test_the_captions_of_a_large_diagram_are_readable_at_1600_pixels():
+    picture = draw(twelve_processes())
+    assert_clean(picture)
+    assert picture.width > 2500
+    for role in ("head", "outline", "episode", "table"):
+        sizes = [label.size for label in picture.labels if label.role == role]
+        assert min(sizes) * 1600 / picture.width >= 12, role
+    cells = " ".join(label.text for label in picture.labels if label.role == "table")
+    assert cells.count("status accepted, value something)") == 12
+
+
+def test_each_episode_is_a_band_around_its_steps():
+    trace = twelve_processes()
+    picture = draw(trace)
+    bands = [shape for shape in picture.shapes if shape.role == "episode"]
+    numbers = {label.text: label.y for label in picture.labels if label.role == "step"}
+    for line, band in zip(story(trace).outline, bands, strict=True):
+        inside = [step for step, y in numbers.items() if abs(y + 7 - band.y) < band.height / 2]
+        assert inside == [*map(str, line.steps)]
+    labels = " ".join(label.text for label in picture.labels if label.role == "episode")
+    assert labels == "1-10 n1 propose 11-20 n2 propose 21-30 n3 propose 31-40 n4 propose"
+
+
+@pytest.mark.release
+def test_a_line_of_the_page_opens_its_steps(page, tmp_path):  # noqa: F811
+    file = tmp_path / "run.html"
+    file.write_text(to_html(twelve_processes()), encoding="utf-8")
+    page.set_viewport_size({"width": 1600, "height": 900})
+    page.goto(file.as_uri())
+    links = page.locator("#outline a:visible")
+    assert links.count() == 0
+    page.click("text=11-20 >> visible=true >> nth=0")
+    assert links.count() == page.locator(".row.episode").count() == 10
+    assert page.inner_text("#position") == "11 of 40"
+    links.nth(3).click()
+    page.wait_for_selector("#position:text('14 of 40')")
+    assert page.inner_text("aside section:visible h2").startswith("Step 14: ")
