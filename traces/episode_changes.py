@@ -146,7 +146,7 @@ class Changes:
 
 
 def _lost_value(old: Any, new: Any, earlier: list[Any]) -> str:
-    """What is missing from the new value of a field; "" unless it is empty, smaller or an earlier one."""
+    """What a field has lost; "" unless its new value is empty, smaller or an earlier one."""
     if old == new or old in _BLANK:
         return ""
     if new in _BLANK:

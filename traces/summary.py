@@ -20,7 +20,7 @@ LONGEST_HISTORY = 400
 #: The most characters of an exception in a title.
 LONGEST_FAILURE = 120
 #: An outline with more episodes is abridged.
-MOST_EPISODES = 24
+MOST_EPISODES = 30
 #: A collection inside another, which a reader cannot decode without the model.
 _NESTED = re.compile(r"[({\[][^)}\]]*[({\[]")
 #: A report prints every step of a run that has at most this many.

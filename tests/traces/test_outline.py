@@ -175,7 +175,7 @@ def test_very_many_episodes_are_abridged_except_on_the_page_and_in_the_data():
         run.local("n1", "tick").local("n2", "tick")
     trace = run.trace(explanation=Explanation(faults=(30,)))
     outline = " ".join(trace_text(trace).partition("outline:")[2].partition("\n\n")[0].split())
-    assert "8 n2 tick 9-29 … 21 episodes > 30 n2 tick 31-52 … 22 episodes 53 n1 tick" in outline
+    assert "10 n2 tick 11-29 … 19 episodes > 30 n2 tick 31-50 … 20 episodes 51 n1 tick" in outline
     assert len(outline_data(trace)) == to_html(trace).count('name="episode"') == 60
 
 
