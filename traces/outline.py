@@ -97,9 +97,9 @@ def _line(
     changes = _changes_to_tell(episode, all_changes, losses)
     messages = MessageTeller()
     if episode.events:
-        title = _events_text(trace, flights, episode.events)
-        story = title + _losses_text(losses, _action(trace, episode.first).process)
         actor = _action(trace, episode.first).process
+        title = _events_text(trace, flights, episode.events)
+        story = title + _reads_text(trace, episode.events) + _losses_text(losses, actor)
     else:
         title = late_title(episode.late)
         story = messages.late(episode.late) + _losses_text(losses, None)
@@ -151,9 +151,15 @@ def _events_text(trace: Trace, flights: Sequence[MessageFlight], steps: Sequence
 def _event_phrase(action: Action) -> str:
     if action.name == action.kind and action.kind in _VERBS:
         return _VERBS[action.kind]
-    title = clipped(action_title(action), LONGEST_VALUE)
-    peers = [lane for lane in action.reads if lane not in (action.process, action.peer)]
-    return f"{title} (reads {lanes_text(peers)})" if peers else title
+    return clipped(action_title(action), LONGEST_VALUE)
+
+
+def _reads_text(trace: Trace, steps: Sequence[int]) -> str:
+    peers = []
+    for step in steps:
+        action = _action(trace, step)
+        peers += [lane for lane in action.reads if lane not in (action.process, action.peer)]
+    return f" (reads {lanes_text(peers)})" if peers else ""
 
 
 def _lost_text(lost: Sequence[MessageFlight]) -> str:

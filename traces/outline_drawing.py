@@ -4,7 +4,6 @@ from splitbrain.traces import lettering
 from splitbrain.traces.canvas import Canvas
 from splitbrain.traces.layout import EPISODE_FONT, GUTTER, MARGIN, Layout
 from splitbrain.traces.picture import (
-    BLUE,
     GREY,
     INK,
     PALE,
@@ -31,10 +30,11 @@ def draw_outline(canvas: Canvas, story: Story, y: float, width: float) -> None:
         top = y + 2
         y = top + _PADDING
         canvas.paragraph("outline", _numbers(entry), (MARGIN + 4, y, indent - 8), _SIZE, bold=True)
-        y = canvas.paragraph("outline", entry.story, (left, y, room), _SIZE)
-        if entry.result:
+        events, result = entry.parts(lambda text: lettering.width(text, _SIZE) <= room)
+        y = canvas.paragraph("outline", events, (left, y, room), _SIZE)
+        if result:
             box = (left + 10, y, room - 10)
-            y = canvas.paragraph("outline", f"⇒ {entry.result}", box, _SIZE, BLUE)
+            y = canvas.paragraph("outline", f"⇒ {result}", box, _SIZE)
         y += _PADDING
         fill = PALE_AMBER if entry.is_marked else PALE
         frame = (MARGIN + width / 2, (top + y) / 2, width, y - top)

@@ -1,7 +1,7 @@
 """The words before and after the steps of a diagram, for every format."""
 
 import re
-from collections.abc import Collection, Iterable, Iterator
+from collections.abc import Callable, Collection, Iterable, Iterator
 from itertools import groupby
 from textwrap import shorten
 
@@ -51,6 +51,13 @@ class OutlineEntry:
     def numbers(self) -> str:
         """Its steps, as `4-7` or `8`."""
         return numbers_text(self.steps)
+
+    def parts(self, fits: Callable[[str], bool]) -> tuple[str, str]:
+        """The story and the result. If both fit into one line, the first part has both."""
+        if not self.result:
+            return self.story, ""
+        whole = f"{self.story} ⇒ {self.result}"
+        return (whole, "") if fits(whole) else (self.story, self.result)
 
 
 def outline_entries(story: Story, *, is_whole: bool = False) -> list[OutlineEntry]:

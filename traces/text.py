@@ -99,22 +99,23 @@ def trace_text(trace: Trace) -> str:
 
 
 def _outline(told: Story, width: int) -> Text:
-    """One item for each episode, with its changes in a line of their own."""
+    """One item for each episode, whose changes begin a new line unless all fits into one."""
     entries = outline_entries(told)
     digits = max(len(entry.numbers) for entry in entries)
+    margin = " " * (digits + 4)
+    room = max(width, len(margin) + 24)
     text = Text()
     text.append("outline:\n", style="bold")
     for entry in entries:
         mark = ">" if entry.is_marked else "↻" if entry.repeats else " "
         numbers = f"{mark} {entry.numbers:{digits}}  "
-        margin = " " * len(numbers)
-        room = max(width, len(margin) + 24)
-        story = Text("\n".join(broken(entry.story, room, numbers, f"{margin}  ")) + "\n")
-        story.stylize("bold red" if entry.is_marked else "dim", 0, len(numbers))
-        text.append_text(story)
-        if entry.result:
-            lines = broken(entry.result, room, f"{margin}  ⇒ ", f"{margin}    ")
-            text.append("\n".join(lines) + "\n", style="bold" if entry.is_marked else "")
+        events, result = entry.parts(lambda whole: len(margin + whole) <= room)
+        item = Text("\n".join(broken(events, room, numbers, f"{margin}  ")) + "\n")
+        item.stylize("bold red" if entry.is_marked else "dim", 0, len(numbers))
+        text.append_text(item)
+        if result:
+            lines = broken(result, room, f"{margin}  ⇒ ", f"{margin}    ")
+            text.append("\n".join(lines) + "\n")
     return text
 
 

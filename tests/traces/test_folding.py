@@ -44,7 +44,9 @@ def test_a_repetition_is_folded_after_its_first_round():
 @pytest.mark.parametrize(("length", "shown"), [(SHORT_RUN, SHORT_RUN), (SHORT_RUN + 1, 1)])
 def test_only_a_long_run_is_abridged(length, shown):
     text = plain_text(StepListing(counting(range(length)), abridged=True))
-    assert text.count("n1 add") == shown
+    outline, _, steps = text.partition("\n\n")
+    assert f"n1 add ({length} times)" in outline
+    assert steps.count("n1 add") == shown
     assert f"where the conflicting values were written (step {length})" in text
 
 

@@ -1,5 +1,7 @@
 """The JSON object of `check --json`."""
 
+import sys
+from contextlib import redirect_stdout
 from enum import Enum
 from typing import Any
 
@@ -113,7 +115,13 @@ def outline_of(report: Report, result: Result) -> list[dict[str, Any]] | None:
 
     if result.run is None or len(result.run) - 1 <= LONGEST_WITHOUT_OUTLINE:
         return None
-    return outline_data(record(report, result))
+    try:
+        with redirect_stdout(sys.stderr):
+            return outline_data(record(report, result))
+    except Exception as error:
+        # Recording runs the checked code again, which must not cost the result of the search.
+        failure_of(error).tell()
+        return None
 
 
 def never_acted(report: Report) -> dict[str, list[str]]:
