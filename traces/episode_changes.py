@@ -14,7 +14,7 @@ from splitbrain.traces.trace import Trace
 
 #: A text in a field with one of these names is the role of its process.
 ROLE_FIELDS = ("role", "state", "status", "phase", "mode")
-_BLANK = (NOTHING, {"#set": []}, {"#tup": []}, {"#map": []}, [])
+_BLANK: tuple[Any, ...] = (NOTHING, {"#set": []}, {"#tup": []}, {"#map": []}, [])
 
 
 @frozen
@@ -93,7 +93,7 @@ class Changes:
 
     def of(self, episode: Episode) -> list[Change]:
         """The changes of roles and of the fields that the property reads, in order."""
-        found = []
+        found: list[Change] = []
         for lane in self._trace.lanes:
             written = dict(self._role_writes(lane, episode))
             for (owner, field), writes in self._read.items():

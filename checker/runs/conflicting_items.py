@@ -42,10 +42,9 @@ def writes_of_items(
             fewer = _collection(change.value, others)
             if conflict.suffices(change, fewer, keeps_reason=keeps_reason):
                 items = others
-    history = [c for c in conflict.changes if c.cell == change.cell and c.step <= change.step]
     writes = {}
     for key in items:
-        write = _write_of(conflict, change, items, key, history)
+        write = _write_of(conflict, change, items, key)
         if write is None:
             return {}
         writes[key] = write
@@ -58,10 +57,12 @@ def _write_of(
     change: CellChange,
     items: dict[Any, Any],
     key: Any,
-    history: list[CellChange],
 ) -> CellChange | None:
     """The change since which one item has been good for the result; None if it always was."""
-    for write in reversed(history):
+    history = [
+        each for each in conflict.changes if each.cell == change.cell and each.step <= change.step
+    ]
+    for write in history[::-1]:
         earlier = _items(conflict.value(write.step - 1, change.cell)).get(key, _ABSENT)
         if earlier is _ABSENT:
             return write
