@@ -11,9 +11,6 @@ from splitbrain.traces.faults import FAULTS
 from splitbrain.traces.messages import LOSSES, MessageFlight
 from splitbrain.traces.trace import Action, Envelope, Trace
 
-#: A run with more steps is long: it gets an outline.
-LONGEST_WITHOUT_OUTLINE = 12
-
 #: The kinds of steps that take a process down, harm its disk or bring it back.
 _OUTAGE_STEPS = {
     "restart",

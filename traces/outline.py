@@ -15,7 +15,8 @@ from splitbrain.traces.actions import action_text, action_title
 from splitbrain.traces.characters import printable
 from splitbrain.traces.episode_changes import ROLE_FIELDS, Change, Changes, Loss
 from splitbrain.traces.episode_messages import MessageTeller, late_title, message_name
-from splitbrain.traces.episodes import LONGEST_WITHOUT_OUTLINE, Episode, episodes
+from splitbrain.traces.episodes import Episode, episodes
+from splitbrain.traces.lengths import LONGEST_WITHOUT_OUTLINE
 from splitbrain.traces.messages import LOSSES, MessageFlight
 from splitbrain.traces.phrases import at_most, clipped, lanes_text
 from splitbrain.traces.plain import MODEL_ERROR

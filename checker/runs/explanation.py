@@ -25,7 +25,7 @@ from splitbrain.semantics.watchdog import Stopped
 from splitbrain.spec.frozen_dict import FrozenDict
 from splitbrain.spec.properties import Property
 from splitbrain.traces.changes import cell_text, changes, value_text
-from splitbrain.traces.episodes import LONGEST_WITHOUT_OUTLINE
+from splitbrain.traces.lengths import LONGEST_WITHOUT_OUTLINE
 from splitbrain.traces.plain import order, plain
 from splitbrain.traces.trace import Explanation, TableCell, TableRow, Trap
 

@@ -236,6 +236,7 @@ def test_json_has_the_scope_and_the_results(command: Command, ring: str) -> None
             "suspected_at": [],
             "shortest": True,
             "trace": None,
+            "outline": None,
             "itf": None,
         }
     ]

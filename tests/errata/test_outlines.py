@@ -1,20 +1,22 @@
 """The reports of the published errors tell their stories, and mark the right processes and steps."""
 
 import json
+from pathlib import Path
 
 import pytest
 
 from splitbrain import check
+from splitbrain.loading.registry import find
+from splitbrain.runs.rerun import rerun
 from splitbrain.traces.dot import to_dot
 from splitbrain.traces.drawing import draw
 from splitbrain.traces.html import to_html
 from splitbrain.traces.mermaid import to_mermaid
 from splitbrain.traces.render import render
+from splitbrain.traces.schedule import read
 from splitbrain.traces.story import story
 from splitbrain.traces.svg import to_svg
 from splitbrain.traces.text import trace_text
-from tests.errata import test_published_runs as published
-from tests.errata.test_published_runs import exchange, n1, n2, n3, n4, n5
 from tests.support.outlines import assert_true_outline, outline_texts
 from tests.support.pictures import assert_clean
 from tests.support.places import ROOT
@@ -31,18 +33,20 @@ def marked_cells(trace):
     }
 
 
-def lost_promise():
-    run = published.forget_a_promise("made_live.py:MadeLive")
-    exchange(run, "Prepare", "Promise", n2, n4)
-    run.timeout(n1, "propose")
-    exchange(run, "Accept", "Ack", n1, n3, n5, slot=1)
-    run.timeout(n2, "propose")
-    exchange(run, "Accept", "Ack", n2, n3, n4, slot=1)
-    return run.trace()
+def replayed(name):
+    """One of the runs that test_published_runs.py scripts."""
+    schedule = read(Path(__file__).with_name("runs") / f"{name}.trace")
+    trace, outcome = rerun(schedule, find(str(ERRATA / schedule.model)))
+    assert outcome.ok
+    return trace
+
+
+def searched(model, name, **budgets):
+    return check(find(str(ERRATA / model)).protocol(), workers=1, **budgets).traces[name]
 
 
 def test_a_forgotten_promise_takes_six_lines():
-    trace = lost_promise()
+    trace = replayed("lost-promise")
     assert outline_texts(trace) == [
         "1-3 n2 campaign: Prepare(ballot (1, n2)) to n3, Promise from n3 ⇒ n2 role: candidate",
         "4-7 n3 crashes and restarts, and forgets promised (1, n2): Rebuild(life 1) to n1,"
@@ -65,7 +69,7 @@ def test_a_forgotten_promise_takes_six_lines():
 
 @pytest.mark.parametrize("suffix", [".trace", ".json"])
 def test_a_replay_has_the_outline_as_data_and_rings_those_that_disagree(suffix, command, tmp_path):
-    trace = published.recover_one_instance_four_times("epaxos.py:OneBallot").trace()
+    trace = replayed("one-ballot")
     assert trace.culprits == ("n2", "n3")
     assert_true_outline(trace)
     assert_clean(draw(trace))
@@ -82,22 +86,19 @@ def test_a_replay_has_the_outline_as_data_and_rings_those_that_disagree(suffix, 
 
 
 def test_each_conflicting_entry_of_a_log_has_its_own_step():
-    trace = published.replace_a_dependency_by_a_noop("epaxos.py:Compacted").trace()
+    trace = replayed("noop")
     expected = {("log[(n3, 1)]", "n3"), ("log[(n1, 1)]", "n1"), ("log[(n3, 2)]", "n1")}
     assert marked_cells(trace) == expected
     assert story(trace).deciding() == {3, 7, 14}
 
 
 def test_a_reason_without_names_still_has_rings():
-    assert published.deliver_a_late_accept("made_simple.py:Literal").trace().culprits == (
-        "p1",
-        "p2",
-    )
+    assert replayed("late-accept").culprits == ("p1", "p2")
 
 
 @pytest.mark.ci
 def test_the_title_names_the_handler_that_raises():
-    trace = check(published.model("craq.py:Craq"), workers=1).traces["model-error"]
+    trace = searched("craq.py:Craq", "model-error")
     failure = "Craq.version_reply raised KeyError: 0"
     assert draw(trace).labels[0].text == f"The model fails: {failure}"
     assert f"{failure}</title>" in to_html(trace).partition("<style>")[0]
@@ -108,6 +109,6 @@ def test_the_title_names_the_handler_that_raises():
 
 @pytest.mark.release
 def test_the_dead_successor_is_in_conflict_and_the_join_is_not():
-    trace = check(published.model("chord.py:Chord"), crashes=1, workers=1).traces["ideal_ring"]
+    trace = searched("chord.py:Chord", "ideal_ring", crashes=1)
     assert marked_cells(trace) == {("successors entry 1", "n2")}
     assert (trace.culprits, story(trace).deciding()) == (("n2",), {5, 6})

@@ -17,7 +17,7 @@ from splitbrain.search.runs import Run
 from splitbrain.semantics.system import System
 from splitbrain.semantics.watchdog import Stopped
 from splitbrain.spec.properties import Property
-from splitbrain.traces.episodes import LONGEST_WITHOUT_OUTLINE
+from splitbrain.traces.lengths import LONGEST_WITHOUT_OUTLINE
 
 
 def reorder_runs(

@@ -32,9 +32,9 @@ from splitbrain.host.processors import cores
 from splitbrain.loading.entry_points import find_entry_point
 from splitbrain.loading.registry import find_installed
 from splitbrain.traces.console import open_console
-from splitbrain.traces.episodes import LONGEST_WITHOUT_OUTLINE
 from splitbrain.traces.errors import TraceError
 from splitbrain.traces.files import read_text, write_whole
+from splitbrain.traces.lengths import LONGEST_WITHOUT_OUTLINE
 from splitbrain.traces.schedule import load
 from splitbrain.traces.scope import counted
 

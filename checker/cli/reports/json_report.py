@@ -26,6 +26,7 @@ from splitbrain.cli.reports.pictures import Pictures
 from splitbrain.errors import ModelError
 from splitbrain.host.memory import peak
 from splitbrain.search.livelock import COMING_TO_REST, Livelock, Unsought
+from splitbrain.traces.lengths import LONGEST_WITHOUT_OUTLINE
 
 
 def summary(report: Report, selected: Selection, pictures: Pictures) -> dict[str, Any]:
@@ -108,13 +109,12 @@ def summary(report: Report, selected: Selection, pictures: Pictures) -> dict[str
 
 def outline_of(report: Report, result: Result) -> list[dict[str, Any]] | None:
     """The outline of a result's run; None if it has none."""
-    # Imported lazily, because many checks have no trace.
-    from splitbrain.runs.recording import record
-    from splitbrain.traces.episodes import LONGEST_WITHOUT_OUTLINE
-    from splitbrain.traces.outline_data import outline_data
-
     if result.run is None or len(result.run) - 1 <= LONGEST_WITHOUT_OUTLINE:
         return None
+    # Imported lazily, because few checks have a long run.
+    from splitbrain.runs.recording import record
+    from splitbrain.traces.outline_data import outline_data
+
     try:
         with redirect_stdout(sys.stderr):
             return outline_data(record(report, result))
