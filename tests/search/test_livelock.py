@@ -206,7 +206,8 @@ def test_the_command_shows_the_way_in_and_the_cycle(
     assert "steps 2 to 3 repeat forever" in command.out
     assert command("check", f"{model}:Lamps", "--nodes", "2", "--json") == 0
     assert json.loads(command.out)["livelock"] == {
-        "states": 12, "run": 1, "cycle": 2, "unsought": None, "trace": None, "itf": None
+        "states": 12, "run": 1, "cycle": 2, "unsought": None, "trace": None, "itf": None,
+        "outline": None,
     }  # fmt: skip
     # It is drawn, although nothing is violated, and the picture goes once there is none.
     picture = tmp_path / "x.svg"
