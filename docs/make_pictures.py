@@ -16,6 +16,7 @@ COMMANDS = {
     "nightly-job": "check examples/nightly_job.py --pauses 1 --set races=0 --set late_starts=0",
     "lease": "check examples/lease.py --drifts 1",
     "replicated-register": "check examples/replicated_register.py --set write_back=false",
+    "zab-by-zxid": "check examples/zab_by_zxid.py --property skipped_is_discarded",
     "states": "graph raft --nodes 2 --set terms=1 --requests 0 --symmetry",
 }
 
