@@ -53,10 +53,10 @@ def draw_bands(canvas: Canvas, story: Story, layout: Layout) -> None:
     inset = 4 * column.scale
     for line in story.outline:
         first = layout.rows[line.steps[0]]
-        top = first.top - 5
+        top = first.top - 8
         bottom = layout.rows[-1].bottom + 4
         if line.steps.stop < story.rows:
-            bottom = layout.rows[line.steps.stop].top - 7
+            bottom = layout.rows[line.steps.stop].top - 10
         ends = ((MARGIN, top), (layout.width - MARGIN, top))
         canvas.lines.append(Line("episode", ends, GREY, 0.8 * column.scale))
         frame = (left + width / 2, (top + 2 + bottom) / 2, width, bottom - top - 2)
