@@ -10,8 +10,9 @@ from attrs import evolve, frozen
 
 from splitbrain.host.signals import Timer
 from splitbrain.host.undo import restoring
-from splitbrain.runs.claims import culprits
 from splitbrain.runs.conflict import STATUS_FIELDS, Cell, CellChange, Conflict
+from splitbrain.runs.conflicting_items import writes_of_items
+from splitbrain.runs.culprits import mentioned
 from splitbrain.runs.empty_fields import empty_fields
 from splitbrain.runs.needed_faults import fault_steps, try_faults
 from splitbrain.runs.waiting import waiting_cells
@@ -21,8 +22,10 @@ from splitbrain.search.runs import Run
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.system import System
 from splitbrain.semantics.watchdog import Stopped
+from splitbrain.spec.frozen_dict import FrozenDict
 from splitbrain.spec.properties import Property
 from splitbrain.traces.changes import cell_text, changes, value_text
+from splitbrain.traces.lengths import LONGEST_WITHOUT_OUTLINE
 from splitbrain.traces.plain import order, plain
 from splitbrain.traces.trace import Explanation, TableCell, TableRow, Trap
 
@@ -117,29 +120,62 @@ def _with_conflict(found: Explanation, conflict: Conflict, system: System) -> Ex
     latest = {change.cell: change for change in conflict.changes}
     needed = conflict.needed_changes()
     marked = {change.cell for change in needed if latest[change.cell] is change}
-    named = culprits(conflict.reason, lanes) or lanes
+    named = mentioned(conflict.reason, lanes) or lanes
     acting = {c.cell[0] for c in conflict.changes if c.step == conflict.last}
     suspects = [index for index, lane in enumerate(lanes) if lane in named or index in acting]
     marked.update(conflict.repairs(suspects))
     earlier = [change for change in needed if latest[change.cell] is not change]
     decisive = sorted([*earlier, *(latest[cell] for cell in marked if cell in latest)])
-    table = _Table(conflict, marked, earlier)
+    items = _item_writes(conflict, decisive, needed)
+    # The last change of a collection gives way to those that wrote its conflicting items.
+    by_place = {}
+    for change in decisive:
+        for write in items.get((change.step, change.cell), {None: change}).values():
+            by_place[write.step, write.cell] = write
+    writes = [by_place[place] for place in sorted(by_place)]
+    final_items = {cell: each for (step, cell), each in items.items() if step == latest[cell].step}
+    table = _Table(conflict, marked, earlier, writes, final_items)
     names = [*filter(table.is_informative, conflict.fields)] or conflict.fields
     return evolve(
         found,
         columns=tuple(lanes),
         rows=tuple(row for name in names for row in table.rows(name)),
-        changes=tuple((c.step, lanes[c.cell[0]], table.change_text(c)) for c in decisive),
+        changes=tuple((c.step, lanes[c.cell[0]], table.change_text(c)) for c in writes),
+        writes=tuple(
+            (step, lanes[cell[0]], cell[1], table.data(step - 1, cell), table.data(step, cell))
+            for step, cell, _ in conflict.changes
+        ),
     )
+
+
+def _item_writes(
+    conflict: Conflict, decisive: list[CellChange], needed: list[CellChange]
+) -> dict[tuple[int, Cell], dict[Any, CellChange]]:
+    """The `writes_of_items` of each decisive change that has any, by its step and cell."""
+    is_alone = len({change.cell for change in decisive}) == 1
+    found = {}
+    for change in decisive:
+        is_needed = any(change is other for other in needed)
+        if is_needed and (items := writes_of_items(conflict, change, is_alone=is_alone)):
+            found[change.step, change.cell] = items
+    return found
 
 
 @frozen
 class _Table:
-    """earlier: the decisive changes whose values were overwritten since."""
+    """The final table.
+
+    Attributes:
+        earlier: The decisive changes whose values were overwritten since.
+        writes: The changes that wrote the conflicting values.
+        items: The conflicting items of the final collections, as far as they are known.
+    """
 
     conflict: Conflict
     marked: set[Cell]
     earlier: list[CellChange]
+    writes: list[CellChange]
+    items: dict[Cell, dict[Any, CellChange]]
 
     def is_informative(self, name: str) -> bool:
         """False for a standard field that the model or the run does not use."""
@@ -160,6 +196,8 @@ class _Table:
         last = self.conflict.last
         if self._is_log(name) and any(self.conflict.value(last, cell) for cell in cells):
             yield from self._entries(name, cells)
+        elif keys := self._keys_to_show_apart(cells):
+            yield from (self._key_row(name, key, cells) for key in keys)
         else:
             texts = (
                 TableCell(self._text(last, cell), cell in self.marked, self._written_in(cell))
@@ -167,10 +205,31 @@ class _Table:
             )
             yield TableRow(name, tuple(texts))
 
+    def _keys_to_show_apart(self, cells: list[Cell]) -> list[Any]:
+        """In a long run, a map has a row for each key, so that its correct entries stay unmarked."""
+        last = self.conflict.last
+        maps = [self.conflict.value(last, cell) for cell in cells if cell in self.conflict.cells]
+        marked = [cell for cell in cells if cell in self.marked]
+        if last <= LONGEST_WITHOUT_OUTLINE or not all(isinstance(m, FrozenDict) for m in maps):
+            return []
+        if not marked or not all(cell in self.items for cell in marked):
+            return []
+        keys = sorted({key for each in maps for key in each}, key=lambda key: order(_plain(key)))
+        return keys if 1 < len(keys) <= MOST_ENTRIES else []
+
+    def _key_row(self, name: str, key: Any, cells: list[Cell]) -> TableRow:
+        texts = []
+        for cell in cells:
+            entries = self.conflict.value(self.conflict.last, cell) or {}
+            text = cell_text(_plain(entries[key])) if key in entries else ""
+            write = self.items.get(cell, {}).get(key)
+            texts.append(TableCell(text, write is not None, write.step if write else 0))
+        return TableRow(f"{name}[{value_text(_plain(key))}]", tuple(texts))
+
     def _written_in(self, cell: Cell) -> int:
         if cell not in self.marked:
             return 0
-        return max((c.step for c in self.conflict.changes if c.cell == cell), default=0)
+        return max((c.step for c in self.writes if c.cell == cell), default=0)
 
     def _is_log(self, name: str) -> bool:
         """A tuple of fixed length, such as a ballot, is no log."""
@@ -200,14 +259,15 @@ class _Table:
 
     def change_text(self, change: CellChange) -> str:
         step, cell, _ = change
-        return "; ".join(changes(*({cell[1]: self._data(at, cell)} for at in (step - 1, step))))
+        return "; ".join(changes(*({cell[1]: self.data(at, cell)} for at in (step - 1, step))))
 
     def _text(self, step: int, cell: Cell) -> str:
         if cell not in self.conflict.cells:
             return ""
-        return cell_text(self._data(step, cell))
+        return cell_text(self.data(step, cell))
 
-    def _data(self, step: int, cell: Cell) -> Any:
+    def data(self, step: int, cell: Cell) -> Any:
+        """The value of a cell after a step, as plain data."""
         value = self.conflict.value(step, cell)
         if _is_sequence(value):
             return {"#tup": [self._item(cell, item) for item in value]}
