@@ -167,6 +167,26 @@ class Spin:
         return Counts(int(float(stored[1])), int(float(taken[1])) - 1)
 
 
+def build_crate() -> Path:
+    """Build a copy of the crate in the cache, and return the folder of its programs.
+
+    Cargo compiles again only if a file changed.
+    """
+    build = CACHE.absolute() / CRATE.name
+    try:
+        for source in (CRATE / "Cargo.toml", *CRATE.glob("src/**/*.rs")):
+            copy = build / source.relative_to(CRATE)
+            copy.parent.mkdir(parents=True, exist_ok=True)
+            if not copy.exists() or copy.read_bytes() != source.read_bytes():
+                shutil.copyfile(source, copy)
+    except OSError as error:
+        raise ToolError(f"{build}: {error.strerror}: set XDG_CACHE_HOME") from error
+    ran = run(["cargo", "build", "--release", "--target-dir", "target"], build)
+    if ran.code:
+        raise ToolError(f"{build}: cargo build failed: {_last_line(ran.err)}")
+    return build / "target/release"
+
+
 @frozen
 class Stateright:
     """Stateright with one thread. It stores 64-bit fingerprints instead of states."""
@@ -189,20 +209,8 @@ class Stateright:
         return size.distinct
 
     def prepare(self, size: Size, place: Path) -> list[str]:
-        """Build a copy of the crate in the cache. Cargo compiles again only if a file changed."""
-        build = CACHE.absolute() / CRATE.name
-        try:
-            (build / "src").mkdir(parents=True, exist_ok=True)
-            for source in (CRATE / "Cargo.toml", *CRATE.glob("src/*.rs")):
-                copy = build / source.relative_to(CRATE)
-                if not copy.exists() or copy.read_bytes() != source.read_bytes():
-                    shutil.copyfile(source, copy)
-        except OSError as error:
-            raise ToolError(f"{build}: {error.strerror}: set XDG_CACHE_HOME") from error
-        ran = run(["cargo", "build", "--release", "--target-dir", "target"], build)
-        if ran.code:
-            raise ToolError(f"{build}: cargo build failed: {_last_line(ran.err)}")
-        program = build / "target/release/stateright-models"
+        """The crate is built before it is measured."""
+        program = build_crate() / "stateright-models"
         return [str(program), size.name, "bfs" if self.breadth_first else "dfs"]
 
     def read(self, ran: Ran) -> Counts:
