@@ -25,7 +25,7 @@ from splitbrain.checks.report import (
     STUCK,
     Report,
     Result,
-    Search,
+    SearchSummary,
     Seconds,
     allowed_faults,
     merged,
@@ -338,7 +338,7 @@ def _check(plan: Plan, search: PlannedSearch, task: Task, inference: FieldInfere
         Seconds(found.compiling, exploration.seconds, monotonic() - searched),
         confirmed.symmetry_checked,
         limits if exploration.complete else (),
-        (Search.of(search, exploration, found.passes, confirmed.rests_on_catalogue),),
+        (SearchSummary.of(search, exploration, found.passes, confirmed.rests_on_catalogue),),
         notes=tuple(dict.fromkeys((*notes, *confirmed.notes))),
         kind=kind,
     )

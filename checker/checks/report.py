@@ -52,7 +52,7 @@ class Result:
 
 
 @attrs.frozen
-class Search:
+class SearchSummary:
     """One search of a check. A check with `--reduce` may need several.
 
     rests_on_catalogue: whether its symmetry was verified by a catalogue row, and not again.
@@ -68,7 +68,7 @@ class Search:
     @classmethod
     def of(
         cls, search: PlannedSearch, exploration: Exploration, passes: int, trusted: bool
-    ) -> "Search":
+    ) -> "SearchSummary":
         """Summarise a search that has run."""
         return cls(
             tuple(prop.name for prop in search.properties),
@@ -117,7 +117,7 @@ class Report:
     symmetry_checked: float = 1.0
     #: For a complete search, the handlers whose `limit` cut some run short.
     limits: tuple[str, ...] = ()
-    searches: tuple[Search, ...] = ()
+    searches: tuple[SearchSummary, ...] = ()
     #: The wanted reductions that were not applied, each with the reason.
     dropped: Mapping[str, str] = attrs.field(factory=dict)
     #: Remarks on the confirmation of the check, and on behaviour that it left unexplored.

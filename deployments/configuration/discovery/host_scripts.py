@@ -124,7 +124,10 @@ def _combine(groups: list[list[Node]], scope: str) -> dict[Node, Node | None]:
             replaced |= dict.fromkeys(servers)
         elif len(servers) == 1:
             lone += servers
-        seen |= {key, *zip(key)}
+        seen.add(key)
+        # A script that starts only one of these servers repeats that start.
+        for identity in key:
+            seen.add((identity,))
     containers = [node for node in lone if node.workload.platform is Platform.DOCKER]
     if len({node.workload.name for node in containers}) == len(containers) > 1:
         replaced |= {n: evolve(n, workload=evolve(n.workload, scope=scope)) for n in containers}

@@ -100,7 +100,9 @@ def _replies(paste: Paste, modes: Sequence[re.Match[str]]) -> list[tuple[re.Matc
     for previous, mode in zip([None, *modes], modes, strict=False):
         before = paste.source.text[previous.end() if previous else 0 : mode.start()]
         word = "mntr" if mode[0].startswith("zk_") else "stat" if "Clients:" in before else "srvr"
-        hosts = _ADDRESS.findall(paste.between(line, line := line + before.count("\n")))
+        previous_line = line
+        line += before.count("\n")
+        hosts = _ADDRESS.findall(paste.between(previous_line, line))
         host = printable(hosts[-1]) if hosts else ""
         by_word[word][host or line, mode[1]] = mode, host
     replies = ([*own.values()] for own in by_word.values())
