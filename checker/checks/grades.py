@@ -1,4 +1,4 @@
-"""The results in a table of faults, for a lock or a deep check."""
+"""The results in a table of faults, and the words in which every report shows a result."""
 
 from enum import StrEnum
 
@@ -22,3 +22,21 @@ class Grade(StrEnum):
     REFUSED = "refused"
     #: Only in a deep check: the model raises an exception, or breaks a rule for models.
     ERROR = "error"
+
+
+#: The word for each grade. JSON has the grade's value instead, which must not change.
+_WORDS = {
+    Grade.HOLDS: "holds",
+    Grade.LIMIT: "known limit",
+    Grade.VACUOUS: "vacuous",
+    Grade.UNDETERMINED: "undetermined",
+    Grade.BUG: "violated",
+    Grade.SAMPLED: "sampled",
+    Grade.REFUSED: "undetermined",
+    Grade.ERROR: "error",
+}
+
+
+def result_word(grade: Grade, detail: str = "") -> str:
+    """Return the word for a result, with any detail beside it, as in "holds (proved)"."""
+    return f"{_WORDS[grade]} ({detail})" if detail else _WORDS[grade]

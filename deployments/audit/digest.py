@@ -5,17 +5,50 @@ from collections.abc import Iterable, Iterator, Sequence
 
 from attrs import evolve, frozen
 
-from splitbrain.audit.judgement import Judgement
+from splitbrain.audit.judgement import NO_VERDICT, Judgement
 from splitbrain.configuration.diagnostics import Diagnostic, Place
 from splitbrain.configuration.rules.assumptions import denial_reason, risks_data
 from splitbrain.configuration.rules.releases import UNKNOWN_RELEASE
+from splitbrain.failures.cells import name_cells, rows
 from splitbrain.failures.table import Finding
 
 
-def first_line(judgement: Judgement) -> str:
-    """Return the verdict with its cause."""
+def qualified_verdict(judgement: Judgement) -> str:
+    """Return the verdict with its `qualification`."""
     separator = "; " if judgement.verdict == "holds" else ": "
-    return separator.join(filter(None, (judgement.verdict, cause(judgement))))
+    return separator.join(filter(None, (judgement.verdict, qualification(judgement))))
+
+
+def qualification(judgement: Judgement) -> str:
+    """Return what must stand beside the verdict in a report that has the cluster's details.
+
+    "Holds" always has its caveats. Another verdict has its cause only if no detail states it.
+    """
+    text = cause(judgement)
+    if judgement.verdict != "holds" and any(text in detail for detail in _details(judgement)):
+        return ""
+    return text
+
+
+def outline(judgement: Judgement) -> str:
+    """Return the remark in a list of clusters, for a cluster whose details follow the list.
+
+    It names the cells, as in "data loss (partition)", and leaves the finding to the details.
+    """
+    if text := qualification(judgement):
+        return text
+    if judgement.health.state:
+        return judgement.health.state
+    if judgement.health.doubts:
+        return judgement.health.doubts[0].rule
+    cells = [cell for table in judgement.tables for cell in table.cells]
+    if judgement.verdict == "violated":
+        return name_cells(cell for cell in cells if cell.status == "error")
+    if scenarios := rows(cell for cell in cells if cell.status == "undetermined"):
+        return f"in {', '.join(scenarios)}"
+    if judgement.verdict == NO_VERDICT and judgement.diagnostics:
+        return judgement.diagnostics[0].rule
+    return ""
 
 
 def cause(judgement: Judgement) -> str:
@@ -23,6 +56,16 @@ def cause(judgement: Judgement) -> str:
     if judgement.verdict == "holds":
         return "; ".join(filter(None, _caveats(judgement)))
     return next(_causes(judgement), _first_sentence(judgement.answer))
+
+
+def _details(judgement: Judgement) -> Iterator[str]:
+    """Yield the texts that the details of a cluster have in every format."""
+    for table in judgement.tables:
+        yield table.answer
+        yield from (cell.reason for cell in table.cells)
+        yield from (finding.diagnostic.text for finding in table.findings)
+    # The text report may only count the later problems.
+    yield from (problem.text for problem in judgement.diagnostics[:1])
 
 
 def _caveats(judgement: Judgement) -> Iterator[str]:

@@ -3,7 +3,7 @@
 from collections import Counter
 from collections.abc import Collection, Mapping
 
-from splitbrain.audit.digest import cause, grouped
+from splitbrain.audit.digest import grouped, outline, qualification
 from splitbrain.audit.judgement import Audit, Judgement
 from splitbrain.configuration.diagnostics import Place
 from splitbrain.configuration.scenarios import DEEP_SCENARIOS, OPTIONAL_SCENARIOS, SCENARIOS
@@ -32,7 +32,8 @@ def to_html(
         stageable=stageable,
         headings=HEADINGS,
         rows=rows,
-        cause=cause,
+        outline=outline,
+        qualification=qualification,
         grouped=grouped,
         settings_at=_settings_at,
         finding_of=_finding_of,

@@ -1,9 +1,9 @@
 """An audit as Markdown, for a pull request comment."""
 
 import re
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 
-from splitbrain.audit.digest import cause, first_line, grouped
+from splitbrain.audit.digest import cause, grouped, outline, qualified_verdict
 from splitbrain.audit.judgement import Audit, Judgement
 from splitbrain.failures.cells import HEADINGS, rows
 from splitbrain.traces.characters import printable
@@ -17,6 +17,17 @@ _MARKUP = re.compile(r"[\\`*\[\]<>|#@&~$]|(?<![^\W_])_|_(?![^\W_])|:(?=//)")
 
 def to_markdown(audit: Audit) -> str:
     """Return a table of the clusters, then the failure tables and findings of each."""
+    text = _document(audit, outline)
+    if len(text) > LONGEST:
+        # The findings of the last clusters are cut off, so the table gives each cause.
+        text = _document(audit, cause)[:LONGEST].rpartition("\n")[0]
+        if text.count("<details>") > text.count("</details>"):
+            text += "\n\n</details>"
+        text += "\n\nThe rest is too long for a comment."
+    return text + "\n"
+
+
+def _document(audit: Audit, summary_of: Callable[[Judgement], str]) -> str:
     lines = ["### Leader election and split brain", ""]
     clusters = (
         (
@@ -24,7 +35,7 @@ def to_markdown(audit: Audit) -> str:
             _text(f"{j.cluster} ({' '.join(filter(None, (j.system, j.version)))})"),
             j.nodes,
             _text(str(j.place)),
-            _text(cause(j)),
+            _text(summary_of(j)),
         )
         for j in audit.clusters
     )
@@ -32,18 +43,12 @@ def to_markdown(audit: Audit) -> str:
     lines += _table(headings, clusters) if audit.clusters else ["No cluster was found.", ""]
     lines += [f"{_text(sentence)}\n" for sentence in (*audit.omissions(), *audit.limits)]
     lines += [line for judgement in audit.judgements for line in _details(judgement)]
-    text = "\n".join(lines).rstrip()
-    if len(text) > LONGEST:
-        text = text[:LONGEST].rpartition("\n")[0]
-        if text.count("<details>") > text.count("</details>"):
-            text += "\n\n</details>"
-        text += "\n\nThe rest is too long for a comment."
-    return text + "\n"
+    return "\n".join(lines).rstrip()
 
 
 def _details(judgement: Judgement) -> Iterator[str]:
     title = judgement.title or judgement.place.file
-    yield f"**{_text(title)}**: {_text(first_line(judgement))}\n"
+    yield f"**{_text(title)}**: {_text(qualified_verdict(judgement))}\n"
     if judgement.caution:
         yield f"**Caution:** {_text(judgement.caution)}\n"
     for table in judgement.tables:

@@ -10,8 +10,7 @@ from typing import Any
 
 from attrs import frozen
 
-from splitbrain.configuration.diagnostics import Diagnostic
-from splitbrain.configuration.rules.spelling import Spelling
+from splitbrain.configuration.diagnostics import Place
 from splitbrain.configuration.scenarios import Search
 from splitbrain.failures.cells import name_cells
 from splitbrain.failures.evaluation import Evaluator
@@ -28,7 +27,8 @@ class EarlyError:
 
     #: As in "split brain (partition)".
     cell: str
-    diagnostic: Diagnostic
+    #: The line at fault.
+    location: Place
     #: What its search has assumed, such as a value that the files leave unspecified.
     conditions: tuple[str, ...]
 
@@ -90,7 +90,6 @@ def _error_in(use: _Use) -> EarlyError | None:
     cell = use.evaluator.first_error(use.values, use.search)
     if cell is None or cell.finding is None:
         return None
-    diagnostic = Spelling(check.target.system, check.target.cluster).of(cell.finding)
     conditions = [
         f"{choice.knob} is {choice.values[use.values[choice.knob]]}"
         for choice in check.spec.unspecified
@@ -98,7 +97,7 @@ def _error_in(use: _Use) -> EarlyError | None:
     ]
     if use.evaluator.policy.deep and _has_real_size(use):
         conditions.append("the real size behaves like the reduced instance")
-    return EarlyError(name_cells([cell]), diagnostic, tuple(conditions))
+    return EarlyError(name_cells([cell]), cell.finding.location, tuple(conditions))
 
 
 def _has_real_size(use: _Use) -> bool:

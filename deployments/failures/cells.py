@@ -4,6 +4,7 @@ from collections.abc import Collection, Iterable, Sequence
 
 from attrs import field, frozen
 
+from splitbrain.checks.grades import Grade, result_word
 from splitbrain.configuration.diagnostics import Diagnostic, Severity
 from splitbrain.configuration.scenarios import QUESTIONS, Question
 from splitbrain.failures.jobs import Job, PropertyResult
@@ -11,6 +12,15 @@ from splitbrain.search.monitor import Verdict
 
 #: The states of a cell, worst first. An open question outranks a violation that is tolerated.
 STATUSES = ("error", "undetermined", "warning", "known limit", "holds", "not applicable")
+#: The text of a cell with each status.
+LABELS = {
+    "error": result_word(Grade.BUG),
+    "undetermined": result_word(Grade.UNDETERMINED),
+    "warning": result_word(Grade.BUG, "warning"),
+    "known limit": result_word(Grade.LIMIT),
+    "holds": result_word(Grade.HOLDS),
+    "not applicable": "n/a",
+}
 HEADINGS = tuple(question.replace("-", " ") for question in QUESTIONS)
 NO_PLACEMENT = "the files do not place nodes on several shared hosts"
 _VIOLATION_NOUNS = {
@@ -49,7 +59,7 @@ class Cell:
     @property
     def label(self) -> str:
         """The text of the cell in a table."""
-        return {"error": "violated", "not applicable": "n/a"}.get(self.status, self.status)
+        return LABELS.get(self.status, self.status)
 
     @property
     def property_name(self) -> str | None:
@@ -94,9 +104,13 @@ def name_positions(cells: Collection[Cell]) -> str:
 
 
 def headline(verdict: str, cells: Sequence[Cell]) -> str:
-    """Return the verdict with every cell that does not hold."""
+    """Return the verdict with every cell that does not hold.
+
+    JSON and SARIF have this text, so it names statuses, and does not follow `LABELS`.
+    """
     parts = {verdict: verdict}
     for status in STATUSES[:4]:
         if matching := [cell for cell in cells if cell.status == status]:
-            parts[matching[0].label] = f"{matching[0].label}: {name_cells(matching)}"
+            name = "violated" if status == "error" else status
+            parts[name] = f"{name}: {name_cells(matching)}"
     return "; ".join(parts.values())

@@ -43,7 +43,7 @@ def folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
 def test_a_line_for_each_cluster_and_the_worst_on_top(command: Command, folder: Path) -> None:
     assert command("audit", ".") == 12
     first, second, *rest = command.out.splitlines()
-    start = "violated large Elasticsearch 2 nodes b/large.yml:4 discovery.zen.minimum_master_nodes"
+    start = "violated large Elasticsearch 2 nodes b/large.yml:4 split brain (partition)"
     assert " ".join(first.split()).startswith(start)
     assert second.split()[:2] == ["holds", "small"]
     said = "\n".join(rest)

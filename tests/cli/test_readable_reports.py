@@ -24,12 +24,12 @@ def starter(command, tmp_path, monkeypatch):
 
 
 @pytest.mark.release
-def test_the_verdict_is_followed_by_the_table_the_fix_and_a_short_trace(command, monkeypatch):
+def test_the_cluster_is_followed_by_the_table_the_fix_and_a_short_trace(command, monkeypatch):
     monkeypatch.chdir(ROOT)
     monkeypatch.setenv("COLUMNS", "80")
     assert command(*TABLE) == 12
     text = command.out
-    assert re.match(r"(?s)verdict: violated: .*n/a\n\n  error.*verified fix.*\n  step \d", text)
+    assert re.match(r"(?s)Elasticsearch shop .*n/a\n\n  error.*verified fix.*\n  step \d", text)
     assert not re.findall(r"(?m)^(?!rerun:|verdict:| +`).{81}", text)
     assert "a rollout waits" not in text and "0. start" not in text
     (rerun,) = re.findall(r"rerun: splitbrain (.* --config .*)", text)
@@ -46,7 +46,10 @@ def test_the_first_report_of_the_readme_has_at_most_40_lines(command, monkeypatc
     assert command(*first_check()) == 12
     lines = command.out.splitlines()
     assert len(lines) <= 40
-    assert lines[0].startswith("verdict: violated: discovery.zen.minimum_master_nodes is not set")
+    assert lines[-1].startswith("verdict: violated.")
+    everything = " ".join((command.out + command.err).split())
+    assert everything.count("verdict:") == 1
+    assert everything.count("discovery.zen.minimum_master_nodes is not set") == 1
     for part in ("  rolling-restart ", "error[", "verified fix: ", "Caution: ", "--verbose lists"):
         assert command.out.count(part) == 1, part
 

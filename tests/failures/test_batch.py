@@ -37,12 +37,12 @@ def stderr_of(project, command, monkeypatch):
 
 
 def found_in(lines):
-    return [line for line in lines if line.startswith("found:")]
+    return [line for line in lines if " s: found: " in line]
 
 
 def test_the_first_error_follows_its_own_search_and_that_of_the_reference(stderr_of):
     lines = stderr_of(UNSYNCED)
-    assert lines[2] == "found: data loss (node-down): ledger.yml:2: a crash loses writes"
+    assert lines[2].endswith(" s: found: data loss (node-down): ledger.yml:2")
     assert len(found_in(lines)) == 1
     assert len(lines) == len(set(lines)) > 4, "the other searches follow, each once"
 
@@ -66,8 +66,8 @@ def test_the_line_names_a_value_that_the_files_leave_open(stderr_of):
 
 
 def test_the_line_has_no_secret(stderr_of):
-    (line,) = found_in(stderr_of(UNSYNCED + "password: loses\n"))
-    assert "loses" not in line
+    (line,) = found_in(stderr_of(UNSYNCED + "password: ledger.yml\n"))
+    assert "ledger.yml" not in line
 
 
 @pytest.mark.parametrize(

@@ -1,8 +1,8 @@
-"""Reports for people start with the verdict and its cause, and say each thing once."""
+"""Reports for people give the verdict and its cause, and say each thing once."""
 
 import pytest
 
-from splitbrain.audit.digest import first_line
+from splitbrain.audit.digest import cause, qualified_verdict
 from splitbrain.audit.html import to_html
 from splitbrain.audit.judgement import Audit
 from splitbrain.audit.markdown import to_markdown
@@ -31,26 +31,26 @@ def reports(capsys):
     return render
 
 
-def test_a_violation_starts_with_its_error(reports):
+def test_a_violation_starts_with_its_cells(reports):
     judgement = judged(ledger(UNSYNCED), when("writes_survive", fsync=False))
-    assert first_line(judgement) == "violated: a crash loses writes"
+    assert cause(judgement) == "a crash loses writes"
     for report in reports(judgement):
-        assert report.index("a crash loses writes") < report.rindex("node-down")
+        assert report.index("data loss (") < report.index("a crash loses writes")
 
 
-def test_undetermined_starts_with_the_warning_or_the_limit_that_causes_it():
+def test_the_cause_of_undetermined_is_the_warning_or_the_resource_limit():
     denial = finding("network/own", message="b is cut off. So is c", denies=("availability",))
     prepared = ledger(diagnostics=(finding(denies=()), denial))
-    assert first_line(judged(prepared)) == "undetermined: b is cut off"
+    assert cause(judged(prepared)) == "b is cut off"
     unfinished = judged(ledger(), when("one_writer", "undetermined"))
-    assert first_line(unfinished) == "undetermined: one_writer: scripted"
+    assert cause(unfinished) == "one_writer: scripted"
 
 
 def test_holds_says_that_a_member_is_down_and_that_a_known_limit_loses_data(reports):
     health = Health(losses=(finding(MEMBER_DOWN, message="2 of 3 work: c is silent"),))
     judgement = judged(ledger(health=health), when("writes_survive", restarts=1))
     caveats = "members are down or behind: 2 of 3 work; known limit: data loss (restart)"
-    assert first_line(judgement) == f"holds; {caveats}"
+    assert qualified_verdict(judgement) == f"holds; {caveats}"
     text, markdown, html = reports(judgement)
     assert all(
         caveats in part for part in (" ".join(text.partition("\n\n")[0].split()), markdown, html)
@@ -67,7 +67,7 @@ def test_holds_says_that_a_member_is_down_and_that_a_known_limit_loses_data(repo
 )
 def test_holds_names_a_warning_that_loses_data_outside_the_searched_rows(text, rule):
     warning = with_denial(finding(rule), ETCD_DENIALS | ZOOKEEPER_DENIALS)
-    line = first_line(judged(ledger(text, diagnostics=(warning,))))
+    line = qualified_verdict(judged(ledger(text, diagnostics=(warning,))))
     assert line.startswith("holds; ")
     assert f"data can be lost: {rule}" in line
 
@@ -76,7 +76,7 @@ def test_holds_names_a_warning_that_loses_data_outside_the_searched_rows(text, r
 def test_only_some_bugs_of_a_single_etcd_member_lose_data(tmp_path, release, loses_data):
     compose = f"services:\n  e:\n    image: quay.io/coreos/etcd:v{release}\n"
     (row,) = systems.audited(systems.write(tmp_path, {"compose.yml": compose}))
-    assert ("etcd/known-bug" in first_line(judged(row))) == loses_data
+    assert ("etcd/known-bug" in qualified_verdict(judged(row))) == loses_data
 
 
 def test_a_single_search_gives_common_advice_once():

@@ -260,15 +260,15 @@ def test_a_saved_nodes_conf_shows_no_outage(tmp_path):
 @pytest.mark.parametrize(
     ("name", "label"),
     [
-        pytest.param("etcd-two-down-table", "warning", marks=pytest.mark.release),
-        pytest.param("kafka-one-down", "warning", marks=pytest.mark.release),
+        pytest.param("etcd-two-down-table", "violated (warning)", marks=pytest.mark.release),
+        pytest.param("kafka-one-down", "violated (warning)", marks=pytest.mark.release),
         pytest.param("sentinel-replicas-down", "violated", marks=pytest.mark.release),
         pytest.param("etcd-one-down-stdout", "holds", marks=pytest.mark.release),
-        pytest.param("consul-one-down-json", "warning", marks=pytest.mark.release),
-        pytest.param("zookeeper-one-down", "warning", marks=pytest.mark.release),
-        pytest.param("mongodb-one-down", "warning", marks=pytest.mark.release),
-        pytest.param("opensearch-one-down", "warning", marks=pytest.mark.release),
-        pytest.param("kraft-one-down", "warning", marks=pytest.mark.release),
+        pytest.param("consul-one-down-json", "violated (warning)", marks=pytest.mark.release),
+        pytest.param("zookeeper-one-down", "violated (warning)", marks=pytest.mark.release),
+        pytest.param("mongodb-one-down", "violated (warning)", marks=pytest.mark.release),
+        pytest.param("opensearch-one-down", "violated (warning)", marks=pytest.mark.release),
+        pytest.param("kraft-one-down", "violated (warning)", marks=pytest.mark.release),
     ],
 )
 def test_the_table_shows_the_next_failure(name, label):

@@ -210,7 +210,8 @@ def test_each_server_may_have_a_file_of_its_own(tmp_path, name, start):
 def test_a_split_brain_is_the_first_line_and_nothing_holds(tmp_path, command):
     files = {"a/out.txt": real("etcd-no-leader"), "b/out.txt": incident("etcd-two-clusters-json")}
     assert command("audit", write(tmp_path, files), "--jobs", 1) == 12
-    assert re.match(r"violated .*b/out.txt:\d+ +split brain now: 2 members", command.out)
+    assert re.match(r"violated .*b/out.txt:\d+ +split brain now\n", command.out)
+    assert " ".join(command.out.split()).count("split brain now: 2 members") == 1
     assert command("audit", tmp_path / "b", "--format", "json", "--jobs", 1) == 12
     (cluster,) = json.loads(command.out)["clusters"]
     assert "holds" not in {cell["verdict"] for cell in cluster["scenarios"]}

@@ -8,7 +8,6 @@ from contextlib import redirect_stdout, suppress
 from functools import partial
 from typing import Any
 
-import click
 from attrs import evolve, frozen
 
 from splitbrain.audit.checking import judge
@@ -35,7 +34,6 @@ from splitbrain.failures.table import FailureTable, Finding
 from splitbrain.loading.registry import Model, find_with_settings
 from splitbrain.search.request import SearchRequest
 from splitbrain.table.native.cache import Compilation
-from splitbrain.traces.characters import printable
 
 
 @frozen
@@ -80,7 +78,7 @@ def check_deployment(
         pictures.report()
     else:
         printer = TablePrinter(output.verbose)
-        printer.answer(judgement)
+        printer.title(judgement)
         printer.judgement(judgement)
         printer.limits(Audit([judgement]))
         printer.omitted([judgement])
@@ -100,14 +98,10 @@ def check_deployment(
 
 
 def _show_early(status: StatusLine, secrets: Secrets, error: EarlyError) -> None:
-    """Name a violation without its fix, which is not yet verified or put into a safe order."""
+    """Name a violated cell in the status line. The report states the finding and its fix."""
     error = secrets.mask(error)
     condition = f", if {' and '.join(error.conditions)}" if error.conditions else ""
-    status.clear()
-    line = (
-        f"found: {error.cell}{condition}: {error.diagnostic.location}: {error.diagnostic.message}"
-    )
-    click.echo(printable(line), err=True)
+    status.announce(f"found: {error.cell}{condition}: {error.location}")
 
 
 def _rerun_command(options: Mapping[str, Any], table_check: Check, finding: Finding) -> str:

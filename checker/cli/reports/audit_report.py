@@ -50,18 +50,18 @@ REPORTS: dict[str, tuple[str, Callable[[int, Audit], str]]] = {
 
 def print_audit(audit: Audit, printer: TablePrinter) -> None:
     """Print the verdicts, worst first, then the details that a verdict's line does not have."""
-    _print_verdicts(audit.clusters, printer)
-    if not audit.clusters:
-        printer.line(f"no cluster was found in {counted(audit.files, 'files')}", indent=0)
-    if not (audit.judgements or audit.skipped):
-        printer.line((f"For an outage or a log, see {BROKEN_CLUSTER}.", "dim"), indent=0)
     shown = [j for j in audit.clusters if printer.verbose or not _is_single(j)]
     brief: list[Judgement] = []
     if len(shown) > _MANY and not printer.verbose:
         shown.sort(key=lambda judgement: bool(judgement.accepted))
         shown, brief = _worst(shown)
-    printer = evolve(printer, quiet=not printer.verbose)
     detailed = [j for j in shown if printer.verbose or not _fits_one_line(j)]
+    _print_verdicts(audit.clusters, detailed, printer)
+    if not audit.clusters:
+        printer.line(f"no cluster was found in {counted(audit.files, 'files')}", indent=0)
+    if not (audit.judgements or audit.skipped):
+        printer.line((f"For an outage or a log, see {BROKEN_CLUSTER}.", "dim"), indent=0)
+    printer = evolve(printer, quiet=not printer.verbose)
     for judgement in detailed:
         printer.console.print()
         printer.heading(judgement)
@@ -97,8 +97,20 @@ def print_list(clusters: Sequence[Prepared], audit: Audit, printer: TablePrinter
     printer.line(f"{counted(audit.files, 'files')}, {counted(len(clusters), 'clusters')}", indent=0)
 
 
-def _print_verdicts(clusters: Sequence[Judgement], printer: TablePrinter) -> None:
-    """Print a row for each cluster. Many clusters with one cause are printed together."""
+def _print_verdicts(
+    clusters: Sequence[Judgement], detailed: Sequence[Judgement], printer: TablePrinter
+) -> None:
+    """Print a row for each cluster. Many clusters with one cause are printed together.
+
+    detailed: the clusters whose details follow, and state their cause.
+    """
+    detailed_ids = {id(judgement) for judgement in detailed}
+
+    def remark_of(judgement: Judgement) -> str:
+        if id(judgement) in detailed_ids:
+            return digest.outline(judgement)
+        return digest.cause(judgement)
+
     by_cause: dict[object, list[Judgement]] = defaultdict(list)
     for judgement in clusters:
         by_cause[_cause_key(judgement)].append(judgement)
@@ -108,10 +120,10 @@ def _print_verdicts(clusters: Sequence[Judgement], printer: TablePrinter) -> Non
         if printer.verbose or len(group) <= _FEW or not digest.cause(judgement):
             waiting.append(judgement)
         elif judgement is group[0]:
-            _print_rows(waiting, printer)
+            _print_rows(waiting, printer, remark_of)
             waiting = []
             _print_group(group, printer)
-    _print_rows(waiting, printer)
+    _print_rows(waiting, printer, remark_of)
 
 
 def _cause_key(judgement: Judgement) -> object:
@@ -131,9 +143,9 @@ def _verdict(judgement: Judgement) -> str:
 
 
 def _print_rows(
-    judgements: Sequence[Judgement], printer: TablePrinter, with_cause: bool = True
+    judgements: Sequence[Judgement], printer: TablePrinter, remark_of: Callable[[Judgement], str]
 ) -> None:
-    rows = zip(judgements, _distinct_rows(judgements, with_cause), strict=True)
+    rows = zip(judgements, _distinct_rows(judgements, remark_of), strict=True)
     printer.grid([(_verdict(judgement), *row) for judgement, row in rows], indent=0, wrap=True)
 
 
@@ -141,7 +153,7 @@ def _print_group(group: Sequence[Judgement], printer: TablePrinter) -> None:
     """Print the rows and then their cause. Only clusters without an answer may be left out."""
     is_answered = group[0].verdict not in ("undetermined", NO_VERDICT)
     shown = group if is_answered or len(group) <= _MANY else group[:_FEW]
-    _print_rows(shown, printer, with_cause=False)
+    _print_rows(shown, printer, remark_of=lambda _: "")
     if more := len(group) - len(shown):
         printer.line((f"and {more:,} more; --verbose lists them", "dim"))
     label = f"all {len(group):,} clusters"
@@ -207,9 +219,11 @@ def _row(judgement: Judgement, remark: str = "") -> tuple[str, ...]:
     )
 
 
-def _distinct_rows(judgements: Sequence[Judgement], with_cause: bool) -> Iterator[tuple[str, ...]]:
+def _distinct_rows(
+    judgements: Sequence[Judgement], remark_of: Callable[[Judgement], str]
+) -> Iterator[tuple[str, ...]]:
     """If clusters share the line of a finding, add the file that defines each."""
-    rows = [_row(j, digest.cause(j) if with_cause else "") for j in judgements]
+    rows = [_row(judgement, remark_of(judgement)) for judgement in judgements]
     counts = Counter(rows)
     for judgement, row in zip(judgements, rows, strict=True):
         own = judgement.files[0]

@@ -7,13 +7,13 @@ from attrs import field, frozen
 from rich.console import Console
 from rich.text import Text
 
-from splitbrain.audit.digest import Group, first_line, grouped
+from splitbrain.audit.digest import Group, grouped, qualified_verdict
 from splitbrain.audit.judgement import ONLY_ERRORS, Audit, Judgement
 from splitbrain.configuration.diagnostics import AUDIT_AGAIN
 from splitbrain.configuration.pods import OPERATOR_STEPS
 from splitbrain.configuration.procedures import Procedure
 from splitbrain.configuration.rules.validation import unmodelled
-from splitbrain.failures.cells import HEADINGS, name_cells, rows
+from splitbrain.failures.cells import HEADINGS, LABELS, name_cells, rows
 from splitbrain.failures.fixes import VERIFIED, VerifiedFix
 from splitbrain.failures.hazards import is_fixed
 from splitbrain.failures.jobs import option_text
@@ -29,7 +29,7 @@ from splitbrain.traces.text import StepListing
 
 STYLES = {
     **dict.fromkeys(("violated", "vacuous", "error"), "bold red"),
-    **dict.fromkeys(("undetermined", "warning", "no verdict"), "yellow"),
+    **dict.fromkeys(("undetermined", "warning", LABELS["warning"], "no verdict"), "yellow"),
     "holds": "green",
     "known limit": "cyan",
     "n/a": "dim",
@@ -119,12 +119,12 @@ class TablePrinter:
                 *((c.ljust(w), STYLES.get(c, "")) for c, w in cells), indent=indent, wrap=wrap
             )
 
-    def answer(self, judgement: Judgement) -> None:
-        """Print the first line of a check, and the cluster that it is about."""
-        text = f"verdict: {first_line(judgement)}"
-        self.line((text, STYLES[judgement.verdict]), indent=0)
+    def title(self, judgement: Judgement) -> None:
+        """Begin a check with its cluster, and with an outage that exists now."""
         facts = "  ".join(filter(None, (judgement.version, size(judgement), str(judgement.place))))
         self.line((judgement.title, "bold"), f"  {facts}", indent=0)
+        if judgement.health.state:
+            self.line((judgement.health.state, STYLES["violated"]))
 
     def heading(self, judgement: Judgement) -> None:
         """Introduce the details of a cluster whose first line is in the list of an audit."""
@@ -194,8 +194,7 @@ class TablePrinter:
 
     def verdict(self, judgement: Judgement) -> None:
         """End a check with its verdict, like any other. "Holds" never stands without its caveats."""
-        text = first_line(judgement) if judgement.verdict == "holds" else judgement.verdict
-        verdict = f"verdict: {text}.", STYLES[judgement.verdict]
+        verdict = f"verdict: {qualified_verdict(judgement)}.", STYLES[judgement.verdict]
         scope = " This covers only these scenarios and assumptions."
         self.line(verdict, scope, indent=0, wrap=False)
 
