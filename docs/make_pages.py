@@ -30,6 +30,7 @@ from splitbrain.audit.rules import RULES
 from splitbrain.catalogue.catalogue import KINDS, read
 from splitbrain.checks.combinations import REFUSED, Rule
 from splitbrain.checks.combinations import RULES as COMBINATIONS
+from splitbrain.checks.grades import Grade, result_word
 from splitbrain.cli.commands.bug_search import models_of
 from splitbrain.cli.commands.bugs import bug_facts, catalogues
 from splitbrain.cli.commands.guides import installed_guides
@@ -390,19 +391,26 @@ def output(arguments: str) -> str:
 
 
 def survival(names: str) -> str:
-    """Write the grade of each model under each fault, and the reasons for its limits."""
+    """Write the result of each model under each fault, and the reasons for its known limits."""
     reports = {name: deep_check(find(name).build({})) for name in names.split()}
     rows = []
     for fault in FAULTS:
         grades = [report.grades.get(fault.name, "") for report in reports.values()]
         if any(grades):
-            rows.append([fault.title, *("**fails**" if g == "limit" else g for g in grades)])
+            rows.append([fault.title, *map(_result_cell, grades)])
     reasons = []
     for name, report in reports.items():
         report.assert_passes()
         limits = dict.fromkeys(violation.limit for violation in report.violations)
         reasons.append(f"- {code(name)}: {' '.join(limits)}\n")
     return table(["fault", *map(code, reports)], rows) + "\n" + "".join(reasons)
+
+
+def _result_cell(grade: str) -> str:
+    if not grade:
+        return ""
+    word = result_word(Grade(grade))
+    return f"**{word}**" if grade == Grade.LIMIT else word
 
 
 def textbook(path: str) -> str:

@@ -33,6 +33,10 @@ class GridPoint:
     command: str | None = None
     scope: str = ""
 
+    def label(self) -> str:
+        """Return the text of its cell. An invalid point was not searched, so it has no result."""
+        return "n/a (invalid)" if self.verdict == "invalid" else self.verdict
+
 
 @frozen
 class Grid:
@@ -46,12 +50,12 @@ class Grid:
         """Return headings and rows. With several axes, the last one forms the columns."""
         *names, last = self.axes
         if not names:
-            return [[last, "verdict"], *([p.values[last], p.verdict] for p in self.points)]
+            return [[last, "verdict"], *([p.values[last], p.label()] for p in self.points)]
         width = len(self.axes[last])
         rows = (self.points[start : start + width] for start in range(0, len(self.points), width))
         return [
             [*names, *(f"{last}={value}" for value in self.axes[last])],
-            *([*(row[0].values[n] for n in names), *(p.verdict for p in row)] for row in rows),
+            *([*(row[0].values[n] for n in names), *(p.label() for p in row)] for row in rows),
         ]
 
     def scope(self) -> str:
@@ -99,7 +103,7 @@ class Grid:
                 cell = _element(root, "g")
                 if number and column >= labels:
                     point = next(points)
-                    fill = _FILLS.get(text, _OPEN)
+                    fill = _FILLS.get(point.verdict, _OPEN)
                     _element(cell, "title", printable(point.property or point.reason or text))
                     _element(
                         cell, "rect", x=x, y=y, width=widths[column] - 2, height=_ROW - 2, fill=fill

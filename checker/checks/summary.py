@@ -75,7 +75,7 @@ def _outcome(report: Report, *, is_brief: bool) -> str:
         return "No violation was found, which proves nothing: a hunt only samples the runs."
     # The table of properties has each reason too.
     why = "" if is_brief else f" ({'; '.join(dict.fromkeys(each.reason for each in worst))})"
-    return f"No violation was found, but {subject(worst, 'is', 'are')} undecided{why}."
+    return f"No violation was found, but {subject(worst, 'is', 'are')} undetermined{why}."
 
 
 def _subject(results: Sequence[Result], singular: str, plural: str, *, is_brief: bool) -> str:

@@ -4,8 +4,10 @@ from collections.abc import Mapping
 from itertools import islice
 from typing import NamedTuple
 
+from splitbrain.checks.grades import Grade, result_word
 from splitbrain.runs.positions import Step
 from splitbrain.runs.simulation import Simulation
+from splitbrain.spec.properties import Property
 from splitbrain.traces.faults import ENDS
 from splitbrain.traces.naming import rename_text
 from splitbrain.traces.story import Story
@@ -135,9 +137,14 @@ def statuses(
             look = "reached" if prop.kind == "reachable" else "violated"
             status = PropertyStatus(prop.name, prop.sentence, look, f"{look} at step {at}")
         else:
-            text = "not reached" if prop.kind == "reachable" else "true so far"
-            status = PropertyStatus(
-                prop.name, prop.sentence, "open", "needs a search" if prop.is_progress else text
-            )
+            text = result_word(Grade.UNDETERMINED, _why_undetermined(prop))
+            status = PropertyStatus(prop.name, prop.sentence, "open", text)
         found.append(status)
     return sorted(found, key=lambda status: status.look != "violated")
+
+
+def _why_undetermined(prop: Property) -> str:
+    """An invariant that is true so far gets no detail, so that its row fits on one line."""
+    if prop.is_progress:
+        return "needs a search"
+    return "not reached" if prop.kind == "reachable" else ""

@@ -172,7 +172,7 @@ class ExplorerApp:
             if simulation.quiescent:
                 message += "The cluster is quiescent."
             elif timers:
-                message += "The cluster waits for a paused node, or is at a limit of the scope."
+                message += "The cluster waits for a paused node, or is at a bound of the scope."
             else:
                 message += "No message can change anything."
         return {"run": path_text(self._runs.path_of(simulation)), "message": message}

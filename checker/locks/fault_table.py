@@ -29,7 +29,7 @@ class Cell:
     trace: Trace | None = None
     #: The parameters of the search that has found the trace.
     parameters: dict[str, int | None] = field(factory=dict)
-    #: For a limit, why correct code has it too, and what helps.
+    #: For a known limit, why correct code has it too, and what helps.
     remedy: str = ""
     #: Whether it is undetermined until the class declares the fact that `reason` names.
     needs_declaration: bool = False
@@ -87,7 +87,7 @@ class FaultTable:
 
     @property
     def verdict(self) -> Verdict:
-        """The worst result, apart from limits."""
+        """The worst result, apart from known limits."""
         for _, _, cell in self.graded(Grade.BUG, Grade.UNDETERMINED, Grade.VACUOUS):
             return Verdict.VIOLATED if cell.grade is Grade.BUG else Verdict(cell.grade.value)
         return Verdict.UNDETERMINED if self.is_interrupted else Verdict.HOLDS
@@ -98,10 +98,10 @@ class FaultTable:
         return INTERRUPTED if self.is_interrupted else EXIT[self.verdict]
 
     def assert_holds(self) -> None:
-        """Assert that every cell holds or is a limit.
+        """Assert that every cell holds or is a known limit.
 
         Raises:
-            AssertionError: A cell is a bug, vacuous or undetermined. The message has the
+            AssertionError: A cell is violated, vacuous or undetermined. The message has the
                 counterexample or the reason.
         """
         for row, name, cell in self.graded(Grade.BUG, Grade.UNDETERMINED, Grade.VACUOUS):

@@ -40,14 +40,14 @@ CAUSES = {
     "fragment": "a Compose file is incomplete on its own",
     "variable": "a variable has no value",
     "image": "an image is not known",
-    "limit": "reading exceeded a limit",
+    "limit": "reading exceeded a resource limit",
     "invalid": "a file is invalid",
     "format": "a deployment format is not read, or not in this form",
     "other": "a template, script or reference could not be resolved",
     "code": "a build script or a source file was not read",
     "log": "a log is not read",
     "guess": "the result rests on a guess",
-    "finding": "a warning denies an assumption of the model",
+    "finding": "a warning contradicts an assumption of the model",
 }
 
 

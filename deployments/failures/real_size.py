@@ -111,7 +111,7 @@ def _hunt_notes(hunts: Sequence[PropertyAnswer]) -> Iterator[str]:
             f" but cannot rule them out: {', '.join(rows)}"
         )
     if stopped:
-        yield f"a limit ended the hunt at the real size: {', '.join(stopped)}"
+        yield f"a resource limit ended the hunt at the real size: {', '.join(stopped)}"
 
 
 def _positions(answers: Iterable[PropertyAnswer]) -> str:

@@ -25,7 +25,7 @@ def test_rows_as_expected_end_with_0(command: Command, blessed: str, jobs: str) 
     assert first.startswith("as expected      ring/three   ")
     assert first.endswith("holds, 7 states")
     assert second.startswith("as expected      ring/RING-1  ")
-    assert second.endswith("one_leader fails in 2 steps; control holds, 7 states")
+    assert second.endswith("one_leader is violated in 2 steps; control holds, 7 states")
     assert last.startswith("2 as expected, ")
 
 

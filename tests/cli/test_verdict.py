@@ -17,7 +17,10 @@ from tests.support.cli_samples import Command, write_model
         ("", "holds. one_leader holds in this scope ("),
         ("--set keep=true", "violated. one_leader fails in this scope."),
         ("--set start=nobody", "vacuous. Nothing fails, but one_leader describes"),
-        ("--depth 1", "undetermined. No violation was found, but one_leader is undecided (depth"),
+        (
+            "--depth 1",
+            "undetermined. No violation was found, but one_leader is undetermined (depth",
+        ),
         ("--search hunt --walks 2", "undetermined. No violation was found, which proves nothing"),
     ],
 )

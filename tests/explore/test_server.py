@@ -167,7 +167,7 @@ def test_the_panel_agrees_with_the_diagram_of_a_lasso(name):
     runs = client.explorer._runs
     path = runs.path_of(simulation)
     address = ".".join(map(str, path))
-    assert "needs a search" in client("/view", run=address).json["properties"]
+    assert "undetermined (needs a search)" in client("/view", run=address).json["properties"]
     runs.claim(path, trace)
     assert client("/view", run=address).json["violated"] == [trace.property]
     panel = client("/view", run=address, at=1).json["properties"]

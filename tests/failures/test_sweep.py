@@ -33,6 +33,8 @@ def test_a_rejected_combination_is_invalid_and_a_limit_is_undetermined(project, 
     data = command.json(*SWEEP, "--over", "crashes=0,1", "--restarts", 1, "--max-states", 2)
     assert [point["verdict"] for point in data["points"]] == ["invalid", "undetermined"]
     assert data["exit_code"] == 20
+    command(*SWEEP, "--over", "crashes=0,1", "--restarts", 1, "--max-states", 2)
+    assert ["0", "n/a", "(invalid)"] in map(str.split, command.out.splitlines())
 
 
 @pytest.mark.parametrize(

@@ -65,7 +65,7 @@ def test_the_starter_releases_atomically_and_passes(command):
     assert command("new", "redis", "--adapter", "lock") == 2
     assert command("new", "mine", "--adapter", "lock") == 0
     assert command("check", "mine.py", *SMALLEST) == 0
-    assert "limit (pause)" in command.out
+    assert "known limit (pause)" in command.out
     assert command.out.count("paused holder") == 1
     assert "holds. No bug for 3 contenders over 26 s" in command.out
 

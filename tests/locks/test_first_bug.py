@@ -35,8 +35,8 @@ def test_the_first_bug_precedes_the_rest_of_its_row(command, tmp_path, monkeypat
 
     monkeypatch.setattr(deepening, "check", check)
     assert command("check", tmp_path / "job.py", "--nodes=2", "--json") == 12
-    assert "first bug (no fault): n1 and n2 both hold the lock" in printed[-1]
+    assert "first violation (no fault): n1 and n2 both hold the lock" in printed[-1]
     assert "--property exclusive" in printed[-1]
-    assert "first bug" not in command.err
+    assert "first violation" not in command.err
     cells = json.loads(command.out)["faults"][0]["cells"]
     assert "a later bug" in cells["no_error"]["reason"]

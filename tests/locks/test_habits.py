@@ -390,4 +390,4 @@ def test_the_table_shows_a_bug_once(monkeypatch):
     keep_rows(monkeypatch, "crash", "crash and restart")
     grid = _grid(program(work).check_faults(**SMALLEST))
     assert [column.header for column in grid.columns][1:] == ["two holders", "no holder", "errors"]
-    assert [str(cell) for cell in grid.columns[1].cells] == ["BUG", "(same)", "(same)"]
+    assert [str(cell) for cell in grid.columns[1].cells] == ["violated", *["violated (same)"] * 2]

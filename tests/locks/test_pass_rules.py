@@ -1,4 +1,4 @@
-"""The conditions for "ok", "limit" and exit code 0 in a fault table. See also test_step_rules.py."""
+"""The conditions for "holds", "known limit" and exit code 0. See also test_step_rules.py."""
 
 import asyncio
 import time
@@ -221,13 +221,13 @@ def test_an_interrupted_table_does_not_hold(report_on):
 
 @pytest.mark.parametrize(
     ("grade", "word", "exit_code"),
-    [(Grade.UNDETERMINED, "unknown", 20), (Grade.VACUOUS, "vacuous", 21)],
+    [(Grade.UNDETERMINED, "undetermined", 20), (Grade.VACUOUS, "vacuous", 21)],
 )
 def test_the_command_does_not_pass_an_open_cell(report_on, command, grade, word, exit_code):
     assert report_on(table_ending_in(grade)) == (exit_code, grade)
-    assert ["failover", "ok", "ok", word] in map(str.split, command.out.splitlines())
+    assert ["failover", "holds", "holds", word] in map(str.split, command.out.splitlines())
 
 
 def test_the_command_does_not_pass_a_bug(report_on, command, table_with):
     assert report_on(table_with("crash", EVERY_SYMPTOM)) == (12, "violated")
-    assert command.out.count("BUG") == 3
+    assert ["crash", "violated", "violated", "violated"] in map(str.split, command.out.splitlines())

@@ -19,7 +19,7 @@ MAJORITY = "2 * len(votes) > self.nodes"
 def test_a_proof_is_written_and_checked_again(command, tmp_path):
     out = tmp_path / "bully.proof"
     assert command("prove", "bully-election", "--out", out) == 0
-    assert command.out.startswith("proved: election_safety of bully-election\n")
+    assert command.out.startswith("holds (proved): election_safety of bully-election\n")
     for part in (
         "every number of nodes from 2",
         "lost, damaged or failed disks",

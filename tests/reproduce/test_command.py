@@ -104,7 +104,7 @@ def test_the_report_shows_steps_added_faults_and_swapped_roles(command, tmp_path
 def test_a_violation_that_is_not_observed_is_never_called_holds(command, trace, monkeypatch):
     monkeypatch.setattr(Store, "leaks", True)
     assert command("reproduce", trace()) == 0
-    assert "not observed" in command.out and "holds" not in command.out
+    assert "sampled (not observed)" in command.out and "holds" not in command.out
 
 
 def test_a_missed_milestone_diverges_at_its_step(command, trace, monkeypatch):

@@ -289,7 +289,7 @@ def _without_races(report: Report) -> Report:
     report, racy = with_quiescent_faults(report)
     for name in racy:
         click.echo(
-            f"{name}: no counterexample with quiescent faults was found within the limits;"
+            f"{name}: no counterexample with quiescent faults was found within the resource limits;"
             " the trace shown depends on timing",
             err=True,
         )

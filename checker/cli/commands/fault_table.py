@@ -12,6 +12,7 @@ from rich.console import Console
 from rich.table import Table
 from rich.text import Text
 
+from splitbrain.checks.grades import result_word
 from splitbrain.cli.options.selection import Selection
 from splitbrain.cli.output import print_json
 from splitbrain.cli.reports.pictures import Pictures
@@ -35,7 +36,7 @@ from splitbrain.traces.scope import listed
 from splitbrain.traces.text import StepListing
 
 #: A cell with the bug of an earlier row.
-_SAME_BUG = Text("(same)", "dim")
+_SAME_BUG = Text(result_word(Grade.BUG, "same"), "dim")
 _MARK_LEADERSHIP = (
     "If a leader keeps the lock while it is idle, stay in node.holding() for as long as it leads, or"
     " --set takeover to more than its longest break."
@@ -77,7 +78,7 @@ def _print_first_bug(status: StatusLine, selected: Selection, fault: str, cell: 
     """Print to stderr, so that stdout stays one report or one JSON document."""
     status.clear()
     lines = (
-        f"first bug ({fault}): {cell.reason}",
+        f"first violation ({fault}): {cell.reason}",
         f"  {_command(selected, cell)}",
         "The other cells are still being checked. Press Ctrl-C to see the report and the run now.",
     )
@@ -141,7 +142,8 @@ def _print_bugs(console: Console, selected: Selection, table: FaultTable) -> Non
     for number, (name, cells) in enumerate(_bugs_by_property(table).items()):
         (fault, cell), *others = cells.items()
         assert cell.trace
-        console.print(Text.assemble((f"\nbug ({fault}): ", "bold red"), printable(cell.reason)))
+        label = f"\n{result_word(Grade.BUG, fault)}: "
+        console.print(Text.assemble((label, "bold red"), printable(cell.reason)))
         console.print(Text(f"  {_command(selected, cell)}", "dim"), soft_wrap=True)
         for other_fault, other in others:
             console.print(Text(f"  also with {other_fault}, perhaps for another reason:"))
@@ -158,11 +160,12 @@ def _print_limits(console: Console, selected: Selection, table: FaultTable) -> N
     for row, _, cell in table.graded(Grade.LIMIT):
         limits[cell.remedy].setdefault(row.fault.name, cell)
     for remedy, cells in limits.items():
-        console.print(Text.assemble((f"\nlimit ({', '.join(cells)}): ", "bold yellow"), remedy))
+        label = f"\n{result_word(Grade.LIMIT, ', '.join(cells))}: "
+        console.print(Text.assemble((label, "bold yellow"), remedy))
         cell = next(iter(cells.values()))
         console.print(Text(f"  {_command(selected, cell)}", "dim"), soft_wrap=True)
     if limits:
-        console.print(Text("\nA limit does not rule out a bug beyond the bounds of its row."))
+        console.print(Text("\nA known limit does not rule out a bug beyond the bounds of its row."))
 
 
 def _print_findings(console: Console, selected: Selection, table: FaultTable) -> None:
@@ -174,7 +177,7 @@ def _print_findings(console: Console, selected: Selection, table: FaultTable) ->
 
 
 def _remaining_notes(table: FaultTable) -> list[str]:
-    """The notes that do not repeat the advice for a limit."""
+    """The notes that do not repeat the advice for a known limit."""
     notes = list(table.notes)
     if any(row.fault.name == "pause" for row, _, _ in table.graded(Grade.LIMIT)):
         notes.remove(PAUSE_CAVEAT)
@@ -205,7 +208,7 @@ def _print_verdict(console: Console, table: FaultTable) -> None:
         lowest = min((bound for bound in races if bound is not None), default="any")
         words = f"No bug for {scope} (races in every row: {lowest})."
         if any(table.graded(Grade.LIMIT)):
-            words += " The limits above remain."
+            words += " The known limits above remain."
     elif verdict is Verdict.VACUOUS:
         words = "No bug was found, but the runs do not test the lock."
     elif any(cell.needs_declaration for _, _, cell in table.graded(Grade.UNDETERMINED)):

@@ -9,6 +9,7 @@ from typing import Any, TypeVar
 import attrs
 import click
 
+from splitbrain.checks.grades import Grade, result_word
 from splitbrain.cli.click_extensions import Command
 from splitbrain.cli.options.completion import complete_model
 from splitbrain.cli.options.model_options import (
@@ -32,6 +33,11 @@ from splitbrain.traces.text import trace_text
 
 F = TypeVar("F", bound=Callable[..., Any])
 EXIT_CODES = {Verdict.PROVED: 0, Verdict.VIOLATED: 12, Verdict.NOT_PROVED: 20}
+_RESULTS = {
+    Verdict.PROVED: result_word(Grade.HOLDS, "proved"),
+    Verdict.VIOLATED: result_word(Grade.BUG),
+    Verdict.NOT_PROVED: result_word(Grade.UNDETERMINED, "not proved"),
+}
 _SOURCES = {
     "inferred": "inferred",
     "shipped": "from a shipped proof",
@@ -146,7 +152,7 @@ def _facts(report: ProofReport, written: list[str]) -> dict[str, Any]:
 
 def _lines(model: str, report: ProofReport, written: list[str]) -> Iterator[str]:
     size = f" with {counted(report.nodes, 'nodes')}" if report.nodes else ""
-    yield f"{report.verdict}: {report.property} of {model}{size}"
+    yield f"{_RESULTS[report.verdict]}: {report.property} of {model}{size}"
     yield from (f"  {line}" for line in (report.reason, *report.notes) if line)
     if report.verdict is Verdict.PROVED and report.scope:
         yield from _scope_lines(report.scope)

@@ -204,7 +204,7 @@ def _print(console: Console, result: RowResult, width: int) -> None:
     elif result.ok and isinstance(row, Bug):
         steps = counted(row.depth, "steps")
         states = counted(found["control_distinct"], "states")
-        what = f"{row.property} fails in {steps}; control holds, {states}"
+        what = f"{row.property} is violated in {steps}; control holds, {states}"
     name = escape(result.name.ljust(width))
     line = f"{word}  [bold]{name}[/]  {result.seconds:6.1f} s  {what}"
     console.print(line.rstrip(), soft_wrap=True)

@@ -13,6 +13,7 @@ from rich.table import Table
 from rich.text import Text
 
 from splitbrain.catalogue.catalogue import Bug, find_row
+from splitbrain.checks.grades import Grade, result_word
 from splitbrain.cli.commands.bugs import catalogues
 from splitbrain.cli.options.model_options import given_knobs, writable_place
 from splitbrain.cli.output import json_option, json_text, print_json
@@ -146,10 +147,11 @@ def _print_record(console: Console, title: str, record: Record) -> None:
 
 
 def _print_verdict(console: Console, outcome: Outcome, races: list[int]) -> None:
+    divergence = f"diverged at step {outcome.records[-1].step}"
     headline = {
-        "reproduced": ("reproduced", "bold red"),
-        "diverged": (f"diverged at step {outcome.records[-1].step}", "bold yellow"),
-        "not-observed": ("not observed", "bold"),
+        "reproduced": (result_word(Grade.BUG, "reproduced"), "bold red"),
+        "diverged": (result_word(Grade.UNDETERMINED, divergence), "bold yellow"),
+        "not-observed": (result_word(Grade.SAMPLED, "not observed"), "bold"),
     }[outcome.verdict]
     reason = printable(f" on {outcome.server}: {outcome.reason}")
     console.print(Text.assemble("\n", headline, reason), soft_wrap=True)

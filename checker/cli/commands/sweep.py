@@ -247,7 +247,7 @@ def _print(grid: Grid) -> None:
     causes: dict[str, list[GridPoint]] = {}
     for point in (point for point in grid.points if point.verdict != "holds"):
         cause = point.property if point.verdict in ("violated", "vacuous") else point.reason
-        causes.setdefault(f"{point.verdict}: {cause}", []).append(point)
+        causes.setdefault(f"{point.label()}: {cause}", []).append(point)
     printer.console.print()
     printer.line(grid.scope(), indent=0)
     for cause, points in causes.items():

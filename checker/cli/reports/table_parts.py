@@ -8,23 +8,15 @@ from rich.console import Console
 from rich.table import Table
 from rich.text import Text
 
-from splitbrain.checks.grades import Grade
+from splitbrain.checks.grades import Grade, result_word
 from splitbrain.cli.failure import failure_of
 from splitbrain.cli.reports.pictures import Pictures
 from splitbrain.traces.errors import TraceError
 from splitbrain.traces.render import render
 from splitbrain.traces.trace import Trace
 
-CELLS = {
-    Grade.HOLDS: Text("ok", "green"),
-    Grade.LIMIT: Text("limit", "yellow"),
-    Grade.VACUOUS: Text("vacuous", "yellow"),
-    Grade.UNDETERMINED: Text("unknown", "yellow"),
-    Grade.BUG: Text("BUG", "bold red"),
-    Grade.SAMPLED: Text("sampled", "yellow"),
-    Grade.REFUSED: Text("refused", "yellow"),
-    Grade.ERROR: Text("error", "bold red"),
-}
+_STYLES = {Grade.HOLDS: "green", Grade.BUG: "bold red", Grade.ERROR: "bold red"}
+CELLS = {grade: Text(result_word(grade), _STYLES.get(grade, "yellow")) for grade in Grade}
 
 
 class NamedTrace(NamedTuple):

@@ -43,5 +43,5 @@ def test_the_starter_has_only_limits(command):
     assert command("new", "psycopg", "--adapter", "lock", "--store", "postgres") == 2
     assert command("new", "mine", "--adapter", "lock", "--store", "postgres") == 0
     assert command("check", "mine.py", *SMALLEST) == 0
-    assert "limit (lost session)" in command.out
+    assert "known limit (lost session)" in command.out
     assert "idle_session_timeout" in command.out
