@@ -26,10 +26,12 @@ from splitbrain.checks.planner import requested_plan
 from splitbrain.deep.claim import FaultClaim
 from splitbrain.deep.excuses import excusing
 from splitbrain.deep.findings import DeepFinding
-from splitbrain.deep.ledger import BASE_ACTIVITY, DeepListener, Effort
+from splitbrain.deep.ledger import Effort
+from splitbrain.deep.progress import BASE_ACTIVITY, DeepListener
 from splitbrain.deep.schedule import deep_table
 from splitbrain.deep.space import Space, TrialScope
-from splitbrain.deep.trials import Resources, Trial, result_of, run_trial
+from splitbrain.deep.strict_trials import run_trial
+from splitbrain.deep.trials import Resources, Trial, TrialOutcome, result_of
 from splitbrain.deep.wording import failure_text
 from splitbrain.errors import SplitbrainError
 from splitbrain.loading.registry import Model, find, installed
@@ -173,7 +175,7 @@ def control_has(control: Space, finding: DeepFinding) -> bool:
     work = max(own.work, result_of(finding.report).work, MIN_CONTROL_WORK)
     trial = Trial(scope, names, work, own.search, own.seed, may_reduce=own.may_reduce)
     result, _ = run_trial(control, trial, Resources(), lambda: None)
-    return bool(result.violated)
+    return result.outcome is TrialOutcome.VIOLATED
 
 
 class _Measurement:

@@ -8,10 +8,11 @@ from collections.abc import Iterator
 from typing import NamedTuple
 
 from splitbrain.deep.findings import DeepFinding
-from splitbrain.deep.ledger import Ledger, Names
+from splitbrain.deep.ledger import Ledger
 from splitbrain.deep.rows import DECLARATIONS, DeepRow
+from splitbrain.deep.scope_claims import Names
 from splitbrain.deep.space import Space, TrialScope
-from splitbrain.deep.trials import Trial, evidence_in
+from splitbrain.deep.trials import Trial, TrialOutcome, evidence_in
 from splitbrain.deep.variations import scope_with
 from splitbrain.search.hunt.strategies.mix import hunt_seed
 from splitbrain.search.sources import is_shipped
@@ -43,16 +44,16 @@ class _Declaration(NamedTuple):
 def search_beyond_declarations(space: Space, ledger: Ledger, work: int) -> None:
     """Add a row with the first failure without each declaration, if there is any."""
     # The description of a shipped model explains its declarations.
-    if ledger.has_failure() or is_shipped(space.model.protocol):
+    if ledger.findings.has_failure() or is_shipped(space.model.protocol):
         return
-    ledger.activity = "beyond the declarations"
+    ledger.progress.activity = "beyond the declarations"
     row = DeepRow(DECLARATIONS, "beyond declarations", is_claimed=False)
     kinds = _loss_rules, _excuses, _limits_of_repeated_faults
     for declaration in (each for kind in kinds for each in kind(space, ledger, work)):
         if finding := _first_failure(ledger, declaration):
             row.findings.append(finding)
     if row.findings:
-        ledger.insert_row(row)
+        ledger.rows.insert(row)
 
 
 def _loss_rules(space: Space, ledger: Ledger, work: int) -> Iterator[_Declaration]:
@@ -67,7 +68,7 @@ def _loss_rules(space: Space, ledger: Ledger, work: int) -> Iterator[_Declaratio
 
 
 def _excuses(space: Space, ledger: Ledger, work: int) -> Iterator[_Declaration]:
-    for prop in ledger.claim.properties(space.plan(TrialScope())):
+    for prop in ledger.claims.properties:
         if prop.holds == "with-all-nodes":
             suffix = SUFFIX
             outages = _SINGLE_OUTAGES
@@ -85,14 +86,18 @@ def _excuses(space: Space, ledger: Ledger, work: int) -> Iterator[_Declaration]:
 def _limits_of_repeated_faults(space: Space, ledger: Ledger, work: int) -> Iterator[_Declaration]:
     """A limit such as "crashes>1" has no row, so the other searches may not have met it."""
     shown = {(each.limit, each.name) for each in ledger.findings}
-    larger = [each for each in ledger.rows if (each.nodes or 0) > space.protocol.nodes]
-    for reason, rules in ledger.claim.repeated_faults():
+    larger = [each for each in ledger.rows.by_variation if (each.nodes or 0) > space.protocol.nodes]
+    for reason, rules in ledger.claims.claim.repeated_faults():
         trials = []
         for parameters in ({}, *(each.parameters for each in larger)):
             scope = space.scope(parameters, rules | space.implied_rules)
-            names = [name for name in ledger.split(scope).unclaimed if (reason, name) not in shown]
             names = [
-                n for n in names if ledger.claim.declared_limit(space.plan(scope), n) == reason
+                name for name in ledger.claims.split(scope).unclaimed if (reason, name) not in shown
+            ]
+            names = [
+                n
+                for n in names
+                if ledger.claims.claim.declared_limit(space.plan(scope), n) == reason
             ]
             if names:
                 trials.append(Trial(scope, tuple(names), work))
@@ -101,9 +106,9 @@ def _limits_of_repeated_faults(space: Space, ledger: Ledger, work: int) -> Itera
 
 def _claims(space: Space, ledger: Ledger, outages: Outages) -> dict[TrialScope, Names]:
     """The scopes of these outages, each with the properties that the model claims there."""
-    variations = {each.name: each for each in ledger.rows if each.has_changes}
+    variations = {each.name: each for each in ledger.rows.by_variation if each.has_changes}
     scopes = [
-        ledger.row_scope(variations[name])
+        ledger.claims.row_scope(variations[name])
         if count == 1
         else scope_with(space, count * [variations[name]])
         for name, count in outages
@@ -111,7 +116,7 @@ def _claims(space: Space, ledger: Ledger, outages: Outages) -> dict[TrialScope, 
     ]
     # The options may have fixed the faults, so that they have no rows.
     scopes.append(space.scope({}, space.implied_rules))
-    return {scope: names for scope in scopes if (names := ledger.split(scope).claimed)}
+    return {scope: names for scope in scopes if (names := ledger.claims.split(scope).claimed)}
 
 
 def _with(space: Space, scope: TrialScope, rule: str) -> TrialScope:
@@ -121,14 +126,15 @@ def _with(space: Space, scope: TrialScope, rule: str) -> TrialScope:
 def _first_failure(ledger: Ledger, declaration: _Declaration) -> DeepFinding | None:
     runner = ledger.runner
     waiting = [trial._replace(seeks_suspect=True) for trial in declaration.trials]
-    while waiting and not ledger.is_over():
+    while waiting and not ledger.trials.is_over():
         trial = waiting.pop(0)
         result = runner.run(trial, waiting)
         if result is None:
             return None
-        report = runner.report_of(trial) if result.violated or result.suspected else None
+        report = runner.report_of(trial) if result.has_run else None
         if report and (evidence := evidence_in(report)):
             return DeepFinding(trial, report, evidence, trial.scope, limit=declaration.reason)
-        if not (result.is_complete or result.refusal or result.error or trial.takes_walks):
+        is_unusable = result.outcome in (TrialOutcome.REFUSED, TrialOutcome.ERROR)
+        if not (result.is_complete or is_unusable or trial.takes_walks):
             waiting.append(trial._replace(search="hunt", seed=hunt_seed(0, restarts_first=True)))
     return None

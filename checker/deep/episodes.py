@@ -3,9 +3,10 @@
 from collections import defaultdict
 from itertools import count
 
-from splitbrain.deep.ledger import Ledger, Names
+from splitbrain.deep.ledger import Ledger
+from splitbrain.deep.scope_claims import Names
 from splitbrain.deep.space import Space, TrialScope
-from splitbrain.deep.trials import SETUP_WORK, Trial, TrialResult
+from splitbrain.deep.trials import SETUP_WORK, Trial, TrialOutcome, TrialResult
 from splitbrain.deep.variations import OWN_FAULTS, scope_with, variations_of
 from splitbrain.deep.walk_scopes import WalkScope, WalkScopes
 from splitbrain.deep.walks import shares_of
@@ -40,14 +41,14 @@ class Episodes:
         scopes = [TrialScope(), *(scope_with(self._space, [row, OWN_FAULTS]) for row in rows)]
         trials = []
         for scope in scopes:
-            if names := self._screened(scope, ledger.split(scope).claimed):
+            if names := self._screened(scope, ledger.claims.split(scope).claimed):
                 trials.append(self._trial(scope, names, work))
         for index, trial in enumerate(trials):
-            ledger.activity = f"episodes: {index + 1} of {len(trials)}"
+            ledger.progress.activity = f"episodes: {index + 1} of {len(trials)}"
             result = ledger.runner.run(trial, trials[index + 1 :])
             if result is None:
                 break
-            if result.violated:
+            if result.outcome is TrialOutcome.VIOLATED:
                 return trial, result
         return None
 
@@ -57,9 +58,9 @@ class Episodes:
         scale: by how much a time limit has raised the work of a check.
         """
         ledger = self._ledger
-        if ledger.is_over() or ledger.has_failure() or ledger.work.remaining <= 0:
+        if ledger.trials.is_over() or ledger.findings.has_failure() or ledger.work.remaining <= 0:
             return
-        ledger.activity = "episodes"
+        ledger.progress.activity = "episodes"
         weights: dict[WalkScope, float] = defaultdict(float)
         for each, weight in WalkScopes(self._space, ledger).weighted().items():
             if names := self._screened(each.scope, each.names):
@@ -69,11 +70,11 @@ class Episodes:
                 result = ledger.run(trial, trials[index + 1 :])
                 if result is None:
                     return
-                ledger.add_failure(ledger.combinations, trial, result)
-                if ledger.has_failure():
+                ledger.findings.add_failure(ledger.rows.combinations, trial, result)
+                if ledger.findings.has_failure():
                     return
                 has_ended_early = result.work - SETUP_WORK < SPENT_SHARE * trial.work
-                if has_ended_early or result.violated:
+                if has_ended_early or result.outcome is TrialOutcome.VIOLATED:
                     self._closed.add(trial.scope)
 
     def _divide_work(self, weights: dict[WalkScope, float], scale: int) -> list[Trial]:

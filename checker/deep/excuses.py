@@ -1,6 +1,7 @@
 """Beyond the base scope, a property without a declaration is required only while a majority works."""
 
-from collections.abc import Collection, Sequence
+from collections.abc import Sequence
+from typing import NamedTuple
 
 import attrs
 
@@ -17,24 +18,59 @@ from splitbrain.spec.protocol import Protocol
 from splitbrain.spec.tolerance import declared_tolerance
 from splitbrain.traces.faults import Effect, budgets_with
 
+UNDECLARED = "No majority works then, and the property does not say whether it needs one."
+
+
+class MajorityRule(NamedTuple):
+    """Says which runs without a majority a search excuses. `MajorityGuess` chooses the rule.
+
+    By default, a search excuses every property that may need a majority, in the runs in which the
+    guessed voters lack a majority.
+    """
+
+    #: The properties that the search requires without a majority too.
+    strict: tuple[str, ...] = ()
+    #: Whether the search excuses a run if any choice of voters lacks a majority in that run.
+    for_any_voters: bool = False
+
+    def without_strict(self) -> "MajorityRule":
+        """The same rule, except that no property is strict."""
+        return self._replace(strict=())
+
+    def judge(
+        self, space: Space, scope: TrialScope, report: Report, result: Result
+    ) -> "MajorityJudgement":
+        """Decide how the failing run of a search with this rule depends on a majority."""
+        is_strict = declared_name(result.property) in self.strict
+        return MajorityJudgement(
+            is_excused=is_strict and _is_excused(space, scope, report, result, USUAL_RULE),
+            depends_on_voters=_is_excused(space, scope, report, result, ANY_VOTERS),
+        )
+
+
+USUAL_RULE = MajorityRule()
+ANY_VOTERS = MajorityRule(for_any_voters=True)
+
+
+class MajorityJudgement(NamedTuple):
+    """How a failing run depends on a majority."""
+
+    #: Whether the property was strict, and fails only because no majority works.
+    is_excused: bool
+    #: Whether some choice of voters would excuse the run.
+    depends_on_voters: bool
+
 
 def excusing(
-    space: Space,
-    scope: TrialScope,
-    names: Sequence[str],
-    *,
-    for_any_voters: bool = False,
-    strict: Collection[str] = (),
+    space: Space, scope: TrialScope, names: Sequence[str], rule: MajorityRule = USUAL_RULE
 ) -> Plan:
-    """The plan of a scope, in which these properties need a majority if that can be lost.
+    """The plan of a scope, with the named properties in the forms that the rule gives them.
 
-    Args:
-        for_any_voters: Whether only a failure counts that does not depend on a guess of the voters.
-        strict: The properties that are required without a majority too.
+    A property gets the form `NAME_with_majority` only if the faults of the scope can remove a majority.
     """
     plan = space.plan(scope, names)
     protocol = plan.protocol
-    quorum = Quorum.of_any_voters(protocol) if for_any_voters else Quorum.of(protocol)
+    quorum = Quorum.of_any_voters(protocol) if rule.for_any_voters else Quorum.of(protocol)
     quorum = _for_size(space, protocol, quorum)
     if scope == TrialScope() or _has_only_crashes(plan, quorum.crashes):
         return plan
@@ -42,21 +78,21 @@ def excusing(
         return plan
     properties = [
         with_majority(prop, protocol, quorum)
-        if can_be_excused(plan, prop) and prop.name not in strict
+        if can_be_excused(plan, prop) and prop.name not in rule.strict
         else prop
         for prop in plan.properties
     ]
     return attrs.evolve(plan, properties=tuple(properties))
 
 
-def is_excused(
-    space: Space, scope: TrialScope, report: Report, result: Result, *, for_any_voters: bool = False
+def _is_excused(
+    space: Space, scope: TrialScope, report: Report, result: Result, rule: MajorityRule
 ) -> bool:
-    """Whether the run of a result fails only for lack of a majority; see `excusing`."""
+    """Whether a search with this rule would have excused the failing run of a result."""
     if not (result.run and can_be_excused(report.plan, result.property.declared)):
         return False
     name = declared_name(result.property)
-    [prop] = excusing(space, scope, [name], for_any_voters=for_any_voters).properties
+    [prop] = excusing(space, scope, [name], rule).properties
     # A model may build its properties anew for each instance.
     prop = attrs.evolve(prop, folds=result.property.folds)
     system = result.system or report.system

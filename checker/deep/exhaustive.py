@@ -6,7 +6,7 @@ from itertools import chain
 from splitbrain.deep.ledger import Ledger
 from splitbrain.deep.point_searches import PointSearches, Target
 from splitbrain.deep.points import Point, Points
-from splitbrain.deep.space import Space, TrialScope
+from splitbrain.deep.space import Space
 from splitbrain.deep.trials import Trial
 from splitbrain.deep.variations import MIN_NODES, Variation
 from splitbrain.spec.majority import asks_for_progress
@@ -28,15 +28,14 @@ class ExhaustiveSearches:
         self._ledger = ledger
         self._points = Points(space, ledger)
         self._searches = PointSearches(space, ledger, self._points)
-        properties = ledger.claim.properties(space.plan(TrialScope()))
-        self._needs_progress = any(map(asks_for_progress, properties))
+        self._needs_progress = any(map(asks_for_progress, ledger.claims.properties))
 
     def search_small_scopes(self, work: int) -> None:
         """Search each claimed row in its smallest scope, and then briefly at full size."""
         points = self._points
         descents = [points.descent(each) for each in points.variations]
         smallest = [each[-1] for each in descents if each[-1].nodes <= points.own_nodes]
-        if self._ledger.base_row.has_violation:
+        if self._ledger.rows.base.has_violation:
             # No row can hold, and the work that is left finds more at full size.
             smallest = []
         full = [each[0] for each in descents]
@@ -63,7 +62,9 @@ class ExhaustiveSearches:
         targets = [Target(self._points.at_full_size(each)) for each in variations]
         for target, trial, upcoming in self._pending("rows at full size", targets, work):
             # One violation must not hide that of another property in a later row.
-            is_exempt = ledger.open_names and ledger.work.allows_exemptions and not ledger.is_short
+            is_exempt = (
+                ledger.findings.open_names and ledger.work.allows_exemptions and not ledger.is_short
+            )
             if not is_exempt and ledger.work.remaining < work:
                 return
             spent_before = ledger.work.spent
@@ -72,7 +73,7 @@ class ExhaustiveSearches:
             if is_exempt:
                 ledger.work.exempt(ledger.work.spent - spent_before)
             for variation in self._points.row_variations(target.point):
-                ledger.show_row(ledger.rows[variation])
+                ledger.progress.show_row(ledger.rows.by_variation[variation])
 
     def descend(self, work: int, *, is_claimed: bool) -> None:
         """Search each row in ever smaller scopes, until one is complete."""
@@ -81,7 +82,7 @@ class ExhaustiveSearches:
         while descents:
             targets = [Target(each[0], is_claimed) for each in descents]
             self._search_all(stage, targets, work)
-            if is_claimed and not self._ledger.is_short and not self._ledger.has_failure():
+            if is_claimed and not self._ledger.is_short and not self._ledger.findings.has_failure():
                 last_chances = [Target(each[0]) for each in descents if _is_last_chance(each)]
                 self._search_all(stage, last_chances, LAST_CHANCE_FACTOR * work)
             descents = [
@@ -96,11 +97,11 @@ class ExhaustiveSearches:
         Its row holds for the other properties, which would hide a failure that the author knows of.
         """
         ledger = self._ledger
-        if ledger.has_failure():
+        if ledger.findings.has_failure():
             return
         targets = []
         for variation in self._points.variations:
-            split = ledger.row_split(variation)
+            split = ledger.claims.row_split(variation)
             if variation.fault and split.claimed and split.unclaimed:
                 targets.append(Target(self._points.at_full_size(variation), is_claimed=False))
         self._search_all("declared limits", targets, work)
@@ -111,7 +112,7 @@ class ExhaustiveSearches:
         A duplicated message may do harm only after a restart, so its row would otherwise hold.
         """
         points = self._points
-        if self._ledger.has_failure() or not points.has_own_faults:
+        if self._ledger.findings.has_failure() or not points.has_own_faults:
             return
         faults = sorted((each for each in points.variations if each.fault), key=self._cost)
         forms = [points.other_form(points.at_full_size(each)) for each in faults]
@@ -120,7 +121,7 @@ class ExhaustiveSearches:
 
     def search_frequent_pairs(self, work: int) -> None:
         """Search the frequent faults twice and with each bound."""
-        if self._ledger.open_names:
+        if self._ledger.findings.open_names:
             self._search_all("pairs", [*self._frequent_targets()], work)
 
     def _frequent_targets(self) -> Iterator[Target]:
@@ -130,14 +131,14 @@ class ExhaustiveSearches:
         """A pause may show nothing until one of the model's own faults has caused an election."""
         for variation in self._points.variations:
             point = self._points.at_full_size(variation)
-            row = self._ledger.rows.get(variation)
+            row = self._ledger.rows.by_variation.get(variation)
             if row and not row.is_exhausted and self._is_complete(point):
                 yield self._points.other_form(point)
 
     def search_other_pairs(self, work: int) -> None:
         """Spend the rest of the stage on the rows that remain open, and then on all other pairs."""
         # Listing the pairs of a large model takes seconds, during which the workers are idle.
-        if not self._ledger.open_names or self._ledger.work.remaining < work:
+        if not self._ledger.findings.open_names or self._ledger.work.remaining < work:
             return
         points = self._points
         rows = [points.at_full_size(each) for each in sorted(points.variations, key=self._cost)]
@@ -188,10 +189,10 @@ class ExhaustiveSearches:
         ledger = self._ledger
         targets = [each for each in targets if self._searches.trial(each, work)]
         for index, target in enumerate(targets):
-            if ledger.is_over():
+            if ledger.trials.is_over():
                 return
             # A finding may have changed its properties.
             if trial := self._searches.trial(target, work):
-                ledger.activity = f"{stage}: {index + 1} of {len(targets)}"
+                ledger.progress.activity = f"{stage}: {index + 1} of {len(targets)}"
                 later = (self._searches.trial(each, work) for each in targets[index + 1 :])
                 yield target, trial, filter(None, later)

@@ -3,6 +3,7 @@
 import attrs
 
 from splitbrain.checks.report import Report, Result
+from splitbrain.deep.excuses import MajorityRule
 from splitbrain.deep.faults import FAULTS, total
 from splitbrain.deep.space import BUDGETS, Changes, Space, TrialScope
 from splitbrain.deep.trials import Trial
@@ -67,6 +68,16 @@ class DeepFinding:
         suspicion in a run that may lack one therefore only leaves its row unknown.
         """
         return not (self.limit or (self.is_suspected and self.depends_on_voters))
+
+    @property
+    def majority_rule(self) -> MajorityRule:
+        """The rule for the searches that shrink this finding.
+
+        An excused finding needs its property to stay strict, or no search would find it again. A
+        failure is sought for any voters, because it must not shrink to a doubt.
+        """
+        strict = (self.name,) if self.is_excused else ()
+        return MajorityRule(strict, for_any_voters=self.is_failure)
 
     @property
     def name(self) -> str:

@@ -45,11 +45,14 @@ class MostCrashes:
         if "crashes" in space.rules:
             return
         most = claimed_crashes(space.protocol)
-        for variation, usual_row in ledger.rows.items():
-            if variation.name in ("crashes", "restarts") and ledger.row_split(variation).claimed:
+        for variation, usual_row in ledger.rows.by_variation.items():
+            if (
+                variation.name in ("crashes", "restarts")
+                and ledger.claims.row_split(variation).claimed
+            ):
                 self._faults.append(variation)
                 if most:
-                    ledger.insert_row(self._new_row(variation, most), usual_row)
+                    ledger.rows.insert(self._new_row(variation, most), usual_row)
 
     def _new_row(self, variation: Variation, most: int) -> DeepRow:
         title = f"claimed {amount(most, 'crashes')}"
@@ -57,7 +60,7 @@ class MostCrashes:
             title += f" and {amount(most, 'restarts')}"
         row = DeepRow(f"max_{variation.name}", title, variation.name)
         scope = self._scope(variation, most)
-        if self._ledger.split(scope).claimed:
+        if self._ledger.claims.split(scope).claimed:
             self._rows[variation] = row
         else:
             row.refuse(self._space.refusal(scope) or "a limit of the model covers every property")
@@ -81,10 +84,10 @@ class MostCrashes:
         ledger = self._ledger
         series = [*self._at_own_size(scale * work), *self._in_larger_clusters(scale * EXTRA_WORK)]
         for at, (claimed, weaker, amount_of_work) in enumerate(series):
-            if ledger.has_failure() or ledger.is_over():
+            if ledger.findings.has_failure() or ledger.trials.is_over():
                 return
             later = (self._trial(s.claimed, s.work) for s in series[at + 1 :] if s.claimed)
-            row = ledger.combinations
+            row = ledger.rows.combinations
             if claimed and not self._search_claimed(
                 row, claimed, amount_of_work, filter(None, later)
             ):
@@ -102,8 +105,8 @@ class MostCrashes:
 
     def _in_larger_clusters(self, work: int) -> Iterator[_Series]:
         ledger = self._ledger
-        for size, row in ledger.rows.items():
-            if (size.nodes or 0) <= self._space.protocol.nodes or not ledger.row_split(
+        for size, row in ledger.rows.by_variation.items():
+            if (size.nodes or 0) <= self._space.protocol.nodes or not ledger.claims.row_split(
                 size
             ).claimed:
                 continue
@@ -129,17 +132,17 @@ class MostCrashes:
 
     def _trial(self, scope: TrialScope, work: int) -> Trial | None:
         """None if the model claims nothing there."""
-        names = self._ledger.split(scope).claimed
+        names = self._ledger.claims.split(scope).claimed
         if not names:
             return None
         trial = Trial(scope, names, work)
-        return trial._replace(seeks_suspect=self._ledger.needs_suspects(trial))
+        return trial._replace(seeks_suspect=self._ledger.findings.needs_suspects(trial))
 
     def _search_claimed(
         self, row: DeepRow, scope: TrialScope, work: int, upcoming: Iterable[Trial] = ()
     ) -> bool:
         """Search a scope, and hunt in it if that is cut off. Returns whether it is still open."""
-        self._ledger.activity = "the claimed crashes"
+        self._ledger.progress.activity = "the claimed crashes"
         trial = self._trial(scope, work)
         if trial is None:
             return True
@@ -153,7 +156,7 @@ class MostCrashes:
         return True
 
     def _search_weaker(self, scopes: Iterable[TrialScope], work: int) -> None:
-        row = self._ledger.combinations
+        row = self._ledger.rows.combinations
         for trial in filter(None, (self._trial(scope, work) for scope in scopes)):
             result = None if self._shows_known_failure(row, trial) else self._run(row, trial)
             if result is None or not result.is_complete:
@@ -165,7 +168,7 @@ class MostCrashes:
         names = trial.properties
         failures = [each for each in ledger.findings if each.is_failure and each.name in names]
         known = [each for each in failures if each.recurs_in(self._space, trial.scope)]
-        if not (ledger.base_row.has_violation or row is ledger.combinations):
+        if not (ledger.rows.base.has_violation or row is ledger.rows.combinations):
             row.findings += known
         return bool(known)
 
@@ -177,16 +180,16 @@ class MostCrashes:
         result = ledger.run(trial, upcoming)
         if result is None:
             return None
-        finding = ledger.add_failure(row, trial, result)
-        if finding and finding not in row.findings and row is not ledger.combinations:
+        finding = ledger.findings.add_failure(row, trial, result)
+        if finding and finding not in row.findings and row is not ledger.rows.combinations:
             row.findings.append(finding)
-        if result.violated or result.error:
+        if result.has_failed:
             return None
-        if trial.takes_walks or row is ledger.combinations:
+        if trial.takes_walks or row is ledger.rows.combinations:
             row.add_sample(trial, result)
         else:
             checked = {*trial.properties}
-            required = checked & {*ledger.split(trial.scope).required}
+            required = checked & {*ledger.claims.split(trial.scope).required}
             exempt = never_required(self._space, trial, result, row.budget)
             row.add(trial, result, required, checked, exempt=exempt)
             row.add_full_size(trial, result, checked)

@@ -4,10 +4,11 @@ from collections.abc import Iterator
 from typing import NamedTuple
 
 from splitbrain.deep.findings import DeepFinding
-from splitbrain.deep.ledger import Ledger, Names
+from splitbrain.deep.ledger import Ledger
 from splitbrain.deep.points import Point, Points
 from splitbrain.deep.requiredness import never_required
 from splitbrain.deep.rows import Shortfall
+from splitbrain.deep.scope_claims import Names
 from splitbrain.deep.space import Space
 from splitbrain.deep.trials import Trial, TrialResult
 from splitbrain.deep.variations import MIN_NODES, OPTIONAL, OWN_FAULTS, Variation
@@ -59,7 +60,7 @@ class PointSearches:
         if not names or self._work_of_cuts(target.point) > work:
             return None
         trial = Trial(self._points.scope_of(target.point), names, work, may_reduce=self._may_reduce)
-        return trial._replace(seeks_suspect=self._ledger.needs_suspects(trial))
+        return trial._replace(seeks_suspect=self._ledger.findings.needs_suspects(trial))
 
     def _work_of_cuts(self, point: Point) -> int:
         """The first level has a fault state for each partition, and a large cluster has thousands."""
@@ -73,7 +74,7 @@ class PointSearches:
         ledger = self._ledger
         point = target.point
         scope = self._points.scope_of(point)
-        split = ledger.split(scope)
+        split = ledger.claims.split(scope)
         if not any(split):
             return ()
         confirmed = [each for each in ledger.findings if not each.doubt]
@@ -84,13 +85,17 @@ class PointSearches:
         if not target.is_claimed:
             variation = point.variations[0] if point.variations else None
             variation = variation or self._points.resizes.get(point.nodes)
-            if variation is None or ledger.base_row.findings or ledger.rows[variation].findings:
+            if (
+                variation is None
+                or ledger.rows.base.findings
+                or ledger.rows.by_variation[variation].findings
+            ):
                 return ()
-            own = ledger.row_split(variation).unclaimed
+            own = ledger.claims.row_split(variation).unclaimed
             return _without(tuple(name for name in split.unclaimed if name in own), known)
-        rows = [ledger.rows[each] for each in self._points.row_variations(point)]
+        rows = [ledger.rows.by_variation[each] for each in self._points.row_variations(point)]
         are_rows_violated = point.variations and all(row.has_violation for row in rows)
-        if ledger.base_row.has_violation or are_rows_violated:
+        if ledger.rows.base.has_violation or are_rows_violated:
             # No row could hold, so a second counterexample to a property would add little.
             failures = [each for each in ledger.findings if each.is_failure]
         return _without(split.claimed, failures)
@@ -100,16 +105,16 @@ class PointSearches:
         ledger = self._ledger
         point = target.point
         variations = self._points.row_variations(point)
-        row = ledger.rows[variations[0]] if variations else ledger.combinations
+        row = ledger.rows.by_variation[variations[0]] if variations else ledger.rows.combinations
         while trial.properties and (result := ledger.run(trial, upcoming)):
-            if not (result.violated or result.error):
+            if not result.has_failed:
                 self._latest[target] = trial.work, result
                 if point.variations and not variations:
-                    ledger.combinations.add_sample(trial, result)
+                    ledger.rows.combinations.add_sample(trial, result)
                 for variation in variations:
                     self._add_to_row(variation, point, trial, result)
                 return
-            finding = ledger.add_failure(row, trial, result)
+            finding = ledger.findings.add_failure(row, trial, result)
             if finding:
                 self._share_finding(point, finding)
             if finding is None or finding.limit or finding.is_error:
@@ -133,12 +138,12 @@ class PointSearches:
         for variation in self._points.row_variations(point):
             is_own = variation in point.variations or variation.nodes
             if is_own and not self._shortfall(point, variation).missing_nodes:
-                self._ledger.show_in_row(variation, finding)
+                self._ledger.rows.repeat_in_row(variation, finding)
 
     def _add_to_row(
         self, variation: Variation, point: Point, trial: Trial, result: TrialResult
     ) -> None:
-        split = self._ledger.row_split(variation)
+        split = self._ledger.claims.row_split(variation)
         wanted = {*(split.claimed or split.unclaimed)}
         checked = {*split.claimed, *split.unclaimed}
         if variation is OPTIONAL:
@@ -149,7 +154,7 @@ class PointSearches:
             undecided = tuple(each for each in result.undecided if each.name in wanted)
             trial = trial._replace(properties=names)
             result = result._replace(undecided=undecided)
-        row = self._ledger.rows[variation]
+        row = self._ledger.rows.by_variation[variation]
         is_undecided = row.is_exhausted and row.held is None
         if variation.fault and variation.has_changes and point.has_own_faults and is_undecided:
             # The model's own restarts must not hide that a lone crash leaves a goal open.

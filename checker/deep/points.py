@@ -34,7 +34,7 @@ class Points:
         self._ledger = ledger
         self.own_nodes: int = space.protocol.nodes
         self.scope_of = cache(self._build_scope)
-        usable = [each for each in ledger.rows if any(ledger.row_split(each))]
+        usable = [each for each in ledger.rows.by_variation if any(ledger.claims.row_split(each))]
         #: The variation of each other size.
         self.resizes = {each.nodes: each for each in usable if each.nodes}
         # A partition gives a simpler finding than a crash with a restart, so it is searched first.
@@ -73,8 +73,8 @@ class Points:
         variations = [self.resizes[point.nodes]] if point.nodes != self.own_nodes else []
         if point.nodes <= self.own_nodes:
             shared = [OPTIONAL, OWN_FAULTS] if point.has_own_faults else [OPTIONAL]
-            rows = self._ledger.rows
-            if self._ledger.base_row.held is None:
+            rows = self._ledger.rows.by_variation
+            if self._ledger.rows.base.held is None:
                 shared += [each for each in rows if each.is_implied]
             variations += [each for each in shared if each in rows]
         return variations
@@ -95,7 +95,7 @@ class Points:
         return other if self._is_refused(point) and not self._is_refused(other) else point
 
     def _is_refused(self, point: Point) -> bool:
-        return not any(self._ledger.split(self.scope_of(point)))
+        return not any(self._ledger.claims.split(self.scope_of(point)))
 
     def other_form(self, point: Point) -> Point:
         """The point with the model's own faults if it lacks them, and otherwise without them."""
@@ -140,7 +140,7 @@ class Points:
 
     def frequent_pairs(self) -> Iterator[Point]:
         """The claimed faults of the highest weight, twice and with each bound but the far sizes."""
-        claimed = [*filter(self._ledger.is_ever_claimed, self._faults)]
+        claimed = [*filter(self._ledger.rows.is_ever_claimed, self._faults)]
         highest = max(map(self.weight, claimed), default=0)
         for fault in claimed:
             if self.weight(fault) < highest:
@@ -151,7 +151,7 @@ class Points:
 
     def claimed_pairs(self) -> Iterator[tuple[Variation, Variation]]:
         """All pairs of variations that the model claims at some size."""
-        claimed = filter(self._ledger.is_ever_claimed, [*self._faults, *self._bounds])
+        claimed = filter(self._ledger.rows.is_ever_claimed, [*self._faults, *self._bounds])
         for first, second in combinations_with_replacement(claimed, 2):
             if _can_combine(first, second):
                 yield first, second

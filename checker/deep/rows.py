@@ -9,7 +9,7 @@ from splitbrain.checks.grades import Grade
 from splitbrain.checks.verdicts import ENDLESS_REPORTS
 from splitbrain.deep.findings import DeepFinding
 from splitbrain.deep.space import TrialScope
-from splitbrain.deep.trials import Trial, TrialResult, Undecided
+from splitbrain.deep.trials import Trial, TrialOutcome, TrialResult, Undecided
 from splitbrain.traces.faults import BY_BUDGET, FAULTS
 from splitbrain.traces.scope import listed
 
@@ -103,9 +103,9 @@ class DeepRow:
         """
         has_full_size = not any(shortfall.in_size)
         self.lacks_losses |= any(each.reason == ENDLESS_REPORTS for each in result.undecided)
-        if result.refusal:
+        if result.outcome is TrialOutcome.REFUSED:
             if has_full_size:
-                self.refuse(result.refusal)
+                self.refuse(result.reason)
             return
         if not result.is_complete:
             self.add_sample(trial, result)
@@ -143,7 +143,8 @@ class DeepRow:
             self.full_size = None
             return
         # A run that may be a violation leaves no depth without one.
-        if result.suspected or result.for_any_voters or not result.states:
+        has_doubt = result.outcome is TrialOutcome.SUSPECTED or result.majority.for_any_voters
+        if has_doubt or not result.states:
             return
         covered = checked.intersection(result.covered)
         steps = result.covered_steps if covered else 0

@@ -19,8 +19,9 @@ from splitbrain.deep.beyond_declarations import search_beyond_declarations
 from splitbrain.deep.coverage import caveats
 from splitbrain.deep.episodes import Episodes
 from splitbrain.deep.exhaustive import ExhaustiveSearches
-from splitbrain.deep.ledger import BASE_ACTIVITY, DeepListener, Effort, Ledger
+from splitbrain.deep.ledger import Effort, Ledger
 from splitbrain.deep.most_crashes import MostCrashes
+from splitbrain.deep.progress import BASE_ACTIVITY, DeepListener
 from splitbrain.deep.space import Space, TrialScope
 from splitbrain.deep.table import Table
 from splitbrain.deep.trials import Resources, Trial, TrialResult
@@ -154,7 +155,7 @@ class _Stages:
         self._ledger.work.begin_stage()
         self._most_crashes.search_own_size(scale * DEEP_WORK.row)
         # After a violation in the base scope, the table lists only findings, so a row gets less.
-        row_work = DEEP_WORK.pair if self._ledger.base_row.has_violation else DEEP_WORK.row
+        row_work = DEEP_WORK.pair if self._ledger.rows.base.has_violation else DEEP_WORK.row
         self._exhaustive.search_rows(scale * row_work, scale * DEEP_WORK.pair)
         self._exhaustive.descend(scale * DEEP_WORK.pair, is_claimed=True)
 
@@ -188,7 +189,7 @@ class _Schedule:
 
     def run(self, base: Report | None) -> Table:
         ledger = self._ledger
-        if not ledger.names:
+        if not ledger.claims.names:
             raise UsageError(
                 "a deep check looks for violations, and a reachable property has none: add an invariant"
             )
@@ -197,10 +198,10 @@ class _Schedule:
             base, early_failure = self._begin()
         ledger.add_base(base)
         try:
-            if ledger.open_names and not base.exploration.failure:
-                ledger.add_rows()
+            if ledger.findings.open_names and not base.exploration.failure:
+                ledger.rows.add_variations()
                 if early_failure:
-                    ledger.add_failure(ledger.combinations, *early_failure)
+                    ledger.findings.add_failure(ledger.rows.combinations, *early_failure)
                     ledger.work.limit_after_early_violation()
                 self._search_variations()
             if self._effort.deadline is not None:
@@ -225,9 +226,9 @@ class _Schedule:
         except KeyboardInterrupt:
             ledger.runner.is_interrupted = True
             return base, None
-        if failure or ledger.is_over():
+        if failure or ledger.trials.is_over():
             return base, failure
-        ledger.activity = BASE_ACTIVITY
+        ledger.progress.activity = BASE_ACTIVITY
         return self._search_base(pauses=False), None
 
     def _search_variations(self) -> None:
@@ -238,7 +239,9 @@ class _Schedule:
             return
         stages.search_first_round()
         scale = 1
-        while self._effort.deadline is not None and not (ledger.is_over() or ledger.has_failure()):
+        while self._effort.deadline is not None and not (
+            ledger.trials.is_over() or ledger.findings.has_failure()
+        ):
             scale *= ROUND_FACTOR
             spent_before = ledger.work.spent
             stages.search_rows(scale)
@@ -250,20 +253,23 @@ class _Schedule:
 
     def _table(self, base: Report) -> Table:
         ledger = self._ledger
-        rows = ledger.final_rows()
+        rows = ledger.rows.final(ledger.majority.excused_findings)
+        observations = ledger.trials.observations
         is_interrupted = ledger.runner.is_interrupted
-        table = Table(self._space, base, rows, [*ledger.names], is_interrupted=is_interrupted)
-        if livelocks := self._ledger.livelocks:
+        table = Table(
+            self._space, base, rows, [*ledger.claims.names], is_interrupted=is_interrupted
+        )
+        if livelocks := observations.livelocks:
             table.livelock_scopes = {trial.scope for trial in livelocks}
             plan = self._space.plan(livelocks[0].scope, livelocks[0].properties)
             options = ["=".join(prop.options) for prop in plan.properties]
             command = self._space.command(livelocks[0].scope, options)
             table.notes.append(f"to see a possible livelock: {command}")
-        properties = self._ledger.claim.properties(base.plan)
+        properties = self._ledger.claims.claim.properties(base.plan)
         # One that has never needed a majority has been searched without that assumption.
-        weakened = [prop for prop in properties if not ledger.is_strict(prop.name)]
-        table.caveats += caveats(base.plan, properties, weakened, ledger.limited)
-        if ledger.has_untested_retries:
+        weakened = [prop for prop in properties if not ledger.majority.is_strict(prop.name)]
+        table.caveats += caveats(base.plan, properties, weakened, observations.limited)
+        if observations.has_untested_retries:
             table.caveats.append(
                 Assumption("not checked", "in some scopes, a retry that never succeeds")
             )
@@ -271,13 +277,17 @@ class _Schedule:
             table.notes += majority_notes(base.plan, weakened)
         table.link_caveats += self._link_caveats(table)
         optional = self._space.optional_properties(base.plan)
-        if omitted := [prop.name for prop in optional if self._ledger.claim.is_left_out(prop)]:
+        if omitted := [
+            prop.name for prop in optional if self._ledger.claims.claim.is_left_out(prop)
+        ]:
             table.notes.append(f"not claimed with these options, so left out: {', '.join(omitted)}")
         if table.failures:
-            self._ledger.combinations.reason = "skipped after the violation"
-        elif silent := base.silent_handlers(self._ledger.fired):
+            self._ledger.rows.combinations.reason = "skipped after the violation"
+        elif silent := base.silent_handlers(observations.fired):
             table.notes.append(f"never happened in any search: {', '.join(silent)}")
-        if ledger.rows and (unvaried := unvaried_bounds(self._space, [*ledger.rows])):
+        if ledger.rows.by_variation and (
+            unvaried := unvaried_bounds(self._space, [*ledger.rows.by_variation])
+        ):
             table.notes.append(f"bounds that were not varied: {', '.join(unvaried)}")
         return table
 
@@ -314,4 +324,4 @@ class _Schedule:
             episodes="only" if pauses else "also",
         )
         plan = attrs.evolve(self._space.plan(TrialScope()), request=request)
-        return check(plan, lambda counts: self._ledger.tick())
+        return check(plan, lambda counts: self._ledger.progress.tick())

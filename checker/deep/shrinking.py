@@ -5,17 +5,16 @@ scope then gives a short run, and a command that repeats it.
 """
 
 from collections.abc import Iterator
-from functools import partial
 from itertools import takewhile
 from typing import Any
 
 import attrs
 
 from splitbrain.deep.claim import FaultClaim
-from splitbrain.deep.excuses import excusing, is_excused
+from splitbrain.deep.excuses import UNDECLARED, excusing
 from splitbrain.deep.findings import DeepFinding
 from splitbrain.deep.space import BUDGETS, Space, TrialScope
-from splitbrain.deep.trials import Trial, TrialResult, evidence_in
+from splitbrain.deep.trials import Trial, TrialOutcome, TrialResult, evidence_in
 from splitbrain.deep.variations import is_lowered
 from splitbrain.deep.workers import TrialRunner
 from splitbrain.errors import CallError
@@ -36,7 +35,6 @@ BUG_WORK = 8 * GUESS_WORK
 EVIDENCE_WORK = 200_000
 #: The hunts in such a scope. Each may end early, because it shows nothing new.
 EVIDENCE_HUNTS = 3
-UNDECLARED = "No majority works then, and the property does not say whether it needs one."
 
 
 class Shrinker:
@@ -78,10 +76,10 @@ class Shrinker:
         if result.run and (trial.applies_claim or finding.is_suspected):
             _, last = result.run[-1]
             finding.scope = self._space.spent_scope(trial.scope, last.world.budget, result.property)
-        excuses = partial(is_excused, self._space, trial.scope, report, result)
-        finding.is_excused = finding.name in trial.strict and excuses()
+        judgement = trial.majority.judge(self._space, trial.scope, report, result)
+        finding.is_excused = judgement.is_excused
+        finding.depends_on_voters = judgement.depends_on_voters
         finding.limit = self.limit_in(finding.scope, finding)
-        finding.depends_on_voters = excuses(for_any_voters=True)
         finding.needs_lower_bounds = self._needs_lower_bounds(finding)
         return finding
 
@@ -135,13 +133,7 @@ class Shrinker:
             return False
         if not self._has_property(scope, finding):
             return False
-        plan = excusing(
-            self._space,
-            scope,
-            [finding.name],
-            for_any_voters=finding.is_failure,
-            strict=_strict_names(finding),
-        )
+        plan = excusing(self._space, scope, [finding.name], finding.majority_rule)
         system = plan.system()
         start, *moves = finding.result.run
         # A smaller cluster lacks some nodes, whose steps the violation may not need.
@@ -150,7 +142,8 @@ class Shrinker:
         try:
             return transplanted(system, run, symptom) is not None
         except CallError as error:
-            self.errors.append((Trial(scope, (finding.name,), 0), TrialResult(error=str(error))))
+            trial = Trial(scope, (finding.name,), work=0)
+            self.errors.append((trial, TrialResult(TrialOutcome.ERROR, reason=str(error))))
             return False
 
     def _has_property(self, scope: TrialScope, finding: DeepFinding) -> bool:
@@ -238,8 +231,7 @@ class Shrinker:
                 break
             if (trial.scope, finding.name) in self._complete:
                 continue
-            # A failure must not shrink to a doubt.
-            trial = trial._replace(for_any_voters=finding.is_failure, strict=_strict_names(finding))
+            trial = trial._replace(majority=finding.majority_rule)
             if trial not in self._results:
                 self._results[trial] = self._search(trial, finding)
             found = self._results[trial]
@@ -250,12 +242,9 @@ class Shrinker:
     def _search(self, trial: Trial, finding: DeepFinding) -> DeepFinding | None:
         result = self._runner.run_here(trial, self._runner.resources())
         self.work += result.work
-        has_new_error = result.error or (
-            result.violated == NO_FAILURE.name and not finding.is_error
-        )
-        if has_new_error:
-            self.errors.append((trial, result))
-        if result.violated:
+        if result.outcome is TrialOutcome.ERROR or (result.has_exception and not finding.is_error):
+            self.errors.append((trial, result._replace(majority=trial.majority.without_strict())))
+        if result.outcome is TrialOutcome.VIOLATED:
             return self.finding_of(trial)
         if result.is_complete and not result.is_excused:
             self.add_complete(trial._replace(properties=(*trial.properties, NO_FAILURE.name)))
@@ -269,10 +258,6 @@ def _as_hunt(trial: Trial, finding: DeepFinding, index: int) -> Trial:
         return trial._replace(search="hunt", seed=index, takes_episodes=True)
     restarts_first = has_restarts(earlier.seed, 0) or not earlier.takes_walks
     return trial._replace(search="hunt", seed=hunt_seed(index, restarts_first=restarts_first))
-
-
-def _strict_names(finding: DeepFinding) -> tuple[str, ...]:
-    return (finding.name,) if finding.is_excused else ()
 
 
 def _names(finding: DeepFinding) -> tuple[str, ...]:

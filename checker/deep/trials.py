@@ -1,7 +1,7 @@
 """One search of a deep check, and its result as plain data."""
 
-from collections.abc import Callable
-from functools import partial
+from collections.abc import Callable, Sequence
+from enum import StrEnum
 from math import ceil
 from typing import Any, NamedTuple
 
@@ -11,7 +11,7 @@ from splitbrain.checks.check import check
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.report import Report, Result
 from splitbrain.deep.claim import FaultClaim
-from splitbrain.deep.excuses import excusing, is_excused
+from splitbrain.deep.excuses import USUAL_RULE, MajorityRule, excusing
 from splitbrain.deep.faults import total
 from splitbrain.deep.retries import open_goals, second_plan, suspects_in, work_beyond_limits
 from splitbrain.deep.space import Space, TrialScope
@@ -22,7 +22,6 @@ from splitbrain.search.hunt.modes import EPISODES_ONLY
 from splitbrain.search.hunt.statistics import SHORT_WALKS
 from splitbrain.search.hunt.strategies.mix import RESTART_PERIOD, has_restarts
 from splitbrain.search.monitor import Verdict
-from splitbrain.search.recovery import NO_RESTART_LEFT
 from splitbrain.search.request import REDUCTIONS, Engine
 from splitbrain.search.work import STATES_PER_UNIT
 from splitbrain.spec.majority import declared_name
@@ -59,13 +58,25 @@ class Trial(NamedTuple):
     applies_claim: bool = False
     #: Whether a goal that a limit leaves open is examined further; see `retries.py`.
     seeks_suspect: bool = False
-    #: See `excusing`.
-    for_any_voters: bool = False
-    strict: tuple[str, ...] = ()
+    #: Says which runs without a majority the search excuses. The stages leave it to `MajorityGuess`.
+    majority: MajorityRule = USUAL_RULE
     #: Whether a hunt takes only rounds of episodes. Otherwise it takes none.
     takes_episodes: bool = False
     #: Whether it seeks only confirmed violations, because a suspected one is already known.
     skips_suspects: bool = False
+
+    @classmethod
+    def from_json(cls, fields: Sequence[Any]) -> "Trial":
+        """Restore a trial that has passed through JSON."""
+        trial = cls(*_as_tuples(fields))
+        return trial._replace(
+            scope=TrialScope(*trial.scope), majority=MajorityRule(*trial.majority)
+        )
+
+    @property
+    def is_lenient(self) -> bool:
+        """Whether the search passes over some runs that an ordinary trial would report."""
+        return self.majority.for_any_voters or self.skips_suspects
 
     @property
     def takes_walks(self) -> bool:
@@ -73,13 +84,7 @@ class Trial(NamedTuple):
 
     def plan(self, space: Space, resources: Resources) -> Plan:
         """The plan of this search, which has one thread."""
-        plan = excusing(
-            space,
-            self.scope,
-            self.properties,
-            for_any_voters=self.for_any_voters,
-            strict=self.strict,
-        )
+        plan = excusing(space, self.scope, self.properties, self.majority)
         limits = Limits(seconds=resources.seconds, memory=resources.memory, work=self.work)
         if self.search == "hunt":
             seconds = _NO_TIME_LIMIT_SECONDS if limits.seconds is None else limits.seconds
@@ -131,51 +136,87 @@ class Undecided(NamedTuple):
     reason: str
 
 
-class TrialResult(NamedTuple):
-    """The result of a trial."""
+class TrialOutcome(StrEnum):
+    """What a trial has found."""
 
+    #: The search has no failing run. That shows something only if the result `is_complete`.
+    NOTHING_FOUND = "nothing found"
+    #: A run violates a property, or ends with an exception in the model.
+    VIOLATED = "violated"
+    #: A goal seems unreachable after some run, but a bound keeps the search from confirming that.
+    SUSPECTED = "suspected"
+    #: The model has broken a rule for models, and no run shows how.
+    ERROR = "error"
+    #: The checker does not allow this search.
+    REFUSED = "refused"
+
+
+class TrialResult(NamedTuple):
+    """The result of a trial, as plain data that a worker can send."""
+
+    outcome: TrialOutcome = TrialOutcome.NOTHING_FOUND
+    #: After VIOLATED or SUSPECTED: the property of the run. An exception violates NO_FAILURE.
+    property_name: str = ""
+    #: After ERROR or REFUSED: the message.
+    reason: str = ""
+    #: Whether the search has visited every state. It may have a violation or a suspect even so.
+    is_complete: bool = False
+    #: Whether a signal has ended the search.
+    is_interrupted: bool = False
+    #: Whether more memory might have given another result.
+    has_lacked_memory: bool = False
     work: int = SETUP_WORK
     states: int = 0
-    #: The distinct local states and histories; see `LevelMeter`.
+    walks: int = 0
+    #: The number of distinct local states and histories; see `LevelMeter`.
     parts: int = 0
     #: If a breadth-first search was cut off: no run of up to this many steps violates these properties.
     covered_steps: int = 0
     covered: tuple[str, ...] = ()
-    walks: int = 0
-    #: Whether every state was visited, and whether a signal ended the search.
-    is_complete: bool = False
-    is_interrupted: bool = False
-    #: Whether more memory might have given another result.
-    has_lacked_memory: bool = False
-    #: The property with the shortest counterexample, which may be NO_FAILURE, or "".
-    violated: str = ""
-    #: Otherwise, one whose goal seems unreachable after some run.
-    suspected: str = ""
-    #: Whether other voters would excuse that counterexample or run.
-    depends_on_voters: bool = False
-    #: Whether the search was repeated with `Trial.for_any_voters`, and this is its result.
-    for_any_voters: bool = False
-    #: The `Trial.strict` with which the ledger has run it.
-    strict: tuple[str, ...] = ()
-    #: Whether one of those has failed, but only for lack of a majority.
+    #: The rule that repeats this result. It may differ from the rule in the trial that a stage built.
+    majority: MajorityRule = USUAL_RULE
+    #: The fields of the run's `MajorityJudgement`.
     is_excused: bool = False
+    depends_on_voters: bool = False
     undecided: tuple[Undecided, ...] = ()
     #: The names of the faults that the scope allows but that never occurred.
     missing: tuple[str, ...] = ()
-    #: See `unspent_budgets`.
+    #: The budgets that the model's assumptions kept every run from spending; see `unspent_budgets`.
     unspent: tuple[str, ...] = ()
-    #: The handlers that have run, and whether any has flushed its writes.
+    #: The handlers that have run, and whether any handler has flushed its writes.
     fired: tuple[str, ...] = ()
     has_synced: bool = False
-    #: Whether some runs never become quiescent, so that an `@at_rest` property misses them.
+    #: Whether some runs never become quiescent, so that an `@at_rest` property misses those runs.
     has_livelock: bool = False
-    #: The handlers whose `limit` has cut some run of a complete search short.
+    #: The handlers whose bound `limit=` has cut some run of a complete search short.
     limits: tuple[str, ...] = ()
     #: Whether the second search for such runs was cut off; see `retries.py`.
     has_untested_retries: bool = False
-    #: Why the search was not allowed, or how the model has broken the rules without a run.
-    refusal: str = ""
-    error: str = ""
+
+    @classmethod
+    def from_json(cls, fields: Sequence[Any]) -> "TrialResult":
+        """Restore a result that has passed through JSON."""
+        result = cls(*_as_tuples(fields))
+        return result._replace(
+            outcome=TrialOutcome(result.outcome),
+            majority=MajorityRule(*result.majority),
+            undecided=tuple(Undecided(*each) for each in result.undecided),
+        )
+
+    @property
+    def has_run(self) -> bool:
+        """Whether the trial has found a run that violates a property, or seems to."""
+        return self.outcome in (TrialOutcome.VIOLATED, TrialOutcome.SUSPECTED)
+
+    @property
+    def has_failed(self) -> bool:
+        """Whether the trial has a violation or an error, which `FindingLog.add_failure` records."""
+        return self.outcome in (TrialOutcome.VIOLATED, TrialOutcome.ERROR)
+
+    @property
+    def has_exception(self) -> bool:
+        """Whether the trial has found a run that ends with an exception in the model."""
+        return self.outcome is TrialOutcome.VIOLATED and self.property_name == NO_FAILURE.name
 
 
 def violation_in(report: Report) -> Result | None:
@@ -216,7 +257,8 @@ def result_of(report: Report) -> TrialResult:
         is_complete=exploration.complete,
         is_interrupted=exploration.interrupted,
         has_lacked_memory=report.tally.has_lacked_memory,
-        violated=declared_name(result.property) if result else "",
+        outcome=TrialOutcome.VIOLATED if result else TrialOutcome.NOTHING_FOUND,
+        property_name=declared_name(result.property) if result else "",
         undecided=tuple(undecided),
         missing=tuple(report.missing),
         unspent=counts.unspent,
@@ -227,50 +269,8 @@ def result_of(report: Report) -> TrialResult:
     )
 
 
-#: A result, and the report that has its run, if it has one.
-Outcome = tuple[TrialResult, Report | None]
-
-
-def run_trial(
-    space: Space, trial: Trial, resources: Resources, tick: Callable[[], None]
-) -> Outcome:
-    """Run a trial, and turn the errors that are due to its scope into results.
-
-    Args:
-        tick: Called now and then.
-    """
-    search = TrialSearch(space, resources, tick)
-    result, report = search.run(trial)
-    if result.is_excused or not _may_differ_if_excused(space, trial, result, report):
-        return result, report
-    lenient_result, lenient_report = search.run(trial._replace(strict=()))
-    totals: dict[str, Any] = {
-        "work": result.work + lenient_result.work,
-        "has_lacked_memory": result.has_lacked_memory or lenient_result.has_lacked_memory,
-    }
-    has_failed = lenient_result.violated or lenient_result.suspected or lenient_result.error
-    if result.violated == NO_FAILURE.name and lenient_result.is_complete and not has_failed:
-        # A property raises an exception if no majority works.
-        return result._replace(**totals, is_excused=True), report
-    if result.violated and not (has_failed or lenient_result.is_complete):
-        # Walks depend on the properties, and so may miss the run.
-        return result._replace(**totals), report
-    return lenient_result._replace(**totals), lenient_report
-
-
-def _may_differ_if_excused(
-    space: Space, trial: Trial, result: TrialResult, report: Report | None
-) -> bool:
-    """Whether a trial must be repeated without `strict`, so that its result is the usual one."""
-    if not trial.strict:
-        return False
-    usual = excusing(space, trial.scope, trial.strict).properties
-    names = {declared_name(prop) for prop in usual if prop.origin}
-    if names and (result.error or result.violated in (NO_FAILURE.name, *names)):
-        return True
-    # A goal may be out of reach only because too many nodes lack a restart.
-    results = report.results if report else ()
-    return any(each.bounds == NO_RESTART_LEFT and each.property.name in names for each in results)
+#: A result, with the report that has its run. The report is None if the search raised an error.
+ResultAndReport = tuple[TrialResult, Report | None]
 
 
 def _has_decided(report: Report) -> bool:
@@ -285,17 +285,17 @@ class TrialSearch(NamedTuple):
     resources: Resources
     tick: Callable[[], None]
 
-    def run(self, trial: Trial) -> Outcome:
+    def run(self, trial: Trial) -> ResultAndReport:
         """The outcome of the trial and, if a `limit` leaves a goal open, of the second search."""
         try:
             report = self._check(trial.plan(self.space, self.resources))
             return self.examine(trial, report)
         except (UsageError, UnsoundError) as error:
-            return TrialResult(refusal=str(error)), None
+            return TrialResult(TrialOutcome.REFUSED, reason=str(error)), None
         except ModelError as error:
-            return TrialResult(error=str(error)), None
+            return TrialResult(TrialOutcome.ERROR, reason=str(error)), None
 
-    def examine(self, trial: Trial, report: Report) -> Outcome:
+    def examine(self, trial: Trial, report: Report) -> ResultAndReport:
         """Like `run`, after the first search. Raises the errors of `check`."""
         result = result_of(report)
         if violation := violation_in(report):
@@ -320,7 +320,8 @@ class TrialSearch(NamedTuple):
         if evidence is None:
             return result, report
         if evidence.property is NO_FAILURE:
-            return result._replace(violated=NO_FAILURE.name), second
+            result = result._replace(outcome=TrialOutcome.VIOLATED, property_name=NO_FAILURE.name)
+            return result, second
         undecided = Undecided(declared_name(evidence.property), "undetermined", evidence.reason)
         others = [each for each in result.undecided if each.name != undecided.name]
         result = result._replace(undecided=(undecided, *others))
@@ -332,15 +333,16 @@ class TrialSearch(NamedTuple):
     def _with_evidence(
         self, trial: Trial, result: TrialResult, report: Report, evidence: Result
     ) -> TrialResult:
-        name = declared_name(evidence.property)
-        excuses = partial(is_excused, self.space, trial.scope, report, evidence)
+        """The result with its run judged. A run that is not a violation is a suspect."""
+        if result.outcome is not TrialOutcome.VIOLATED:
+            name = declared_name(evidence.property)
+            result = result._replace(outcome=TrialOutcome.SUSPECTED, property_name=name)
+        judgement = trial.majority.judge(self.space, trial.scope, report, evidence)
         return result._replace(
-            suspected="" if result.violated else name,
-            is_excused=name in trial.strict and excuses(),
-            depends_on_voters=excuses(for_any_voters=True),
+            is_excused=judgement.is_excused, depends_on_voters=judgement.depends_on_voters
         )
 
 
-def as_tuples(value: Any) -> Any:
-    """Restore the tuples of a trial or a result that has passed through JSON."""
-    return tuple(map(as_tuples, value)) if isinstance(value, list) else value
+def _as_tuples(value: Any) -> Any:
+    """Turn the lists that JSON has made of tuples into tuples again."""
+    return tuple(map(_as_tuples, value)) if isinstance(value, list) else value

@@ -5,9 +5,10 @@ from collections.abc import Collection, Mapping
 from itertools import count
 from typing import TypeVar
 
-from splitbrain.deep.ledger import Ledger, Names
+from splitbrain.deep.ledger import Ledger
+from splitbrain.deep.scope_claims import Names
 from splitbrain.deep.space import Space, TrialScope
-from splitbrain.deep.trials import SETUP_WORK, Trial, TrialResult
+from splitbrain.deep.trials import SETUP_WORK, Trial, TrialOutcome, TrialResult
 from splitbrain.deep.variations import OWN_FAULTS, Variation, scope_with
 from splitbrain.deep.walk_scopes import FAULT_COUNT, WalkScope, WalkScopes
 from splitbrain.search.hunt.strategies.mix import hunt_seed
@@ -48,9 +49,13 @@ class Walks:
         scale: by how much a time limit has raised the work of a check.
         """
         ledger = self._ledger
-        if ledger.is_over() or not ledger.open_names or ledger.work.remaining < MIN_WORK:
+        if (
+            ledger.trials.is_over()
+            or not ledger.findings.open_names
+            or ledger.work.remaining < MIN_WORK
+        ):
             return
-        ledger.activity = "guided walks"
+        ledger.progress.activity = "guided walks"
         weights = WalkScopes(self._space, ledger).weighted()
         while trials := self._divide_work(weights, scale):
             for index, (trial, walk_scope) in enumerate(trials.items()):
@@ -58,7 +63,7 @@ class Walks:
                 if result is None:
                     return
                 self._add_result(trial, result)
-                if result.violated:
+                if result.outcome is TrialOutcome.VIOLATED:
                     # The remaining work and the open properties have changed.
                     break
                 if result.work - SETUP_WORK < trial.work:
@@ -79,7 +84,7 @@ class Walks:
         return bool(self._open(each.names)) and not is_finished
 
     def _open(self, names: Names) -> Names:
-        return tuple(name for name in names if not self._ledger.is_violated(name))
+        return tuple(name for name in names if not self._ledger.findings.is_violated(name))
 
     def _trial(
         self, scope: TrialScope, names: Names, work: int, *, has_restarts: bool = True
@@ -89,16 +94,16 @@ class Walks:
 
     def _add_result(self, trial: Trial, result: TrialResult) -> None:
         ledger = self._ledger
-        finding = ledger.add_failure(ledger.combinations, trial, result)
+        finding = ledger.findings.add_failure(ledger.rows.combinations, trial, result)
         if finding and not finding.is_error:
             return
-        if result.violated or result.error or result.refusal or result.is_complete:
+        if result.has_failed or result.outcome is TrialOutcome.REFUSED or result.is_complete:
             self._closed.add(trial.scope)
             return
-        ledger.combinations.add_sample(trial, result)
+        ledger.rows.combinations.add_sample(trial, result)
         plan = self._space.plan(trial.scope)
-        for variation, row in ledger.rows.items():
-            claimed = {*ledger.row_split(variation).claimed}
+        for variation, row in ledger.rows.by_variation.items():
+            claimed = {*ledger.claims.row_split(variation).claimed}
             if claimed and claimed <= {*trial.properties} and variation.is_in(plan):
                 row.add_sample(trial, result)
 
@@ -108,12 +113,14 @@ class Walks:
         inert: the faults that have made no difference in those.
         """
         ledger = self._ledger
-        if ledger.has_failure():
+        if ledger.findings.has_failure():
             return
-        ledger.activity = "guided walks beyond the claim"
-        rows = [each for each in ledger.rows if ledger.row_split(each).unclaimed]
-        rows = [each for each in rows if not ledger.rows[each].findings]
-        unfinished = [each for each in rows if not ledger.rows[each].is_exhausted]
+        ledger.progress.activity = "guided walks beyond the claim"
+        rows = [
+            each for each in ledger.rows.by_variation if ledger.claims.row_split(each).unclaimed
+        ]
+        rows = [each for each in rows if not ledger.rows.by_variation[each].findings]
+        unfinished = [each for each in rows if not ledger.rows.by_variation[each].is_exhausted]
         # The author expects these rows to fail, so "holds" for two nodes would mislead most.
         declared = [*filter(self._has_declared_limit, unfinished)]
         choices = [(each, [each, OWN_FAULTS]) for each in unfinished if each not in declared]
@@ -125,43 +132,47 @@ class Walks:
         trials = {}
         for variation, variations in choices:
             scope = scope_with(self._space, variations)
-            if names := ledger.split(scope).unclaimed:
+            if names := ledger.claims.split(scope).unclaimed:
                 work = max(UNCLAIMED_WORK // len(choices), MIN_WORK)
                 trials[self._trial(scope, names, work)] = variation
         self._sample_rows(trials)
 
     def _has_declared_limit(self, variation: Variation) -> bool:
         ledger = self._ledger
-        plan = self._space.plan(ledger.row_scope(variation))
-        return any(ledger.claim.declared_limit(plan, name) for name in ledger.names)
+        plan = self._space.plan(ledger.claims.row_scope(variation))
+        return any(ledger.claims.claim.declared_limit(plan, name) for name in ledger.claims.names)
 
     def _larger_cluster(self) -> Variation | None:
         ledger = self._ledger
-        larger = (each for each in ledger.rows if (each.nodes or 0) > self._space.protocol.nodes)
-        return next((each for each in larger if ledger.row_split(each).claimed), None)
+        larger = (
+            each
+            for each in ledger.rows.by_variation
+            if (each.nodes or 0) > self._space.protocol.nodes
+        )
+        return next((each for each in larger if ledger.claims.row_split(each).claimed), None)
 
     def sample_unsearched_rows(self) -> None:
         """A check passes only if each claimed row has some result, so this ignores the work."""
         ledger = self._ledger
         trials = {}
-        for variation, row in ledger.rows.items():
-            names = ledger.row_split(variation).claimed
-            if names and row.is_unsearched and not ledger.has_failure():
-                trials[self._trial(ledger.row_scope(variation), names, MIN_WORK)] = variation
+        for variation, row in ledger.rows.by_variation.items():
+            names = ledger.claims.row_split(variation).claimed
+            if names and row.is_unsearched and not ledger.findings.has_failure():
+                trials[self._trial(ledger.claims.row_scope(variation), names, MIN_WORK)] = variation
         self._sample_rows(trials)
 
     def _sample_rows(self, trials: dict[Trial, Variation]) -> None:
         ledger = self._ledger
         for index, (trial, variation) in enumerate(trials.items()):
-            row = ledger.rows[variation]
-            if row.findings or ledger.has_failure():
+            row = ledger.rows.by_variation[variation]
+            if row.findings or ledger.findings.has_failure():
                 continue
             result = ledger.run(trial, [*trials][index + 1 :])
             if result is None:
                 return
-            if finding := ledger.add_failure(row, trial, result):
-                ledger.show_in_row(variation, finding)
-            elif result.refusal:
-                row.refuse(result.refusal)
+            if finding := ledger.findings.add_failure(row, trial, result):
+                ledger.rows.repeat_in_row(variation, finding)
+            elif result.outcome is TrialOutcome.REFUSED:
+                row.refuse(result.reason)
             else:
                 row.add_sample(trial, result)

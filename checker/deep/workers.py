@@ -17,8 +17,9 @@ from time import monotonic
 from typing import NamedTuple
 
 from splitbrain.checks.report import Report
-from splitbrain.deep.space import Space, TrialScope
-from splitbrain.deep.trials import Resources, Trial, TrialResult, Undecided, as_tuples, run_trial
+from splitbrain.deep.space import Space
+from splitbrain.deep.strict_trials import run_trial
+from splitbrain.deep.trials import Resources, Trial, TrialResult
 from splitbrain.host.exiting import exit_quickly
 from splitbrain.host.memory import resident
 from splitbrain.loading.fingerprint import fingerprint
@@ -86,6 +87,12 @@ class TrialRunner:
         self._worker_memory: int | None = None
         #: Whether a signal has arrived. The caller sets this too.
         self.is_interrupted = False
+
+    def interrupt(self) -> None:
+        """Handle a signal. The first signal ends the check at a safe point, and the second at once."""
+        if self.is_interrupted:
+            raise KeyboardInterrupt
+        self.is_interrupted = True
 
     def must_stop(self) -> bool:
         """Whether a signal or the time limit ends the check."""
@@ -156,7 +163,7 @@ class TrialRunner:
         return {
             trial: result
             for trial, result in self._results.items()
-            if trial not in self._asked and (result.violated or result.suspected or result.error)
+            if trial not in self._asked and (result.has_run or result.has_failed)
         }
 
     def _distribute(self, waiting: deque[Trial]) -> None:
@@ -170,9 +177,8 @@ class TrialRunner:
     def _collect(self) -> None:
         for process in [*self._busy]:
             if lines := process.lines(POLL_SECONDS / len(self._busy)):
-                result = TrialResult(*as_tuples(json.loads(lines[0])))
-                undecided = tuple(Undecided(*each) for each in result.undecided)
-                self._results[self._busy.pop(process)] = result._replace(undecided=undecided)
+                trial = self._busy.pop(process)
+                self._results[trial] = TrialResult.from_json(json.loads(lines[0]))
                 self._idle.append(process)
             elif process.has_ended:
                 del self._busy[process]
@@ -188,8 +194,7 @@ class TrialRunner:
         else:
             gc.collect(generation=1)
         result, report = run_trial(self._space, trial, resources, self._tick)
-        has_run = result.violated or result.suspected
-        self._latest_violation = {trial: report} if report and has_run else {}
+        self._latest_violation = {trial: report} if report and result.has_run else {}
         self._uncollected_work += result.work
         self.is_interrupted |= result.is_interrupted
         return result
@@ -227,9 +232,9 @@ def serve() -> None:
     del os.environ[MARK]
     gc.freeze()
     for line in sys.stdin.buffer:
-        (scope, *rest), engine, reductions, memory, seconds = as_tuples(json.loads(line))
+        fields, engine, reductions, memory, seconds = json.loads(line)
         resources = Resources(engine, frozenset(reductions), memory, seconds)
-        result = run_trial(space, Trial(TrialScope(*scope), *rest), resources, lambda: None)[0]
+        result = run_trial(space, Trial.from_json(fields), resources, lambda: None)[0]
         print(json.dumps(result), file=output, flush=True)
         # The tables of a search are in reference cycles, and count against the limit on memory.
         gc.collect()

@@ -102,8 +102,8 @@ def test_a_plain_scope_keeps_the_implied_detector_and_decides_no_row():
     space = Space(model_of(Suspicious), Suspicious(), {}, {}, (), all_properties=False)
     with ExitStack() as stack:
         ledger = Ledger(stack, space, Effort(Resources(), workers=1), DeepListener())
-        ledger.add_rows()
-        partition = next(each for each in ledger.rows if each.name == "partitions")
+        ledger.rows.add_variations()
+        partition = next(each for each in ledger.rows.by_variation if each.name == "partitions")
         points = Points(space, ledger)
         full = Point(3, (partition,))
         plain = full._replace(is_plain=True)

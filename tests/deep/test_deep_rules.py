@@ -6,7 +6,7 @@ from splitbrain import deep_check
 from splitbrain.checks.grades import Grade
 from splitbrain.deep.rows import DeepRow, Shortfall
 from splitbrain.deep.space import TrialScope
-from splitbrain.deep.trials import Trial, TrialResult, Undecided
+from splitbrain.deep.trials import Trial, TrialOutcome, TrialResult, Undecided
 from splitbrain.errors import ModelError
 from tests.support.elections import DURABLE, build_variant, write_variant
 
@@ -35,7 +35,7 @@ TRIAL = Trial(TrialScope(rules=(("crashes", 1),)), ("a", "b"), work=1)
         (TrialResult(states=9), Grade.SAMPLED),
         (TrialResult(walks=9), Grade.SAMPLED),
         (TrialResult(), Grade.UNDETERMINED),
-        (TrialResult(refusal="no"), Grade.REFUSED),
+        (TrialResult(TrialOutcome.REFUSED, reason="no"), Grade.REFUSED),
         (TrialResult(is_complete=True, missing=("crash",)), Grade.VACUOUS),
         (
             TrialResult(is_complete=True, undecided=(Undecided("a", "vacuous", "why"),)),

@@ -9,7 +9,8 @@ from splitbrain import deep_check
 from splitbrain.deep import workers
 from splitbrain.deep.ledger import DeepListener, Effort, Ledger
 from splitbrain.deep.shrinking import GUESS_WORK
-from splitbrain.deep.trials import Resources, Trial, TrialResult, run_trial
+from splitbrain.deep.strict_trials import run_trial
+from splitbrain.deep.trials import Resources, Trial, TrialOutcome, TrialResult
 from splitbrain.errors import ModelError
 from tests.support.counting import engines
 from tests.support.elections import space_of
@@ -40,14 +41,17 @@ def test_a_suspected_violation_is_no_pass_and_has_its_run(tmp_path, command, kin
 
 
 @engines
-@pytest.mark.parametrize(("skips_suspects", "suspected"), [(False, "goal"), (True, "")])
-def test_a_skipped_suspect_is_undetermined(tmp_path, engine, skips_suspects, suspected):
+@pytest.mark.parametrize(
+    ("skips_suspects", "expected"),
+    [(False, (TrialOutcome.SUSPECTED, "goal")), (True, (TrialOutcome.NOTHING_FOUND, ""))],
+)
+def test_a_skipped_suspect_is_undetermined(tmp_path, engine, skips_suspects, expected):
     space = space_of(write_pings(tmp_path, RETRIES + ALL, SMALL.format(""), "recoverable"))
     scope = space.scope({}, {"crashes": 1})
     trial = Trial(scope, ("goal",), 10_000, seeks_suspect=not skips_suspects)
     trial = trial._replace(skips_suspects=skips_suspects)
     result, _ = run_trial(space, trial, Resources(engine), lambda: None)
-    assert result.suspected == suspected
+    assert (result.outcome, result.property_name) == expected
     assert [each.verdict for each in result.undecided] == ["undetermined"]
 
 
@@ -127,8 +131,8 @@ def give_up(self, s, replies):
     trial = Trial(space.scope({}, {"crashes": 2}), ("goal",), 40_000)
     with ExitStack() as stack:
         ledger = Ledger(stack, space, Effort(Resources(), workers=1), DeepListener())
-        ledger.add_failure(ledger.combinations, trial, ledger.run(trial))
-    assert ledger.has_failure()
+        ledger.findings.add_failure(ledger.rows.combinations, trial, ledger.run(trial))
+    assert ledger.findings.has_failure()
 
 
 def test_a_suspicion_that_depends_on_the_voters_only_leaves_its_row_unknown(tmp_path):
@@ -147,7 +151,7 @@ def test_invalid_voters_are_an_error_with_its_location(tmp_path, voters, message
 def test_an_error_during_shrinking_is_reported(tmp_path, monkeypatch):
     def run_trial(space, trial, *others, run=workers.run_trial):
         if trial.work == GUESS_WORK:
-            return TrialResult(error="planted"), None
+            return TrialResult(TrialOutcome.ERROR, reason="planted"), None
         return run(space, trial, *others)
 
     monkeypatch.setattr(workers, "run_trial", run_trial)

@@ -6,7 +6,8 @@ from attrs import evolve, frozen
 import splitbrain as sb
 from splitbrain.deep.retries import second_plan
 from splitbrain.deep.space import Space, TrialScope
-from splitbrain.deep.trials import Resources, Trial, run_trial
+from splitbrain.deep.strict_trials import run_trial
+from splitbrain.deep.trials import Resources, Trial, TrialOutcome
 from splitbrain.loading.transfer import MARK
 from splitbrain.search.api import Limits
 from splitbrain.search.effort import MAX_RETRY_WALKS
@@ -83,7 +84,8 @@ def result_with_a_drop(model, resources=None):
 def test_only_a_retry_that_never_succeeds_is_suspected(decorator):
     right = result_with_a_drop(replication(decorator(acknowledged)))
     wrong = result_with_a_drop(replication(decorator(acknowledged), repeats_acks=False))
-    assert (right.suspected, wrong.suspected) == ("", "acknowledged")
+    assert right.outcome is TrialOutcome.NOTHING_FOUND
+    assert (wrong.outcome, wrong.property_name) == (TrialOutcome.SUSPECTED, "acknowledged")
     assert not right.has_untested_retries
     assert wrong.work - right.work > MAX_RETRY_WALKS * WALK_COST
 
@@ -108,7 +110,9 @@ def test_a_state_constraint_hides_no_such_retry(decorator, engine):
 
         return result_with_a_drop(Constrained(), Resources(engine))
 
-    assert (result_of().suspected, result_of(repeats_acks=False).suspected) == ("", "acknowledged")
+    assert result_of().outcome is TrialOutcome.NOTHING_FOUND
+    wrong = result_of(repeats_acks=False)
+    assert (wrong.outcome, wrong.property_name) == (TrialOutcome.SUSPECTED, "acknowledged")
 
 
 @engines

@@ -6,10 +6,12 @@ from attrs import evolve, frozen
 import splitbrain as sb
 from splitbrain.checks.check import check
 from splitbrain.checks.grades import Grade
+from splitbrain.deep.excuses import ANY_VOTERS
 from splitbrain.deep.rows import DeepRow
 from splitbrain.deep.schedule import StageWork
 from splitbrain.deep.space import Space, TrialScope
-from splitbrain.deep.trials import Resources, Trial, TrialResult, result_of, run_trial
+from splitbrain.deep.strict_trials import run_trial
+from splitbrain.deep.trials import Resources, Trial, TrialOutcome, TrialResult, result_of
 from splitbrain.deep.wording import row_detail
 from splitbrain.deep.workers import TrialRunner
 from splitbrain.loading.registry import model_of
@@ -202,7 +204,7 @@ def test_a_search_that_is_cut_off_anywhere_covers_less_than_the_counterexample(p
 
     plan = Trial(TrialScope(), (prop.name,), 10**6).plan(space_for(Variant()), Resources(engine))
     reports = [check(plan.searched(limits=Limits(states=states))) for states in range(1, 16)]
-    depths = {result.covered_steps for result in map(result_of, reports) if not result.violated}
+    depths = {result.covered_steps for result in map(result_of, reports) if not result.has_failed}
     assert max(depths) == len(LAST) - 1
 
 
@@ -220,8 +222,11 @@ def test_a_depth_that_rests_on_an_unverified_symmetry_is_not_claimed():
         (TrialResult(covered_steps=5, covered=("a", "b")), "no violation within 5 steps"),
         (TrialResult(covered_steps=5, covered=("a",)), "within 5 steps (1 of 2 properties)"),
         (TrialResult(covered_steps=5, covered=("other",)), "no violation found in 9 states"),
-        (TrialResult(covered_steps=5, covered=("a", "b"), suspected="a"), "(9 states)"),
-        (TrialResult(covered_steps=5, covered=("a", "b"), for_any_voters=True), "(9 states)"),
+        (
+            TrialResult(TrialOutcome.SUSPECTED, "a", covered_steps=5, covered=("a", "b")),
+            "(9 states)",
+        ),
+        (TrialResult(covered_steps=5, covered=("a", "b"), majority=ANY_VOTERS), "(9 states)"),
     ],
 )
 def test_a_row_claims_a_depth_only_for_the_properties_that_have_it(result, text):

@@ -11,7 +11,7 @@ from attrs import frozen
 from splitbrain import Environment, deep_check
 from splitbrain.deep import workers
 from splitbrain.deep.space import Space, TrialScope
-from splitbrain.deep.trials import Resources, Trial, TrialResult, as_tuples
+from splitbrain.deep.trials import Resources, Trial, TrialResult
 from splitbrain.loading.fingerprint import fingerprint
 from splitbrain.loading.registry import find, installed, model_of
 from splitbrain.loading.transfer import MARK, pickled, unpickled
@@ -32,8 +32,8 @@ class InstantWorker:
         self.pipes = SimpleNamespace(send=self._run)
 
     def _run(self, line):
-        (scope, *rest), *_ = as_tuples(json.loads(line))
-        trial = Trial(TrialScope(*scope), *rest)
+        fields, *_ = json.loads(line)
+        trial = Trial.from_json(fields)
         result, _ = workers.run_trial(self._space, trial, Resources(), lambda: None)
         self._answers = [json.dumps(result)]
 
