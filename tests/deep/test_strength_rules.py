@@ -264,6 +264,20 @@ def test_a_row_is_not_vacuous_only_because_it_lacks_the_models_own_faults():
     assert grades["pauses"] is Grade.HOLDS
 
 
+def test_a_row_that_tests_nothing_even_with_the_models_own_faults_is_vacuous():
+    def is_tested(nodes, world):
+        return len(nodes) == 3 and bool(world.down)
+
+    prop = sb.invariant(about=is_tested)(lambda nodes: len(nodes) > 1)
+    own = {
+        "environment": sb.Environment(budget=sb.Budget(crashes=1)),
+        "promises": lambda _: (prop,),
+    }
+    model = claiming(Fragile, [], None, (2,), **own)
+    grades = sb.deep_check(model(), **CRASHES).grades
+    assert (grades["base"], grades["nodes=2"]) == (Grade.HOLDS, Grade.VACUOUS)
+
+
 # -- what a declaration rules out -------------------------------------------------------------------
 
 
