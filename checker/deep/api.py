@@ -36,13 +36,13 @@ class Violation:
     property: str
     #: A sentence such as "one_leader fails with a crash and a restart".
     summary: str
-    #: Why it does not fail the check, or "" if it does.
+    #: The reason why the finding is a known limit, or "" if it is within the model's claim.
     limit: str
-    #: The plain command that repeats it.
+    #: The command of a plain check that repeats the finding.
     command: str
     #: The counterexample.
     trace: Trace = attrs.field(repr=False)
-    #: Why the check could not confirm it, or "" if it did.
+    #: The reason why the check could not confirm the finding, or "" if the finding is confirmed.
     doubt: str = ""
 
 
@@ -70,7 +70,7 @@ class DeepReport:
 
     @property
     def violations(self) -> list[Violation]:
-        """The findings, in this order: safety, progress, those with a `doubt`, and limits."""
+        """The findings, in this order: safety, progress, findings with a `doubt`, and known limits."""
         table = self._table
         return [
             Violation(
@@ -167,7 +167,7 @@ def deep_check(
 
 
 def _chosen(model: Protocol) -> list[str]:
-    """The parameters that differ from their defaults, of which some may depend on others."""
+    """The parameters that differ from their defaults. A default may depend on other parameters."""
     chosen = []
     for field in attrs.fields(type(model)):
         default = field.default

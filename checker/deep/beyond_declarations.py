@@ -1,7 +1,8 @@
-"""Shows a run that each declaration of the model rules out.
+"""Shows a failing run that each declaration of the model rules out.
 
 The report advises `links="reliable"`, `crash_mode="clean"`, `holds=` and `limits=`, and an author may
-paste one over a real bug. The run then stays in the report, as a limit.
+paste such a declaration over a real bug. This stage searches without the declaration, so that the
+failing run stays in the report as a known limit.
 """
 
 from collections.abc import Iterator
@@ -20,10 +21,10 @@ from splitbrain.semantics.environment import LOSS_RULES
 from splitbrain.semantics.forms import ALWAYS_SUFFIX
 from splitbrain.spec.majority import SUFFIX
 
-#: The name of each row, and how often its fault occurs.
+#: A list of outages. Each entry has the name of a row, and how often the fault of that row occurs.
 Outages = tuple[tuple[str, int], ...]
 
-#: Those that a declaration can make harmless, the simplest first.
+#: The outages that a declaration can make harmless, with the simplest outage first.
 _SINGLE_OUTAGES: Outages = (("crashes", 1), ("partitions", 1), ("restarts", 1), ("pauses", 1))
 _LOSSES_OF_MAJORITY: Outages = (
     ("crashes", 1),
@@ -35,14 +36,14 @@ _LOSSES_OF_MAJORITY: Outages = (
 
 
 class _Declaration(NamedTuple):
-    #: Why a failure is a limit.
+    #: The reason why a failure without the declaration is a known limit.
     reason: str
-    #: The searches without it.
+    #: The searches without the declaration.
     trials: list[Trial]
 
 
 def search_beyond_declarations(space: Space, ledger: Ledger, work: int) -> None:
-    """Add a row with the first failure without each declaration, if there is any."""
+    """Add a row that has, for each declaration, the first failure without that declaration."""
     # The description of a shipped model explains its declarations.
     if ledger.findings.has_failure() or is_shipped(space.model.protocol):
         return
@@ -84,7 +85,7 @@ def _excuses(space: Space, ledger: Ledger, work: int) -> Iterator[_Declaration]:
 
 
 def _limits_of_repeated_faults(space: Space, ledger: Ledger, work: int) -> Iterator[_Declaration]:
-    """A limit such as "crashes>1" has no row, so the other searches may not have met it."""
+    """The known limits such as "crashes>1". They have no rows, so other stages may miss them."""
     shown = {(each.limit, each.name) for each in ledger.findings}
     larger = [each for each in ledger.rows.by_variation if (each.nodes or 0) > space.protocol.nodes]
     for reason, rules in ledger.claims.claim.repeated_faults():
@@ -105,7 +106,7 @@ def _limits_of_repeated_faults(space: Space, ledger: Ledger, work: int) -> Itera
 
 
 def _claims(space: Space, ledger: Ledger, outages: Outages) -> dict[TrialScope, Names]:
-    """The scopes of these outages, each with the properties that the model claims there."""
+    """The scope of each outage, with the properties that the model claims in that scope."""
     variations = {each.name: each for each in ledger.rows.by_variation if each.has_changes}
     scopes = [
         ledger.claims.row_scope(variations[name])
@@ -114,7 +115,7 @@ def _claims(space: Space, ledger: Ledger, outages: Outages) -> dict[TrialScope, 
         for name, count in outages
         if name in variations
     ]
-    # The options may have fixed the faults, so that they have no rows.
+    # The user's options may have fixed the faults, and a fixed fault has no row.
     scopes.append(space.scope({}, space.implied_rules))
     return {scope: names for scope in scopes if (names := ledger.claims.split(scope).claimed)}
 

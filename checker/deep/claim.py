@@ -1,4 +1,4 @@
-"""Decides whether a violation is within what the model claims to survive, or a limit."""
+"""Decides whether a violation is within what the model claims to survive, or is a known limit."""
 
 import operator
 import re
@@ -49,10 +49,10 @@ class _Condition(NamedTuple):
 
 
 class _Limit(NamedTuple):
-    """A declared exception."""
+    """A known limit that the model declares: the conditions under which properties may fail."""
 
     conditions: list[_Condition]
-    #: Those to which it applies; all if it is empty.
+    #: The properties that may fail. An empty list stands for all properties.
     properties: list[str]
     reason: str
 
@@ -68,7 +68,7 @@ def needs_restart(name: str) -> bool:
 
 
 def _withdrawn_faults(failure_model: str, named: tuple[str, ...]) -> set[str]:
-    """The faults that a model would claim without this failure model."""
+    """The faults that a model would claim by default, but that this failure model excludes."""
     if not failure_model:
         return set()
     # A one-way partition is a partition too.
@@ -77,10 +77,18 @@ def _withdrawn_faults(failure_model: str, named: tuple[str, ...]) -> set[str]:
 
 
 class FaultClaim:
-    """The faults under which each property must hold. Raises ModelError for an invalid declaration."""
+    """The faults under which each property must hold.
+
+    The constructor raises ModelError if the model's `@tolerates` is invalid.
+    """
 
     def __init__(self, space: Space, failure_model: str = "") -> None:
-        """failure_model: replaces the declared one."""
+        """Read the model's `@tolerates`.
+
+        Args:
+            failure_model: A failure model, such as "crash-stop", to assume instead of the declared
+                model.
+        """
         self._space = space
         self._base = space.plan(TrialScope())
         self._owner, tolerance = declared_tolerance(space.model.protocol)
@@ -108,7 +116,7 @@ class FaultClaim:
         self._limits = [self._limit(text, reason) for text, reason in tolerance.limits.items()]
 
     def limit(self, plan: Plan, name: str) -> str:
-        """Why the property of this name need not hold in a plan's scope; "" if it must."""
+        """The reason why the named property need not hold in a plan's scope, or "" if it must hold."""
         if reason := self.declared_limit(plan, name):
             return reason
         for fault in FAULTS:
@@ -126,15 +134,16 @@ class FaultClaim:
         return f'The model does not claim to survive this; @tolerates("{fault.name}") would.'
 
     def declared_limit(self, plan: Plan, name: str) -> str:
-        """Like `limit`, but only for a reason that the model has given."""
+        """The reason from the model's `limits=` that covers a property in a plan's scope, or ""."""
         for limit in self._limits:
-            # The base scope is always claimed. A limit that it meets would excuse every violation.
+            # The base scope is always claimed. A known limit whose conditions the base scope meets
+            # would exempt every violation.
             if limit.applies(plan, name) and not limit.applies(self._base, name):
                 return limit.reason
         return ""
 
     def repeated_faults(self) -> Iterator[tuple[str, dict[str, Any]]]:
-        """The reason of each limit such as "crashes>1", and the fewest faults that it covers."""
+        """Yield the reason of each known limit such as "crashes>1", and the fewest faults it covers."""
         for limit in self._limits:
             exceeding = [each for each in limit.conditions if each.fault and each.comparison == ">"]
             if not any(each.value for each in exceeding):
@@ -147,9 +156,10 @@ class FaultClaim:
             yield limit.reason, rules
 
     def limit_of_run(self, scope: TrialScope, name: str, left: Budget) -> str:
-        """Like `limit`, for a run that ends with these budgets.
+        """The reason why a run that ends with these budgets may violate a property, or "".
 
-        Every scope has the faults of the user's options, so only the run shows whether it needs them.
+        Every scope has the faults of the user's options, so only the run shows whether a violation
+        needs those faults.
         """
         plan = self._space.plan(scope)
         if not self.limit(plan, name):
@@ -161,7 +171,7 @@ class FaultClaim:
         return self.limit(attrs.evolve(plan, environment=environment), name)
 
     def run_filter(self, scope: TrialScope) -> RunFilter:
-        """Applies the claim to the faults that a run has spent, and not to all of its scope."""
+        """A filter that applies the claim to the faults that a run has spent, not to its scope."""
 
         @cache
         def is_claimed(prop: Property, left: Budget) -> bool:
@@ -178,7 +188,7 @@ class FaultClaim:
         return [prop for prop in (*plan.properties, *optional) if prop.kind != "reachable"]
 
     def is_left_out(self, prop: Property) -> bool:
-        """Whether a limit says that an optional property is not meant for the user's options."""
+        """Whether a known limit says that an optional property is not meant for the user's options."""
         naming = [limit for limit in self._limits if prop.name in limit.properties]
         return any(limit.applies(self._base, prop.name) for limit in naming)
 
@@ -191,7 +201,7 @@ class FaultClaim:
         return self._is_own_fault(fault, plan)
 
     def _is_own_fault(self, fault: FaultKind, plan: Plan) -> bool:
-        """Whether the plain check has as much of it."""
+        """Whether a plain check of the model allows this fault as often as the plan does."""
         base = self._base.environment
         # The model's own faults may depend on its size.
         own = self._space.environment_of(plan.protocol)
@@ -200,7 +210,10 @@ class FaultClaim:
     # -- reading the declaration -------------------------------------------------------------
 
     def _is_own(self) -> bool:
-        """A subclass may lack properties that an inherited declaration names."""
+        """Whether the checked class itself has the `@tolerates`, and does not inherit it.
+
+        A subclass may lack properties or values that an inherited declaration names.
+        """
         return self._owner is self._space.model.protocol
 
     def _error(self, problem: str) -> ModelError:

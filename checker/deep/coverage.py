@@ -1,4 +1,4 @@
-"""Says what a deep check without a violation has shown."""
+"""Says what a deep check without a violation has shown, and what it has left open."""
 
 from collections import defaultdict
 from collections.abc import Collection, Iterator, Sequence
@@ -20,7 +20,7 @@ from splitbrain.traces.assumptions import Assumption, Kind
 from splitbrain.traces.scope import amount, listed
 
 _FAULT_NAMES = {OWN_FAULTS.name, "max_crashes", "max_restarts", *(fault.name for fault in FAULTS)}
-#: What the rows of each other grade leave open.
+#: For each grade besides holds and sampled, the words that say what its rows leave open.
 _OPEN = {
     Grade.UNDETERMINED: "undecided",
     Grade.VACUOUS: "had nothing to test",
@@ -31,7 +31,7 @@ _OPEN = {
 
 
 def coverage(space: Space, rows: Sequence[DeepRow]) -> Iterator[Assumption]:
-    """The faults and sizes of these rows by their results. The base scope must hold."""
+    """List the faults and sizes of these rows, grouped by result. The base scope must hold."""
     rows = _relevant(rows)
     held = [row for row in rows if row.grade is Grade.HOLDS]
     for text in _complete_scopes(space, held):
@@ -49,7 +49,7 @@ def coverage(space: Space, rows: Sequence[DeepRow]) -> Iterator[Assumption]:
         yield Assumption("not checked", f"{listed(options).replace('_', ' ')}, as requested")
     most = claimed_crashes(space.protocol)
     crashes = space.environment.budget.crashes
-    # The claim is about any nodes, so a budget for some of them does not cover it.
+    # The claim is about crashes of any nodes, so a budget for certain roles does not cover the claim.
     if most and space.rules.get("crashes") and not (isinstance(crashes, int) and crashes >= most):
         yield Assumption("not checked", f"the claimed {amount(most, 'crashes')}, as requested")
 
@@ -66,11 +66,11 @@ def caveats(
     weakened: Sequence[Property],
     limited: Collection[str],
 ) -> Iterator[Assumption]:
-    """What a pass does not show.
+    """List what a pass does not show.
 
     Args:
         weakened: The properties that a search may have excused.
-        limited: The handlers whose `limit` has cut a run short.
+        limited: The handlers whose bound `limit=` has cut a run short.
     """
     quorum = Quorum.of(plan.protocol)
     excused = [prop.name for prop in weakened if can_be_excused(plan, prop)]
@@ -89,7 +89,7 @@ def caveats(
 
 
 def pass_text(space: Space, rows: Sequence[DeepRow]) -> str:
-    """The sentences after "passed". They say so if the pass rests on samples alone."""
+    """The sentences after "passed". If the pass rests on samples alone, the sentences say so."""
     rows = _relevant(rows)
     faults = [row for row in rows if row.grade is Grade.HOLDS and row.name in _FAULT_NAMES]
     # A set network loses messages in every scope, which says nothing about a failing node.
@@ -112,7 +112,7 @@ def _lacks_detector(space: Space) -> bool:
 
 
 def _complete_scopes(space: Space, held: Sequence[DeepRow]) -> Iterator[str]:
-    """As in "of 3 nodes (no faults, crash, pause)", once for each size."""
+    """Describe the complete searches of each size, as in "of 3 nodes (no faults, crash, pause)"."""
     titles = defaultdict(list)
     suffix = " without a failure detector" if _lacks_detector(space) else ""
     titles[cluster_text(space.protocol)].append(_base_faults(space) + suffix)

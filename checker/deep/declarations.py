@@ -1,4 +1,4 @@
-"""The two lines from which an author chooses, after a property has failed without a majority."""
+"""Advises how to declare a property that has failed without a majority."""
 
 from collections.abc import Iterator
 
@@ -10,7 +10,7 @@ from splitbrain.spec.majority import Quorum, lacks_voters, voters_argument
 
 
 def declarations(space: Space, finding: DeepFinding) -> Iterator[str]:
-    """Sentences, each followed by its code on an indented line."""
+    """Yield the sentences of the advice. Each is followed by its code on an indented line."""
     plan = finding.report.plan
     properties = [finding.result.property.declared]
     if finding.is_error:

@@ -30,9 +30,10 @@ class Episodes:
         self._closed: set[TrialScope] = set()
 
     def search_early(self, work: int) -> tuple[Trial, TrialResult] | None:
-        """Search the base scope, and then its bounds and sizes, each with this work.
+        """Search the base scope, and then its other bounds and sizes, giving each search this work.
 
-        Returns the first failure. The ledger cannot take it until it has the base scope.
+        Returns the first failure. The caller must record that failure later, because the ledger takes
+        no finding before it has the result of the base scope.
         """
         ledger = self._ledger
         rows = [each for each in variations_of(self._space) if each.has_changes and not each.fault]
@@ -53,9 +54,10 @@ class Episodes:
         return None
 
     def search_widely(self, scale: int) -> None:
-        """Spend the work of the stage in the scopes of the walks, unless they show nothing new.
+        """Spend the work of the stage in the scopes of the walks, until the episodes show nothing new.
 
-        scale: by how much a time limit has raised the work of a check.
+        Args:
+            scale: The factor by which a time limit has raised the work of the check.
         """
         ledger = self._ledger
         if ledger.trials.is_over() or ledger.findings.has_failure() or ledger.work.remaining <= 0:
@@ -89,7 +91,7 @@ class Episodes:
         return Trial(scope, names, work, "hunt", next(self._seeds), takes_episodes=True)
 
     def _screened(self, scope: TrialScope, names: Names) -> Names:
-        """Those of these properties that episodes can test in a scope."""
+        """Select the properties that episodes can test in a scope."""
         if not names:
             return ()
         plan = self._space.plan(scope, names)

@@ -1,4 +1,8 @@
-"""Beyond the base scope, a property without a declaration is required only while a majority works."""
+"""Beyond the base scope, a property without a declaration is required only while a majority works.
+
+This module gives a property the form `NAME_with_majority`, and decides whether that form would excuse a
+run. `majority_guess.py` decides when a trial uses which form.
+"""
 
 from collections.abc import Sequence
 from typing import NamedTuple
@@ -34,7 +38,7 @@ class MajorityRule(NamedTuple):
     for_any_voters: bool = False
 
     def without_strict(self) -> "MajorityRule":
-        """The same rule, except that no property is strict."""
+        """A copy of this rule in which no property is strict."""
         return self._replace(strict=())
 
     def judge(
@@ -108,7 +112,7 @@ def _is_excused(
 
 def can_be_excused(plan: Plan, prop: Property) -> bool:
     """Whether a deep check uses the form `NAME_with_majority` of a property."""
-    # In a command, the new name would select the model's own property of that name.
+    # In a command, the name of that form would select the model's own property of the same name.
     if any(each.name == prop.name + SUFFIX for each in plan.protocol.properties):
         return False
     return asks_for_progress(prop) and (prop.holds is None or needs_majority_when_deep(prop))
@@ -120,10 +124,11 @@ def is_undeclared(plan: Plan, prop: Property) -> bool:
 
 
 def _for_size(space: Space, protocol: Protocol, quorum: Quorum) -> Quorum:
-    """A cluster that the check has made smaller owes no more than the model claims.
+    """Adapt a quorum to a cluster that the check has made smaller, so that it claims no more.
 
-    One server and a witness are no primary and backup, and `max_crashes=1` in a model of three nodes
-    does not claim that one of two makes progress.
+    For example, one server and a witness are not a primary and a backup, so they need not survive the
+    loss of either process. Likewise, `max_crashes=1` in a model of three nodes does not claim that two
+    nodes make progress after a crash.
     """
     own_groups = Quorum.of_any_voters(space.protocol).groups
     groups = [group if group in own_groups else group.without_takeover() for group in quorum.groups]
@@ -146,7 +151,10 @@ def _count(budget: Budget, *effects: Effect) -> int:
 
 
 def _may_be_lost(group: VoterGroup, plan: Plan) -> bool:
-    """It may be true needlessly, which only makes the name of a property longer."""
+    """Whether the faults of a plan may leave a group of voters without its majority.
+
+    The answer errs towards True, which only gives a property a longer name than it needs.
+    """
     budget = plan.environment.budget
     partitions = _count(budget, "cuts")
     if partitions > 1 or (partitions and "star" in plan.environment.cuts):

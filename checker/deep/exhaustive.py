@@ -16,13 +16,16 @@ LAST_CHANCE_FACTOR = 4
 
 
 def _is_last_chance(descent: Sequence[Point]) -> bool:
-    """Whether its first point has lower bounds, and only points with two nodes follow."""
+    """Whether the first point of a descent has lower bounds, and only points of two nodes follow."""
     first, *rest = descent
     return first.has_lower_bounds and bool(rest) and rest[0].nodes <= MIN_NODES < first.nodes
 
 
 class ExhaustiveSearches:
-    """Each stage takes the most work of one search, which may be cut off."""
+    """Runs the breadth-first stages.
+
+    Each public method takes the most work for a single search. A search that needs more is cut off.
+    """
 
     def __init__(self, space: Space, ledger: Ledger) -> None:
         self._ledger = ledger
@@ -43,7 +46,11 @@ class ExhaustiveSearches:
         self._search_all("small scopes", [*self._plain_targets()], work)
 
     def _plain_targets(self) -> Iterator[Target]:
-        """Lossy links or a request can make a scope too large, whose plain command fails at once."""
+        """Yield the incomplete rows of faults without the lossy links and requests that the check adds.
+
+        Those additions can make a scope too large to search, although the plain command with the same
+        fault fails at once.
+        """
         points = self._points
         for variation in points.variations:
             full = points.at_full_size(variation)
@@ -55,13 +62,16 @@ class ExhaustiveSearches:
     def search_rows(self, work: int, pair_work: int) -> None:
         """Search every claimed row at full size.
 
-        pair_work: that of the frequent pairs, which idle workers begin during the last rows.
+        Args:
+            pair_work: The work for each frequent pair. Idle workers begin those pairs during the last
+                rows.
         """
         ledger = self._ledger
         variations = sorted(self._points.variations, key=self._points.weight, reverse=True)
         targets = [Target(self._points.at_full_size(each)) for each in variations]
         for target, trial, upcoming in self._pending("rows at full size", targets, work):
-            # One violation must not hide that of another property in a later row.
+            # The violation of one property must not hide the violation of another property in a later
+            # row.
             is_exempt = (
                 ledger.findings.open_names and ledger.work.allows_exemptions and not ledger.is_short
             )
@@ -76,7 +86,7 @@ class ExhaustiveSearches:
                 ledger.progress.show_row(ledger.rows.by_variation[variation])
 
     def descend(self, work: int, *, is_claimed: bool) -> None:
-        """Search each row in ever smaller scopes, until one is complete."""
+        """Search each row in ever smaller scopes, until a search is complete."""
         stage = "smaller scopes" if is_claimed else "rows beyond the claim"
         descents = [self._points.descent(each) for each in self._points.variations]
         while descents:
@@ -92,9 +102,10 @@ class ExhaustiveSearches:
             ]
 
     def search_declared_limits(self, work: int) -> None:
-        """Search a claimed fault at full size for the properties that a limit exempts from it.
+        """Search each claimed fault at full size for the properties that a known limit exempts.
 
-        Its row holds for the other properties, which would hide a failure that the author knows of.
+        The row of such a fault holds for the other properties, and would otherwise hide a failure that
+        the author knows of.
         """
         ledger = self._ledger
         if ledger.findings.has_failure():
@@ -107,9 +118,10 @@ class ExhaustiveSearches:
         self._search_all("declared limits", targets, work)
 
     def search_limits_with_own_faults(self, work: int) -> None:
-        """Add the model's own faults to each fault that it does not claim.
+        """Add the model's own faults to each fault that the model does not claim.
 
-        A duplicated message may do harm only after a restart, so its row would otherwise hold.
+        For example, a duplicated message may do harm only after a restart. The row of duplicated
+        messages would then hold if that fault were searched alone.
         """
         points = self._points
         if self._ledger.findings.has_failure() or not points.has_own_faults:
@@ -120,7 +132,7 @@ class ExhaustiveSearches:
         self._search_all("limits with own faults", targets, work)
 
     def search_frequent_pairs(self, work: int) -> None:
-        """Search the frequent faults twice and with each bound."""
+        """Search each frequent fault twice in a run, and together with each bound."""
         if self._ledger.findings.open_names:
             self._search_all("pairs", [*self._frequent_targets()], work)
 
@@ -128,7 +140,11 @@ class ExhaustiveSearches:
         return map(Target, chain(self._calm_rows(), self._points.frequent_pairs()))
 
     def _calm_rows(self) -> Iterator[Point]:
-        """A pause may show nothing until one of the model's own faults has caused an election."""
+        """Yield the other form of each row that a complete search has not decided.
+
+        For example, a pause may show nothing until one of the model's own faults has caused an
+        election.
+        """
         for variation in self._points.variations:
             point = self._points.at_full_size(variation)
             row = self._ledger.rows.by_variation.get(variation)
@@ -161,7 +177,11 @@ class ExhaustiveSearches:
         return self._searches.latest(self._points.at_full_size(variation)).work
 
     def inert_faults(self) -> set[Variation]:
-        """Those that have only delayed messages, as a pause often does. That can stop only progress."""
+        """The faults that have only delayed messages, as a pause often does.
+
+        A delay can violate only a progress property, so no fault is inert in a model that has such a
+        property.
+        """
         points = self._points
         calm = self._searches.latest(Point(points.own_nodes))
         if self._needs_progress or not calm.is_complete:
@@ -185,13 +205,13 @@ class ExhaustiveSearches:
     def _pending(
         self, stage: str, targets: Sequence[Target], work: int
     ) -> Iterator[tuple[Target, Trial, Iterator[Trial]]]:
-        """Each target that needs a search, with its trial and those that will probably follow."""
+        """Yield each target that needs a search, with its trial and the trials that probably follow."""
         ledger = self._ledger
         targets = [each for each in targets if self._searches.trial(each, work)]
         for index, target in enumerate(targets):
             if ledger.trials.is_over():
                 return
-            # A finding may have changed its properties.
+            # A new finding may have changed the properties of this target.
             if trial := self._searches.trial(target, work):
                 ledger.progress.activity = f"{stage}: {index + 1} of {len(targets)}"
                 later = (self._searches.trial(each, work) for each in targets[index + 1 :])

@@ -1,4 +1,4 @@
-"""The kinds of faults that a deep check tries, each of them a row of its table."""
+"""The kinds of faults that a deep check tries. Each kind is a row of the check's table."""
 
 from collections.abc import Callable, Mapping
 from typing import Any
@@ -30,7 +30,7 @@ def _shapes(*shapes: str) -> Test:
 
 
 def total(times: Times) -> int:
-    """A budget, summed over its roles or links."""
+    """The sum of a budget over its roles or links."""
     return times if isinstance(times, int) else sum(times.values())
 
 
@@ -38,35 +38,38 @@ def total(times: Times) -> int:
 class FaultKind:
     """A kind of fault."""
 
-    #: Its name in `tolerates`.
+    #: The name of the fault in `@tolerates`.
     name: str
-    #: The heading of its row.
+    #: The heading of the fault's row.
     title: str
-    #: The changes to the fault model that allow it once. The last is the one that sets it apart.
+    #: The changes to the fault model that allow the fault once. The last change distinguishes the fault
+    #: from similar faults.
     changes: Mapping[str, Any]
-    #: The budget that counts it, if any, and the rule without which that counts another fault.
+    #: The budget that counts the fault, if any. That budget counts this fault only in an environment
+    #: that passes `needs_rule`: `crashes` counts lost writes only with write-back storage.
     budget: str = ""
     needs_rule: Test = _always
-    #: The kinds of handlers of which the model needs one, unless it has durable fields and it
-    #: `affects_disk`.
+    #: The fault gets a row if the model has a handler of any of these kinds, or if the fault
+    #: `affects_disk` and the model has durable fields.
     needs_handler: tuple[str, ...] = ()
     affects_disk: bool = False
-    #: Whether a model with this environment claims to survive it, unless it declares otherwise.
+    #: Whether a model with this environment claims to survive the fault by default.
     is_claimed_in: Test = _never
-    #: Whether this environment has it without any budget.
+    #: Whether this environment has the fault without any budget.
     is_implied_by: Test = _never
-    #: How early it is searched, from 1 to 3, by how many bugs of the catalogue need it.
+    #: How early the fault is searched, from 1 (last) to 3 (first). A fault that more bugs of the
+    #: catalogue need has a higher weight.
     weight: int = 1
-    #: The words for its rule in a list of faults, if the title does not suit.
+    #: The words for the fault's rule in a list of faults, if the title does not suit that list.
     rule_text: str = ""
 
     @property
     def option(self) -> str:
-        """The option that sets it apart."""
+        """The option that distinguishes this fault from similar faults."""
         return [*self.changes][-1]
 
     def amount(self, environment: Environment) -> int:
-        """How often it may occur in a run; 1 if it is a rule without a budget."""
+        """How often the fault may occur in a run. A rule without a budget counts as once."""
         if not self.needs_rule(environment):
             return 0
         return total(getattr(environment.budget, self.budget)) if self.budget else 1

@@ -1,4 +1,4 @@
-"""A violation that a deep check reports."""
+"""A failing run that a deep check reports."""
 
 import attrs
 
@@ -16,30 +16,37 @@ from splitbrain.traces.scope import listed
 
 @attrs.define(eq=False)
 class DeepFinding:
-    """A violation, with the search that has found it."""
+    """A failing run, with the search that has found it.
+
+    A finding is of exactly one kind. A *known limit* lies beyond the model's claim, and has a `limit`.
+    A *doubt* lies within the claim but is not confirmed, and has a `doubt`. Any other finding is a
+    *failure*, which fails the check.
+    """
 
     trial: Trial
     report: Report
     result: Result
-    #: The scope that its run needs. That of the trial is wider if only walks there have found it.
+    #: The scope that the run needs. The trial's scope is wider if only walks in a wide scope have found
+    #: the run.
     scope: TrialScope
-    #: Why it does not fail the check; "" if it does.
+    #: The reason why the finding is a known limit, or "" if it is within the claim.
     limit: str = ""
-    #: Whether a bound of its scope is below that of the base scope, and may be the cause.
+    #: Whether the scope has a lower bound than the base scope, and that bound may cause the violation.
     needs_lower_bounds: bool = False
-    #: Whether its run would be excused if other roles were the voters.
+    #: Whether the run would be excused if other roles were the voters.
     depends_on_voters: bool = False
-    #: Whether it fails only for lack of a majority, and its property does not say if it needs one.
+    #: Whether the run fails only for lack of a majority, and the property does not say whether it needs
+    #: a majority.
     is_excused: bool = False
 
     @property
     def is_suspected(self) -> bool:
-        """Whether a `limit` has kept the search from confirming it."""
+        """Whether a bound `limit=` has kept the search from confirming the violation."""
         return bool(self.result.bounds) or self.result.property.tests_retries
 
     @property
     def doubt(self) -> str:
-        """Why it may be no violation, although it is within the claim; "" if it is one, or a limit."""
+        """The reason why the run may not be a violation, or "" for a failure or a known limit."""
         if self.limit:
             return ""
         doubts = []
@@ -57,15 +64,16 @@ class DeepFinding:
 
     @property
     def is_failure(self) -> bool:
-        """Whether it is confirmed, and within the claim."""
+        """Whether the violation is confirmed, and within the claim."""
         return not (self.limit or self.doubt)
 
     @property
     def prevents_pass(self) -> bool:
-        """Whether it is evidence against the claim.
+        """Whether the finding is evidence against the claim.
 
-        A correct election reaches the limit of its terms whenever its voters lack a majority. A mere
-        suspicion in a run that may lack one therefore only leaves its row unknown.
+        A correct election reaches the bound on its terms whenever its voters lack a majority. A
+        suspected violation in a run that may lack a majority therefore only leaves its row
+        undetermined.
         """
         return not (self.limit or (self.is_suspected and self.depends_on_voters))
 
@@ -91,12 +99,12 @@ class DeepFinding:
 
     @property
     def order(self) -> tuple[bool, ...]:
-        """A sort key. Failures precede doubts and limits, and safety precedes progress."""
+        """A sort key. Failures precede doubts and known limits, and safety precedes progress."""
         prop = self.result.property
         return bool(self.limit), bool(self.doubt), asks_for_progress(prop), prop.is_progress
 
     def needed_bounds(self, space: Space) -> Changes:
-        """The parameters of its scope, except those that only make the search smaller."""
+        """The parameters of the scope, except for the bounds that only make the search smaller."""
         return tuple(
             (name, value)
             for name, value in self.scope.parameters
@@ -104,7 +112,7 @@ class DeepFinding:
         )
 
     def recurs_in(self, space: Space, scope: TrialScope) -> bool:
-        """Whether a scope has the same sizes, and at least the faults and rules, of this one."""
+        """Whether a scope has the sizes of this finding's scope, and at least its faults and rules."""
         needed = dict(self.scope.parameters)
         given = dict(scope.parameters)
         for name in {*needed, *given}:
@@ -122,7 +130,10 @@ class DeepFinding:
         return all(getattr(own, name) == getattr(other, name) for name in rules)
 
     def advice(self, space: Space) -> str:
-        """How to declare that the messages arrive which the run loses in an outage; otherwise ""."""
+        """The advice for a run that loses a message in an outage, or "" for any other run.
+
+        The advice says how to declare that such messages arrive.
+        """
         run = self.result.run or ()
         losses = [action for action, _ in run[1:] if action.kind == MESSAGE_LOST]
         if not losses or self.limit:
@@ -150,10 +161,10 @@ class DeepFinding:
         return f'{condition}, write in the model\'s Environment: {rule}="{word}"'
 
     def command(self, space: Space) -> str:
-        """The plain command that finds it."""
+        """The command of a plain check that finds this run again."""
         trial = self.trial
         options: list[str] = []
-        # A walk depends on all properties of its search, and an error may lie in any of them.
+        # A walk depends on all properties of its search, and any property may raise the exception.
         needs_all = trial.takes_walks or self.is_error or self.report.exploration.walked
         for prop in self.report.plan.properties if needs_all else [self.result.property]:
             options += prop.options
@@ -162,7 +173,7 @@ class DeepFinding:
         if trial.seed:
             options += ["--seed", str(trial.seed)]
         if trial.takes_walks and not trial.takes_episodes and trial.walk_count > 1:
-            # Episodes between the walks could use up the time limit before the one that fails.
+            # Episodes between the walks could use up the time limit before the failing walk begins.
             options += ["--walks", str(trial.walk_count)]
         if not trial.takes_walks and self.report.reductions:
             options.append("--reduce")

@@ -30,11 +30,11 @@ class MajorityGuess:
     3. The trial is repeated. It and all later trials search the form `has_leader_with_majority`, whose
        violation is a failure.
 
-    **The second guess is that the most numerous role votes.** Suppose that a model has two servers and
-    a witness, and does not name its voters.
+    **The second guess is that the most numerous role votes.** Suppose that a model has three servers
+    and two witnesses, and does not name its voters.
 
-    1. A trial finds a run without progress, in which a majority of the servers works, or a majority of
-       all processes, but not both. That run is only a *doubt*.
+    1. A trial finds a run without progress, in which only two servers work. They are a majority of the
+       servers, but not of all processes. That run is only a *doubt*.
     2. The trial is repeated for a run that fails whichever roles vote. Such a run is a failure.
     3. If there is no such run, all properties of the trial are undecided, so its row cannot hold.
 

@@ -1,9 +1,11 @@
 """Searches the number of crashes that a model claims.
 
-The other searches have two or three crashes at most, and may settle for a smaller cluster. A model
-without `max_crashes` claims any number, so it gets the searches of `"all-but-one"`. A search that is
-cut off is followed by those of the weaker claims, which reach deeper with the same work, until one of
-those is cut off too.
+The other stages have two or three crashes at most, and may settle for a smaller cluster. A model
+without `max_crashes` claims any number, so it gets the searches of `"all-but-one"`.
+
+Suppose that a model claims four crashes, and that search is cut off. The searches with two and three
+crashes follow, because they reach deeper with the same work. They end as soon as a search is cut off
+again.
 """
 
 from collections.abc import Iterable, Iterator, Sequence
@@ -21,21 +23,22 @@ from splitbrain.traces.scope import amount
 
 #: The work of a search in a larger cluster, and of the walks after a search that was cut off.
 EXTRA_WORK = 40_000
-#: The weaker claims, the weakest first. The rows of the faults have one crash.
+#: The numbers of crashes in the weaker claims, with the lowest first. The rows of the faults already
+#: have one crash.
 FEWER_CRASHES = (2, 3)
 
 
 class _Series(NamedTuple):
     """The searches of one fault at one size."""
 
-    #: That with the claimed crashes, unless a row has searched it.
+    #: The scope with the claimed crashes, or None if a row has already searched that scope.
     claimed: TrialScope | None
     weaker: Sequence[TrialScope]
     work: int
 
 
 class MostCrashes:
-    """Adds a row for `max_crashes`, and one for as many restarts if those are claimed."""
+    """Adds a row for `max_crashes`, and a row for as many restarts if the model claims restarts."""
 
     def __init__(self, space: Space, ledger: Ledger) -> None:
         self._space = space
@@ -67,7 +70,11 @@ class MostCrashes:
         return row
 
     def search_own_size(self, work: int) -> None:
-        """Give each row a result. A check passes only with one, so this ignores the remaining work."""
+        """Search the rows of the claimed crashes.
+
+        A check passes only if each of these rows has a result, so this method ignores the remaining
+        work.
+        """
         for variation, row in self._rows.items():
             if not row.is_exhausted:
                 self._search_claimed(row, self._scopes(variation)[0], work)
@@ -75,11 +82,12 @@ class MostCrashes:
     def search_without_rows(self, work: int, scale: int) -> None:
         """Search the other numbers of crashes, and the larger clusters.
 
-        Two rounds of FloodSet survive two crashes among three nodes, but not among four.
+        A larger cluster matters because, for example, two rounds of FloodSet survive two crashes among
+        three nodes, but not among four.
 
         Args:
-            work: That of a search at the model's own size.
-            scale: Multiplies all work.
+            work: The work of a search at the model's own size.
+            scale: A factor for the work of all searches.
         """
         ledger = self._ledger
         series = [*self._at_own_size(scale * work), *self._in_larger_clusters(scale * EXTRA_WORK)]
@@ -112,11 +120,12 @@ class MostCrashes:
                 continue
             for fault in self._faults:
                 claimed, *weaker = self._scopes(fault, size)
-                # If it is too large even without a crash, fewer crashes would hardly reach deeper.
+                # If the cluster is too large even without a crash, fewer crashes would hardly reach
+                # deeper.
                 yield _Series(claimed, weaker if row.is_exhausted else [], work)
 
     def _scopes(self, fault: Variation, *sizes: Variation) -> list[TrialScope]:
-        """That with the claimed crashes, and then those of the weaker claims."""
+        """The scope with the claimed crashes, followed by the scopes of the weaker claims."""
         space = self._space
         protocol = space.build(dict(scope_with(space, sizes).parameters))
         most = claimed_crashes(protocol)
@@ -131,7 +140,7 @@ class MostCrashes:
         return scope_with(self._space, [*sizes, *count * [fault], OWN_FAULTS])
 
     def _trial(self, scope: TrialScope, work: int) -> Trial | None:
-        """None if the model claims nothing there."""
+        """The trial of the claimed properties in a scope, or None if the model claims nothing there."""
         names = self._ledger.claims.split(scope).claimed
         if not names:
             return None
@@ -141,7 +150,10 @@ class MostCrashes:
     def _search_claimed(
         self, row: DeepRow, scope: TrialScope, work: int, upcoming: Iterable[Trial] = ()
     ) -> bool:
-        """Search a scope, and hunt in it if that is cut off. Returns whether it is still open."""
+        """Search a scope breadth first, and hunt in the scope if that search is cut off.
+
+        Returns whether the scope is still open, so that the weaker claims are worth a search.
+        """
         self._ledger.progress.activity = "the claimed crashes"
         trial = self._trial(scope, work)
         if trial is None:
@@ -163,7 +175,7 @@ class MostCrashes:
                 return
 
     def _shows_known_failure(self, row: DeepRow, trial: Trial) -> bool:
-        """Whether a known failure recurs in the scope of a trial. The row then shows it."""
+        """Whether a known failure recurs in the scope of a trial. The row then shows that failure."""
         ledger = self._ledger
         names = trial.properties
         failures = [each for each in ledger.findings if each.is_failure and each.name in names]
@@ -175,7 +187,7 @@ class MostCrashes:
     def _run(
         self, row: DeepRow, trial: Trial, upcoming: Iterable[Trial] = ()
     ) -> TrialResult | None:
-        """Record a trial. Returns its result, unless it has failed or was not run."""
+        """Run and record a trial. Returns its result, or None if it has failed or did not run."""
         ledger = self._ledger
         result = ledger.run(trial, upcoming)
         if result is None:

@@ -17,7 +17,7 @@ from splitbrain.traces.scope import listed
 
 
 def next_steps(table: Table) -> Iterator[str]:
-    """Sentences, each followed by its code on indented lines."""
+    """Yield the sentences of the advice. Each is followed by its code on indented lines."""
     space = table.space
     if is_shipped(space.model.protocol):
         return
@@ -25,7 +25,7 @@ def next_steps(table: Table) -> Iterator[str]:
         if finding.is_excused:
             yield from declarations(space, finding)
     exemptions = node_exemptions(table)
-    # Several findings may need the same one.
+    # Several findings may need the same exemption.
     for lines in dict.fromkeys(exemptions.values()):
         yield from lines
     owner, _ = declared_tolerance(space.model.protocol)
@@ -34,7 +34,7 @@ def next_steps(table: Table) -> Iterator[str]:
         is_failure_model = argument == f'"{CRASH_STOP}"'
         if is_declared and not is_shipped(owner):
             yield f"{condition} add to the @tolerates of {owner.__name__}:"
-            # Unlike a keyword, it must come first.
+            # A failure model is a positional argument, so it must precede the keywords.
             yield f"    @tolerates({argument}, ...)" if is_failure_model else f"    {argument}"
             continue
         yield f"{condition} write above the model's class:"
@@ -42,7 +42,7 @@ def next_steps(table: Table) -> Iterator[str]:
         yield f"    @tolerates({argument})"
         if is_declared:
             yield f"That replaces the @tolerates of {owner.__name__}, so copy its arguments too."
-        # The limits that follow are an alternative to that line, not an addition.
+        # The known limits that follow are an alternative to the failure model, not an addition.
         if not is_failure_model:
             owner = space.model.protocol
             is_declared = True
@@ -56,9 +56,10 @@ def node_exemptions(table: Table) -> dict[DeepFinding, tuple[str, ...]]:
 
 
 def _arguments(table: Table, exempt: Collection[DeepFinding]) -> Iterator[tuple[str, str]]:
-    """Each argument for `@tolerates`, after the words that introduce it.
+    """Yield each argument for `@tolerates`, after the words that introduce the argument.
 
-    exempt: the findings that have a narrower remedy than a limit.
+    Args:
+        exempt: The findings that have a narrower remedy than a known limit.
     """
     space = table.space
     size_errors = [each for each in table.failures if each.is_error and each.needed_bounds(space)]
@@ -85,7 +86,7 @@ def _arguments(table: Table, exempt: Collection[DeepFinding]) -> Iterator[tuple[
 
 
 def lie_outside(table: Table, failure_model: str) -> bool:
-    """Whether there are failures, and declaring this failure model would make each a limit."""
+    """Whether the check has failures, and this failure model would make all of them known limits."""
     space = table.space
     _, tolerance = declared_tolerance(space.model.protocol)
     # An author who has claimed restarts does not mean crash-stop.
@@ -102,7 +103,7 @@ def _braced(entries: list[str]) -> str:
 
 
 def _limit_key(space: Space, finding: DeepFinding) -> str:
-    """The conditions of a limit that covers a finding, but not the base scope; "" if there are none."""
+    """The key for `limits=` that covers a finding but not the base scope, or "" if none exists."""
     environment = space.plan(finding.scope).environment
     added = [each for each in FAULTS if each.amount(environment) > each.amount(space.environment)]
     conditions = []

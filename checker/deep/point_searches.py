@@ -1,4 +1,4 @@
-"""Searches points breadth first, and enters each result in the rows that it can decide."""
+"""Searches points breadth first, and enters each result in the rows that the result can decide."""
 
 from collections.abc import Iterator
 from typing import NamedTuple
@@ -18,14 +18,14 @@ from splitbrain.spec.protocol import handlers
 
 
 class Target(NamedTuple):
-    """A point, with either its claimed properties or those that may show a limit."""
+    """A point, with either its claimed properties or the properties that may show a known limit."""
 
     point: Point
     is_claimed: bool = True
 
 
 class PointSearches:
-    """Knows which targets a search with more work could still tell something about."""
+    """Runs the searches of targets, and knows which targets are still worth more work."""
 
     def __init__(self, space: Space, ledger: Ledger, points: Points) -> None:
         self._space = space
@@ -35,25 +35,28 @@ class PointSearches:
         # nodes, that takes ten times as long as the search without reductions.
         kinds = {handler.kind for handler in handlers(space.model.protocol)}
         self._may_reduce = kinds.isdisjoint(("poll", "meet"))
-        #: The latest search of each target that has found no violation, with its limit on work.
+        #: For each target, the allowed work and the result of its latest search without a violation.
         self._latest: dict[Target, tuple[int, TrialResult]] = {}
 
     def latest(self, point: Point) -> TrialResult:
-        """The result of its claimed properties, or else of the others; empty if it has neither."""
+        """The latest result for a point's claimed properties, or else for its unclaimed properties.
+
+        The result is empty if the point has not been searched.
+        """
         for target in (Target(point), Target(point, is_claimed=False)):
             if target in self._latest:
                 return self._latest[target][1]
         return TrialResult(work=0)
 
     def is_complete(self, target: Target) -> bool:
-        """Whether a search has visited all its states."""
+        """Whether a search has visited all states of a target."""
         return target in self._latest and self._latest[target][1].is_complete
 
     def trial(self, target: Target, work: int) -> Trial | None:
-        """Its search with this work; None if that could show nothing new."""
+        """The trial of a target with this work, or None if that trial could show nothing new."""
         if target in self._latest:
             limit, result = self._latest[target]
-            # A search that ends before its work does has been refused, or lacks memory.
+            # A search that ends before it has spent its work has been refused, or lacks memory.
             if result.is_complete or result.work < limit or work <= limit:
                 return None
         names = self._properties(target)
@@ -63,14 +66,17 @@ class PointSearches:
         return trial._replace(seeks_suspect=self._ledger.findings.needs_suspects(trial))
 
     def _work_of_cuts(self, point: Point) -> int:
-        """The first level has a fault state for each partition, and a large cluster has thousands."""
+        """The least work for the first level of a search, which has a fault state for each partition.
+
+        A large cluster has thousands of partitions.
+        """
         plan = self._space.plan(self._points.scope_of(point))
         if not plan.environment.budget.partitions:
             return 0
         return PART_COST * len(Partitions(plan.protocol.processes(), plan.environment.cuts))
 
     def _properties(self, target: Target) -> Names:
-        """Those that are not yet known to fail there."""
+        """The properties of a target that are not yet known to fail in its scope."""
         ledger = self._ledger
         point = target.point
         scope = self._points.scope_of(point)
@@ -101,7 +107,7 @@ class PointSearches:
         return _without(split.claimed, failures)
 
     def search(self, target: Target, trial: Trial, upcoming: Iterator[Trial]) -> None:
-        """Run the trial of a target. After a violation, repeat it with the other properties."""
+        """Run the trial of a target. After a violation, repeat the trial with the other properties."""
         ledger = self._ledger
         point = target.point
         variations = self._points.row_variations(point)
@@ -132,7 +138,7 @@ class PointSearches:
         return Shortfall(missing_nodes, point.has_lower_bounds, lacks_own_faults, is_only_a_pair)
 
     def _share_finding(self, point: Point, finding: DeepFinding) -> None:
-        """A row whose own scope has a violation shows it, even if that needs less."""
+        """Show a finding in the rows of its point, even if it has shrunk to a smaller scope."""
         if point.has_own_faults:
             return
         for variation in self._points.row_variations(point):

@@ -18,16 +18,16 @@ class Point(NamedTuple):
     """A scope, described by how it differs from the base scope."""
 
     nodes: int
-    #: Without those of the nodes. One may be repeated.
+    #: The variations besides the number of nodes. A variation may occur twice.
     variations: tuple[Variation, ...] = ()
     has_own_faults: bool = False
     has_lower_bounds: bool = False
-    #: Whether it lacks the losses in outages and the client request that a deep check implies.
+    #: Whether the scope lacks the losses in outages and the client request that a deep check adds.
     is_plain: bool = False
 
 
 class Points:
-    """Derives them from the rows that the model accepts."""
+    """Derives the points from the rows that the model accepts."""
 
     def __init__(self, space: Space, ledger: Ledger) -> None:
         self._space = space
@@ -35,13 +35,14 @@ class Points:
         self.own_nodes: int = space.protocol.nodes
         self.scope_of = cache(self._build_scope)
         usable = [each for each in ledger.rows.by_variation if any(ledger.claims.row_split(each))]
-        #: The variation of each other size.
+        #: The variation for each other number of nodes.
         self.resizes = {each.nodes: each for each in usable if each.nodes}
         # A partition gives a simpler finding than a crash with a restart, so it is searched first.
         faults = [each for each in usable if each.has_changes and each.fault]
         self._faults = sorted(faults, key=lambda each: len(each.rules) > 1)
         self._bounds = [each for each in usable if each.has_changes and not each.fault]
-        #: Those that have searches of their own. The others share those of `OWN_FAULTS`.
+        #: The variations that have searches of their own. The other rows share the searches of
+        #: `OWN_FAULTS`.
         self.variations = [OWN_FAULTS, *self._faults, *self._bounds]
         # The model may have faults only with another size or bound.
         bounds = [[], *([each] for each in self._bounds)]
@@ -58,7 +59,7 @@ class Points:
         scope = scope_with(self._space, variations, has_lower_bounds=point.has_lower_bounds)
         if not point.is_plain:
             return scope
-        # The detector stays, or a model that relies on it would get a false alarm.
+        # The failure detector stays, or a model that relies on the detector would get a false alarm.
         omitted = {*LOSS_RULES, "requests"}.difference(*(each.rules for each in variations))
         rules = {name: value for name, value in scope.rules if name not in omitted}
         return self._space.scope(dict(scope.parameters), rules)
@@ -84,8 +85,8 @@ class Points:
     def at_full_size(self, *variations: Variation) -> Point:
         """The point of some variations, with the other nodes and bounds of the base scope.
 
-        A fault comes in place of the model's own faults. A bound keeps those, because often only a
-        fault begins another round.
+        A fault replaces the model's own faults. A bound keeps the model's own faults, because often
+        only a fault begins another round.
         """
         nodes = next((each.nodes for each in variations if each.nodes), self.own_nodes)
         added = tuple(each for each in variations if each.has_changes and not each.nodes)
@@ -98,11 +99,11 @@ class Points:
         return not any(self._ledger.claims.split(self.scope_of(point)))
 
     def other_form(self, point: Point) -> Point:
-        """The point with the model's own faults if it lacks them, and otherwise without them."""
+        """The point with the model's own faults added, or removed if it already has those faults."""
         return point._replace(has_own_faults=self.has_own_faults and not point.has_own_faults)
 
     def descent(self, variation: Variation) -> list[Point]:
-        """The points of a row, from its full size to its smallest."""
+        """The points of a row, from its full size down to its smallest scope."""
         point = self.at_full_size(variation)
         points = [point]
         calm = point._replace(has_own_faults=False)
@@ -123,14 +124,14 @@ class Points:
         return self.distinct(points)
 
     def distinct(self, points: Iterable[Point]) -> list[Point]:
-        """The first of the points that have the same scope."""
+        """Remove each point that has the same scope as an earlier point."""
         by_scope: dict[TrialScope, Point] = {}
         for point in points:
             by_scope.setdefault(self.scope_of(point), point)
         return [*by_scope.values()]
 
     def weight(self, variation: Variation) -> int:
-        """Rows with a higher one are likelier to show a bug."""
+        """The priority of a variation. A row with a higher weight is likelier to show a bug."""
         if variation.fault:
             return variation.fault.weight
         is_far = (variation.nodes or 0) > self.own_nodes + 1
@@ -139,7 +140,10 @@ class Points:
     # -- two variations --------------------------------------------------------------------
 
     def frequent_pairs(self) -> Iterator[Point]:
-        """The claimed faults of the highest weight, twice and with each bound but the far sizes."""
+        """Pair each claimed fault of the highest weight with itself, and with each bound.
+
+        A cluster that is more than one node larger than the base scope is left out.
+        """
         claimed = [*filter(self._ledger.rows.is_ever_claimed, self._faults)]
         highest = max(map(self.weight, claimed), default=0)
         for fault in claimed:
@@ -157,7 +161,7 @@ class Points:
                 yield first, second
 
     def unclaimed_pairs(self) -> Iterator[tuple[Variation, Variation]]:
-        """Each fault with each larger cluster, in which it may show a limit."""
+        """Pair each fault with each larger cluster, in which the fault may show a known limit."""
         larger = [each for nodes, each in self.resizes.items() if nodes > self.own_nodes]
         return product(self._faults, larger)
 

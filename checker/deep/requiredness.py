@@ -1,6 +1,7 @@
 """Finds the properties that the faults of a row excuse for good, so that they could not have failed.
 
-For example, `holds="with-all-nodes"` requires nothing after a crash without a restart.
+For example, `holds="with-all-nodes"` requires nothing after a crash without a restart. If the row of
+crashes has no other property, that row is vacuous.
 """
 
 from collections.abc import Iterator
@@ -17,7 +18,7 @@ from splitbrain.spec.majority import declared_name
 
 
 def never_required(space: Space, trial: Trial, result: TrialResult, budget: str) -> set[str]:
-    """The properties of a complete search that no state requires once a budget is spent."""
+    """The properties of a complete search that no state requires once the named budget is spent."""
     if not (budget and result.is_complete):
         return set()
     plan = excusing(space, trial.scope, trial.properties, result.majority)
@@ -33,7 +34,7 @@ def never_required(space: Space, trial: Trial, result: TrialResult, budget: str)
 
 
 def _next_worlds(system: System, path: StatePath) -> Iterator[tuple[None, World]]:
-    """The fault states after each outage or its end, whatever the model does."""
+    """The fault states that follow when an outage begins or ends, whatever the model does."""
     world: World = path.state
     worlds = [after for _, _, after in system.harms(world)]
     worlds += [after for _, after in world.restarts(system.model_cache.ids)]

@@ -1,8 +1,10 @@
-"""A retry that never succeeds is no pass: if a bound cuts runs short, each goal must stay reachable.
+"""Tests that each goal stays reachable if a bound cuts runs short.
 
-Such a run never comes to rest and is no cycle, so it violates no `@at_rest` or liveness property. A
-second search of the scope therefore checks their forms `NAME_stays_reachable`. Its evidence is a state
-from which no way to the goal is found, even beyond the limits.
+Suppose that a client retries up to `limit=` times, and no retry can ever succeed. Such a run never
+becomes quiescent and is not a cycle, so it violates no `@at_rest` or liveness property. A second search
+of the scope therefore checks the form `NAME_stays_reachable` of each property, which is its goal as a
+recoverable property. The evidence is a state from which no way to the goal is found, even beyond the
+bounds. The trial then *suspects* a violation.
 """
 
 from collections.abc import Collection
@@ -17,12 +19,13 @@ from splitbrain.search.recovery import NO_RESTART_LEFT, walks_beyond_bounds
 from splitbrain.search.work import work_of_walks
 from splitbrain.semantics.forms import stays_reachable
 
-#: Beyond a state constraint the walks are not compiled, so this many states take a few seconds.
+#: The most states of a second search in a model with a state constraint. The walks beyond a constraint
+#: are not compiled, so this many states take a few seconds.
 MAX_CONSTRAINED_STATES = 10_000
 
 
 def open_goals(report: Report) -> list[str]:
-    """The names of the properties that need the second search, after one without a violation."""
+    """The names of the properties that need a second search, after a search without a violation."""
     is_constrained = _is_constrained(report)
     if not (report.exploration.complete and (report.limits or is_constrained)):
         return []
@@ -31,7 +34,7 @@ def open_goals(report: Report) -> list[str]:
 
 
 def second_plan(plan: Plan, report: Report, names: Collection[str]) -> Plan:
-    """The search for these goals of a plan, whose first search has given this report."""
+    """The second search for the named goals of a plan, whose first search has given this report."""
     goals = [stays_reachable(prop) for prop in plan.properties if prop.name in names]
     plan = attrs.evolve(plan, properties=tuple(goals))
     if not _is_constrained(report):
@@ -42,7 +45,10 @@ def second_plan(plan: Plan, report: Report, names: Collection[str]) -> Plan:
 
 
 def _is_constrained(report: Report) -> bool:
-    """Whether a `@bound()` method has cut runs short. Rising epochs have no end to show."""
+    """Whether a `@bound()` method has cut runs short.
+
+    A model with rising epochs does not count, because its runs have no end that a search could show.
+    """
     return bool(report.exploration.counts.bounded) and report.system.spread is None
 
 
@@ -55,12 +61,12 @@ def _is_open(result: Result, *, is_constrained: bool) -> bool:
 
 
 def _is_suspected(result: Result) -> bool:
-    # A goal that counts on restarts is not meant for a scope that has too few.
+    # A goal that counts on restarts is not meant for a scope that has too few restarts.
     return result.bounds not in ((), NO_RESTART_LEFT)
 
 
 def suspects_in(report: Report) -> list[Result]:
-    """The results with a run after which only a `limit` might keep the goal away."""
+    """The results with a run after which only a bound `limit=` might keep the goal out of reach."""
     return [result for result in report.results if _is_suspected(result)]
 
 

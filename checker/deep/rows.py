@@ -22,12 +22,16 @@ _FAULT_ACTIONS = {fault.budget: fault.step for fault in FAULTS}
 
 
 class Shortfall(NamedTuple):
-    """How far a scope is below the full one of its row. The least says most about the row."""
+    """How far a scope is below the full scope of its row.
+
+    Shortfalls are ordered, and the search with the least shortfall decides the row.
+    """
 
     missing_nodes: int = 0
     has_lower_bounds: bool = False
     lacks_own_faults: bool = False
-    #: Whether a fault has only two nodes. One outage then stops most protocols, so nothing can fail.
+    #: Whether the scope of a fault has only two nodes. One outage then stops most protocols, so nothing
+    #: can fail.
     is_only_a_pair: bool = False
 
     @property
@@ -43,10 +47,10 @@ class CutOffSearch(NamedTuple):
 
     scope: TrialScope
     states: int
-    #: No run of up to this many steps violates these properties. It is 0 if there are none.
+    #: No run of up to this many steps violates these properties. It is 0 if no property has a depth.
     steps: int
     properties: tuple[str, ...]
-    #: The other properties of its row, such as those of progress.
+    #: The other properties of the row, such as the progress properties.
     uncovered: tuple[str, ...]
 
 
@@ -61,25 +65,27 @@ class DeepRow:
     #: Whether the model claims that some property holds here.
     is_claimed: bool = True
     findings: list[DeepFinding] = attrs.field(factory=list)
-    #: How the model has broken the rules for models, if no run shows that, and whether it counts.
+    #: The message of an error in the model that no run shows, and whether that error is within the
+    #: claim.
     error: str = ""
     is_error_claimed: bool = False
-    #: The largest scope in which the properties hold, and those of them that it does not decide.
+    #: The largest scope in which the row holds, and the properties that this scope leaves undetermined.
     held: TrialScope | None = None
     undecided: tuple[str, ...] = ()
-    #: Those that its faults excuse for good.
+    #: The properties that the row's faults excuse for good.
     exempt: tuple[str, ...] = ()
     #: The properties that no search can decide for this row, whatever its result.
     undecidable: tuple[Undecided, ...] = ()
     #: Whether the model has kept an outage from losing messages in some search.
     lacks_losses: bool = False
-    #: The deepest search at full size, unless one is complete.
+    #: The deepest search at full size, or None once such a search is complete.
     full_size: CutOffSearch | None = None
-    #: The scopes that were searched only in part, and the sums of those searches.
+    #: The scopes that were searched only in part, and the total states and walks of those searches.
     sampled: list[TrialScope] = attrs.field(factory=list)
     states: int = 0
     walks: int = 0
-    #: Why the latest other scope has shown nothing.
+    #: The grade and the reason that the row shows if it has no finding, does not hold and has no
+    #: sample.
     problem: Grade = Grade.UNDETERMINED
     reason: str = NOT_SEARCHED
     #: How much smaller the deciding scope was than the full one.
@@ -94,12 +100,13 @@ class DeepRow:
         shortfall: Shortfall = FULL_SCOPE,
         exempt: Set[str] = frozenset(),
     ) -> None:
-        """Record an exhaustive search without a violation.
+        """Record a breadth-first search without a violation.
 
         Args:
             required: The properties that must hold for the row to hold.
-            checked: All that were wanted.
-            exempt: See `never_required`.
+            checked: All properties of the row. The row lists any that this search leaves undetermined.
+            shortfall: How far the scope of the trial is below the row's full scope.
+            exempt: The properties that could not have failed; see `never_required`.
         """
         has_full_size = not any(shortfall.in_size)
         self.lacks_losses |= any(each.reason == ENDLESS_REPORTS for each in result.undecided)
@@ -126,7 +133,7 @@ class DeepRow:
             self._add_problem(Grade(blocking.verdict), reason, shortfall)
         elif decided <= exempt:
             reason = f"these faults excuse {listed(sorted(decided))} for good"
-            # The model's own faults would not change that.
+            # Adding the model's own faults would not make these properties required again.
             self._add_problem(Grade.VACUOUS, reason, shortfall._replace(lacks_own_faults=False))
         elif shortfall.is_only_a_pair:
             self.add_sample(trial, result)
@@ -142,7 +149,7 @@ class DeepRow:
         if result.is_complete:
             self.full_size = None
             return
-        # A run that may be a violation leaves no depth without one.
+        # After a run that may be a violation, no depth is known to be free of violations.
         has_doubt = result.outcome is TrialOutcome.SUSPECTED or result.majority.for_any_voters
         if has_doubt or not result.states:
             return
@@ -160,7 +167,7 @@ class DeepRow:
             # The scope may just be too small, or too calm, for an election.
             return
         if self._shortfall is None or shortfall.in_size < self._shortfall.in_size:
-            # What holds with two nodes must not hide what three have left undecided.
+            # A result that holds with two nodes must not hide an undetermined result with three.
             self._shortfall = shortfall._replace(lacks_own_faults=True)
             self.held = None
             self.sampled.clear()
@@ -175,7 +182,7 @@ class DeepRow:
         if self.is_exhausted or not (result.walks or result.states):
             return
         if trial.applies_claim and self._lacks_fault(result):
-            # These walks had many kinds of faults, but never that of this row.
+            # These walks had many kinds of faults, but never the fault of this row.
             return
         if trial.scope not in self.sampled:
             self.sampled.append(trial.scope)
@@ -184,17 +191,17 @@ class DeepRow:
 
     @property
     def is_exhausted(self) -> bool:
-        """Whether a complete search with all nodes and bounds of the base scope has decided it."""
+        """Whether a complete search with the base scope's nodes and bounds has decided the row."""
         return self._shortfall is not None and not any(self._shortfall.in_size)
 
     def hold_in_base(self) -> None:
-        """Record that the plain check has shown it."""
+        """Record that the plain check has shown that the row holds."""
         self.held = TrialScope()
         self._shortfall = FULL_SCOPE
 
     @property
     def is_unsearched(self) -> bool:
-        """Whether it has no result of any kind."""
+        """Whether the row has no result of any kind."""
         has_doubt = any(each.doubt for each in self.findings)
         return self.grade is Grade.UNDETERMINED and self.reason == NOT_SEARCHED and not has_doubt
 
@@ -206,17 +213,17 @@ class DeepRow:
 
     @property
     def has_violation(self) -> bool:
-        """Whether it has a confirmed finding, which may be a limit."""
+        """Whether the row has a confirmed finding, which may be a known limit."""
         return any(not each.doubt for each in self.findings)
 
     @property
     def finding(self) -> DeepFinding | None:
-        """The worst one."""
+        """The worst finding of the row, if it has any."""
         return min(self.findings, key=lambda finding: finding.order, default=None)
 
     @property
     def grade(self) -> Grade:
-        """The worst result."""
+        """The worst result of the row."""
         finding = self.finding
         if finding and finding.is_failure:
             return Grade.ERROR if finding.is_error else Grade.BUG
@@ -232,6 +239,6 @@ class DeepRow:
 
 
 def _blocking(trial: Trial, result: TrialResult, required: set[str]) -> Undecided | None:
-    """An undecided or vacuous property of a complete search because of which no row holds."""
+    """The undetermined or vacuous property that keeps a complete search from making a row hold."""
     shows_nothing = len(result.undecided) == len(trial.properties)
     return next((each for each in result.undecided if shows_nothing or each.name in required), None)

@@ -38,27 +38,32 @@ from splitbrain.traces.assumptions import Assumption
 
 
 class StageWork(NamedTuple):
-    """In the units of `search/work.py`."""
+    """The work of the stages, in the units of `search/work.py`."""
 
-    #: The most for one search: at first, for a row at full size, and for any other scope.
+    #: The most work for a single search: in a small scope, in a row at full size, and in any other
+    #: scope.
     small_scope: int
     row: int
     pair: int
-    #: The totals for all pairs and for the walks. The frequent pairs may exceed the first.
+    #: The total work for all pairs, and for the walks. The frequent pairs may exceed the total for
+    #: pairs.
     pairs: int
     walks: int
 
 
-#: A bug shows long before its search would complete, so a row gets much work even if it is cut off.
+#: A bug shows long before its search would complete, so a row gets much work even if its search is cut
+#: off.
 DEEP_WORK = StageWork(small_scope=16_000, row=320_000, pair=40_000, pairs=400_000, walks=450_000)
-#: The walks that follow the small scopes. They find most near bugs that need several faults.
+#: The work of the walks that follow the small scopes. They find most short bugs that need several
+#: faults.
 FIRST_WALKS_WORK = 60_000
-#: If the base scope is far too large: the episodes in it, and in each row of a size or bound.
+#: The work of each early search by episodes, which runs if the base scope is far too large. The base
+#: scope and each row of a size or bound get such a search.
 EARLY_EPISODES_WORK = 80_000
-#: The searches for declared limits that no other stage has shown get the work of this many rows.
+#: The searches for the known limits that no other stage has shown get the work of this many rows.
 DECLARED_LIMIT_ROWS = 3
-#: The short look takes a few seconds in all. Its breadth-first searches get up to this share of its
-#: work, and a row gets the last amount.
+#: The short look takes a few seconds in all. These are its total work, the share of that work for
+#: breadth-first searches, and the work for each row.
 LOOK_WORK = 200_000
 LOOK_EXHAUSTIVE_SHARE = 0.7
 LOOK_ROW_WORK = 40_000
@@ -77,9 +82,10 @@ def deep_table(
     """Run a deep check.
 
     Args:
-        base: The plain check, if it has already run.
+        base: The report of the plain check, if that check has already run.
     """
-    # Collections follow the searches, whose tables are in reference cycles.
+    # The tables of a search are in reference cycles, so garbage collections follow the searches.
+    # Freezing the present objects makes those collections faster.
     freeze_present_objects()
     with ExitStack() as stack:
         return _Schedule(stack, space, effort, listener).run(base)
@@ -104,7 +110,7 @@ def effort_of(request: SearchRequest, begun: float, reductions: frozenset[str]) 
     """The effort that the options of a search allow.
 
     Args:
-        begun: The start of their time limit.
+        begun: The `time.monotonic` value at which the time limit began.
     """
     limits = request.limits
     memory = limits.memory or MAX_MEMORY_BYTES
@@ -171,7 +177,7 @@ class _Stages:
         self._exhaustive.search_other_pairs(ROUND_FACTOR * scale * DEEP_WORK.pair)
 
     def take_walks(self, work: int, scale: int) -> None:
-        """The walks get this work, and the episodes as much again."""
+        """Give this work to the walks, and as much again to the episodes."""
         self._ledger.work.begin_stage(scale * work)
         self._walks.search(scale)
         self._ledger.work.begin_stage(scale * work)
@@ -211,15 +217,16 @@ class _Schedule:
         return self._table(base)
 
     def _begin(self) -> tuple[Report, tuple[Trial, TrialResult] | None]:
-        """Search the base scope. If that is far from its end, try episodes around it first.
+        """Search the base scope. If that search is far from its end, try episodes first.
 
-        Returns the search, and the failure because of which it was not continued, if any.
+        Returns the report of the base scope. If the episodes find a failure, the base scope stays
+        incomplete, and that failure is returned too.
         """
         ledger = self._ledger
         base = self._search_base(pauses=True)
         if base.exploration.stopped != StopReason("paused"):
             return base, None
-        # Its tables are in reference cycles.
+        # The tables of the paused search are in reference cycles.
         gc.collect()
         try:
             failure = self._episodes.search_early(EARLY_EPISODES_WORK)
@@ -266,7 +273,7 @@ class _Schedule:
             command = self._space.command(livelocks[0].scope, options)
             table.notes.append(f"to see a possible livelock: {command}")
         properties = self._ledger.claims.claim.properties(base.plan)
-        # One that has never needed a majority has been searched without that assumption.
+        # A property that has never needed a majority has been searched without that assumption.
         weakened = [prop for prop in properties if not ledger.majority.is_strict(prop.name)]
         table.caveats += caveats(base.plan, properties, weakened, observations.limited)
         if observations.has_untested_retries:
@@ -292,7 +299,7 @@ class _Schedule:
         return table
 
     def _link_caveats(self, table: Table) -> list[Assumption]:
-        """The losses that the rows without a violation leave out."""
+        """The losses of messages that the rows without a violation leave out."""
         base = self._space.environment
         scopes = [row.held for row in table.rows if row.held is not None]
         scopes += [scope for row in table.rows for scope in row.sampled]
@@ -308,9 +315,10 @@ class _Schedule:
         return sorted(notes)
 
     def _search_base(self, *, pauses: bool) -> Report:
-        """Search as the plain command does. With a time limit, half of it is left for the rest.
+        """Search the base scope as a plain check does, for at most half of any time limit.
 
-        pauses: whether it ends where the plain command would begin to take episodes.
+        Args:
+            pauses: Whether the search ends where a plain check would begin to take episodes.
         """
         engine, reductions, memory, seconds = self._ledger.runner.resources()
         limits = Limits(memory=memory, work=BASE_WORK)

@@ -1,7 +1,10 @@
 """Shrinks a finding to a scope from which no variation can be removed.
 
-Replaying its run shows cheaply which faults and bounds it does not need. A plain search in the smaller
-scope then gives a short run, and a command that repeats it.
+Suppose that a walk with two crashes, two restarts and a partition violates a property. Replaying its
+run in smaller scopes shows cheaply that one crash and one restart suffice (`fitted`). A plain search in
+that smaller scope then gives a short run, and a command that repeats the run (`shrink`).
+
+A failure never shrinks to a known limit or a doubt.
 """
 
 from collections.abc import Iterator
@@ -25,15 +28,17 @@ from splitbrain.search.shortening import transplanted
 from splitbrain.semantics.shares import is_unlimited
 from splitbrain.spec.majority import asks_for_progress
 
-#: The work of a search in a smaller scope that may not have the violation. It takes under a second.
+#: The work of a guess, which is a search in a smaller scope that may not have the violation. A guess
+#: takes under a second.
 GUESS_WORK = 20_000
-#: No such search begins after this much work for one limit or bug. That is one search or eight in a
-#: large model, whose guesses rarely succeed, and all of them in the tutorial.
+#: No guess begins after this much work for one known limit, or for one bug. In a large model, whose
+#: guesses rarely succeed, that allows one guess or eight. In the tutorial, it allows all guesses.
 LIMIT_WORK = GUESS_WORK
 BUG_WORK = 8 * GUESS_WORK
-#: The work of a search in a scope that has it. The walks need about this for a long bug.
+#: The work of a search in a scope that is known to have the violation. The walks need about this much
+#: for a long bug.
 EVIDENCE_WORK = 200_000
-#: The hunts in such a scope. Each may end early, because it shows nothing new.
+#: The number of hunts in such a scope. A hunt may end early, because it shows nothing new.
 EVIDENCE_HUNTS = 3
 
 
@@ -46,9 +51,10 @@ class Shrinker:
         self._runner = runner
         self._results: dict[Trial, DeepFinding | None] = {}
         self._complete: set[tuple[TrialScope, str]] = set()
-        #: That of its searches so far.
+        #: The work that the shrinker's searches have spent so far.
         self.work = 0
-        #: The errors of the model that it has met on the way, for the caller to report.
+        #: The errors of the model that those searches have met. The caller reports and removes these
+        #: errors.
         self.errors: list[tuple[Trial, TrialResult]] = []
 
     def add_complete(self, trial: Trial) -> None:
@@ -56,7 +62,7 @@ class Shrinker:
         self._complete |= {(trial.scope, name) for name in trial.properties}
 
     def limit_in(self, scope: TrialScope, finding: DeepFinding) -> str:
-        """Why such a violation in a scope does not fail the check; "" if it does."""
+        """The reason why this finding would be a known limit in a scope, or "" if it would not."""
         if scope == TrialScope():
             return ""
         if finding.is_excused:
@@ -67,7 +73,7 @@ class Shrinker:
         return self._claim.limit_of_run(scope, finding.name, last.world.budget)
 
     def finding_of(self, trial: Trial) -> DeepFinding | None:
-        """The violation that a trial has had or suspected; None if it does not repeat."""
+        """The finding of a trial with a violation or a suspect, or None if its run does not repeat."""
         report = self._runner.report_of(trial)
         result = evidence_in(report) if report else None
         if report is None or result is None:
@@ -84,7 +90,11 @@ class Shrinker:
         return finding
 
     def _needs_lower_bounds(self, finding: DeepFinding) -> bool:
-        """Fewer terms only end runs earlier, but a smaller buffer may overflow."""
+        """Whether the run of a finding fails only with bounds below those of the base scope.
+
+        Most lower bounds, such as fewer terms, only end runs earlier. A smaller buffer, however, may
+        overflow.
+        """
         space = self._space
         parameters = dict(finding.scope.parameters)
         usual = {
@@ -104,13 +114,13 @@ class Shrinker:
             finding = attrs.evolve(finding, scope=scope, limit=self.limit_in(scope, finding))
 
     def shrink(self, finding: DeepFinding) -> DeepFinding:
-        """Find a `fitted` violation again in a minimal scope."""
+        """Search for a `fitted` violation again, in its own scope and then in smaller scopes."""
         last_work = self.work + (LIMIT_WORK if finding.limit else BUG_WORK)
         while not self._runner.must_stop():
             if finding.scope != finding.trial.scope or finding.trial.takes_walks:
                 found = self._find(finding, self._sure_trials(finding))
                 if found and not found.limit and (fitted := self.fitted(found)) is not found:
-                    # The new run needs even less.
+                    # The new run fits an even smaller scope.
                     finding = fitted
                     continue
                 finding = found or finding
@@ -122,7 +132,7 @@ class Shrinker:
         return finding
 
     def _smaller_scopes(self, finding: DeepFinding) -> Iterator[TrialScope]:
-        """A bug never shrinks to a limit."""
+        """Yield the candidate scopes, except where a bug would become a known limit."""
         for scope in self._candidates(finding):
             if finding.limit or not self.limit_in(scope, finding):
                 yield scope
@@ -154,7 +164,7 @@ class Shrinker:
         return {*_names(finding)} <= {prop.name for prop in properties}
 
     def _candidates(self, finding: DeepFinding) -> Iterator[TrialScope]:
-        """The scopes with one variation less that the model accepts."""
+        """Yield the scopes that have one variation less than a finding, and that the model accepts."""
         space = self._space
         scope = finding.scope
         parameters = dict(scope.parameters)
@@ -192,7 +202,8 @@ class Shrinker:
         if is_noticed and asks_for_progress(finding.result.property):
             # Without its detector, even a correct model would wait forever.
             kept.add("detector")
-        # Both rules can lose a message to a crashed node. Lossy links alone assume less.
+        # Lossy links and abrupt crashes can both lose a message to a crashed node. Lossy links alone
+        # assume less, so the abrupt crashes are removed first.
         for name in sorted(rules, key=lambda name: name != "crash_mode"):
             if name not in kept:
                 yield {key: value for key, value in rules.items() if key != name}
@@ -200,7 +211,10 @@ class Shrinker:
             yield rules | {"detector": "perfect"}
 
     def _sure_trials(self, finding: DeepFinding) -> Iterator[Trial]:
-        """The searches of the scope that a finding needs. A bug deserves a shortest run."""
+        """Yield the trials of the scope that a finding is known to need.
+
+        A bug gets more work than a known limit, because it deserves a shortest run.
+        """
         trial = Trial(finding.scope, _names(finding), EVIDENCE_WORK)
         if not finding.trial.takes_walks:
             work = max(finding.trial.work, EVIDENCE_WORK)
@@ -217,7 +231,7 @@ class Shrinker:
         yield trial._replace(may_reduce=True)
 
     def _guesses(self, finding: DeepFinding) -> Iterator[Trial]:
-        """The searches of the smaller scopes, in which another run may have the violation."""
+        """Yield the trials of the smaller scopes, in which another run may have the violation."""
         for scope in self._smaller_scopes(finding):
             trial = Trial(scope, _names(finding), GUESS_WORK)
             yield trial
@@ -252,7 +266,10 @@ class Shrinker:
 
 
 def _as_hunt(trial: Trial, finding: DeepFinding, index: int) -> Trial:
-    """The kind of walks that has found a violation is the likeliest to find it again."""
+    """Turn a trial into a hunt with the kind of walks that has found the violation before.
+
+    That kind is the likeliest to find the violation again.
+    """
     earlier = finding.trial
     if earlier.takes_episodes:
         return trial._replace(search="hunt", seed=index, takes_episodes=True)
@@ -261,5 +278,5 @@ def _as_hunt(trial: Trial, finding: DeepFinding, index: int) -> Trial:
 
 
 def _names(finding: DeepFinding) -> tuple[str, ...]:
-    """An error may lie in any property of its search."""
+    """The properties to search again. Any property of the trial may have raised an exception."""
     return finding.trial.properties if finding.is_error else (finding.name,)

@@ -1,4 +1,4 @@
-"""The scopes around the one that the user has given."""
+"""The scopes around the base scope, which is the scope that the user has given."""
 
 import shlex
 from collections.abc import Collection, Mapping, Sequence
@@ -27,9 +27,10 @@ _OPTIONS = (*BUDGETS, *attrs.fields_dict(Environment))
 
 
 class TrialScope(NamedTuple):
-    """The parameters, and the rules and budgets of the fault model, that differ from the user's.
+    """The parameters, rules and budgets in which a scope differs from the base scope.
 
-    `Space.scope` builds one, so that equal scopes compare equal. `Scope()` is the base scope.
+    Build a scope with `Space.scope`, so that equal scopes compare equal. `TrialScope()` is the base
+    scope.
     """
 
     parameters: Changes = ()
@@ -43,13 +44,13 @@ class TrialScope(NamedTuple):
 
 class _Cache(dict[Any, Any]):
     def __reduce__(self) -> tuple[type, tuple[()]]:
-        """A worker begins with an empty one."""
+        """Pickle the cache without its entries, so that a worker begins with an empty cache."""
         return _Cache, ()
 
 
 @attrs.frozen
 class Space:
-    """A model with the options of the user, which every scope keeps."""
+    """A model with the user's options. Every scope of the check keeps those options."""
 
     model: Model
     #: The model in the base scope.
@@ -75,7 +76,7 @@ class Space:
         *,
         all_properties: bool,
     ) -> "Space":
-        """The space of a plan. The other arguments are the options from which that was made."""
+        """The space around a plan. The other arguments are the options that gave this plan."""
         protocol = plan.protocol
         values = {name: getattr(protocol, name) for name in parameters}
         rules = with_implied_faults(protocol, rules)
@@ -98,10 +99,10 @@ class Space:
 
     @property
     def implied_rules(self) -> dict[str, Any]:
-        """The rules that every variation has, unless the author has set them.
+        """The rules that every variation has, unless the author has set those rules.
 
-        A fault would otherwise seem harmless, because it loses no message, no node notices it, or
-        no client has written.
+        Without them, a fault could seem harmless because it loses no message, because no node notices
+        the fault, or because no client has written anything.
         """
         rules: dict[str, Any] = self.implied_losses
         own = self.protocol.world() or Environment()
@@ -125,7 +126,7 @@ class Space:
         return self.model.protocol(**{str(fields[name].alias): values[name] for name in values})
 
     def scope(self, parameters: Mapping[str, Any], rules: Mapping[str, Any]) -> TrialScope:
-        """The scope with these changes, except those that the user has fixed or that do nothing."""
+        """The scope with these changes, omitting any that the user has fixed or that do nothing."""
         parameters = {
             name: value
             for name, value in sorted(parameters.items())
@@ -135,7 +136,7 @@ class Space:
         try:
             rules = self._effective(self.build(parameters), rules)
         except Exception:
-            # `refusal` reports it.
+            # `refusal` reports the error.
             return TrialScope(tuple(parameters.items()), tuple(rules.items()))
         ordered = [(name, rules[name]) for name in _OPTIONS if name in rules]
         return TrialScope(tuple(parameters.items()), tuple(ordered))
@@ -174,7 +175,7 @@ class Space:
         return attrs.evolve(plan, properties=properties)
 
     def plan(self, scope: TrialScope, names: Sequence[str] = ()) -> Plan:
-        """The plan of a scope with these properties, or with those of a plain check."""
+        """The plan of a scope with the named properties, or else with a plain check's properties."""
         key = scope, tuple(names)
         if key not in self._plans:
             protocol = self.build(dict(scope.parameters))
@@ -202,7 +203,7 @@ class Space:
         return [as_declared(prop, plan.protocol) for prop in wanted]
 
     def refusal(self, scope: TrialScope) -> str:
-        """Why the model does not accept a scope or cannot start in it; "" if it can."""
+        """The reason why the model does not accept a scope or cannot start in it, or ""."""
         if scope not in self._refusals:
             self._refusals[scope] = self._find_refusal(scope)
         return str(self._refusals[scope])

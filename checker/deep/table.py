@@ -25,17 +25,17 @@ Conclusion = Literal["passed", "violated", "error", "vacuous", "undetermined"]
 
 @attrs.define
 class Table:
-    """All rows. The first is the base scope."""
+    """The rows and notes of a finished deep check. The first row is the base scope."""
 
     space: Space
     base: Report
     rows: list[DeepRow]
-    #: The names of the properties that can be violated, including optional ones.
+    #: The names of the properties that can be violated, including the optional properties.
     properties: list[str]
     notes: list[str] = attrs.field(factory=list)
     #: What the rows without a violation do not show.
     caveats: list[Assumption] = attrs.field(factory=list)
-    #: The losses that those rows leave out. A report names them beside any verdict.
+    #: The losses of messages that those rows leave out. A report names these losses beside any verdict.
     link_caveats: list[Assumption] = attrs.field(factory=list)
     is_interrupted: bool = False
     #: The scopes in which some runs never become quiescent.
@@ -43,7 +43,7 @@ class Table:
 
     @property
     def findings(self) -> list[DeepFinding]:
-        """Each finding once, with the worst first."""
+        """All findings without repetition, with the worst finding first."""
         distinct = dict.fromkeys(finding for row in self.rows for finding in row.findings)
         return sorted(distinct, key=lambda finding: finding.order)
 
@@ -54,12 +54,12 @@ class Table:
 
     @property
     def doubts(self) -> list[DeepFinding]:
-        """The unconfirmed ones."""
+        """The findings within the claim that the check could not confirm."""
         return [finding for finding in self.findings if finding.doubt]
 
     @property
     def blocking_doubts(self) -> list[DeepFinding]:
-        """Those that prevent a pass."""
+        """The doubts that prevent a pass."""
         return [finding for finding in self.doubts if finding.prevents_pass]
 
     @property
@@ -75,9 +75,10 @@ class Table:
 
     @property
     def base_verdict(self) -> Verdict:
-        """That of the plain check, unless only faults or requests make the model take a step.
+        """The verdict of the plain check, unless only faults or requests make the model take a step.
 
-        A failover has nothing to do in the base scope. A row holds only if the model has acted there.
+        A failover, for example, has nothing to do in the base scope. Its base verdict is "holds" if
+        some claimed row holds, because a row holds only if the model has acted in that row.
         """
         is_idle = all(result.reason == NO_STEP for result in self.base.results)
         if is_idle and any(row.is_claimed and row.grade is Grade.HOLDS for row in self.rows):
@@ -86,7 +87,7 @@ class Table:
 
     @property
     def verdict(self) -> Conclusion:
-        """It is "passed" if the base scope holds, and no search has evidence against the claim."""
+        """The verdict, which is "passed" if the base scope holds and nothing contradicts the claim."""
         if any(not finding.is_error for finding in self.failures):
             return "violated"
         if self.failures or any(row.error and row.is_error_claimed for row in self.rows):
@@ -129,7 +130,8 @@ class Table:
     def assumptions(self) -> list[Assumption]:
         """The conditions of the verdict."""
         if self.failures:
-            # Beyond the base scope, the check turns the detector on unless that was ruled out.
+            # Beyond the base scope, the check turns the failure detector on, unless the model or the
+            # user has turned it off.
             is_unnoticed = self.rows[0].has_violation and self.base.plan.lacks_detector
             texts = [outside_bound(each.report, each.result) for each in self.failures]
             outside = [Assumption("scope", text) for text in dict.fromkeys(texts) if text]
@@ -145,12 +147,12 @@ class Table:
         return in_order(found)
 
     def conclusion(self) -> str:
-        """The outcome and its conditions in sentences, where no table shows them."""
+        """The outcome and its conditions in sentences, for a caller that shows no table."""
         conditions = self.assumptions() if self.verdict in ("passed", "violated") else []
         return f"{self.outcome()} {prose(conditions)}".rstrip()
 
     def headline(self) -> str:
-        """The sentences after the verdict. If they would be long, they refer to the report."""
+        """The sentences after the verdict. A long outcome is replaced by a reference to the report."""
         text = self.outcome()
         if is_short(self.verdict, text):
             return text

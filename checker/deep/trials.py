@@ -26,17 +26,23 @@ from splitbrain.search.request import REDUCTIONS, Engine
 from splitbrain.search.work import STATES_PER_UNIT
 from splitbrain.spec.majority import declared_name
 
-#: The work of building a system and of confirming a search: the time of the tutorial with two nodes.
+#: The work of building a system and of confirming a search. It matches the time for a check of the
+#: tutorial with two nodes.
 SETUP_WORK = 4_000
-#: A large cluster has so many partitions that a state costs more; once more for this many of them.
+#: A large cluster has so many partitions that each state costs more. With twice this many partitions, a
+#: state counts twice.
 CUTS_PER_STATE = 32
-#: The time limit of a hunt that has none, which would otherwise get the default one.
+#: The time limit of a hunt in a check without a time limit. The hunt would otherwise get the default
+#: time limit.
 _NO_TIME_LIMIT_SECONDS = 1e9
 
 
 class Resources(NamedTuple):
-    """What the user's options allow a trial. Results depend only on `reductions`, unless a limit on
-    memory (in bytes) or time is reached."""
+    """What the user's options allow a trial.
+
+    A result depends only on `reductions`, unless the trial reaches a resource limit. `memory` is in
+    bytes.
+    """
 
     engine: Engine = "auto"
     reductions: frozenset[str] = frozenset(REDUCTIONS)
@@ -45,24 +51,25 @@ class Resources(NamedTuple):
 
 
 class Trial(NamedTuple):
-    """A search of some properties in a scope."""
+    """A search of some properties in a scope, with a budget of work."""
 
     scope: TrialScope
     properties: tuple[str, ...]
     work: int
     search: Search = "bfs"
     seed: int = 0
-    #: Whether it begins again with reductions if it proves large, as a plain check does.
+    #: Whether the search begins again with reductions if it proves large, as a plain check does.
     may_reduce: bool = False
     #: Whether walks report a violation only if the model claims the faults that its run has spent.
     applies_claim: bool = False
-    #: Whether a goal that a limit leaves open is examined further; see `retries.py`.
+    #: Whether a goal that a bound leaves open gets a second search; see `retries.py`.
     seeks_suspect: bool = False
     #: Says which runs without a majority the search excuses. The stages leave it to `MajorityGuess`.
     majority: MajorityRule = USUAL_RULE
-    #: Whether a hunt takes only rounds of episodes. Otherwise it takes none.
+    #: Whether a hunt takes only rounds of episodes. Otherwise the hunt takes only walks.
     takes_episodes: bool = False
-    #: Whether it seeks only confirmed violations, because a suspected one is already known.
+    #: Whether the search seeks only confirmed violations, because a suspected violation is already
+    #: known.
     skips_suspects: bool = False
 
     @classmethod
@@ -115,12 +122,12 @@ class Trial(NamedTuple):
         if self.takes_episodes:
             # In a small model the rounds end early, and so leave work unspent.
             return ceil(self.work / EPISODES_ONLY.round_work)
-        # It takes either the restarts of its period, or the whole walks.
+        # A hunt takes either the restarts of its period, or the whole walks of that period.
         return 1 if has_restarts(self.seed, 0) else RESTART_PERIOD - 1
 
 
 def _state_cost(plan: Plan) -> int:
-    """The factor by which the partitions of a large cluster make each state dearer."""
+    """The factor by which the partitions of a large cluster raise the cost of each state."""
     cuts = 2 ** (len(plan.protocol.processes()) - 1)
     # With a second partition, even the states after a cut have that many successors.
     partitions = min(total(plan.environment.budget.partitions), 2)
@@ -225,7 +232,7 @@ def violation_in(report: Report) -> Result | None:
 
 
 def evidence_in(report: Report) -> Result | None:
-    """The violation to report, or else a suspected one."""
+    """The violation to report, or else a suspected violation."""
     return violation_in(report) or next(iter(suspects_in(report)), None)
 
 
@@ -239,7 +246,7 @@ def result_of(report: Report) -> TrialResult:
         if each.verdict in (Verdict.VACUOUS, Verdict.UNDETERMINED)
     ]
     counts = exploration.counts
-    # A symmetry is verified only by a complete search, so the depth that rests on one is left out.
+    # Only a complete search verifies a symmetry, so a depth that rests on a symmetry is left out.
     depths = {
         declared_name(each.property): steps
         for each in report.results
@@ -286,7 +293,7 @@ class TrialSearch(NamedTuple):
     tick: Callable[[], None]
 
     def run(self, trial: Trial) -> ResultAndReport:
-        """The outcome of the trial and, if a `limit` leaves a goal open, of the second search."""
+        """Run the search of a trial, and a second search if a bound `limit=` leaves a goal open."""
         try:
             report = self._check(trial.plan(self.space, self.resources))
             return self.examine(trial, report)
@@ -296,7 +303,7 @@ class TrialSearch(NamedTuple):
             return TrialResult(TrialOutcome.ERROR, reason=str(error)), None
 
     def examine(self, trial: Trial, report: Report) -> ResultAndReport:
-        """Like `run`, after the first search. Raises the errors of `check`."""
+        """Finish a trial whose first search has given this report. Raises the errors of `check`."""
         result = result_of(report)
         if violation := violation_in(report):
             return self._with_evidence(trial, result, report, violation), report
@@ -333,7 +340,7 @@ class TrialSearch(NamedTuple):
     def _with_evidence(
         self, trial: Trial, result: TrialResult, report: Report, evidence: Result
     ) -> TrialResult:
-        """The result with its run judged. A run that is not a violation is a suspect."""
+        """Add the `MajorityJudgement` of a run to a result. A run without a violation is a suspect."""
         if result.outcome is not TrialOutcome.VIOLATED:
             name = declared_name(evidence.property)
             result = result._replace(outcome=TrialOutcome.SUSPECTED, property_name=name)

@@ -1,4 +1,4 @@
-"""The variations of the base scope, which are the rows of the table, and the scopes that have them."""
+"""The variations of the base scope, which are the rows of the table, and the scopes of those rows."""
 
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
@@ -34,24 +34,24 @@ class Variation:
     parameters: Mapping[str, Any] = attrs.field(factory=dict)
     rules: Mapping[str, Any] = attrs.field(factory=dict)
     fault: FaultKind | None = None
-    #: Whether a combination may take it several times.
+    #: Whether a combination may have this variation several times.
     is_repeatable: bool = False
-    #: Why no scope can have this fault, which the model claims by name.
+    #: The reason why no scope can have this fault, although the model claims the fault by name.
     obstacle: str = ""
 
     @property
     def has_changes(self) -> bool:
-        """Whether it sets a rule or a parameter. The others are rows about the base scope."""
+        """Whether the variation sets a rule or a parameter. If not, its row is about the base scope."""
         return bool(self.rules or self.parameters)
 
     @property
     def nodes(self) -> int | None:
-        """The size of the cluster, if it varies that."""
+        """The size of the cluster, or None if the variation does not change the size."""
         return self.parameters.get("nodes")
 
     @property
     def raises_bound(self) -> bool:
-        """Whether it allows one more term or client request, for example."""
+        """Whether the variation raises a bound, for example by one term or one client request."""
         return self.is_repeatable and self.fault is None
 
     @property
@@ -73,14 +73,16 @@ class Variation:
         return self is not OWN_FAULTS or plan.environment.has_lossy_outages
 
 
-#: The faults of the base scope. They have a row only if lossy links or abrupt crashes matter there.
+#: The faults of the base scope. They have a row only if lossy links or abrupt crashes matter in that
+#: scope.
 OWN_FAULTS = Variation("lossy_links", "base scope with losses")
-#: The properties that a plain check leaves out. Every other search has them too.
+#: The properties that a plain check leaves out. The searches of all other rows have these properties
+#: too.
 OPTIONAL = Variation("optional_properties", "optional properties")
 
 
 def variations_of(space: Space) -> list[Variation]:
-    """All that the model and the options of the user allow, in the order of the rows."""
+    """The variations that the model and the user's options allow, in the order of the rows."""
     variations = [*_fault_variations(space), *_request_variations(space), *_bound_variations(space)]
     if space.implied_losses and space.scope({}, space.implied_losses) != TrialScope():
         variations.insert(0, OWN_FAULTS)
@@ -112,7 +114,7 @@ def _fault_variations(space: Space) -> Iterator[Variation]:
 
 
 def _why_idle(space: Space, fault: FaultKind) -> str:
-    """Why a fault can have no effect on the model; "" if it can."""
+    """The reason why a fault can have no effect on the model, or "" if it can have an effect."""
     environment = change_environment(None, fault.changes)
     return without_effect(environment, handlers(space.model.protocol)).get(fault.option, "")
 
@@ -196,16 +198,21 @@ def lowest_bounds(space: Space) -> tuple[dict[str, int], dict[str, int]]:
 
 
 def _lowest(present: int) -> int:
-    """Only 2 falls to 1, because a model that is written for three acceptors may not work with one."""
+    """The value of a bound in a small scope.
+
+    Only a bound of 2 falls to 1, because a model that is written for three acceptors may not work with
+    a single acceptor.
+    """
     return min(present - 1, 2)
 
 
 def scope_with(
     space: Space, variations: Sequence[Variation], *, has_lower_bounds: bool = False
 ) -> TrialScope:
-    """The scope with all these variations. A repeated one raises its bound or budget again.
+    """The scope with all these variations. A repeated variation raises its bound or budget again.
 
-    has_lower_bounds: whether the other bounds are lower than in the base scope.
+    Args:
+        has_lower_bounds: Whether the other bounds are lower than in the base scope.
     """
     parameters, requests = lowest_bounds(space) if has_lower_bounds else ({}, {})
     rules: dict[str, Any] = dict.fromkeys(FAULT_BUDGETS, 0) | requests | space.implied_rules
@@ -236,9 +243,11 @@ def is_lowered(space: Space, name: str, value: Any) -> bool:
 def needed_variation(
     space: Space, scope: TrialScope, variations: Sequence[Variation]
 ) -> Variation | None:
-    """The variation in whose row a violation with this minimal scope belongs; None for a combination.
+    """The variation in whose row a violation with this minimal scope belongs.
 
-    That is its one kind of fault beyond the base scope, whatever the size, or else its one bound.
+    If the scope adds one kind of fault to the base scope, that fault is the variation, whatever the
+    size. If it adds no fault and changes one bound, that bound is the variation. Returns None for a
+    combination.
     """
     plan = space.plan(scope)
     base = space.environment

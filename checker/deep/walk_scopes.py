@@ -1,8 +1,8 @@
 """Chooses the few wide scopes in which the walks of a deep check take place.
 
-Each has a budget for every claimed fault, and they differ in what a walk cannot vary: the nodes, the
-bounds, and the kinds of storage, network and timing. The weights follow the catalogue, where most bugs
-need the usual bounds or one more round, and were tried on `benchmarks.deep_recall tuning`.
+Each scope has a budget for every claimed fault. The scopes differ in what a walk cannot vary: the
+nodes, the bounds, and the kinds of storage, network and timing. The weights follow the catalogue, where
+most bugs need the usual bounds or one more round. They were tried on `benchmarks.deep_recall tuning`.
 """
 
 from collections import defaultdict
@@ -19,15 +19,18 @@ from splitbrain.spec.protocol import handlers
 
 #: The weights of the scopes whose bounds are higher by 1, 0 and 2.
 RISE_WEIGHTS = {1: 3.0, 0: 2.0, 2: 1.5}
-#: The weight of the whole walks with the highest bounds, and that of all their other starts together.
+#: The weight of the whole walks with the highest bounds, and the total weight of the same walks from
+#: other initial states.
 LONG_RUNS_WEIGHT = 1.5
 OTHER_STARTS_WEIGHT = 4.0
-#: The most that all other scopes weigh together. Each has up to 1, or this if its size is far off.
+#: The most that all other scopes weigh together. Each of those scopes weighs up to 1, or up to
+#: `FAR_SIZE_WEIGHT` if its size differs from the base scope by more than one node.
 ALTERNATIVES_WEIGHT = 7.0
 FAR_SIZE_WEIGHT = 0.5
-#: The budget of each fault. Hardly any bug of the catalogue needs a third of one kind.
+#: The budget of each fault. Hardly any bug of the catalogue needs three faults of the same kind.
 FAULT_COUNT = 2
-#: The most that a higher budget of the base scope is kept. An unlimited one is never spent.
+#: A higher budget of the base scope is kept up to this number. A walk would never spend an unlimited
+#: budget.
 MAX_OWN_FAULT_COUNT = 3
 #: The rules that change every run, and so get a scope of their own.
 _SEPARATE_RULES = ("storage", "network", "timing")
@@ -38,7 +41,8 @@ class WalkScope(NamedTuple):
 
     scope: TrialScope
     names: Names
-    #: Whether its walks restart from rare states, or are the whole walks of the other strategies.
+    #: Whether the walks restart from rare states. Otherwise they are the whole walks of the other
+    #: strategies.
     has_restarts: bool = True
 
 
@@ -51,7 +55,7 @@ class _Choice(NamedTuple):
 
 
 class WalkScopes:
-    """Derives them from the claim."""
+    """Derives the scopes of the walks from the model's claim."""
 
     def __init__(self, space: Space, ledger: Ledger) -> None:
         self._space = space
@@ -62,7 +66,8 @@ class WalkScopes:
             each for each in variations if each.fault and ledger.rows.is_ever_claimed(each)
         ]
         if all(handler.kind != "disk-failed" for handler in handlers(space.model.protocol)):
-            # A failed disk is then a crash, and four of those would leave few walks a majority.
+            # A failed disk is then just a crash. With four crashes in all, few walks would keep a
+            # majority.
             self._faults = [each for each in self._faults if each.name != "failed_disks"]
 
     def weighted(self) -> dict[WalkScope, float]:
@@ -87,9 +92,9 @@ class WalkScopes:
         return weights
 
     def _long_runs(self) -> list[_Choice]:
-        """A bug of four terms, such as figure 8 of the Raft paper, needs whole walks.
+        """The choices with whole walks, which a bug of four terms needs.
 
-        A choice such as `start=settled` can save one of the terms.
+        Figure 8 of the Raft paper is such a bug. A parameter such as `start=settled` can save one term.
         """
         if not any(map(self._is_rising, self._claimed)):
             return []
@@ -113,7 +118,10 @@ class WalkScopes:
                 yield _Choice([variation], 1, 1)
 
     def _is_rising(self, variation: Variation) -> bool:
-        """A bound of 0 often turns a feature off, or means that something is unlimited."""
+        """Whether the scopes of the walks raise this bound.
+
+        A bound of 0 does not rise, because 0 often turns a feature off or means "unlimited".
+        """
         values = [getattr(self._space.protocol, name) for name in variation.parameters]
         is_limited = bool(self._ledger.claims.row_split(variation).unclaimed)
         return variation.raises_bound and 0 not in values and not is_limited
@@ -121,13 +129,14 @@ class WalkScopes:
     def _is_separate(self, variation: Variation) -> bool:
         rules = variation.rules
         if "cuts" in rules:
-            # A budget does not show which shape a run has spent, so a limit would apply to all.
+            # A budget does not show which shape of partition a run has spent, so a known limit for one
+            # shape would apply to all shapes.
             return bool(self._ledger.claims.row_split(variation).unclaimed)
         base = self._space.environment
         return any(name in rules and rules[name] != getattr(base, name) for name in _SEPARATE_RULES)
 
     def _with_higher_bounds(self, choice: _Choice) -> list[Variation]:
-        """Bounds rise together, except where the model would refuse that or claim less."""
+        """Raise the bounds together, except where the model would refuse the scope or claim less."""
         variations = choice.variations
         claimed = {*self._ledger.claims.split(scope_with(self._space, variations)).claimed}
         rising = [*filter(self._is_rising, self._claimed)]
@@ -141,7 +150,7 @@ class WalkScopes:
         return variations
 
     def _with_all_faults(self, scope: TrialScope) -> TrialScope:
-        """Add each claimed fault that the model accepts beside those before it."""
+        """Add each claimed fault that the model accepts together with the faults added before."""
         space = self._space
         parameters = dict(scope.parameters)
         rules = dict.fromkeys(FAULT_BUDGETS, 0) | space.implied_rules | dict(scope.rules)

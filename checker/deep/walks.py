@@ -13,17 +13,18 @@ from splitbrain.deep.variations import OWN_FAULTS, Variation, scope_with
 from splitbrain.deep.walk_scopes import FAULT_COUNT, WalkScope, WalkScopes
 from splitbrain.search.hunt.strategies.mix import hunt_seed
 
-#: The least work of a hunt. It allows a few hundred short walks; fewer do not show what is rare.
+#: The least work of a hunt. It allows a few hundred short walks, and fewer walks do not show which
+#: states are rare.
 MIN_WORK = 25_000
-#: The work of all hunts with unclaimed faults. It is exceeded if many declared limits are still to
-#: be shown.
+#: The work of all hunts with unclaimed faults. The hunts exceed it if many declared known limits have
+#: no run yet.
 UNCLAIMED_WORK = 100_000
 
 T = TypeVar("T")
 
 
 def shares_of(work: float, weights: Mapping[T, float]) -> dict[T, int]:
-    """Divide work among scopes. If it does not suffice for all, those of the least weight get none."""
+    """Divide work among scopes by weight. If the work is too little, the lightest scopes get none."""
     scopes = sorted(weights, key=lambda each: weights[each], reverse=True)
     while scopes and work * weights[scopes[-1]] < MIN_WORK * sum(weights[s] for s in scopes):
         scopes.pop()
@@ -32,21 +33,23 @@ def shares_of(work: float, weights: Mapping[T, float]) -> dict[T, int]:
 
 
 class Walks:
-    """Runs hunts with a limit on their work."""
+    """Runs hunts, each with a budget of work."""
 
     def __init__(self, space: Space, ledger: Ledger) -> None:
         self._space = space
         self._ledger = ledger
         self._numbers = count()
-        #: How often the walks in each scope have come to their own end, as when they show nothing new.
+        #: For each scope, how many hunts have ended before they spent their work, as when they show
+        #: nothing new.
         self._completions = Counter[WalkScope]()
         #: The scopes that cannot be searched any further.
         self._closed: set[TrialScope] = set()
 
     def search(self, scale: int) -> None:
-        """Spend the remaining work within the claim, unless the walks show nothing new.
+        """Spend the remaining work within the claim, until the walks show nothing new.
 
-        scale: by how much a time limit has raised the work of a check.
+        Args:
+            scale: The factor by which a time limit has raised the work of the check.
         """
         ledger = self._ledger
         if (
@@ -108,9 +111,10 @@ class Walks:
                 row.add_sample(trial, result)
 
     def search_beyond_claim(self, inert: Collection[Variation]) -> None:
-        """Look for the limits that the exhaustive searches were too small to show.
+        """Look for the known limits that the breadth-first searches were too small to show.
 
-        inert: the faults that have made no difference in those.
+        Args:
+            inert: The faults that have made no difference in the breadth-first searches.
         """
         ledger = self._ledger
         if ledger.findings.has_failure():
@@ -152,7 +156,11 @@ class Walks:
         return next((each for each in larger if ledger.claims.row_split(each).claimed), None)
 
     def sample_unsearched_rows(self) -> None:
-        """A check passes only if each claimed row has some result, so this ignores the work."""
+        """Hunt in each claimed row that has no result yet.
+
+        A check passes only if each claimed row has some result, so this method ignores the remaining
+        work.
+        """
         ledger = self._ledger
         trials = {}
         for variation, row in ledger.rows.by_variation.items():

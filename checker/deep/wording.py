@@ -31,7 +31,7 @@ def changes_in(space: Space, scope: TrialScope) -> str:
 
 
 def causes_of(space: Space, finding: DeepFinding) -> str:
-    """What a shrunk violation needs, as in "a crash and a restart"; "" if nothing."""
+    """What a shrunk violation needs, as in "a crash and a restart", or "" if it needs nothing."""
     scope = finding.scope
     plan = space.plan(scope)
     faults = [_with_article(words) for words in _fault_words(plan, TrialScope())]
@@ -67,7 +67,8 @@ def row_detail(space: Space, row: DeepRow) -> str:
             text += f"; never required: {listed(row.exempt)}"
         return text + _full_size_text(row)
     if row.grade is Grade.SAMPLED and row.full_size:
-        # The walks have had more faults, so their scope must not stand beside the depth.
+        # The walks have had more faults than the search with the depth, so their scope must not stand
+        # beside that depth.
         text = _scope_text(space, row.full_size.scope) + _full_size_text(row)
         return f"{text}; also {counted(row.walks, 'walks')}" if row.walks else text
     if row.grade is Grade.SAMPLED:
@@ -110,7 +111,7 @@ def _scope_text(space: Space, scope: TrialScope) -> str:
 
 
 def cluster_text(protocol: Protocol) -> str:
-    """Its size, as in "3 nodes" or "2 data + 1 witness nodes"."""
+    """The size of a cluster, as in "3 nodes" or "2 data + 1 witness nodes"."""
     counts = Counter(id.kind for id in protocol.processes())
     if len(counts) == 1:
         return amount(counts.total(), "nodes")
@@ -118,7 +119,7 @@ def cluster_text(protocol: Protocol) -> str:
 
 
 def majority_notes(plan: Plan, properties: Sequence[Property]) -> Iterator[str]:
-    """Tells which of these properties need a majority, and of whom."""
+    """Yield the notes that say which of these properties need a majority, and of which voters."""
     quorum = Quorum.of(plan.protocol)
     names = [prop.name for prop in properties if can_be_excused(plan, prop)]
     if not (names and quorum.groups):
@@ -155,7 +156,11 @@ def _rule_words(space: Space, plan: Plan) -> Iterator[str]:
 
 
 def _bound_words(space: Space, scope: TrialScope, plan: Plan, *, lower: bool) -> Iterator[str]:
-    """lower: whether to include the bounds that are lower than in the base scope."""
+    """Yield the words for the bounds in which a scope differs from the base scope.
+
+    Args:
+        lower: Whether to include the bounds that are lower than in the base scope.
+    """
     requests = total(plan.environment.budget.requests)
     usual = total(space.environment.budget.requests)
     if requests > usual or (lower and requests < usual):

@@ -1,8 +1,9 @@
 """Runs the trials of a deep check, in other processes if there are several cores.
 
 The check asks for one result at a time. Idle workers begin the trials that will probably follow, but a
-result counts only once it is asked for. The table is therefore the same with any number of workers.
-With a time limit it is not anyway, so the check then also takes the `early_failures`.
+result counts only once the check asks for it. The table is therefore the same with any number of
+workers. With a time limit, the table depends on the machine anyway, so the check then also takes the
+`early_failures`.
 """
 
 import gc
@@ -27,13 +28,15 @@ from splitbrain.loading.job_process import JobProcess, pack, read_job
 from splitbrain.loading.transfer import MARK, TransferError
 from splitbrain.spec.protocol import Protocol
 
-#: No more workers start than get this much memory each, which suffices for most trials.
+#: The check starts only as many workers as get this much memory each, which suffices for most trials.
 MIN_WORKER_BYTES = 220 << 20
 #: The longest wait for an answer before the next look at signals and the time limit.
 POLL_SECONDS = 0.01
-#: A worker keeps the time limit itself. It is given up if it has not answered this much later.
+#: A worker observes the time limit itself. The check gives up on a worker that has not answered this
+#: long after the time limit.
 LATE_SECONDS = 2.0
-#: With this many trials in view, a worker stays busy while another has a long one.
+#: With this many upcoming trials for each worker, a worker stays busy while another worker has a long
+#: trial.
 TRIALS_PER_WORKER = 4
 #: The tables of a search are in reference cycles. A full collection takes longer than a small search,
 #: so it waits for this much work, whose tables take some tens of megabytes.
@@ -51,7 +54,7 @@ class DeepJob(NamedTuple):
 
 
 class TrialRunner:
-    """Gives each trial to an idle process. The results do not depend on who has run them."""
+    """Gives each trial to an idle process. A result does not depend on the process that computes it."""
 
     def __init__(
         self,
@@ -62,11 +65,11 @@ class TrialRunner:
         deadline: float | None,
         tick: Callable[[], None],
     ) -> None:
-        """The processes end with the stack.
+        """Prepare to start workers. They end when the stack is closed.
 
         Args:
-            resources: For all processes together.
-            deadline: A `time.monotonic` value.
+            resources: The resources of all processes together.
+            deadline: The `time.monotonic` value at which the check must stop, if any.
         """
         self._stack = stack.enter_context(ExitStack())
         self._space = space
@@ -75,7 +78,7 @@ class TrialRunner:
         self._tick = tick
         # A module that runs a check at import would otherwise start workers without end.
         self._workers = 0 if MARK in os.environ or workers == 1 else workers
-        # It is taken before the first search, which may fill the model's caches.
+        # The fingerprint is taken before the first search, which may fill the model's caches.
         self._fingerprint = fingerprint(space.protocol) if self._workers else None
         self._may_start_workers = self._fingerprint is not None
         self._busy: dict[JobProcess, Trial] = {}
@@ -85,7 +88,7 @@ class TrialRunner:
         self._uncollected_work = 0
         self._idle: list[JobProcess] = []
         self._worker_memory: int | None = None
-        #: Whether a signal has arrived. The caller sets this too.
+        #: Whether a signal has arrived. A caller whose own search is interrupted sets this too.
         self.is_interrupted = False
 
     def interrupt(self) -> None:
@@ -99,16 +102,17 @@ class TrialRunner:
         return self.is_interrupted or self._seconds_left() == 0
 
     def resources(self) -> Resources:
-        """Those of a trial that begins now in this process."""
+        """The resources of a trial that begins now in this process."""
         return self._resources._replace(seconds=self._seconds_left())
 
     def _seconds_left(self) -> float | None:
         return None if self._deadline is None else max(self._deadline - monotonic(), 0)
 
     def run(self, trial: Trial, upcoming: Iterable[Trial] = ()) -> TrialResult | None:
-        """The result of a trial; None if the check must stop.
+        """The result of a trial, or None if the check must stop.
 
-        upcoming: the trials that will probably follow, which other processes may begin now.
+        Args:
+            upcoming: The trials that will probably follow, which other processes may begin now.
         """
         trials = [*islice(chain([trial], upcoming), TRIALS_PER_WORKER * self._workers or 1)]
         result = self._first_result(trials)
@@ -118,11 +122,15 @@ class TrialRunner:
         return result
 
     def _may_halve_workers(self) -> bool:
-        """With a time limit, the searches grow until the memory ends them in any case."""
+        """Whether fewer workers would help a trial that has lacked memory.
+
+        They would not help with a time limit, because the searches then grow until they reach any limit
+        on memory.
+        """
         return bool(self._idle or self._busy) and self._deadline is None
 
     def _halve_workers(self) -> None:
-        """Give each more memory, or the result would depend on the number of cores."""
+        """Give each worker more memory. Otherwise the result would depend on the number of cores."""
         self._stack.close()
         self._idle.clear()
         self._busy.clear()
@@ -200,9 +208,9 @@ class TrialRunner:
         return result
 
     def report_of(self, trial: Trial) -> Report | None:
-        """The report of a trial that has had a violation; None if that does not repeat."""
+        """The report of a trial that has found a run, or None if that run does not repeat."""
         if trial not in self._latest_violation:
-            # Its work is bounded, so the time limit does not apply.
+            # The trial's work is bounded, so the time limit does not apply.
             self.run_here(trial, self._resources)
         return self._latest_violation.get(trial)
 
@@ -226,7 +234,7 @@ class TrialRunner:
 
 
 def serve() -> None:
-    """In a worker: read the job from stdin, and then one trial from each line."""
+    """Run a worker, which reads its job from stdin, and then a trial from each line."""
     (space,), _, output = read_job()
     # The model is loaded now. With this variable, a search would not verify the order of its sets.
     del os.environ[MARK]
