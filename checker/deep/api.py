@@ -14,6 +14,7 @@ from splitbrain.deep.next_steps import next_steps
 from splitbrain.deep.schedule import deep_table, effort_of, refuse_unsuitable
 from splitbrain.deep.space import Space
 from splitbrain.deep.table import Table
+from splitbrain.deep.wording import TEXT_WORDS
 from splitbrain.errors import UsageError
 from splitbrain.host.processors import cores
 from splitbrain.host.signals import deferring_termination
@@ -53,7 +54,7 @@ class DeepReport:
     _table: Table
 
     def __repr__(self) -> str:
-        return f"<{self.verdict}: {self._table.conclusion()}>"
+        return f"<{self.verdict}: {self._table.conclusion(TEXT_WORDS)}>"
 
     def __bool__(self) -> bool:
         return self._table.exit_code == 0
@@ -98,7 +99,7 @@ class DeepReport:
         __tracebackhide__ = True
         if self:
             return
-        lines = [f"{self.verdict}: {self._table.conclusion()}"]
+        lines = [f"{self.verdict}: {self._table.conclusion(TEXT_WORDS)}"]
         for violation in self.violations:
             if not violation.limit:
                 lines += [violation.command, trace_text(violation.trace)]

@@ -259,7 +259,7 @@ class FaultClaim:
                 known = [*_FAULTS, *sorted(self._known_properties)]
                 raise self._unknown("fault or property", name, known)
         if not conditions:
-            raise self._error(f"the limit {text!r} names no fault, and compares no parameter")
+            raise self._error(f"the known limit {text!r} names no fault, and compares no parameter")
         return _Limit(conditions, properties, reason)
 
     def _comparison(self, name: str, comparison: str, text: str) -> _Condition:

@@ -12,7 +12,7 @@ from splitbrain.deep.faults import FAULTS
 from splitbrain.deep.rows import BASE, COMBINATIONS, NO_MAJORITY, DeepRow
 from splitbrain.deep.space import Space, TrialScope
 from splitbrain.deep.variations import OWN_FAULTS, is_lowered
-from splitbrain.deep.wording import changes_in, cluster_text, has_faults
+from splitbrain.deep.wording import TEXT_WORDS, RowWords, changes_in, cluster_text, has_faults
 from splitbrain.spec.knobs import value_text
 from splitbrain.spec.majority import Quorum, claimed_crashes
 from splitbrain.spec.properties import Property
@@ -20,9 +20,8 @@ from splitbrain.traces.assumptions import Assumption, Kind
 from splitbrain.traces.scope import amount, listed
 
 _FAULT_NAMES = {OWN_FAULTS.name, "max_crashes", "max_restarts", *(fault.name for fault in FAULTS)}
-#: For each grade besides holds and sampled, the words that say what its rows leave open.
+#: For each of these grades, the words that say what its rows leave open.
 _OPEN = {
-    Grade.UNDETERMINED: "undecided",
     Grade.VACUOUS: "had nothing to test",
     Grade.REFUSED: "could not be tried",
     Grade.LIMIT: "it fails, but the model does not claim this",
@@ -30,7 +29,9 @@ _OPEN = {
 }
 
 
-def coverage(space: Space, rows: Sequence[DeepRow]) -> Iterator[Assumption]:
+def coverage(
+    space: Space, rows: Sequence[DeepRow], words: RowWords = TEXT_WORDS
+) -> Iterator[Assumption]:
     """List the faults and sizes of these rows, grouped by result. The base scope must hold."""
     rows = _relevant(rows)
     held = [row for row in rows if row.grade is Grade.HOLDS]
@@ -39,10 +40,11 @@ def coverage(space: Space, rows: Sequence[DeepRow]) -> Iterator[Assumption]:
     searched = [row for row in rows if not row.is_unsearched]
     if titles := [row_title(row) for row in searched if row.grade is Grade.SAMPLED]:
         yield Assumption("sampled", ", ".join(titles))
-    for grade, words in _OPEN.items():
+    explanations = {Grade.UNDETERMINED: words.undetermined, **_OPEN}
+    for grade, explanation in explanations.items():
         if titles := [row_title(row) for row in searched if row.grade is grade]:
             kind: Kind = "excused" if grade in (Grade.LIMIT, Grade.ERROR) else "not checked"
-            yield Assumption(kind, f"{', '.join(titles)} ({words})")
+            yield Assumption(kind, f"{', '.join(titles)} ({explanation})")
     if titles := [row_title(row) for row in rows if row.is_unsearched]:
         yield Assumption("not checked", f"{', '.join(titles)} (not searched)")
     if options := [name for name, value in space.rules.items() if value == 0]:

@@ -14,7 +14,7 @@ from splitbrain.deep.coverage import coverage, pass_text
 from splitbrain.deep.findings import DeepFinding
 from splitbrain.deep.rows import COMBINATIONS, DeepRow
 from splitbrain.deep.space import Space, TrialScope
-from splitbrain.deep.wording import failure_text, row_detail
+from splitbrain.deep.wording import JSON_WORDS, RowWords, failure_text, row_detail
 from splitbrain.errors import INTERRUPTED, ModelError
 from splitbrain.search.monitor import Verdict
 from splitbrain.traces.assumptions import Assumption, in_order, prose
@@ -120,14 +120,14 @@ class Table:
         """A finding as a clause: "one_leader fails with a crash and a restart"."""
         return failure_text(self.space, finding)
 
-    def detail(self, row: DeepRow) -> str:
+    def detail(self, row: DeepRow, words: RowWords = JSON_WORDS) -> str:
         """The scope or the reason that goes with the grade of a row."""
-        text = row_detail(self.space, row)
+        text = row_detail(self.space, row, words)
         if row.grade is Grade.HOLDS and row.held in self.livelock_scopes:
             return f"{text}; some runs never settle"
         return text
 
-    def assumptions(self) -> list[Assumption]:
+    def assumptions(self, words: RowWords = JSON_WORDS) -> list[Assumption]:
         """The conditions of the verdict."""
         if self.failures:
             # Beyond the base scope, the check turns the failure detector on, unless the model or the
@@ -141,14 +141,14 @@ class Table:
         if self.base_verdict is not Verdict.HOLDS:
             return in_order(self.link_caveats)
         rules = [each for each in scope_of(self.base.plan) if each.kind == "assumes"]
-        found = [*coverage(self.space, self.rows), *rules, *self.caveats, *self.link_caveats]
+        found = [*coverage(self.space, self.rows, words), *rules, *self.caveats, *self.link_caveats]
         if self.livelock_scopes:
             found.append(unsettled_runs("@at_rest properties"))
         return in_order(found)
 
-    def conclusion(self) -> str:
+    def conclusion(self, words: RowWords = JSON_WORDS) -> str:
         """The outcome and its conditions in sentences, for a caller that shows no table."""
-        conditions = self.assumptions() if self.verdict in ("passed", "violated") else []
+        conditions = self.assumptions(words) if self.verdict in ("passed", "violated") else []
         return f"{self.outcome()} {prose(conditions)}".rstrip()
 
     def headline(self) -> str:
@@ -162,7 +162,7 @@ class Table:
             return "The model is invalid in some scope, as shown above."
         if self.blocking_doubts:
             return "No violation was confirmed, but a property may fail, as shown above."
-        return "No violation was found, but some scopes are undecided or untested, as shown above."
+        return "No violation was found, but some rows are undetermined or vacuous, as shown above."
 
     def outcome(self) -> str:
         """The result in full sentences."""

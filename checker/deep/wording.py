@@ -3,6 +3,7 @@
 import re
 from collections import Counter
 from collections.abc import Iterator, Sequence
+from typing import NamedTuple
 
 from splitbrain.checks.grades import Grade
 from splitbrain.checks.plan import Plan
@@ -17,6 +18,20 @@ from splitbrain.spec.majority import Quorum
 from splitbrain.spec.properties import Property
 from splitbrain.spec.protocol import Protocol
 from splitbrain.traces.scope import amount, budget_words, counted, listed
+
+
+class RowWords(NamedTuple):
+    """The words in which the text of a report differs from its JSON."""
+
+    #: The word for a property or a row that a search could not decide.
+    undetermined: str
+    #: The words before the reason of a refused row. The text shows such a row as undetermined.
+    refused: str
+
+
+TEXT_WORDS = RowWords("undetermined", "cannot be tried: ")
+#: The values in JSON keep their earlier wording, and a row's `grade` says whether it was refused.
+JSON_WORDS = RowWords("undecided", "")
 
 
 def changes_in(space: Space, scope: TrialScope) -> str:
@@ -54,7 +69,7 @@ def failure_text(space: Space, finding: DeepFinding) -> str:
     return f"{subject} with {causes}" if causes else f"{subject} without any fault"
 
 
-def row_detail(space: Space, row: DeepRow) -> str:
+def row_detail(space: Space, row: DeepRow, words: RowWords = TEXT_WORDS) -> str:
     """The scope or the reason that goes with the grade of a row."""
     if row.grade is Grade.HOLDS:
         assert row.held is not None
@@ -62,7 +77,7 @@ def row_detail(space: Space, row: DeepRow) -> str:
         if row.held == TrialScope() and row.name != BASE:
             text = "within the base scope"
         if row.undecided:
-            text += f"; undecided: {listed(row.undecided)}"
+            text += f"; {words.undetermined}: {listed(row.undecided)}"
         if row.exempt:
             text += f"; never required: {listed(row.exempt)}"
         return text + _full_size_text(row)
@@ -78,7 +93,7 @@ def row_detail(space: Space, row: DeepRow) -> str:
         return row.error.partition("\n")[0]
     if finding and not (finding.limit and row.name == COMBINATIONS):
         return failure_text(space, finding)
-    return row.reason
+    return words.refused + row.reason if row.grade is Grade.REFUSED else row.reason
 
 
 def _full_size_text(row: DeepRow) -> str:

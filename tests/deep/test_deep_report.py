@@ -4,7 +4,8 @@ import pytest
 
 from splitbrain.deep.coverage import coverage, pass_text
 from splitbrain.deep.rows import DeepRow, Shortfall
-from splitbrain.deep.trials import Trial, TrialResult
+from splitbrain.deep.trials import Trial, TrialResult, Undecided
+from splitbrain.deep.wording import JSON_WORDS, TEXT_WORDS, row_detail
 from splitbrain.traces.assumptions import prose
 from tests.support.elections import space_of
 from tests.support.quorums import ALL, RETRIES, WITNESS, write_pings
@@ -86,3 +87,22 @@ def test_rows_appear_as_they_are_decided(tmp_path, command):
     lines = command.err.splitlines()
     assert lines[0] == "so far: base scope: holds (no faults, 3 nodes)"
     assert lines.count("so far: crash: violated (goal fails with a crash)") == 1
+
+
+@pytest.mark.parametrize(
+    ("words", "partial", "refused"),
+    [
+        (TEXT_WORDS, "1 crash; undetermined: other", "cannot be tried: no disk"),
+        (JSON_WORDS, "1 crash; undecided: other", "no disk"),
+    ],
+)
+def test_the_text_and_the_json_have_their_own_words_for_a_row(tmp_path, words, partial, refused):
+    space = space_of(write_pings(tmp_path))
+    row = DeepRow("crashes", "crash")
+    trial = Trial(space.scope({}, {"crashes": 1}), ("goal", "other"), work=1)
+    result = TrialResult(is_complete=True, undecided=(Undecided("other", "undetermined", "why"),))
+    row.add(trial, result, required={"goal"}, checked={"goal", "other"})
+    assert row_detail(space, row, words) == partial
+    row = DeepRow("lost_disks", "lost disk")
+    row.refuse("no disk")
+    assert row_detail(space, row, words) == refused

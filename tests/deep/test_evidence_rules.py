@@ -64,7 +64,7 @@ def test_a_goal_that_counts_on_restarts_is_not_suspected_without_them(tmp_path):
     model = build_pings(tmp_path, ALL, SMALL.format(""), 'recoverable(after=["restart"])')
     report = deep_check(model, **CRASHES)
     assert report
-    assert "Not checked: crash (undecided)" in repr(report)
+    assert "Not checked: crash (undetermined)" in repr(report)
 
 
 @pytest.mark.parametrize(
@@ -114,7 +114,7 @@ def test_a_fault_that_is_claimed_by_name_always_has_a_row(tmp_path):
         ("pass", (), "violated"),
     ],
 )
-def test_a_finding_that_depends_on_guessed_voters_is_unknown(tmp_path, body, voters, verdict):
+def test_a_finding_that_depends_on_guessed_voters_is_undetermined(tmp_path, body, voters, verdict):
     report = deep_check(build_pings(tmp_path, body, SMALL.format(f"{voters=}, ")), **CRASHES)
     assert report.verdict == verdict
     assert (report.grades["crashes"] == "undetermined") == (verdict == "undetermined")
@@ -135,7 +135,7 @@ def give_up(self, s, replies):
     assert ledger.findings.has_failure()
 
 
-def test_a_suspicion_that_depends_on_the_voters_only_leaves_its_row_unknown(tmp_path):
+def test_a_suspicion_that_depends_on_the_voters_only_leaves_its_row_undetermined(tmp_path):
     report = deep_check(build_pings(tmp_path, WITNESS + RETRIES, kind="recoverable"), **CRASHES)
     assert (report.verdict, report.grades["crashes"]) == ("passed", "undetermined")
 
