@@ -88,6 +88,7 @@ nav:
   - Reference:
       - Counterexamples: reference/counterexample.md
       - Properties: reference/properties.md
+      - Deep checks: reference/deep-check.md
       - Proofs: reference/proofs.md
       - Locks: reference/locks.md
       - Searches larger than memory: reference/large-searches.md
