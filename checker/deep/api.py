@@ -14,6 +14,7 @@ from splitbrain.deep.next_steps import next_steps
 from splitbrain.deep.schedule import deep_table, effort_of, refuse_unsuitable
 from splitbrain.deep.space import Space
 from splitbrain.deep.table import Table
+from splitbrain.deep.wording import TEXT_WORDS
 from splitbrain.errors import UsageError
 from splitbrain.host.processors import cores
 from splitbrain.host.signals import deferring_termination
@@ -36,13 +37,13 @@ class Violation:
     property: str
     #: A sentence such as "one_leader fails with a crash and a restart".
     summary: str
-    #: Why it does not fail the check, or "" if it does.
+    #: The reason why the finding is a known limit, or "" if it is within the model's claim.
     limit: str
-    #: The plain command that repeats it.
+    #: The command of a plain check that repeats the finding.
     command: str
     #: The counterexample.
     trace: Trace = attrs.field(repr=False)
-    #: Why the check could not confirm it, or "" if it did.
+    #: The reason why the check could not confirm the finding, or "" if the finding is confirmed.
     doubt: str = ""
 
 
@@ -53,7 +54,7 @@ class DeepReport:
     _table: Table
 
     def __repr__(self) -> str:
-        return f"<{self.verdict}: {self._table.conclusion()}>"
+        return f"<{self.verdict}: {self._table.conclusion(TEXT_WORDS)}>"
 
     def __bool__(self) -> bool:
         return self._table.exit_code == 0
@@ -70,7 +71,7 @@ class DeepReport:
 
     @property
     def violations(self) -> list[Violation]:
-        """The findings, in this order: safety, progress, those with a `doubt`, and limits."""
+        """The findings, in this order: safety, progress, findings with a `doubt`, and known limits."""
         table = self._table
         return [
             Violation(
@@ -98,7 +99,7 @@ class DeepReport:
         __tracebackhide__ = True
         if self:
             return
-        lines = [f"{self.verdict}: {self._table.conclusion()}"]
+        lines = [f"{self.verdict}: {self._table.conclusion(TEXT_WORDS)}"]
         for violation in self.violations:
             if not violation.limit:
                 lines += [violation.command, trace_text(violation.trace)]
@@ -167,7 +168,7 @@ def deep_check(
 
 
 def _chosen(model: Protocol) -> list[str]:
-    """The parameters that differ from their defaults, of which some may depend on others."""
+    """The parameters that differ from their defaults. A default may depend on other parameters."""
     chosen = []
     for field in attrs.fields(type(model)):
         default = field.default

@@ -3,9 +3,10 @@
 from collections import defaultdict
 from itertools import count
 
-from splitbrain.deep.ledger import Ledger, Names
+from splitbrain.deep.ledger import Ledger
+from splitbrain.deep.scope_claims import Names
 from splitbrain.deep.space import Space, TrialScope
-from splitbrain.deep.trials import SETUP_WORK, Trial, TrialResult
+from splitbrain.deep.trials import SETUP_WORK, Trial, TrialOutcome, TrialResult
 from splitbrain.deep.variations import OWN_FAULTS, scope_with, variations_of
 from splitbrain.deep.walk_scopes import WalkScope, WalkScopes
 from splitbrain.deep.walks import shares_of
@@ -29,9 +30,10 @@ class Episodes:
         self._closed: set[TrialScope] = set()
 
     def search_early(self, work: int) -> tuple[Trial, TrialResult] | None:
-        """Search the base scope, and then its bounds and sizes, each with this work.
+        """Search the base scope, and then its other bounds and sizes, giving each search this work.
 
-        Returns the first failure. The ledger cannot take it until it has the base scope.
+        Returns the first failure. The caller must record that failure later, because the ledger takes
+        no finding before it has the result of the base scope.
         """
         ledger = self._ledger
         rows = [each for each in variations_of(self._space) if each.has_changes and not each.fault]
@@ -40,26 +42,27 @@ class Episodes:
         scopes = [TrialScope(), *(scope_with(self._space, [row, OWN_FAULTS]) for row in rows)]
         trials = []
         for scope in scopes:
-            if names := self._screened(scope, ledger.split(scope).claimed):
+            if names := self._screened(scope, ledger.claims.split(scope).claimed):
                 trials.append(self._trial(scope, names, work))
         for index, trial in enumerate(trials):
-            ledger.activity = f"episodes: {index + 1} of {len(trials)}"
+            ledger.progress.activity = f"episodes: {index + 1} of {len(trials)}"
             result = ledger.runner.run(trial, trials[index + 1 :])
             if result is None:
                 break
-            if result.violated:
+            if result.outcome is TrialOutcome.VIOLATED:
                 return trial, result
         return None
 
     def search_widely(self, scale: int) -> None:
-        """Spend the work of the stage in the scopes of the walks, unless they show nothing new.
+        """Spend the work of the stage in the scopes of the walks, until the episodes show nothing new.
 
-        scale: by how much a time limit has raised the work of a check.
+        Args:
+            scale: The factor by which a time limit has raised the work of the check.
         """
         ledger = self._ledger
-        if ledger.is_over() or ledger.has_failure() or ledger.work.remaining <= 0:
+        if ledger.trials.is_over() or ledger.findings.has_failure() or ledger.work.remaining <= 0:
             return
-        ledger.activity = "episodes"
+        ledger.progress.activity = "episodes"
         weights: dict[WalkScope, float] = defaultdict(float)
         for each, weight in WalkScopes(self._space, ledger).weighted().items():
             if names := self._screened(each.scope, each.names):
@@ -69,11 +72,11 @@ class Episodes:
                 result = ledger.run(trial, trials[index + 1 :])
                 if result is None:
                     return
-                ledger.add_failure(ledger.combinations, trial, result)
-                if ledger.has_failure():
+                ledger.findings.add_failure(ledger.rows.combinations, trial, result)
+                if ledger.findings.has_failure():
                     return
                 has_ended_early = result.work - SETUP_WORK < SPENT_SHARE * trial.work
-                if has_ended_early or result.violated:
+                if has_ended_early or result.outcome is TrialOutcome.VIOLATED:
                     self._closed.add(trial.scope)
 
     def _divide_work(self, weights: dict[WalkScope, float], scale: int) -> list[Trial]:
@@ -88,7 +91,7 @@ class Episodes:
         return Trial(scope, names, work, "hunt", next(self._seeds), takes_episodes=True)
 
     def _screened(self, scope: TrialScope, names: Names) -> Names:
-        """Those of these properties that episodes can test in a scope."""
+        """Select the properties that episodes can test in a scope."""
         if not names:
             return ()
         plan = self._space.plan(scope, names)

@@ -1,6 +1,11 @@
-"""Beyond the base scope, a property without a declaration is required only while a majority works."""
+"""Beyond the base scope, a property without a declaration is required only while a majority works.
 
-from collections.abc import Collection, Sequence
+This module gives a property the form `NAME_with_majority`, and decides whether that form would excuse a
+run. `majority_guess.py` decides when a trial uses which form.
+"""
+
+from collections.abc import Sequence
+from typing import NamedTuple
 
 import attrs
 
@@ -17,24 +22,59 @@ from splitbrain.spec.protocol import Protocol
 from splitbrain.spec.tolerance import declared_tolerance
 from splitbrain.traces.faults import Effect, budgets_with
 
+UNDECLARED = "No majority works then, and the property does not say whether it needs one."
+
+
+class MajorityRule(NamedTuple):
+    """Says which runs without a majority a search excuses. `MajorityGuess` chooses the rule.
+
+    By default, a search excuses every property that may need a majority, in the runs in which the
+    guessed voters lack a majority.
+    """
+
+    #: The properties that the search requires without a majority too.
+    strict: tuple[str, ...] = ()
+    #: Whether the search excuses a run if any choice of voters lacks a majority in that run.
+    for_any_voters: bool = False
+
+    def without_strict(self) -> "MajorityRule":
+        """A copy of this rule in which no property is strict."""
+        return self._replace(strict=())
+
+    def judge(
+        self, space: Space, scope: TrialScope, report: Report, result: Result
+    ) -> "MajorityJudgement":
+        """Decide how the failing run of a search with this rule depends on a majority."""
+        is_strict = declared_name(result.property) in self.strict
+        return MajorityJudgement(
+            is_excused=is_strict and _is_excused(space, scope, report, result, USUAL_RULE),
+            depends_on_voters=_is_excused(space, scope, report, result, ANY_VOTERS),
+        )
+
+
+USUAL_RULE = MajorityRule()
+ANY_VOTERS = MajorityRule(for_any_voters=True)
+
+
+class MajorityJudgement(NamedTuple):
+    """How a failing run depends on a majority."""
+
+    #: Whether the property was strict, and fails only because no majority works.
+    is_excused: bool
+    #: Whether some choice of voters would excuse the run.
+    depends_on_voters: bool
+
 
 def excusing(
-    space: Space,
-    scope: TrialScope,
-    names: Sequence[str],
-    *,
-    for_any_voters: bool = False,
-    strict: Collection[str] = (),
+    space: Space, scope: TrialScope, names: Sequence[str], rule: MajorityRule = USUAL_RULE
 ) -> Plan:
-    """The plan of a scope, in which these properties need a majority if that can be lost.
+    """The plan of a scope, with the named properties in the forms that the rule gives them.
 
-    Args:
-        for_any_voters: Whether only a failure counts that does not depend on a guess of the voters.
-        strict: The properties that are required without a majority too.
+    A property gets the form `NAME_with_majority` only if the faults of the scope can remove a majority.
     """
     plan = space.plan(scope, names)
     protocol = plan.protocol
-    quorum = Quorum.of_any_voters(protocol) if for_any_voters else Quorum.of(protocol)
+    quorum = Quorum.of_any_voters(protocol) if rule.for_any_voters else Quorum.of(protocol)
     quorum = _for_size(space, protocol, quorum)
     if scope == TrialScope() or _has_only_crashes(plan, quorum.crashes):
         return plan
@@ -42,21 +82,21 @@ def excusing(
         return plan
     properties = [
         with_majority(prop, protocol, quorum)
-        if can_be_excused(plan, prop) and prop.name not in strict
+        if can_be_excused(plan, prop) and prop.name not in rule.strict
         else prop
         for prop in plan.properties
     ]
     return attrs.evolve(plan, properties=tuple(properties))
 
 
-def is_excused(
-    space: Space, scope: TrialScope, report: Report, result: Result, *, for_any_voters: bool = False
+def _is_excused(
+    space: Space, scope: TrialScope, report: Report, result: Result, rule: MajorityRule
 ) -> bool:
-    """Whether the run of a result fails only for lack of a majority; see `excusing`."""
+    """Whether a search with this rule would have excused the failing run of a result."""
     if not (result.run and can_be_excused(report.plan, result.property.declared)):
         return False
     name = declared_name(result.property)
-    [prop] = excusing(space, scope, [name], for_any_voters=for_any_voters).properties
+    [prop] = excusing(space, scope, [name], rule).properties
     # A model may build its properties anew for each instance.
     prop = attrs.evolve(prop, folds=result.property.folds)
     system = result.system or report.system
@@ -72,7 +112,7 @@ def is_excused(
 
 def can_be_excused(plan: Plan, prop: Property) -> bool:
     """Whether a deep check uses the form `NAME_with_majority` of a property."""
-    # In a command, the new name would select the model's own property of that name.
+    # In a command, the name of that form would select the model's own property of the same name.
     if any(each.name == prop.name + SUFFIX for each in plan.protocol.properties):
         return False
     return asks_for_progress(prop) and (prop.holds is None or needs_majority_when_deep(prop))
@@ -84,10 +124,11 @@ def is_undeclared(plan: Plan, prop: Property) -> bool:
 
 
 def _for_size(space: Space, protocol: Protocol, quorum: Quorum) -> Quorum:
-    """A cluster that the check has made smaller owes no more than the model claims.
+    """Adapt a quorum to a cluster that the check has made smaller, so that it claims no more.
 
-    One server and a witness are no primary and backup, and `max_crashes=1` in a model of three nodes
-    does not claim that one of two makes progress.
+    For example, one server and a witness are not a primary and a backup, so they need not survive the
+    loss of either process. Likewise, `max_crashes=1` in a model of three nodes does not claim that two
+    nodes make progress after a crash.
     """
     own_groups = Quorum.of_any_voters(space.protocol).groups
     groups = [group if group in own_groups else group.without_takeover() for group in quorum.groups]
@@ -110,7 +151,10 @@ def _count(budget: Budget, *effects: Effect) -> int:
 
 
 def _may_be_lost(group: VoterGroup, plan: Plan) -> bool:
-    """It may be true needlessly, which only makes the name of a property longer."""
+    """Whether the faults of a plan may leave a group of voters without its majority.
+
+    The answer errs towards True, which only gives a property a longer name than it needs.
+    """
     budget = plan.environment.budget
     partitions = _count(budget, "cuts")
     if partitions > 1 or (partitions and "star" in plan.environment.cuts):

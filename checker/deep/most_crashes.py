@@ -1,9 +1,11 @@
 """Searches the number of crashes that a model claims.
 
-The other searches have two or three crashes at most, and may settle for a smaller cluster. A model
-without `max_crashes` claims any number, so it gets the searches of `"all-but-one"`. A search that is
-cut off is followed by those of the weaker claims, which reach deeper with the same work, until one of
-those is cut off too.
+The other stages have two or three crashes at most, and may settle for a smaller cluster. A model
+without `max_crashes` claims any number, so it gets the searches of `"all-but-one"`.
+
+Suppose that a model claims four crashes, and that search is cut off. The searches with two and three
+crashes follow, because they reach deeper with the same work. They end as soon as a search is cut off
+again.
 """
 
 from collections.abc import Iterable, Iterator, Sequence
@@ -21,21 +23,22 @@ from splitbrain.traces.scope import amount
 
 #: The work of a search in a larger cluster, and of the walks after a search that was cut off.
 EXTRA_WORK = 40_000
-#: The weaker claims, the weakest first. The rows of the faults have one crash.
+#: The numbers of crashes in the weaker claims, with the lowest first. The rows of the faults already
+#: have one crash.
 FEWER_CRASHES = (2, 3)
 
 
 class _Series(NamedTuple):
     """The searches of one fault at one size."""
 
-    #: That with the claimed crashes, unless a row has searched it.
+    #: The scope with the claimed crashes, or None if a row has already searched that scope.
     claimed: TrialScope | None
     weaker: Sequence[TrialScope]
     work: int
 
 
 class MostCrashes:
-    """Adds a row for `max_crashes`, and one for as many restarts if those are claimed."""
+    """Adds a row for `max_crashes`, and a row for as many restarts if the model claims restarts."""
 
     def __init__(self, space: Space, ledger: Ledger) -> None:
         self._space = space
@@ -45,11 +48,14 @@ class MostCrashes:
         if "crashes" in space.rules:
             return
         most = claimed_crashes(space.protocol)
-        for variation, usual_row in ledger.rows.items():
-            if variation.name in ("crashes", "restarts") and ledger.row_split(variation).claimed:
+        for variation, usual_row in ledger.rows.by_variation.items():
+            if (
+                variation.name in ("crashes", "restarts")
+                and ledger.claims.row_split(variation).claimed
+            ):
                 self._faults.append(variation)
                 if most:
-                    ledger.insert_row(self._new_row(variation, most), usual_row)
+                    ledger.rows.insert(self._new_row(variation, most), usual_row)
 
     def _new_row(self, variation: Variation, most: int) -> DeepRow:
         title = f"claimed {amount(most, 'crashes')}"
@@ -57,14 +63,18 @@ class MostCrashes:
             title += f" and {amount(most, 'restarts')}"
         row = DeepRow(f"max_{variation.name}", title, variation.name)
         scope = self._scope(variation, most)
-        if self._ledger.split(scope).claimed:
+        if self._ledger.claims.split(scope).claimed:
             self._rows[variation] = row
         else:
             row.refuse(self._space.refusal(scope) or "a limit of the model covers every property")
         return row
 
     def search_own_size(self, work: int) -> None:
-        """Give each row a result. A check passes only with one, so this ignores the remaining work."""
+        """Search the rows of the claimed crashes.
+
+        A check passes only if each of these rows has a result, so this method ignores the remaining
+        work.
+        """
         for variation, row in self._rows.items():
             if not row.is_exhausted:
                 self._search_claimed(row, self._scopes(variation)[0], work)
@@ -72,19 +82,20 @@ class MostCrashes:
     def search_without_rows(self, work: int, scale: int) -> None:
         """Search the other numbers of crashes, and the larger clusters.
 
-        Two rounds of FloodSet survive two crashes among three nodes, but not among four.
+        A larger cluster matters because, for example, two rounds of FloodSet survive two crashes among
+        three nodes, but not among four.
 
         Args:
-            work: That of a search at the model's own size.
-            scale: Multiplies all work.
+            work: The work of a search at the model's own size.
+            scale: A factor for the work of all searches.
         """
         ledger = self._ledger
         series = [*self._at_own_size(scale * work), *self._in_larger_clusters(scale * EXTRA_WORK)]
         for at, (claimed, weaker, amount_of_work) in enumerate(series):
-            if ledger.has_failure() or ledger.is_over():
+            if ledger.findings.has_failure() or ledger.trials.is_over():
                 return
             later = (self._trial(s.claimed, s.work) for s in series[at + 1 :] if s.claimed)
-            row = ledger.combinations
+            row = ledger.rows.combinations
             if claimed and not self._search_claimed(
                 row, claimed, amount_of_work, filter(None, later)
             ):
@@ -102,18 +113,19 @@ class MostCrashes:
 
     def _in_larger_clusters(self, work: int) -> Iterator[_Series]:
         ledger = self._ledger
-        for size, row in ledger.rows.items():
-            if (size.nodes or 0) <= self._space.protocol.nodes or not ledger.row_split(
+        for size, row in ledger.rows.by_variation.items():
+            if (size.nodes or 0) <= self._space.protocol.nodes or not ledger.claims.row_split(
                 size
             ).claimed:
                 continue
             for fault in self._faults:
                 claimed, *weaker = self._scopes(fault, size)
-                # If it is too large even without a crash, fewer crashes would hardly reach deeper.
+                # If the cluster is too large even without a crash, fewer crashes would hardly reach
+                # deeper.
                 yield _Series(claimed, weaker if row.is_exhausted else [], work)
 
     def _scopes(self, fault: Variation, *sizes: Variation) -> list[TrialScope]:
-        """That with the claimed crashes, and then those of the weaker claims."""
+        """The scope with the claimed crashes, followed by the scopes of the weaker claims."""
         space = self._space
         protocol = space.build(dict(scope_with(space, sizes).parameters))
         most = claimed_crashes(protocol)
@@ -128,18 +140,21 @@ class MostCrashes:
         return scope_with(self._space, [*sizes, *count * [fault], OWN_FAULTS])
 
     def _trial(self, scope: TrialScope, work: int) -> Trial | None:
-        """None if the model claims nothing there."""
-        names = self._ledger.split(scope).claimed
+        """The trial of the claimed properties in a scope, or None if the model claims nothing there."""
+        names = self._ledger.claims.split(scope).claimed
         if not names:
             return None
         trial = Trial(scope, names, work)
-        return trial._replace(seeks_suspect=self._ledger.needs_suspects(trial))
+        return trial._replace(seeks_suspect=self._ledger.findings.needs_suspects(trial))
 
     def _search_claimed(
         self, row: DeepRow, scope: TrialScope, work: int, upcoming: Iterable[Trial] = ()
     ) -> bool:
-        """Search a scope, and hunt in it if that is cut off. Returns whether it is still open."""
-        self._ledger.activity = "the claimed crashes"
+        """Search a scope breadth first, and hunt in the scope if that search is cut off.
+
+        Returns whether the scope is still open, so that the weaker claims are worth a search.
+        """
+        self._ledger.progress.activity = "the claimed crashes"
         trial = self._trial(scope, work)
         if trial is None:
             return True
@@ -153,40 +168,40 @@ class MostCrashes:
         return True
 
     def _search_weaker(self, scopes: Iterable[TrialScope], work: int) -> None:
-        row = self._ledger.combinations
+        row = self._ledger.rows.combinations
         for trial in filter(None, (self._trial(scope, work) for scope in scopes)):
             result = None if self._shows_known_failure(row, trial) else self._run(row, trial)
             if result is None or not result.is_complete:
                 return
 
     def _shows_known_failure(self, row: DeepRow, trial: Trial) -> bool:
-        """Whether a known failure recurs in the scope of a trial. The row then shows it."""
+        """Whether a known failure recurs in the scope of a trial. The row then shows that failure."""
         ledger = self._ledger
         names = trial.properties
         failures = [each for each in ledger.findings if each.is_failure and each.name in names]
         known = [each for each in failures if each.recurs_in(self._space, trial.scope)]
-        if not (ledger.base_row.has_violation or row is ledger.combinations):
+        if not (ledger.rows.base.has_violation or row is ledger.rows.combinations):
             row.findings += known
         return bool(known)
 
     def _run(
         self, row: DeepRow, trial: Trial, upcoming: Iterable[Trial] = ()
     ) -> TrialResult | None:
-        """Record a trial. Returns its result, unless it has failed or was not run."""
+        """Run and record a trial. Returns its result, or None if it has failed or did not run."""
         ledger = self._ledger
         result = ledger.run(trial, upcoming)
         if result is None:
             return None
-        finding = ledger.add_failure(row, trial, result)
-        if finding and finding not in row.findings and row is not ledger.combinations:
+        finding = ledger.findings.add_failure(row, trial, result)
+        if finding and finding not in row.findings and row is not ledger.rows.combinations:
             row.findings.append(finding)
-        if result.violated or result.error:
+        if result.has_failed:
             return None
-        if trial.takes_walks or row is ledger.combinations:
+        if trial.takes_walks or row is ledger.rows.combinations:
             row.add_sample(trial, result)
         else:
             checked = {*trial.properties}
-            required = checked & {*ledger.split(trial.scope).required}
+            required = checked & {*ledger.claims.split(trial.scope).required}
             exempt = never_required(self._space, trial, result, row.budget)
             row.add(trial, result, required, checked, exempt=exempt)
             row.add_full_size(trial, result, checked)

@@ -1,13 +1,14 @@
-"""Searches points breadth first, and enters each result in the rows that it can decide."""
+"""Searches points breadth first, and enters each result in the rows that the result can decide."""
 
 from collections.abc import Iterator
 from typing import NamedTuple
 
 from splitbrain.deep.findings import DeepFinding
-from splitbrain.deep.ledger import Ledger, Names
+from splitbrain.deep.ledger import Ledger
 from splitbrain.deep.points import Point, Points
 from splitbrain.deep.requiredness import never_required
 from splitbrain.deep.rows import Shortfall
+from splitbrain.deep.scope_claims import Names
 from splitbrain.deep.space import Space
 from splitbrain.deep.trials import Trial, TrialResult
 from splitbrain.deep.variations import MIN_NODES, OPTIONAL, OWN_FAULTS, Variation
@@ -17,14 +18,14 @@ from splitbrain.spec.protocol import handlers
 
 
 class Target(NamedTuple):
-    """A point, with either its claimed properties or those that may show a limit."""
+    """A point, with either its claimed properties or the properties that may show a known limit."""
 
     point: Point
     is_claimed: bool = True
 
 
 class PointSearches:
-    """Knows which targets a search with more work could still tell something about."""
+    """Runs the searches of targets, and knows which targets are still worth more work."""
 
     def __init__(self, space: Space, ledger: Ledger, points: Points) -> None:
         self._space = space
@@ -34,46 +35,52 @@ class PointSearches:
         # nodes, that takes ten times as long as the search without reductions.
         kinds = {handler.kind for handler in handlers(space.model.protocol)}
         self._may_reduce = kinds.isdisjoint(("poll", "meet"))
-        #: The latest search of each target that has found no violation, with its limit on work.
+        #: For each target, the allowed work and the result of its latest search without a violation.
         self._latest: dict[Target, tuple[int, TrialResult]] = {}
 
     def latest(self, point: Point) -> TrialResult:
-        """The result of its claimed properties, or else of the others; empty if it has neither."""
+        """The latest result for a point's claimed properties, or else for its unclaimed properties.
+
+        The result is empty if the point has not been searched.
+        """
         for target in (Target(point), Target(point, is_claimed=False)):
             if target in self._latest:
                 return self._latest[target][1]
         return TrialResult(work=0)
 
     def is_complete(self, target: Target) -> bool:
-        """Whether a search has visited all its states."""
+        """Whether a search has visited all states of a target."""
         return target in self._latest and self._latest[target][1].is_complete
 
     def trial(self, target: Target, work: int) -> Trial | None:
-        """Its search with this work; None if that could show nothing new."""
+        """The trial of a target with this work, or None if that trial could show nothing new."""
         if target in self._latest:
             limit, result = self._latest[target]
-            # A search that ends before its work does has been refused, or lacks memory.
+            # A search that ends before it has spent its work has been refused, or lacks memory.
             if result.is_complete or result.work < limit or work <= limit:
                 return None
         names = self._properties(target)
         if not names or self._work_of_cuts(target.point) > work:
             return None
         trial = Trial(self._points.scope_of(target.point), names, work, may_reduce=self._may_reduce)
-        return trial._replace(seeks_suspect=self._ledger.needs_suspects(trial))
+        return trial._replace(seeks_suspect=self._ledger.findings.needs_suspects(trial))
 
     def _work_of_cuts(self, point: Point) -> int:
-        """The first level has a fault state for each partition, and a large cluster has thousands."""
+        """The least work for the first level of a search, which has a fault state for each partition.
+
+        A large cluster has thousands of partitions.
+        """
         plan = self._space.plan(self._points.scope_of(point))
         if not plan.environment.budget.partitions:
             return 0
         return PART_COST * len(Partitions(plan.protocol.processes(), plan.environment.cuts))
 
     def _properties(self, target: Target) -> Names:
-        """Those that are not yet known to fail there."""
+        """The properties of a target that are not yet known to fail in its scope."""
         ledger = self._ledger
         point = target.point
         scope = self._points.scope_of(point)
-        split = ledger.split(scope)
+        split = ledger.claims.split(scope)
         if not any(split):
             return ()
         confirmed = [each for each in ledger.findings if not each.doubt]
@@ -84,32 +91,36 @@ class PointSearches:
         if not target.is_claimed:
             variation = point.variations[0] if point.variations else None
             variation = variation or self._points.resizes.get(point.nodes)
-            if variation is None or ledger.base_row.findings or ledger.rows[variation].findings:
+            if (
+                variation is None
+                or ledger.rows.base.findings
+                or ledger.rows.by_variation[variation].findings
+            ):
                 return ()
-            own = ledger.row_split(variation).unclaimed
+            own = ledger.claims.row_split(variation).unclaimed
             return _without(tuple(name for name in split.unclaimed if name in own), known)
-        rows = [ledger.rows[each] for each in self._points.row_variations(point)]
+        rows = [ledger.rows.by_variation[each] for each in self._points.row_variations(point)]
         are_rows_violated = point.variations and all(row.has_violation for row in rows)
-        if ledger.base_row.has_violation or are_rows_violated:
+        if ledger.rows.base.has_violation or are_rows_violated:
             # No row could hold, so a second counterexample to a property would add little.
             failures = [each for each in ledger.findings if each.is_failure]
         return _without(split.claimed, failures)
 
     def search(self, target: Target, trial: Trial, upcoming: Iterator[Trial]) -> None:
-        """Run the trial of a target. After a violation, repeat it with the other properties."""
+        """Run the trial of a target. After a violation, repeat the trial with the other properties."""
         ledger = self._ledger
         point = target.point
         variations = self._points.row_variations(point)
-        row = ledger.rows[variations[0]] if variations else ledger.combinations
+        row = ledger.rows.by_variation[variations[0]] if variations else ledger.rows.combinations
         while trial.properties and (result := ledger.run(trial, upcoming)):
-            if not (result.violated or result.error):
+            if not result.has_failed:
                 self._latest[target] = trial.work, result
                 if point.variations and not variations:
-                    ledger.combinations.add_sample(trial, result)
+                    ledger.rows.combinations.add_sample(trial, result)
                 for variation in variations:
                     self._add_to_row(variation, point, trial, result)
                 return
-            finding = ledger.add_failure(row, trial, result)
+            finding = ledger.findings.add_failure(row, trial, result)
             if finding:
                 self._share_finding(point, finding)
             if finding is None or finding.limit or finding.is_error:
@@ -127,18 +138,18 @@ class PointSearches:
         return Shortfall(missing_nodes, point.has_lower_bounds, lacks_own_faults, is_only_a_pair)
 
     def _share_finding(self, point: Point, finding: DeepFinding) -> None:
-        """A row whose own scope has a violation shows it, even if that needs less."""
+        """Show a finding in the rows of its point, even if it has shrunk to a smaller scope."""
         if point.has_own_faults:
             return
         for variation in self._points.row_variations(point):
             is_own = variation in point.variations or variation.nodes
             if is_own and not self._shortfall(point, variation).missing_nodes:
-                self._ledger.show_in_row(variation, finding)
+                self._ledger.rows.repeat_in_row(variation, finding)
 
     def _add_to_row(
         self, variation: Variation, point: Point, trial: Trial, result: TrialResult
     ) -> None:
-        split = self._ledger.row_split(variation)
+        split = self._ledger.claims.row_split(variation)
         wanted = {*(split.claimed or split.unclaimed)}
         checked = {*split.claimed, *split.unclaimed}
         if variation is OPTIONAL:
@@ -149,7 +160,7 @@ class PointSearches:
             undecided = tuple(each for each in result.undecided if each.name in wanted)
             trial = trial._replace(properties=names)
             result = result._replace(undecided=undecided)
-        row = self._ledger.rows[variation]
+        row = self._ledger.rows.by_variation[variation]
         is_undecided = row.is_exhausted and row.held is None
         if variation.fault and variation.has_changes and point.has_own_faults and is_undecided:
             # The model's own restarts must not hide that a lone crash leaves a goal open.

@@ -19,8 +19,9 @@ from splitbrain.deep.beyond_declarations import search_beyond_declarations
 from splitbrain.deep.coverage import caveats
 from splitbrain.deep.episodes import Episodes
 from splitbrain.deep.exhaustive import ExhaustiveSearches
-from splitbrain.deep.ledger import BASE_ACTIVITY, DeepListener, Effort, Ledger
+from splitbrain.deep.ledger import Effort, Ledger
 from splitbrain.deep.most_crashes import MostCrashes
+from splitbrain.deep.progress import BASE_ACTIVITY, DeepListener
 from splitbrain.deep.space import Space, TrialScope
 from splitbrain.deep.table import Table
 from splitbrain.deep.trials import Resources, Trial, TrialResult
@@ -37,27 +38,32 @@ from splitbrain.traces.assumptions import Assumption
 
 
 class StageWork(NamedTuple):
-    """In the units of `search/work.py`."""
+    """The work of the stages, in the units of `search/work.py`."""
 
-    #: The most for one search: at first, for a row at full size, and for any other scope.
+    #: The most work for a single search: in a small scope, in a row at full size, and in any other
+    #: scope.
     small_scope: int
     row: int
     pair: int
-    #: The totals for all pairs and for the walks. The frequent pairs may exceed the first.
+    #: The total work for all pairs, and for the walks. The frequent pairs may exceed the total for
+    #: pairs.
     pairs: int
     walks: int
 
 
-#: A bug shows long before its search would complete, so a row gets much work even if it is cut off.
+#: A bug shows long before its search would complete, so a row gets much work even if its search is cut
+#: off.
 DEEP_WORK = StageWork(small_scope=16_000, row=320_000, pair=40_000, pairs=400_000, walks=450_000)
-#: The walks that follow the small scopes. They find most near bugs that need several faults.
+#: The work of the walks that follow the small scopes. They find most short bugs that need several
+#: faults.
 FIRST_WALKS_WORK = 60_000
-#: If the base scope is far too large: the episodes in it, and in each row of a size or bound.
+#: The work of each early search by episodes, which runs if the base scope is far too large. The base
+#: scope and each row of a size or bound get such a search.
 EARLY_EPISODES_WORK = 80_000
-#: The searches for declared limits that no other stage has shown get the work of this many rows.
+#: The searches for the known limits that no other stage has shown get the work of this many rows.
 DECLARED_LIMIT_ROWS = 3
-#: The short look takes a few seconds in all. Its breadth-first searches get up to this share of its
-#: work, and a row gets the last amount.
+#: The short look takes a few seconds in all. These are its total work, the share of that work for
+#: breadth-first searches, and the work for each row.
 LOOK_WORK = 200_000
 LOOK_EXHAUSTIVE_SHARE = 0.7
 LOOK_ROW_WORK = 40_000
@@ -76,9 +82,10 @@ def deep_table(
     """Run a deep check.
 
     Args:
-        base: The plain check, if it has already run.
+        base: The report of the plain check, if that check has already run.
     """
-    # Collections follow the searches, whose tables are in reference cycles.
+    # The tables of a search are in reference cycles, so garbage collections follow the searches.
+    # Freezing the present objects makes those collections faster.
     freeze_present_objects()
     with ExitStack() as stack:
         return _Schedule(stack, space, effort, listener).run(base)
@@ -103,7 +110,7 @@ def effort_of(request: SearchRequest, begun: float, reductions: frozenset[str]) 
     """The effort that the options of a search allow.
 
     Args:
-        begun: The start of their time limit.
+        begun: The `time.monotonic` value at which the time limit began.
     """
     limits = request.limits
     memory = limits.memory or MAX_MEMORY_BYTES
@@ -154,7 +161,7 @@ class _Stages:
         self._ledger.work.begin_stage()
         self._most_crashes.search_own_size(scale * DEEP_WORK.row)
         # After a violation in the base scope, the table lists only findings, so a row gets less.
-        row_work = DEEP_WORK.pair if self._ledger.base_row.has_violation else DEEP_WORK.row
+        row_work = DEEP_WORK.pair if self._ledger.rows.base.has_violation else DEEP_WORK.row
         self._exhaustive.search_rows(scale * row_work, scale * DEEP_WORK.pair)
         self._exhaustive.descend(scale * DEEP_WORK.pair, is_claimed=True)
 
@@ -170,7 +177,7 @@ class _Stages:
         self._exhaustive.search_other_pairs(ROUND_FACTOR * scale * DEEP_WORK.pair)
 
     def take_walks(self, work: int, scale: int) -> None:
-        """The walks get this work, and the episodes as much again."""
+        """Give this work to the walks, and as much again to the episodes."""
         self._ledger.work.begin_stage(scale * work)
         self._walks.search(scale)
         self._ledger.work.begin_stage(scale * work)
@@ -188,7 +195,7 @@ class _Schedule:
 
     def run(self, base: Report | None) -> Table:
         ledger = self._ledger
-        if not ledger.names:
+        if not ledger.claims.names:
             raise UsageError(
                 "a deep check looks for violations, and a reachable property has none: add an invariant"
             )
@@ -197,10 +204,10 @@ class _Schedule:
             base, early_failure = self._begin()
         ledger.add_base(base)
         try:
-            if ledger.open_names and not base.exploration.failure:
-                ledger.add_rows()
+            if ledger.findings.open_names and not base.exploration.failure:
+                ledger.rows.add_variations()
                 if early_failure:
-                    ledger.add_failure(ledger.combinations, *early_failure)
+                    ledger.findings.add_failure(ledger.rows.combinations, *early_failure)
                     ledger.work.limit_after_early_violation()
                 self._search_variations()
             if self._effort.deadline is not None:
@@ -210,24 +217,25 @@ class _Schedule:
         return self._table(base)
 
     def _begin(self) -> tuple[Report, tuple[Trial, TrialResult] | None]:
-        """Search the base scope. If that is far from its end, try episodes around it first.
+        """Search the base scope. If that search is far from its end, try episodes first.
 
-        Returns the search, and the failure because of which it was not continued, if any.
+        Returns the report of the base scope. If the episodes find a failure, the base scope stays
+        incomplete, and that failure is returned too.
         """
         ledger = self._ledger
         base = self._search_base(pauses=True)
         if base.exploration.stopped != StopReason("paused"):
             return base, None
-        # Its tables are in reference cycles.
+        # The tables of the paused search are in reference cycles.
         gc.collect()
         try:
             failure = self._episodes.search_early(EARLY_EPISODES_WORK)
         except KeyboardInterrupt:
             ledger.runner.is_interrupted = True
             return base, None
-        if failure or ledger.is_over():
+        if failure or ledger.trials.is_over():
             return base, failure
-        ledger.activity = BASE_ACTIVITY
+        ledger.progress.activity = BASE_ACTIVITY
         return self._search_base(pauses=False), None
 
     def _search_variations(self) -> None:
@@ -238,7 +246,9 @@ class _Schedule:
             return
         stages.search_first_round()
         scale = 1
-        while self._effort.deadline is not None and not (ledger.is_over() or ledger.has_failure()):
+        while self._effort.deadline is not None and not (
+            ledger.trials.is_over() or ledger.findings.has_failure()
+        ):
             scale *= ROUND_FACTOR
             spent_before = ledger.work.spent
             stages.search_rows(scale)
@@ -250,20 +260,23 @@ class _Schedule:
 
     def _table(self, base: Report) -> Table:
         ledger = self._ledger
-        rows = ledger.final_rows()
+        rows = ledger.rows.final(ledger.majority.excused_findings)
+        observations = ledger.trials.observations
         is_interrupted = ledger.runner.is_interrupted
-        table = Table(self._space, base, rows, [*ledger.names], is_interrupted=is_interrupted)
-        if livelocks := self._ledger.livelocks:
+        table = Table(
+            self._space, base, rows, [*ledger.claims.names], is_interrupted=is_interrupted
+        )
+        if livelocks := observations.livelocks:
             table.livelock_scopes = {trial.scope for trial in livelocks}
             plan = self._space.plan(livelocks[0].scope, livelocks[0].properties)
             options = ["=".join(prop.options) for prop in plan.properties]
             command = self._space.command(livelocks[0].scope, options)
             table.notes.append(f"to see a possible livelock: {command}")
-        properties = self._ledger.claim.properties(base.plan)
-        # One that has never needed a majority has been searched without that assumption.
-        weakened = [prop for prop in properties if not ledger.is_strict(prop.name)]
-        table.caveats += caveats(base.plan, properties, weakened, ledger.limited)
-        if ledger.has_untested_retries:
+        properties = self._ledger.claims.claim.properties(base.plan)
+        # A property that has never needed a majority has been searched without that assumption.
+        weakened = [prop for prop in properties if not ledger.majority.is_strict(prop.name)]
+        table.caveats += caveats(base.plan, properties, weakened, observations.limited)
+        if observations.has_untested_retries:
             table.caveats.append(
                 Assumption("not checked", "in some scopes, a retry that never succeeds")
             )
@@ -271,18 +284,22 @@ class _Schedule:
             table.notes += majority_notes(base.plan, weakened)
         table.link_caveats += self._link_caveats(table)
         optional = self._space.optional_properties(base.plan)
-        if omitted := [prop.name for prop in optional if self._ledger.claim.is_left_out(prop)]:
+        if omitted := [
+            prop.name for prop in optional if self._ledger.claims.claim.is_left_out(prop)
+        ]:
             table.notes.append(f"not claimed with these options, so left out: {', '.join(omitted)}")
         if table.failures:
-            self._ledger.combinations.reason = "skipped after the violation"
-        elif silent := base.silent_handlers(self._ledger.fired):
+            self._ledger.rows.combinations.reason = "skipped after the violation"
+        elif silent := base.silent_handlers(observations.fired):
             table.notes.append(f"never happened in any search: {', '.join(silent)}")
-        if ledger.rows and (unvaried := unvaried_bounds(self._space, [*ledger.rows])):
+        if ledger.rows.by_variation and (
+            unvaried := unvaried_bounds(self._space, [*ledger.rows.by_variation])
+        ):
             table.notes.append(f"bounds that were not varied: {', '.join(unvaried)}")
         return table
 
     def _link_caveats(self, table: Table) -> list[Assumption]:
-        """The losses that the rows without a violation leave out."""
+        """The losses of messages that the rows without a violation leave out."""
         base = self._space.environment
         scopes = [row.held for row in table.rows if row.held is not None]
         scopes += [scope for row in table.rows for scope in row.sampled]
@@ -298,9 +315,10 @@ class _Schedule:
         return sorted(notes)
 
     def _search_base(self, *, pauses: bool) -> Report:
-        """Search as the plain command does. With a time limit, half of it is left for the rest.
+        """Search the base scope as a plain check does, for at most half of any time limit.
 
-        pauses: whether it ends where the plain command would begin to take episodes.
+        Args:
+            pauses: Whether the search ends where a plain check would begin to take episodes.
         """
         engine, reductions, memory, seconds = self._ledger.runner.resources()
         limits = Limits(memory=memory, work=BASE_WORK)
@@ -314,4 +332,4 @@ class _Schedule:
             episodes="only" if pauses else "also",
         )
         plan = attrs.evolve(self._space.plan(TrialScope()), request=request)
-        return check(plan, lambda counts: self._ledger.tick())
+        return check(plan, lambda counts: self._ledger.progress.tick())

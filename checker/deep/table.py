@@ -14,7 +14,7 @@ from splitbrain.deep.coverage import coverage, pass_text
 from splitbrain.deep.findings import DeepFinding
 from splitbrain.deep.rows import COMBINATIONS, DeepRow
 from splitbrain.deep.space import Space, TrialScope
-from splitbrain.deep.wording import failure_text, row_detail
+from splitbrain.deep.wording import JSON_WORDS, RowWords, failure_text, row_detail
 from splitbrain.errors import INTERRUPTED, ModelError
 from splitbrain.search.monitor import Verdict
 from splitbrain.traces.assumptions import Assumption, in_order, prose
@@ -25,17 +25,17 @@ Conclusion = Literal["passed", "violated", "error", "vacuous", "undetermined"]
 
 @attrs.define
 class Table:
-    """All rows. The first is the base scope."""
+    """The rows and notes of a finished deep check. The first row is the base scope."""
 
     space: Space
     base: Report
     rows: list[DeepRow]
-    #: The names of the properties that can be violated, including optional ones.
+    #: The names of the properties that can be violated, including the optional properties.
     properties: list[str]
     notes: list[str] = attrs.field(factory=list)
     #: What the rows without a violation do not show.
     caveats: list[Assumption] = attrs.field(factory=list)
-    #: The losses that those rows leave out. A report names them beside any verdict.
+    #: The losses of messages that those rows leave out. A report names these losses beside any verdict.
     link_caveats: list[Assumption] = attrs.field(factory=list)
     is_interrupted: bool = False
     #: The scopes in which some runs never become quiescent.
@@ -43,7 +43,7 @@ class Table:
 
     @property
     def findings(self) -> list[DeepFinding]:
-        """Each finding once, with the worst first."""
+        """All findings without repetition, with the worst finding first."""
         distinct = dict.fromkeys(finding for row in self.rows for finding in row.findings)
         return sorted(distinct, key=lambda finding: finding.order)
 
@@ -54,12 +54,12 @@ class Table:
 
     @property
     def doubts(self) -> list[DeepFinding]:
-        """The unconfirmed ones."""
+        """The findings within the claim that the check could not confirm."""
         return [finding for finding in self.findings if finding.doubt]
 
     @property
     def blocking_doubts(self) -> list[DeepFinding]:
-        """Those that prevent a pass."""
+        """The doubts that prevent a pass."""
         return [finding for finding in self.doubts if finding.prevents_pass]
 
     @property
@@ -75,9 +75,10 @@ class Table:
 
     @property
     def base_verdict(self) -> Verdict:
-        """That of the plain check, unless only faults or requests make the model take a step.
+        """The verdict of the plain check, unless only faults or requests make the model take a step.
 
-        A failover has nothing to do in the base scope. A row holds only if the model has acted there.
+        A failover, for example, has nothing to do in the base scope. Its base verdict is "holds" if
+        some claimed row holds, because a row holds only if the model has acted in that row.
         """
         is_idle = all(result.reason == NO_STEP for result in self.base.results)
         if is_idle and any(row.is_claimed and row.grade is Grade.HOLDS for row in self.rows):
@@ -86,7 +87,7 @@ class Table:
 
     @property
     def verdict(self) -> Conclusion:
-        """It is "passed" if the base scope holds, and no search has evidence against the claim."""
+        """The verdict, which is "passed" if the base scope holds and nothing contradicts the claim."""
         if any(not finding.is_error for finding in self.failures):
             return "violated"
         if self.failures or any(row.error and row.is_error_claimed for row in self.rows):
@@ -119,17 +120,18 @@ class Table:
         """A finding as a clause: "one_leader fails with a crash and a restart"."""
         return failure_text(self.space, finding)
 
-    def detail(self, row: DeepRow) -> str:
+    def detail(self, row: DeepRow, words: RowWords = JSON_WORDS) -> str:
         """The scope or the reason that goes with the grade of a row."""
-        text = row_detail(self.space, row)
+        text = row_detail(self.space, row, words)
         if row.grade is Grade.HOLDS and row.held in self.livelock_scopes:
             return f"{text}; some runs never settle"
         return text
 
-    def assumptions(self) -> list[Assumption]:
+    def assumptions(self, words: RowWords = JSON_WORDS) -> list[Assumption]:
         """The conditions of the verdict."""
         if self.failures:
-            # Beyond the base scope, the check turns the detector on unless that was ruled out.
+            # Beyond the base scope, the check turns the failure detector on, unless the model or the
+            # user has turned it off.
             is_unnoticed = self.rows[0].has_violation and self.base.plan.lacks_detector
             texts = [outside_bound(each.report, each.result) for each in self.failures]
             outside = [Assumption("scope", text) for text in dict.fromkeys(texts) if text]
@@ -139,18 +141,18 @@ class Table:
         if self.base_verdict is not Verdict.HOLDS:
             return in_order(self.link_caveats)
         rules = [each for each in scope_of(self.base.plan) if each.kind == "assumes"]
-        found = [*coverage(self.space, self.rows), *rules, *self.caveats, *self.link_caveats]
+        found = [*coverage(self.space, self.rows, words), *rules, *self.caveats, *self.link_caveats]
         if self.livelock_scopes:
             found.append(unsettled_runs("@at_rest properties"))
         return in_order(found)
 
-    def conclusion(self) -> str:
-        """The outcome and its conditions in sentences, where no table shows them."""
-        conditions = self.assumptions() if self.verdict in ("passed", "violated") else []
+    def conclusion(self, words: RowWords = JSON_WORDS) -> str:
+        """The outcome and its conditions in sentences, for a caller that shows no table."""
+        conditions = self.assumptions(words) if self.verdict in ("passed", "violated") else []
         return f"{self.outcome()} {prose(conditions)}".rstrip()
 
     def headline(self) -> str:
-        """The sentences after the verdict. If they would be long, they refer to the report."""
+        """The sentences after the verdict. A long outcome is replaced by a reference to the report."""
         text = self.outcome()
         if is_short(self.verdict, text):
             return text
@@ -160,7 +162,7 @@ class Table:
             return "The model is invalid in some scope, as shown above."
         if self.blocking_doubts:
             return "No violation was confirmed, but a property may fail, as shown above."
-        return "No violation was found, but some scopes are undecided or untested, as shown above."
+        return "No violation was found, but some rows are undetermined or vacuous, as shown above."
 
     def outcome(self) -> str:
         """The result in full sentences."""

@@ -5,24 +5,26 @@ from collections.abc import Collection, Mapping
 from itertools import count
 from typing import TypeVar
 
-from splitbrain.deep.ledger import Ledger, Names
+from splitbrain.deep.ledger import Ledger
+from splitbrain.deep.scope_claims import Names
 from splitbrain.deep.space import Space, TrialScope
-from splitbrain.deep.trials import SETUP_WORK, Trial, TrialResult
+from splitbrain.deep.trials import SETUP_WORK, Trial, TrialOutcome, TrialResult
 from splitbrain.deep.variations import OWN_FAULTS, Variation, scope_with
 from splitbrain.deep.walk_scopes import FAULT_COUNT, WalkScope, WalkScopes
 from splitbrain.search.hunt.strategies.mix import hunt_seed
 
-#: The least work of a hunt. It allows a few hundred short walks; fewer do not show what is rare.
+#: The least work of a hunt. It allows a few hundred short walks, and fewer walks do not show which
+#: states are rare.
 MIN_WORK = 25_000
-#: The work of all hunts with unclaimed faults. It is exceeded if many declared limits are still to
-#: be shown.
+#: The work of all hunts with unclaimed faults. The hunts exceed it if many declared known limits have
+#: no run yet.
 UNCLAIMED_WORK = 100_000
 
 T = TypeVar("T")
 
 
 def shares_of(work: float, weights: Mapping[T, float]) -> dict[T, int]:
-    """Divide work among scopes. If it does not suffice for all, those of the least weight get none."""
+    """Divide work among scopes by weight. If the work is too little, the lightest scopes get none."""
     scopes = sorted(weights, key=lambda each: weights[each], reverse=True)
     while scopes and work * weights[scopes[-1]] < MIN_WORK * sum(weights[s] for s in scopes):
         scopes.pop()
@@ -31,26 +33,32 @@ def shares_of(work: float, weights: Mapping[T, float]) -> dict[T, int]:
 
 
 class Walks:
-    """Runs hunts with a limit on their work."""
+    """Runs hunts, each with a budget of work."""
 
     def __init__(self, space: Space, ledger: Ledger) -> None:
         self._space = space
         self._ledger = ledger
         self._numbers = count()
-        #: How often the walks in each scope have come to their own end, as when they show nothing new.
+        #: For each scope, how many hunts have ended before they spent their work, as when they show
+        #: nothing new.
         self._completions = Counter[WalkScope]()
         #: The scopes that cannot be searched any further.
         self._closed: set[TrialScope] = set()
 
     def search(self, scale: int) -> None:
-        """Spend the remaining work within the claim, unless the walks show nothing new.
+        """Spend the remaining work within the claim, until the walks show nothing new.
 
-        scale: by how much a time limit has raised the work of a check.
+        Args:
+            scale: The factor by which a time limit has raised the work of the check.
         """
         ledger = self._ledger
-        if ledger.is_over() or not ledger.open_names or ledger.work.remaining < MIN_WORK:
+        if (
+            ledger.trials.is_over()
+            or not ledger.findings.open_names
+            or ledger.work.remaining < MIN_WORK
+        ):
             return
-        ledger.activity = "guided walks"
+        ledger.progress.activity = "guided walks"
         weights = WalkScopes(self._space, ledger).weighted()
         while trials := self._divide_work(weights, scale):
             for index, (trial, walk_scope) in enumerate(trials.items()):
@@ -58,7 +66,7 @@ class Walks:
                 if result is None:
                     return
                 self._add_result(trial, result)
-                if result.violated:
+                if result.outcome is TrialOutcome.VIOLATED:
                     # The remaining work and the open properties have changed.
                     break
                 if result.work - SETUP_WORK < trial.work:
@@ -79,7 +87,7 @@ class Walks:
         return bool(self._open(each.names)) and not is_finished
 
     def _open(self, names: Names) -> Names:
-        return tuple(name for name in names if not self._ledger.is_violated(name))
+        return tuple(name for name in names if not self._ledger.findings.is_violated(name))
 
     def _trial(
         self, scope: TrialScope, names: Names, work: int, *, has_restarts: bool = True
@@ -89,31 +97,34 @@ class Walks:
 
     def _add_result(self, trial: Trial, result: TrialResult) -> None:
         ledger = self._ledger
-        finding = ledger.add_failure(ledger.combinations, trial, result)
+        finding = ledger.findings.add_failure(ledger.rows.combinations, trial, result)
         if finding and not finding.is_error:
             return
-        if result.violated or result.error or result.refusal or result.is_complete:
+        if result.has_failed or result.outcome is TrialOutcome.REFUSED or result.is_complete:
             self._closed.add(trial.scope)
             return
-        ledger.combinations.add_sample(trial, result)
+        ledger.rows.combinations.add_sample(trial, result)
         plan = self._space.plan(trial.scope)
-        for variation, row in ledger.rows.items():
-            claimed = {*ledger.row_split(variation).claimed}
+        for variation, row in ledger.rows.by_variation.items():
+            claimed = {*ledger.claims.row_split(variation).claimed}
             if claimed and claimed <= {*trial.properties} and variation.is_in(plan):
                 row.add_sample(trial, result)
 
     def search_beyond_claim(self, inert: Collection[Variation]) -> None:
-        """Look for the limits that the exhaustive searches were too small to show.
+        """Look for the known limits that the breadth-first searches were too small to show.
 
-        inert: the faults that have made no difference in those.
+        Args:
+            inert: The faults that have made no difference in the breadth-first searches.
         """
         ledger = self._ledger
-        if ledger.has_failure():
+        if ledger.findings.has_failure():
             return
-        ledger.activity = "guided walks beyond the claim"
-        rows = [each for each in ledger.rows if ledger.row_split(each).unclaimed]
-        rows = [each for each in rows if not ledger.rows[each].findings]
-        unfinished = [each for each in rows if not ledger.rows[each].is_exhausted]
+        ledger.progress.activity = "guided walks beyond the claim"
+        rows = [
+            each for each in ledger.rows.by_variation if ledger.claims.row_split(each).unclaimed
+        ]
+        rows = [each for each in rows if not ledger.rows.by_variation[each].findings]
+        unfinished = [each for each in rows if not ledger.rows.by_variation[each].is_exhausted]
         # The author expects these rows to fail, so "holds" for two nodes would mislead most.
         declared = [*filter(self._has_declared_limit, unfinished)]
         choices = [(each, [each, OWN_FAULTS]) for each in unfinished if each not in declared]
@@ -125,43 +136,51 @@ class Walks:
         trials = {}
         for variation, variations in choices:
             scope = scope_with(self._space, variations)
-            if names := ledger.split(scope).unclaimed:
+            if names := ledger.claims.split(scope).unclaimed:
                 work = max(UNCLAIMED_WORK // len(choices), MIN_WORK)
                 trials[self._trial(scope, names, work)] = variation
         self._sample_rows(trials)
 
     def _has_declared_limit(self, variation: Variation) -> bool:
         ledger = self._ledger
-        plan = self._space.plan(ledger.row_scope(variation))
-        return any(ledger.claim.declared_limit(plan, name) for name in ledger.names)
+        plan = self._space.plan(ledger.claims.row_scope(variation))
+        return any(ledger.claims.claim.declared_limit(plan, name) for name in ledger.claims.names)
 
     def _larger_cluster(self) -> Variation | None:
         ledger = self._ledger
-        larger = (each for each in ledger.rows if (each.nodes or 0) > self._space.protocol.nodes)
-        return next((each for each in larger if ledger.row_split(each).claimed), None)
+        larger = (
+            each
+            for each in ledger.rows.by_variation
+            if (each.nodes or 0) > self._space.protocol.nodes
+        )
+        return next((each for each in larger if ledger.claims.row_split(each).claimed), None)
 
     def sample_unsearched_rows(self) -> None:
-        """A check passes only if each claimed row has some result, so this ignores the work."""
+        """Hunt in each claimed row that has no result yet.
+
+        A check passes only if each claimed row has some result, so this method ignores the remaining
+        work.
+        """
         ledger = self._ledger
         trials = {}
-        for variation, row in ledger.rows.items():
-            names = ledger.row_split(variation).claimed
-            if names and row.is_unsearched and not ledger.has_failure():
-                trials[self._trial(ledger.row_scope(variation), names, MIN_WORK)] = variation
+        for variation, row in ledger.rows.by_variation.items():
+            names = ledger.claims.row_split(variation).claimed
+            if names and row.is_unsearched and not ledger.findings.has_failure():
+                trials[self._trial(ledger.claims.row_scope(variation), names, MIN_WORK)] = variation
         self._sample_rows(trials)
 
     def _sample_rows(self, trials: dict[Trial, Variation]) -> None:
         ledger = self._ledger
         for index, (trial, variation) in enumerate(trials.items()):
-            row = ledger.rows[variation]
-            if row.findings or ledger.has_failure():
+            row = ledger.rows.by_variation[variation]
+            if row.findings or ledger.findings.has_failure():
                 continue
             result = ledger.run(trial, [*trials][index + 1 :])
             if result is None:
                 return
-            if finding := ledger.add_failure(row, trial, result):
-                ledger.show_in_row(variation, finding)
-            elif result.refusal:
-                row.refuse(result.refusal)
+            if finding := ledger.findings.add_failure(row, trial, result):
+                ledger.rows.repeat_in_row(variation, finding)
+            elif result.outcome is TrialOutcome.REFUSED:
+                row.refuse(result.reason)
             else:
                 row.add_sample(trial, result)

@@ -3,6 +3,7 @@
 import re
 from collections import Counter
 from collections.abc import Iterator, Sequence
+from typing import NamedTuple
 
 from splitbrain.checks.grades import Grade
 from splitbrain.checks.plan import Plan
@@ -19,6 +20,20 @@ from splitbrain.spec.protocol import Protocol
 from splitbrain.traces.scope import amount, budget_words, counted, listed
 
 
+class RowWords(NamedTuple):
+    """The words in which the text of a report differs from its JSON."""
+
+    #: The word for a property or a row that a search could not decide.
+    undetermined: str
+    #: The words before the reason of a refused row. The text shows such a row as undetermined.
+    refused: str
+
+
+TEXT_WORDS = RowWords("undetermined", "cannot be tried: ")
+#: The values in JSON keep their earlier wording, and a row's `grade` says whether it was refused.
+JSON_WORDS = RowWords("undecided", "")
+
+
 def changes_in(space: Space, scope: TrialScope) -> str:
     """All faults of a scope, and the bounds and rules in which it differs from the base scope."""
     plan = space.plan(scope)
@@ -31,7 +46,7 @@ def changes_in(space: Space, scope: TrialScope) -> str:
 
 
 def causes_of(space: Space, finding: DeepFinding) -> str:
-    """What a shrunk violation needs, as in "a crash and a restart"; "" if nothing."""
+    """What a shrunk violation needs, as in "a crash and a restart", or "" if it needs nothing."""
     scope = finding.scope
     plan = space.plan(scope)
     faults = [_with_article(words) for words in _fault_words(plan, TrialScope())]
@@ -54,7 +69,7 @@ def failure_text(space: Space, finding: DeepFinding) -> str:
     return f"{subject} with {causes}" if causes else f"{subject} without any fault"
 
 
-def row_detail(space: Space, row: DeepRow) -> str:
+def row_detail(space: Space, row: DeepRow, words: RowWords = TEXT_WORDS) -> str:
     """The scope or the reason that goes with the grade of a row."""
     if row.grade is Grade.HOLDS:
         assert row.held is not None
@@ -62,12 +77,13 @@ def row_detail(space: Space, row: DeepRow) -> str:
         if row.held == TrialScope() and row.name != BASE:
             text = "within the base scope"
         if row.undecided:
-            text += f"; undecided: {listed(row.undecided)}"
+            text += f"; {words.undetermined}: {listed(row.undecided)}"
         if row.exempt:
             text += f"; never required: {listed(row.exempt)}"
         return text + _full_size_text(row)
     if row.grade is Grade.SAMPLED and row.full_size:
-        # The walks have had more faults, so their scope must not stand beside the depth.
+        # The walks have had more faults than the search with the depth, so their scope must not stand
+        # beside that depth.
         text = _scope_text(space, row.full_size.scope) + _full_size_text(row)
         return f"{text}; also {counted(row.walks, 'walks')}" if row.walks else text
     if row.grade is Grade.SAMPLED:
@@ -77,7 +93,7 @@ def row_detail(space: Space, row: DeepRow) -> str:
         return row.error.partition("\n")[0]
     if finding and not (finding.limit and row.name == COMBINATIONS):
         return failure_text(space, finding)
-    return row.reason
+    return words.refused + row.reason if row.grade is Grade.REFUSED else row.reason
 
 
 def _full_size_text(row: DeepRow) -> str:
@@ -110,7 +126,7 @@ def _scope_text(space: Space, scope: TrialScope) -> str:
 
 
 def cluster_text(protocol: Protocol) -> str:
-    """Its size, as in "3 nodes" or "2 data + 1 witness nodes"."""
+    """The size of a cluster, as in "3 nodes" or "2 data + 1 witness nodes"."""
     counts = Counter(id.kind for id in protocol.processes())
     if len(counts) == 1:
         return amount(counts.total(), "nodes")
@@ -118,7 +134,7 @@ def cluster_text(protocol: Protocol) -> str:
 
 
 def majority_notes(plan: Plan, properties: Sequence[Property]) -> Iterator[str]:
-    """Tells which of these properties need a majority, and of whom."""
+    """Yield the notes that say which of these properties need a majority, and of which voters."""
     quorum = Quorum.of(plan.protocol)
     names = [prop.name for prop in properties if can_be_excused(plan, prop)]
     if not (names and quorum.groups):
@@ -155,7 +171,11 @@ def _rule_words(space: Space, plan: Plan) -> Iterator[str]:
 
 
 def _bound_words(space: Space, scope: TrialScope, plan: Plan, *, lower: bool) -> Iterator[str]:
-    """lower: whether to include the bounds that are lower than in the base scope."""
+    """Yield the words for the bounds in which a scope differs from the base scope.
+
+    Args:
+        lower: Whether to include the bounds that are lower than in the base scope.
+    """
     requests = total(plan.environment.budget.requests)
     usual = total(space.environment.budget.requests)
     if requests > usual or (lower and requests < usual):
