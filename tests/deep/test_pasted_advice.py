@@ -246,8 +246,8 @@ class Author:
                 return Evidence.VIOLATION
             has_faults = any(finding.faults <= run.faults for run in runs)
             is_same = re.search(bug.needs, finding.command) if bug.needs else has_faults
-            prevents_pass = finding.label == "unknown" and code == UNDETERMINED
-            if prevents_pass or (finding.label == "limit" and is_same):
+            prevents_pass = finding.label == "undetermined" and code == UNDETERMINED
+            if prevents_pass or (finding.label == "known limit" and is_same):
                 found = max(found, self._repeated(bug, finding))
         return found
 
@@ -263,7 +263,7 @@ class Author:
 def runs_of(bug, report):
     """The findings that the advice of a report answers."""
     findings = findings_in(report, bug.prop)
-    return [each for each in findings if each.label != "limit"] or findings
+    return [each for each in findings if each.label != "known limit"] or findings
 
 
 def pasted(bug, advice):

@@ -276,7 +276,7 @@ def advice_in(report):
 class Finding:
     """A run in the report of a deep check."""
 
-    #: "violated", "limit" or "unknown".
+    #: "violated", "known limit" or "undetermined".
     label: str
     #: The arguments of its printed command.
     command: str
@@ -291,5 +291,5 @@ class Finding:
 
 def findings_in(report, prop):
     """The findings about one property."""
-    pattern = rf"^(violated|limit|unknown): {prop} .*\n  splitbrain (.*)"
+    pattern = rf"^(violated|known limit|undetermined): {prop} .*\n  splitbrain (.*)"
     return [Finding(*match.groups()) for match in re.finditer(pattern, report, re.MULTILINE)]

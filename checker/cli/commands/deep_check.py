@@ -46,7 +46,7 @@ from splitbrain.deep.schedule import (
 )
 from splitbrain.deep.space import Space, TrialScope
 from splitbrain.deep.table import Table
-from splitbrain.deep.wording import failure_text, row_detail
+from splitbrain.deep.wording import TEXT_WORDS, failure_text, row_detail
 from splitbrain.errors import UsageError
 from splitbrain.runs.comparison import record_compared
 from splitbrain.search.sources import is_shipped
@@ -58,7 +58,6 @@ from splitbrain.traces.naming import rename, role_names
 from splitbrain.traces.text import StepListing
 from splitbrain.traces.trace import Trace
 
-_CELLS = CELLS | {Grade.HOLDS: Text("holds", "green"), Grade.BUG: Text("violated", "bold red")}
 #: The least time limit that a pass offers.
 _LONGER_SECONDS = 600
 _COLOURS = {"passed": "green", "violated": "red", "error": "red"}
@@ -98,7 +97,7 @@ def _announce(status: StatusLine, space: Space, finding: DeepFinding) -> None:
 def _show_row(status: StatusLine, space: Space, row: DeepRow) -> None:
     """A larger scope may still change a row, so the table at the end repeats it."""
     status.clear()
-    line = f"so far: {row.title}: {_CELLS[row.grade]} ({row_detail(space, row)})"
+    line = f"so far: {row.title}: {CELLS[row.grade]} ({row_detail(space, row)})"
     click.echo(printable(line), err=True)
 
 
@@ -136,7 +135,7 @@ def _print_text(
     grid.columns[0].no_wrap = True
     grid.columns[2].overflow = "fold"
     for row in table.rows:
-        grid.add_row(Text(printable(row.title)), _CELLS[row.grade], Text(_detail(table, row)))
+        grid.add_row(Text(printable(row.title)), CELLS[row.grade], Text(_detail(table, row)))
     console.print(grid)
     for finding in table.findings:
         _print_finding(console, table, finding)
@@ -168,7 +167,7 @@ def _print_text(
     # Failures and doubts are already shown in full.
     is_shown = table.failures or table.blocking_doubts or headline == table.outcome()
     rows = [] if is_shown else [("result", table.outcome())]
-    print_assumptions(console, table.assumptions(), rows, _longer_check(table))
+    print_assumptions(console, table.assumptions(TEXT_WORDS), rows, _longer_check(table))
     print_verdict_line(console, table.verdict, colour, headline)
 
 
@@ -200,16 +199,16 @@ def _goal_advice(table: Table) -> list[str]:
 
 
 def _detail(table: Table, row: DeepRow) -> str:
-    detail = table.detail(row)
+    detail = table.detail(row, TEXT_WORDS)
     if not row.is_claimed and row.grade not in (Grade.LIMIT, Grade.BUG):
         detail += "; not claimed"
     return printable(detail)
 
 
 def _print_finding(console: Console, table: Table, finding: DeepFinding) -> None:
-    label = ("\nlimit: ", "bold yellow") if finding.limit else ("\nviolated: ", "bold red")
+    label = ("\nknown limit: ", "bold yellow") if finding.limit else ("\nviolated: ", "bold red")
     if finding.doubt:
-        label = ("\nunknown: ", "bold yellow")
+        label = ("\nundetermined: ", "bold yellow")
     text = f"{table.failure_text(finding)}. {finding.limit or finding.doubt}".strip()
     console.print(Text.assemble(label, printable(text)))
     if finding.is_error:
