@@ -72,9 +72,15 @@ def blind_to_loss(plan: Plan, properties: Iterable[Property]) -> list[str]:
 
     Such a network loses a message by never delivering it. That suffices for an invariant, but the
     message can still arrive, so it helps to reach a goal and keeps the cluster from coming to rest.
+    It does not suffice for an invariant either if timers or the healing of a partition wait until
+    the message has arrived.
     """
-    if plan.environment.network != "set":
+    environment = plan.environment
+    if environment.network != "set":
         return []
+    if environment.timing == "synchronous" or environment.heals_at_rest:
+        # Further runs cannot refute a `reachable` property.
+        return [prop.name for prop in properties if prop.kind != "reachable"]
     return [prop.name for prop in properties if prop.is_progress or prop.kind == "at_rest"]
 
 

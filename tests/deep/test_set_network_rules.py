@@ -69,6 +69,33 @@ def test_an_invariant_holds_under_loss():
     assert sb.deep_check(model, **NO_OUTAGES).grades["drops"] is Grade.HOLDS
 
 
+@sb.invariant()
+def never_gives_up(nodes):
+    return nodes[1].heard or not nodes[0].heard
+
+
+@sb.tolerates(bounds={"nodes": ()})
+@frozen
+class Impatient(type(sending_once(never_gives_up))):
+    environment = sb.Environment(network="set", timing="synchronous")
+
+    @sb.timeout(when=lambda s: s.sent)
+    def assume_it_was_heard(self, s):
+        return sb.Outcome(evolve(s, heard=True))
+
+
+def test_an_invariant_does_not_hold_under_loss_if_timers_wait_for_every_message():
+    assert sb.check(Impatient(), network="bag", drops=1).verdict == "violated"
+    assert "connected nodes, for never_gives_up" in conditions(sb.check(Impatient()))
+    assert sb.deep_check(Impatient(), **NO_OUTAGES).grades["drops"] is Grade.UNDETERMINED
+
+
+@pytest.mark.parametrize(("heal", "is_named"), [("any", False), ("at-rest", True)])
+def test_a_healing_that_waits_for_every_message_hides_losses_too(heal, is_named):
+    text = conditions(sb.check(Safety(), partitions=1, heal=heal))
+    assert ("connected nodes, for was_sent" in text) == is_named
+
+
 Goal = type(sending_once(sb.at_rest()(arrives)))
 Safety = type(sending_once(sb.invariant()(was_sent)))
 
