@@ -405,6 +405,12 @@ def survival(names: str) -> str:
     return table(["fault", *map(code, reports)], rows) + "\n" + "".join(reasons)
 
 
+def losses(path: str) -> str:
+    """Write when a message can be lost."""
+    program = runpy.run_path(str(PAGES / path))
+    return table((*program["SETTINGS"], *program["SITUATIONS"]), program["merged_rows"]())
+
+
 def textbook(path: str) -> str:
     """Write the known results of the textbook's algorithms."""
     rows = []
@@ -425,7 +431,7 @@ PARTS = {
     for part in (
         settings, rules, totals, claim, commands, output,
         counterexample, diagram, ordinary, guesses, causes, denials,
-        messages, combinations, source, start, survival, overview, textbook,
+        messages, combinations, source, start, survival, overview, textbook, losses,
     )
 }  # fmt: skip
 
@@ -435,7 +441,7 @@ def made(page: str, search: bool = False) -> str:
 
     def part(match: re.Match[str]) -> str:
         name, argument = match[2], match[3]
-        if name in ("output", "survival") and not search:
+        if name in ("output", "survival", "losses") and not search:
             return match[0]
         content = (
             MODEL_PARTS[name](find(argument)) if name in MODEL_PARTS else PARTS[name](argument)

@@ -4,11 +4,17 @@ from collections.abc import Collection, Iterator, Sequence
 
 import attrs
 
-from splitbrain.checks.link_caveats import loss_caveats, spared_messages, untried_losses
+from splitbrain.checks.link_caveats import (
+    covered_losses,
+    loss_caveats,
+    narrower_rules,
+    spared_messages,
+    untried_losses,
+)
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.planner import is_allowed
 from splitbrain.checks.report import Report, Result
-from splitbrain.checks.scope_words import own_crashes, searched_plan, size_and_bounds
+from splitbrain.checks.scope_words import own_crashes, searched_plan, size_and_bounds, usual_scope
 from splitbrain.errors import CallError
 from splitbrain.search.failure import NO_FAILURE
 from splitbrain.search.livelock import Unsought
@@ -47,7 +53,12 @@ def scope_of(plan: Plan, *, keeps_spread: bool = True) -> list[Assumption]:
     if text := plan.subject.scope_text():
         return [Assumption("scope", text)]
     size = size_and_bounds(plan, keeps_spread=keeps_spread)
-    return [*scope_assumptions(plan.scope(), size), *_assumed_faults(plan)]
+    return [
+        *scope_assumptions(usual_scope(plan), size),
+        *(Assumption("scope", text) for text in narrower_rules(plan).values()),
+        *covered_losses(plan),
+        *_assumed_faults(plan),
+    ]
 
 
 def _assumed_faults(plan: Plan) -> Iterator[Assumption]:

@@ -1,9 +1,17 @@
-"""Says which messages the crashes and partitions of a search cannot lose."""
+"""Says which messages a search can lose, and which losses it has not checked.
+
+The two statements must not overlap. For example, a set network covers every loss for an invariant, but
+none for a liveness property. A check of both therefore does not say that "messages may be lost". It
+says that losses are covered except for the liveness property, and lists those losses as not checked.
+"""
 
 from collections.abc import Iterable, Iterator
 
+import attrs
+
 from splitbrain.checks.plan import Plan
-from splitbrain.spec.properties import Property
+from splitbrain.semantics.shares import is_unlimited
+from splitbrain.spec.properties import Property, assumptions_of
 from splitbrain.traces.assumptions import Assumption
 from splitbrain.traces.scope import listed
 
@@ -36,8 +44,62 @@ def assumes_clean_crashes(plan: Plan) -> bool:
     return is_clean and plan.depends_on_crash_mode
 
 
+def narrower_rules(plan: Plan) -> dict[str, str]:
+    """The exact words for each rule of `Plan.scope` whose usual words promise more losses than the
+    check has."""
+    environment = plan.environment
+    rules = {}
+    # A deep check lists the losses that declared reliable links rule out, whatever its properties are.
+    if environment.network == "set" and (environment.links == "reliable" or not plan.hides_delays):
+        rules["network"] = "messages may be duplicated and reordered"
+    if environment.has_abrupt_crashes and environment.links == "reliable":
+        rules["crash_mode"] = "a node that never returns may lose messages that it has sent"
+    return rules
+
+
+def covered_losses(plan: Plan) -> Iterator[Assumption]:
+    """Says for which properties a set network covers every loss, unless its usual words do."""
+    if "network" not in narrower_rules(plan) or not _covers_some_property(plan):
+        return
+    text = "the loss of any message is covered"
+    if names := _uncovered_properties(plan):
+        text += f", except for {listed(names)}"
+    yield Assumption("scope", text)
+
+
+def _covers_some_property(plan: Plan) -> bool:
+    """Whether a set network covers every loss for some property that a loss could violate."""
+    if plan.environment.network != "set":
+        return False
+    uncovered = _uncovered_properties(plan)
+    return any(prop.kind != "reachable" and prop.name not in uncovered for prop in plan.properties)
+
+
+def _uncovered_properties(plan: Plan) -> list[str]:
+    """The properties whose check can tell a message that is never delivered from a lost message."""
+    return [
+        prop.name
+        for prop in plan.properties
+        if not attrs.evolve(plan, properties=(prop,)).hides_delays
+    ]
+
+
 def untried_losses(plan: Plan) -> Iterator[Assumption]:
     """Each names an option with which an outage loses further messages."""
+    drops = plan.environment.budget.drops
+    if is_unlimited(drops) and not assumptions_of(plan.protocol):
+        # Any message can be dropped, also during an outage.
+        return
+    exception = ""
+    if drops:
+        exception = ", beyond what --drops allows"
+    elif _covers_some_property(plan):
+        exception = f", for {listed(_uncovered_properties(plan))}"
+    for loss in _outage_losses_left_out(plan):
+        yield loss._replace(text=loss.text + exception)
+
+
+def _outage_losses_left_out(plan: Plan) -> Iterator[Assumption]:
     environment = plan.environment
     if assumes_reliable_links(plan):
         if not environment.has_abrupt_crashes:

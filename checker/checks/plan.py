@@ -19,7 +19,7 @@ from splitbrain.semantics.excuses import as_declared
 from splitbrain.semantics.forms import form_named
 from splitbrain.semantics.outages import Outages, abrupt_crash_can_matter, loss_can_matter
 from splitbrain.semantics.own_environment import own_environment
-from splitbrain.semantics.reductions import Observes, observed_by
+from splitbrain.semantics.reductions import Observes, Reductions, observed_by
 from splitbrain.semantics.shares import Shares
 from splitbrain.semantics.system import System
 from splitbrain.spec.components import parted
@@ -121,6 +121,11 @@ class Plan:
     def depends_on_crash_mode(self) -> bool:
         """Whether abrupt crashes can give another verdict than clean ones."""
         return abrupt_crash_can_matter(self.environment, self.subject.handlers(), self._observed())
+
+    @property
+    def hides_delays(self) -> bool:
+        """Whether the check cannot tell a message that is never delivered from a lost message."""
+        return Reductions(self.environment, self._observed()).hides_delays
 
     def outages(self) -> Outages:
         """Those of its system, which is costly to build."""

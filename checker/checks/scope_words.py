@@ -1,9 +1,11 @@
 """The scope of a check in plain words."""
 
 import re
+from typing import Any
 
 import attrs
 
+from splitbrain.checks.link_caveats import narrower_rules
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.report import Report
 from splitbrain.loading.scope import has_fixed_processes
@@ -43,7 +45,14 @@ def scope_line(plan: Plan, keeps_spread: bool = True) -> str:
     if text := plan.subject.scope_text():
         return text
     size = size_and_bounds(plan, keeps_spread=keeps_spread)
-    return scope_text(plan.scope(), size, has_own_crashes=bool(own_crashes(plan)))
+    usual = scope_text(usual_scope(plan), size, has_own_crashes=bool(own_crashes(plan)))
+    return "; ".join([usual, *narrower_rules(plan).values()])
+
+
+def usual_scope(plan: Plan) -> dict[str, Any]:
+    """The scope without its `narrower_rules`, which have their own words."""
+    narrower = narrower_rules(plan)
+    return {name: value for name, value in plan.scope().items() if name not in narrower}
 
 
 def size_and_bounds(plan: Plan, *, keeps_spread: bool) -> str:

@@ -215,8 +215,8 @@ class Environment(_Fixed):
             or unreachable; see `upon` for one-way partitions. `"eventually-perfect"` can also
             suspect a healthy peer, within `Budget.suspicions`.
         network: `"bag"` reorders messages, and `"fifo"` keeps the order between two processes.
-            `"set"` reorders and duplicates them. There, safety properties also see losses, but
-            liveness, `@recoverable` and `@at_rest` properties assume delivery.
+            `"set"` reorders and duplicates them. The model reference has a table of the losses that
+            each kind of property sees on each network, under "When a message can be lost".
         storage: With `"write-through"`, durable fields are on disk at once. With `"write-back"`,
             they need a flush, which can occur whenever a timeout can, or not before a crash.
             Messages can overtake the flush unless their `Outcome` sets `sync`.

@@ -30,7 +30,7 @@ def test_the_verdict_is_the_last_line(command: Command, tmp_path, options, start
 def test_only_a_maximum_is_called_one(command: Command):
     command("check", "paxos", "--depth", 1)
     assert "\nscope        3 nodes, proposers=2, up to 2 ballots\n" in command.out
-    assert "messages may be lost, duplicated and reordered" in command.out
+    assert "the loss of any message is covered, except for learners_agree" in command.out
     # This maximum applies to each process.
     command("check", "bully", "--depth", 1)
     assert "\nscope        3 nodes, start=settled, elections=1," in command.out
