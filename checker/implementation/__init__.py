@@ -9,7 +9,12 @@ packages know only that model and its `Subject` (`subject.py`).
 
 **States.** A search copies states and returns to them, but a real node can only move forward. A local
 state is therefore just a key, which stands for the inputs that lead to it. To return to a state, a new
-node receives those inputs again. This requires the code to be deterministic.
+node receives those inputs again. For example, one key may stand for "a timeout, and then a vote from
+n2". This requires the code to be deterministic.
+
+The table from keys to inputs belongs to the model instance, so a key means nothing elsewhere. No
+checkpoint and no reduction may therefore use these states. Other packages learn that from the
+capabilities of the `Subject`.
 
 **One step:**
 
@@ -24,6 +29,13 @@ node receives those inputs again. This requires the code to be deterministic.
 node's memory and disk, so equal states merge, and each step builds a new node. Walks and replay use
 `LiveNodes`. Its keys are digests of the inputs, and a node stays alive to receive only the next one.
 
-**Confirmation.** Before a report, `live_run.py` repeats each counterexample on fresh nodes. Before
-"holds", `key_test.py` also tests that inputs which lead to the same key lead to the same behaviour.
+**Walks and replay** get their model from `Subject.for_single_runs()`. In that model, a panic of the
+code is a state, which the property `no_panic` sees. Both `--search random` and `--search hunt` then
+run the walks of `search/hunt/`. A `Mode` says how the two options differ, and `Subject.hunt_scope`
+widens the scope of a hunt. A trace stores its `Harness`: the rules for random numbers and recovery
+under which the code ran.
+
+**Confirmation.** Before a report, `live_run.py` repeats each counterexample on fresh nodes, which stay
+alive for the whole run. Before "holds", `key_test.py` also tests that inputs which lead to the same key
+lead to the same behaviour.
 """

@@ -1,8 +1,20 @@
 """Experimental proofs. They need the extra `proofs`.
 
-`attempt.py` proves an invariant for any number of nodes, with lemmas from a file or from `inference/`.
-`at_rest/` proves a property of quiescent states for one size. "Proved" rests on `trusted/`, on the
-`_validate` of each attempt, and on `scope.py`.
+    model -> audit -> symbolic interpreter -> Encoding -> lemmas -> verify -> ProofReport
+
+For example, a check shows that an election has at most one leader among three nodes. A proof shows it
+for any number of nodes, from lemmas such as "a node votes only once". `attempt.py` takes these steps:
+
+1. It runs an ordinary check, which may already find a violation.
+2. It translates the model to logic, and compares the translation with real steps of the model.
+3. It takes the lemmas from a file, or from `inference/`.
+4. `trusted/` verifies that the lemmas are an inductive invariant which implies the property.
+
+`at_rest/` proves a property of quiescent states for one size instead.
+
+Only `trusted/` decides whether the solver has shown a property, and it imports nothing from the rest of
+this package. "Proved" also rests on the `_validate` of each attempt, which makes the comparison of step
+2, and on `scope.py`, which states what the proof covers.
 """
 
 from splitbrain.proofs.api import prove

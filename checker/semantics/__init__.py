@@ -23,8 +23,26 @@ A `ClusterState` (`state.py`) is immutable, and has four parts:
 
 A fault is a step too. Most change only the `World`, which then disables or enables other steps.
 
+**Lost messages.** Lossy links and abrupt crashes add a step that loses a message, and that spends no
+budget (`outages.py`). The step is omitted if no property can tell a lost message from a delayed
+message.
+
+**Assumptions about faults** (`@assumes`) are evaluated like state constraints, and the table engine
+tabulates them in the same way. They are evaluated in the states before and after each fault.
+
+**Forms of a property** (`forms.py`). Suppose that a model declares a goal `has_leader`. A plan does not
+hold that declaration, but the form that `checks/plan.py:select_properties` derives from it.
+`Property.declared` leads back to the declaration. There are these forms:
+
+- If the goal declares `holds=`, every check exempts the states in which the goal is not required
+  (`excuses.py`).
+- A deep check first requires an undeclared property in every run. It reports the first failure without
+  a majority, and exempts later failures without a majority. The form with that exemption is named
+  `has_leader_with_majority`.
+- `has_leader_stays_reachable` is the same goal as a recoverable property.
+
 A reduction that changes the transition system declares what it hides (`reductions.py`), and is off if
-a property observes that. `watchdog.py` stops a search at a limit, even inside a handler.
+a property observes that. `watchdog.py` stops a search at a resource limit, even inside a handler.
 """
 
 from types import ModuleType

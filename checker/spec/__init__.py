@@ -18,8 +18,19 @@ property serves many models. The kinds of properties are:
 - linearizability of clients' operations (`clients.py`, `objects.py`, `linearization.py`).
 
 Real code is checked as a model too. Other packages ask a `Subject` (`subject.py`) what they may do with
-it, and a `Harness` (`harness.py`) records the rules under which it ran. `ownership.py` tells
-the user's code from libraries.
+it, and a `Harness` (`harness.py`) records the rules under which it ran.
+
+**Linearizability** needs no search of its own. The calls of a node's clients and their answers are part
+of its local state and its view, and a history variable puts them in order. Linearizability is therefore
+an ordinary invariant in every kind of search.
+
+**Whose code a module is** is decided in `ownership.py`. A module belongs to the standard library, the
+engine, the shipped models, the user or a library. For example, a user's model still counts as the
+user's code after `pip install` has put it among the libraries, because the packages that define a
+model's classes and properties are the user's wherever they are installed. Each guard that inspects
+code, such as the fingerprint of a model, names the kinds of owner whose modules it reads. There are
+two exceptions. Proofs and `checks/confirmation/set_order/` have their own lists of trusted modules,
+and the check of a lock goes only by the location of a file.
 
 Users import all of this from `splitbrain`. `models/two_phase_commit/model.py` is a short example.
 """

@@ -1,7 +1,15 @@
 """The table engine: a compiled search over states packed into rows of integers.
 
-Kernels look up the results of handlers and properties in tables. After a miss, Python calls the model
-to fill the entry, and the state is expanded again. See "The table engine" in ARCHITECTURE.md.
+The engine translates its *kernels*, which are written in a subset of Python, to LLVM. Kernels never
+call the model. They look up the results of handlers and properties in tables.
+
+For example, a kernel delivers message number 3 to a node whose local state has the number 7. The table
+has no entry for that pair yet, so the kernel records a *miss* and skips the cluster state. Python calls
+the handler and fills the entry, and the cluster state is expanded again. Every later delivery of that
+message to that local state is only a lookup.
+
+Properties work in the same way: kernels look up their results as bits. The reference engine's `Monitor`
+confirms each hit on the real values.
 
 - `native/` translates a subset of Python to LLVM, caches the object code and links it.
 - `encoding/` has the layout of tables (`schema.py`) and states.

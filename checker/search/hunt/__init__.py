@@ -16,8 +16,13 @@ walk depends only on the seed and its number. `Hunter.walk` takes it in these st
 6. A finding that the user has not accepted (`baseline.py`) is repeated on fresh nodes and shortened
    (`findings.py`). A known symptom is examined again only if it may have another cause (`causes.py`).
 
-In a model, some walks are followed by a round of `search/episodes/`. `episode_trial.py` repeats its
-suspicious runs as walks, which then go through steps 4 and 6.
+In a model, some walks are followed by a round of `search/episodes/`. For example, a round may find a
+run of 19 steps that seems to lose a committed entry. The loop of a round works on numbered local
+states, and builds no `ClusterState` for a step. It thus repeats a small part of the semantics, and so
+may not decide anything. `episode_trial.py` takes the suspicious run again with `System`, as a walk
+that goes through steps 4 and 6. `tests/search/episodes/test_rounds.py` compares that loop with
+`System` on random models. A round belongs to a numbered walk of the hunt, and so shares the hunt's
+workers, its queue of findings and its shortening.
 
 To add a strategy, write a class in a new module of `strategies/`, and list it in HUNT_STRATEGIES in
 `mix.py`. A node is an index into `System.ids`. There are two base classes:

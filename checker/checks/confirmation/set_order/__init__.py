@@ -1,1 +1,10 @@
-"""Detects a model whose results depend on the order in which Python iterates over a set."""
+"""Detects a model whose results depend on the order in which Python iterates over a set.
+
+For example, `next(iter(s.votes))` may give another voter in another Python process. To find that out,
+`in_process.py` repeats the model's calls on private copies of its modules (`module_copies.py`). The
+copies are rewritten so that their sets iterate in chosen orders.
+
+A script or a test cannot run again as a whole, so only the statements that define the model run again
+(`excerpts.py`). Code that cannot be rewritten runs in further processes with other hash seeds instead
+(`hash_seeds.py`).
+"""

@@ -8,4 +8,8 @@ all adapters, and specifies the interpreters in the harnesses for Go and Rust: f
 take the same steps. Those steps are the walk's *trail*. `../sampling/` runs plans in such a driver.
 
 No op loses a message. As in the checker, a lost message is one that is never delivered.
+
+A walk inside a driver yields only samples of its states, so `../sampling/` repeats the walk in the
+checker before anything is reported. The recovery phase that decides a finding does not use plans,
+because stored traces depend on the exact steps of that phase.
 """
