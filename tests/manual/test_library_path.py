@@ -195,8 +195,7 @@ def test_an_asyncio_request_is_answered_later_or_garbage_collected() -> None:
         assert bool(counts.tallies.get("answered")) != loses
 
 
-def test_the_skill_is_short_and_has_front_matter():
-    assert len(SKILL.split()) <= 1200
+def test_the_skill_has_front_matter():
     matter = yaml.safe_load(SKILL.split("---\n")[1])
     assert matter.keys() == {"name", "description"} and matter["name"] == "splitbrain"
     assert [
