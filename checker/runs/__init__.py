@@ -9,7 +9,8 @@ its steps again on the present model. That shows whether the model still has the
   the states of an ITF file, and `claims.py` checks the claimed violation again. A pass rests on
   these four. `rerun.py` records the result.
 - `explanation.py` adds the final table and the marked steps. `conflict.py` evaluates the property
-  on edited views, and `needed_faults.py` repeats the run without each fault.
+  on edited views, and `needed_faults.py` repeats the run without each fault. `culprits.py` chooses
+  the processes that a diagram rings.
 - `comparison.py` takes the events on a control (`following.py`). It marks the last step at which
   the control, taking over, still averts the violation.
 - `handler_calls.py` repeats one call under a tracer, which gives the lines that a step ran and the

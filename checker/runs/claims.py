@@ -129,7 +129,7 @@ def _not_suspect(goal: Goal, trap: Trap, run: Sequence[ClusterState]) -> str:
     if not goal.is_asked(state.world) or beyond.reaches(state):
         return f"after the last step {goal.prop.name} is still reachable, or does not apply"
     if (names := beyond.bounds(state)) != trap.bounds:
-        return f"the trace reaches the limit of {_names(names)}, not of {_names(trap.bounds)}"
+        return f"the trace reaches the bound of {_names(names)}, not of {_names(trap.bounds)}"
     return ""
 
 
@@ -141,7 +141,7 @@ def _way_out(goal: Goal, state: ClusterState) -> str:
     """Why a state cannot be in a trap, or "" if it may be."""
     if goal.prop is COMING_TO_REST:
         if may_escape(goal.system, state):
-            return "a pause or a limit prevents progress"
+            return "a pause or a bound prevents progress"
         return "" if _following(goal, state) else "the cluster is quiescent"
     if not goal.is_asked(state.world):
         return f"{goal.prop.name} is not evaluated during a partition or a pause"

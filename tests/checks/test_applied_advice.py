@@ -334,7 +334,7 @@ def test_a_goal_about_running_nodes_is_exempted_only_from_other_outages(draft, c
     assert "world.down" not in command.out
     assert "need never end" not in command.out
     assert draft.check("--partitions=1") == violated
-    assert "make the fault a limit" in " ".join(command.out.split())
+    assert "declare a known limit" in " ".join(command.out.split())
     assert "return True" not in command.out
     assert "holds=" not in command.out
 

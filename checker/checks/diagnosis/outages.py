@@ -91,7 +91,7 @@ def outage_exemption(
     if is_about_running_nodes or prop.is_shipped:
         # "Every correct process decides" says nothing if `holds=` exempts each crash. An exemption
         # inside the function would hide the run from every later report.
-        yield "If the model need not survive that, make the fault a limit, as a deep check shows."
+        yield "If the model need not survive that, declare a known limit, as a deep check shows."
     else:
         yield from _declaration(plan.protocol, prop, system.situation(last))
 

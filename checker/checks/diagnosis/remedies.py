@@ -34,7 +34,7 @@ _TIMERS = ("timeout", "poll", "meet")
 
 def _blame(timer: Handler) -> str:
     if timer.limit:
-        return f"The limit of {timer.name} allows that."
+        return f"The bound of {timer.name} allows that."
     return f"The timer {timer.name} resends them."
 
 

@@ -43,7 +43,7 @@ def _for_recoverability(report: Report, result: Result) -> Iterator[str]:
         yield f"{opening} let the check look beyond the bounds."
         yield from changes
     elif changes := [*_limits_to_guards(report, result.bounds)]:
-        yield f"{opening} raise the limit. If the algorithm itself stops there, make it a rule."
+        yield f"{opening} raise the bound. If the algorithm itself stops there, make it a rule."
         yield from changes
         yield GUARD_ASSUMPTION
 
