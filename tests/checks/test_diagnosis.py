@@ -204,6 +204,27 @@ def test_deferred_replies_are_advised_only_where_they_would_apply(nodes, scope, 
     assert would_defer_replies(plan) == is_advised
 
 
+@pytest.mark.parametrize("is_precondition", [False, True])
+@pytest.mark.parametrize(("model", "is_advised"), [(Election, True), (Deaf, False)])
+def test_deferred_replies_are_not_advised_if_a_duplicate_could_hide_a_vacuous_pass(
+    monkeypatch, is_precondition, model, is_advised
+):
+    @splitbrain.reachable()
+    def one_leads(nodes):
+        return bool(voting.leaders(nodes))
+
+    @splitbrain.invariant(about=one_leads)
+    def leaders_stand(nodes):
+        return all(node.stands for node in voting.leaders(nodes))
+
+    prop = leaders_stand if is_precondition else one_leads
+    monkeypatch.setattr(advisor, "TIME_SHARE", 1e9)
+    plan = evolve(plan_of(model), protocol=model(nodes=4), properties=(prop,))
+    found = advisor.Advisor(plan, 0, print, lambda: 1)
+    found.tick(Counts())
+    assert found.can_defer_replies == is_advised
+
+
 def test_deferred_replies_are_not_advised_for_a_goal():
     @splitbrain.at_rest()
     def someone_leads(nodes):

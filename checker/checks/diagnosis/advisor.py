@@ -7,7 +7,11 @@ from time import monotonic
 
 from splitbrain.checks.diagnosis.growth import Growth, find_growth
 from splitbrain.checks.diagnosis.likeness import find_likeness
-from splitbrain.checks.diagnosis.set_network import suits_set_network
+from splitbrain.checks.diagnosis.set_network import (
+    reaches_all_goals,
+    suits_set_network,
+    would_defer_replies,
+)
 from splitbrain.checks.diagnosis.variety import Variety
 from splitbrain.checks.diagnosis.walks import STYLE_COUNT
 from splitbrain.checks.plan import Plan
@@ -51,8 +55,9 @@ class Advisor:
         #: None until the walks have ended.
         self.growth: list[Growth] | None = None
         self._likeness = ""
-        #: Whether no walk has shown that a duplicate of a message has an effect.
-        self.suits_set_network = False
+        self._suits_set_network = False
+        #: Whether a search with deferred replies on a set network can replace this search.
+        self.can_defer_replies = False
         self._has_walked = False
         #: Whether it has called the search large.
         self.is_large = False
@@ -82,7 +87,7 @@ class Advisor:
             self._tell(self._variety_text())
 
     def _variety_text(self) -> str:
-        return self.variety.describe(suits_set_network=self.suits_set_network)
+        return self.variety.describe(suits_set_network=self._suits_set_network)
 
     def _sample(self, counts: Counts) -> bool:
         """Read one stored state. Returns whether it did."""
@@ -106,7 +111,9 @@ class Advisor:
                 self._tell(growth.text)
             if not is_shipped(type(self._plan.protocol)):
                 self._likeness = yield from find_likeness(self._plan)
-            self.suits_set_network = yield from suits_set_network(system)
+            self._suits_set_network = yield from suits_set_network(system)
+            if would_defer_replies(self._plan):
+                self.can_defer_replies = yield from reaches_all_goals(system, self._plan.properties)
         if self._likeness:
             self._tell(self._likeness)
         self._has_walked = True

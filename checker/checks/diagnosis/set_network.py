@@ -1,22 +1,25 @@
 """Decides whether a set network is good advice for a model: for its resent messages, or for speed."""
 
-from collections.abc import Generator
+from collections.abc import Generator, Sequence
 from itertools import islice
 
 import attrs
 
-from splitbrain.checks.diagnosis.walks import SHORT_WALK_STEPS, STYLE_COUNT, walk
+from splitbrain.checks.diagnosis.walks import SHORT_WALK_STEPS, STYLE_COUNT, monitored_walks, walk
 from splitbrain.checks.plan import Plan, change_environment
 from splitbrain.checks.planner import plan_searches
 from splitbrain.errors import CallError
 from splitbrain.search.deferred.explorer import LEAST_PROCESSES
+from splitbrain.search.monitor import Monitor
 from splitbrain.search.request import DEFERRED_REPLIES, REDUCTIONS
 from splitbrain.semantics.environment import Environment
 from splitbrain.semantics.reductions import Observes
 from splitbrain.semantics.state import ClusterState
 from splitbrain.semantics.system import System
+from splitbrain.spec.properties import Property
 from splitbrain.spec.protocol import Envelope
 
+_WALKS_TO_GOALS = 2 * STYLE_COUNT
 SET_NETWORK = (
     "--network set keeps one copy of a resent message, but may lose, duplicate and reorder any"
     " message. Only safety properties see a loss."
@@ -24,10 +27,7 @@ SET_NETWORK = (
 
 
 def would_defer_replies(plan: Plan) -> bool:
-    """Whether `--network set --reduce` would defer replies for all properties.
-
-    Those are safety properties, which then hold on the model's own network too.
-    """
+    """Whether `--network set --reduce` would defer replies for all properties."""
     if not _can_become_set(plan.environment) or plan.continues_a_run:
         return False
     if len(plan.protocol.processes()) < LEAST_PROCESSES:
@@ -41,6 +41,24 @@ def would_defer_replies(plan: Plan) -> bool:
         # The planner refuses some options, and a plain check does not need a valid `symmetric()`.
         return False
     return all(DEFERRED_REPLIES in search.reductions for search in schedule.searches)
+
+
+def reaches_all_goals(
+    system: System, properties: Sequence[Property]
+) -> Generator[None, None, bool]:
+    """Return whether walks reach each `@reachable` goal and precondition. Yields after each step.
+
+    A set network has every run of a bag network, so an invariant that holds there holds on both. But a
+    duplicate can reach a goal that the model's own network never reaches, and so hide a vacuous pass.
+    """
+    monitor = Monitor(system, properties, system.folds)
+    goals = {prop.name for prop in properties if prop.kind == "reachable"}
+    with_preconditions = {prop.name for prop in properties if prop.may_be_silent}
+    for _ in monitored_walks(system, monitor, _WALKS_TO_GOALS):
+        if goals <= monitor.decided.keys() and with_preconditions <= monitor.non_vacuous:
+            return True
+        yield
+    return False
 
 
 def _can_become_set(environment: Environment) -> bool:

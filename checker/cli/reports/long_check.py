@@ -64,11 +64,13 @@ class LongCheck:
     def _deferring_step(self) -> NextStep | None:
         """The command that defers replies, if the search is large and bounded."""
         advisor = self._advisor
-        if not (advisor and advisor.is_large) or advisor.growth or self._options is None:
+        if not (advisor and advisor.is_large and advisor.can_defer_replies):
+            return None
+        if advisor.growth or self._options is None:
             return None
         from splitbrain.cli.reports.next_command import deferring_step
 
-        return deferring_step(self._plan, are_duplicates_harmless=advisor.suits_set_network)
+        return deferring_step()
 
     def ways_on(self, report: Report) -> WaysOn:
         """Unless the properties hold: what the search has covered, and what to try next."""

@@ -9,7 +9,6 @@ from typing import Any, NamedTuple
 import click
 
 from splitbrain.checks.diagnosis.growth import Growth
-from splitbrain.checks.diagnosis.set_network import would_defer_replies
 from splitbrain.checks.diagnosis.variety import smaller_budget
 from splitbrain.checks.diagnosis.walks import STYLE_COUNT, finish, monitored_walks
 from splitbrain.checks.plan import Plan, change_environment
@@ -70,16 +69,12 @@ def next_commands(
         yield NextStep(changed_command(words, further), "to search further")
 
 
-def deferring_step(plan: Plan, *, are_duplicates_harmless: bool) -> NextStep | None:
-    """The command that searches the same scope on a set network, if that would defer replies."""
-    if not would_defer_replies(plan):
-        return None
+def deferring_step() -> NextStep:
+    """The command that searches the same scope on a set network, with deferred replies."""
     given = click.get_current_context().meta[WORDS]
     words = [word for word in given if word not in _REDUCING_FLAGS]
     command = changed_command(words, {"network": "set"})
-    purpose = "to defer replies on a set network, which can save most states"
-    if not are_duplicates_harmless:
-        purpose += " but also duplicates messages"
+    purpose = "to defer replies on a set network, which can save most states but adds duplicates"
     return NextStep(f"{command} --reduce", purpose)
 
 

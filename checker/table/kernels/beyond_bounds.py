@@ -10,11 +10,11 @@ from splitbrain.search.effort import (
 )
 from splitbrain.table.encoding.schema import Tables
 from splitbrain.table.kernels.evaluate import state_word
+from splitbrain.table.kernels.fault_free import expand_deliveries, expand_fault_free
 from splitbrain.table.kernels.fields import field
 from splitbrain.table.kernels.random_walks import begin_walk, randbelow
 from splitbrain.table.kernels.records import Scratch
 from splitbrain.table.kernels.recovery import ASIDE, DOUBTFUL, GOOD, LAST, SPENT, Met
-from splitbrain.table.kernels.unaided import expand_deliveries, expand_unaided
 from splitbrain.table.kernels.worklists import FULL, MISSES
 from splitbrain.table.native.instructions import take, unsigned
 from splitbrain.table.native.kernel import device, kernel
@@ -64,8 +64,8 @@ def mark_held(tables: Tables, scratch: Scratch, met: Met, begin: int, end: int) 
             continue
         # Deliveries matter only if they suppress timeouts.
         arrived = expand_deliveries(tables, scratch, rows, at) if tables.synchronous else 0
-        few = expand_unaided(tables, scratch, rows, at, met.restarts, 0, arrived)
-        many = expand_unaided(tables, scratch, rows, at, met.restarts, 1, arrived)
+        few = expand_fault_free(tables, scratch, rows, at, met.restarts, 0, arrived)
+        many = expand_fault_free(tables, scratch, rows, at, met.restarts, 1, arrived)
         if status[MISSES] or status[FULL]:
             return 0
         if many > few:
@@ -113,9 +113,9 @@ def seek_goal(
             arrived = expand_deliveries(tables, scratch, here, 0)
             many = arrived if chance < DELIVERY_SHARE else 0
             if many == 0 and chance < WITHIN_BOUNDS_SHARE:
-                many = expand_unaided(tables, scratch, here, 0, restarts, 0, arrived)
+                many = expand_fault_free(tables, scratch, here, 0, restarts, 0, arrived)
             if many == 0:
-                many = expand_unaided(tables, scratch, here, 0, restarts, 1, arrived)
+                many = expand_fault_free(tables, scratch, here, 0, restarts, 1, arrived)
             if status[MISSES] > missing or status[FULL]:
                 return OPEN
             if many == 0:

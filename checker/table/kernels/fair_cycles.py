@@ -7,11 +7,11 @@ stored states. `toggle_repeats` reads their worlds, and the other kernels only t
 from splitbrain.table.encoding.schema import OUTSIDE, Tables
 from splitbrain.table.kernels.enabled import expand
 from splitbrain.table.kernels.evaluate import state_word
+from splitbrain.table.kernels.fault_free import expand_deliveries, expand_fault_free
 from splitbrain.table.kernels.fields import any_differs, field
 from splitbrain.table.kernels.records import Keys, Scratch
 from splitbrain.table.kernels.recovery import AMBIGUOUS, Met, home_of, write_keys
 from splitbrain.table.kernels.sights import within_bounds
-from splitbrain.table.kernels.unaided import expand_deliveries, expand_unaided
 from splitbrain.table.kernels.worklists import FULL, MISSES, record_state
 from splitbrain.table.native.kernel import device, kernel
 from splitbrain.table.native.record import (
@@ -191,14 +191,14 @@ def write_edges(
         arrivals = expand_deliveries(tables, scratch, rows, at, 0)
         if status[MISSES] or status[FULL]:
             return MISSING
-        fair = expand_unaided(tables, scratch, rows, at, 0, 0, arrivals, 0)
+        fair = expand_fault_free(tables, scratch, rows, at, 0, 0, arrivals, 0)
         taken = fair
         waits = tables.synchronous and arrivals > 0
         if is_aided(tables, field(tables, rows, at, tables.n)):
             taken = expand(tables, scratch, rows, at, scratch.successors, fair)
         last = taken
         if graph.has_limits or waits:
-            last = expand_unaided(tables, scratch, rows, at, 0, 1, taken, taken)
+            last = expand_fault_free(tables, scratch, rows, at, 0, 1, taken, taken)
         write_keys(tables, scratch, met, keys, 0, taken)
         if status[MISSES] or status[FULL]:
             return MISSING

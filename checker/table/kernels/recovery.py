@@ -10,9 +10,9 @@ from splitbrain.table.encoding.schema import (
 )
 from splitbrain.table.kernels.canonical import cache_get, cache_put, write_canonical_form
 from splitbrain.table.kernels.evaluate import state_word
+from splitbrain.table.kernels.fault_free import expand_deliveries, expand_fault_free
 from splitbrain.table.kernels.fields import field
 from splitbrain.table.kernels.records import Keys, Scratch
-from splitbrain.table.kernels.unaided import expand_deliveries, expand_unaided
 from splitbrain.table.kernels.visited_set import AHEAD, hash_of
 from splitbrain.table.kernels.worklists import FULL, MISSES
 from splitbrain.table.native.instructions import prefetch, take
@@ -55,7 +55,7 @@ class Met(Record):
     numbers: Int32_1D
     tags: int
     marks: Int8_1D
-    restarts: int  # whether restarts count as unaided steps
+    restarts: int  # whether restarts count as fault-free steps
 
 
 class Sweep(Record):
@@ -163,7 +163,7 @@ def mark_ahead(
     tables: Tables, scratch: Scratch, met: Met, keys: Keys, sweep: Sweep, count: int, others: int
 ) -> int:
     """Mark the first `count` waiting states that have a marked successor by a delivery, or with
-    `others` by another unaided step. Returns how many are still waiting, or -1 after a miss.
+    `others` by another fault-free step. Returns how many are still waiting, or -1 after a miss.
 
     Several states are expanded before any successor is looked up, so that the cache misses overlap.
     """
@@ -180,7 +180,7 @@ def mark_ahead(
             begin = k
             if others:
                 before = k - waiting[x, SUCCESSORS]
-                k = expand_unaided(tables, scratch, met.rows, at, met.restarts, 0, k, before)
+                k = expand_fault_free(tables, scratch, met.rows, at, met.restarts, 0, k, before)
             else:
                 k = expand_deliveries(tables, scratch, met.rows, at, k)
             waiting[x, SUCCESSORS] = k - begin
@@ -209,7 +209,7 @@ def mark_ahead(
 
 @inlined
 def mark_parent(tables: Tables, met: Met, sweep: Sweep, at: int) -> None:
-    """Pass the mark of a state to its parent if the step is unaided. This edge needs no expansion."""
+    """Pass the mark of a state to its parent if the step is fault-free. That needs no expansion."""
     marks = met.marks
     mark = sweep.mark
     parent = max(met.parents[at], 0)

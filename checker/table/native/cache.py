@@ -25,7 +25,7 @@ _PROGRESS = "recovery", "liveness"
 _NEEDED_BY = {
     "bfs": _BREADTH_FIRST, "evaluate": _BREADTH_FIRST, "escapes": _BREADTH_FIRST,
     "screening": _BREADTH_FIRST,
-    "recovery": _PROGRESS, "beyond_bounds": _PROGRESS, "unaided": _PROGRESS,
+    "recovery": _PROGRESS, "beyond_bounds": _PROGRESS, "fault_free": _PROGRESS,
     "fair_cycles": ("liveness",),
     "dfs": ("dfs", "dfs-livelocks"), "shards": (), "deltas": (),
     "random_walks": ("random",),

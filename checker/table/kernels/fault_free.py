@@ -33,7 +33,7 @@ from splitbrain.table.native.record import (
 
 
 @device
-def write_unaided(tables: Tables, scratch: Scratch, rows: Int64_2D, at: int, k: int) -> int:
+def write_fault_free(tables: Tables, scratch: Scratch, rows: Int64_2D, at: int, k: int) -> int:
     """Write the successors for listed events that do not change the world, from index k."""
     if scratch.status[EVENTS] == 0:
         return k
@@ -57,11 +57,11 @@ def expand_deliveries(tables: Tables, scratch: Scratch, rows: Int64_2D, at: int,
         return write_straight(tables, scratch, rows, at, scratch.successors, k, 0, omitted)
     unpack(tables, rows, at, scratch.fields)
     add_deliveries(tables, scratch)
-    return write_unaided(tables, scratch, rows, at, k)
+    return write_fault_free(tables, scratch, rows, at, k)
 
 
 @linked
-def expand_unaided(
+def expand_fault_free(
     tables: Tables,
     scratch: Scratch,
     rows: Int64_2D,
@@ -101,7 +101,7 @@ def expand_unaided(
         add_reports(tables, scratch, TRUST, TRUSTED, world)
     if tables.shared:
         add_expiries(tables, scratch, APART, world)
-    k = write_unaided(tables, scratch, rows, at, k)
+    k = write_fault_free(tables, scratch, rows, at, k)
     if restarts:
         add_restarts(tables, scratch, world)
         k = write_successors(tables, scratch, rows, at, scratch.successors, k)
