@@ -6,6 +6,7 @@ from random import Random
 from typing import Protocol
 
 from splitbrain.errors import CallError
+from splitbrain.host.undo import pause_garbage_collection, restoring
 from splitbrain.search.episodes.archive import Archive
 from splitbrain.search.episodes.episode import Episode, Stage
 from splitbrain.search.episodes.position import Life, Position, Trail
@@ -109,8 +110,11 @@ class Round:
         self._counted_steps = len(self.steps)
         return work_of_episodes(self.episodes, len(self.steps), len(self._distinct_steps))
 
+    @restoring
     def run(self, max_work: int) -> None:
         """Take episodes until this work is spent, they show nothing new, or the model fails."""
+        # The tables keep nearly all new objects, which collections would visit several times.
+        pause_garbage_collection()
         archive = self._archive
         self._add_starts()
         last_discovery = MIN_EPISODES

@@ -1,5 +1,6 @@
 """The episodes of a round are runs of the system, and they miss no violation that they pass."""
 
+import gc
 from collections import Counter
 from itertools import count, islice, pairwise
 from random import Random
@@ -161,6 +162,18 @@ def test_an_election_is_one_episode_with_a_smallest_quorum(positions, monkeypatc
     assert names[:5] == ["campaign", "RequestVote", "Vote", "RequestVote", "Vote"]
     late = [search.tables.envelopes.values[each] for _, wave in last.late for each in wave]
     assert sum(type(envelope.message).__name__ == "RequestVote" for envelope in late) == 2
+
+
+def test_the_garbage_collector_pauses_only_during_a_round():
+    class Observer(Recorder):
+        def is_over(self, work):
+            enabled.append(gc.isenabled())
+            return True
+
+    enabled = []
+    Round(raft_search(), Random(0), Observer()).run(max_work=1_000)
+    assert enabled == [False]
+    assert gc.isenabled()
 
 
 def test_no_position_has_as_many_steps_as_the_limit(positions):
