@@ -14,6 +14,7 @@ from splitbrain import (
     Id,
     Outcome,
     Protocol,
+    Restart,
     Send,
     Suspect,
     at_rest,
@@ -91,7 +92,12 @@ class Bully(Protocol[Node]):
 
     @timeout(when=lambda s: s.leader is None and not s.electing)
     def start(self, s):
-        """A node that starts or restarts knows no leader."""
+        """A node that starts knows no leader."""
+        return self.challenge(s)
+
+    @upon(Restart)
+    def recover(self, s):
+        """Start an election at once, because an old Victory may be waiting for this node."""
         return self.challenge(s)
 
     @upon(Suspect)
