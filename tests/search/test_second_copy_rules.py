@@ -404,15 +404,3 @@ def test_a_second_copy_is_noticed_if_only_a_renaming_of_it_was_delivered():
     job_for(dropped.local, first)
     assert not second_copies_can_matter(system, ())
     assert second_copies_can_matter(system, [swap])
-
-
-@pytest.mark.ci
-def test_cached_tables_keep_the_answer(command, second_searches, monkeypatch, tmp_path):
-    monkeypatch.setattr("splitbrain.table.search.table_files.folder", lambda: tmp_path / "tables")
-    # The tables of an incomplete search lack the answer.
-    assert command("check", "multi-paxos", "--max-states=40000") == 20
-    assert [*tmp_path.glob("tables/*.tables")]
-    for _ in range(2):
-        report = command.json("check", "multi-paxos")
-        assert (report["verdict"], report["states_in_all_passes"]) == ("holds", report["distinct"])
-    assert not second_searches

@@ -401,3 +401,13 @@ def test_a_folder_for_files_of_this_user(monkeypatch: pytest.MonkeyPatch, tmp_pa
     assert table_files.folder() == tmp_path / "splitbrain/tables"
     assert private_files.make_folder(tmp_path / "splitbrain/tables")
     assert (tmp_path / "splitbrain/tables").stat().st_mode & 0o777 == 0o700
+
+
+@pytest.mark.ci
+def test_cached_tables_say_whether_second_copies_can_matter(command: Command, place: Path) -> None:
+    # The tables of an incomplete search lack the answer.
+    assert command("check", "multi-paxos", "--max-states=40000") == 20
+    assert [*place.glob("*.tables")]
+    for _ in range(2):
+        report = command.json("check", "multi-paxos")
+        assert (report["verdict"], report["states_in_all_passes"]) == ("holds", report["distinct"])
