@@ -17,6 +17,7 @@ from hypothesis import strategies as st
 from benchmarks.models.raft_election import RaftElection
 from splitbrain import Budget, Environment, Id, Outcome, invariant, reachable, timeout
 from splitbrain.catalogue.catalogue import Scope, plan_of_bug, plan_of_scope, read
+from splitbrain.checks import dead_senders
 from splitbrain.checks.engines import Task, search
 from splitbrain.checks.tally import Tally
 from splitbrain.loading.registry import find, installed
@@ -404,10 +405,21 @@ def test_a_folder_for_files_of_this_user(monkeypatch: pytest.MonkeyPatch, tmp_pa
 
 
 @pytest.mark.ci
-def test_cached_tables_say_whether_second_copies_can_matter(command: Command, place: Path) -> None:
-    # The tables of an incomplete search lack the answer.
+def test_second_copies_are_examined_once_and_with_all_calls(command, place, monkeypatch):
+    known_calls = []
+    examine = dead_senders.second_copies_can_matter
+
+    def counting(system, renamings):
+        known_calls.append(len(system.model_cache.deliver.results))
+        return examine(system, renamings)
+
+    monkeypatch.setattr(dead_senders, "second_copies_can_matter", counting)
+    assert command("check", "multi-paxos", "--no-cache") == 0
+    # The tables of an incomplete search have many calls, but not the answer.
     assert command("check", "multi-paxos", "--max-states=40000") == 20
     assert [*place.glob("*.tables")]
     for _ in range(2):
         report = command.json("check", "multi-paxos")
         assert (report["verdict"], report["states_in_all_passes"]) == ("holds", report["distinct"])
+    without_tables, after_incomplete_tables = known_calls
+    assert after_incomplete_tables == without_tables
