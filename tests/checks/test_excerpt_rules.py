@@ -177,7 +177,7 @@ def print_error_in_worker(cls):
     with ExitStack() as stack:
         runner = TrialRunner(stack, space, Resources(), 2, None, lambda: None)
         runner.run_here = None
-        print(runner.run(trial, [trial]).error)
+        print(runner.run(trial, [trial]).reason)
 """
 
 

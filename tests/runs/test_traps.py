@@ -144,7 +144,7 @@ def test_a_suspected_trap_is_labelled_and_checked_again() -> None:
     assert trace.trap == Trap(trace.length, bounds=("election_timeout",))
     assert outcomes(trace, model) == ("", "")
     other = evolve(trace, trap=Trap(trace.length, bounds=("ask_around",)))
-    assert "the limit of election_timeout, not of ask_around" in outcomes(other, model)[0]
+    assert "the bound of election_timeout, not of ask_around" in outcomes(other, model)[0]
     repaired = evolve(
         trace, model="bully", steps=trace.steps[:1], trap=Trap(0, bounds=("ask_around",))
     )
