@@ -221,13 +221,13 @@ def _search_tables(task: Task, file: "TableFile | None") -> SearchResult:
         file=file,
         earlier_tables=task.earlier_tables,
     )
+    if task.unsaved is not None:
+        task.unsaved.append(explorer.save)
     exploration = _explored(task, explorer, companion)
     lacks_answer = task.examines_second_copies and task.system.second_copies_can_matter is None
     if lacks_answer and exploration.complete and file and file.is_restored:
         # The file is of an incomplete search, and has none of the calls that the answer needs.
         raise OutdatedError
-    if task.unsaved is not None:
-        task.unsaved.append(explorer.save)
     tables = explorer.tables if task.needs_passes else None
     return SearchResult(exploration, monitor, "table", workers, tables=tables)
 

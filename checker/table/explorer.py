@@ -122,8 +122,11 @@ class TableExplorer:
                 worlds = search.workspace.distinct_worlds()
                 self.counts.unspent = unspent_budgets(self._context.system, worlds)
             seeks_livelock = request.livelocks and not request.takes_walks and stopped is None
-            # Only the livelock of the last pass is reported.
-            if seeks_livelock and not self._context.system.has_removed_wrongly():
+            # Only the livelock of the last pass is reported. But the test of a pass changes which
+            # messages are dead, and `judge_tables` could then not trace its runs back.
+            if seeks_livelock and not self.monitor.recoverable:
+                seeks_livelock = not self._context.system.has_removed_wrongly()
+            if seeks_livelock:
                 from splitbrain.table.search.livelock import find_livelock
 
                 livelock = find_livelock(search)

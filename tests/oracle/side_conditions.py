@@ -59,7 +59,7 @@ CONDITIONS = {
     "no meetings": Condition(CHOICE, 'h.kind == "meet"', "False", 30),
     "no joint polls": Condition(CHOICE, 'h.kind == "poll"', "False", witnesses.joint_poll),
     "no components": Condition(CHOICE, " or components(model)", "", 162),
-    "no bounds": Condition(CHOICE, " or bounds_of(plan.protocol)", "", witnesses.bound),
+    "no bounds": Condition(CHOICE, " or constraints_of(plan.protocol)", "", witnesses.bound),
     "safety only": Condition(
         CHOICE, '"step", "reachable")', '"step", "reachable", "at_rest")', 190
     ),

@@ -168,6 +168,12 @@ def test_each_side_condition_is_needed(name, monkeypatch):
     assert is_noticed(case, expected)
 
 
+def test_a_refuted_pass_traces_back_a_state_that_cannot_recover():
+    # This model also has an `@at_rest` property, whose livelocks are sought after the search.
+    case = QuorumModel(190)
+    assert not disagreement(case, searched(case))
+
+
 @pytest.mark.parametrize("models", iterations(3, release=10, soak=150))
 def test_restricted_healing(models, run_seed):
     assert_agreement(run_seed + models * 1_000, models, with_healing(QuorumModel))
