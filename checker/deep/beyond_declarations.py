@@ -87,7 +87,7 @@ def _excuses(space: Space, ledger: Ledger, work: int) -> Iterator[_Declaration]:
 def _limits_of_repeated_faults(space: Space, ledger: Ledger, work: int) -> Iterator[_Declaration]:
     """The known limits such as "crashes>1". They have no rows, so other stages may miss them."""
     shown = {(each.limit, each.name) for each in ledger.findings}
-    larger = [each for each in ledger.rows.by_variation if (each.nodes or 0) > space.protocol.nodes]
+    larger = ledger.rows.larger_clusters()
     for reason, rules in ledger.claims.claim.repeated_faults():
         trials = []
         for parameters in ({}, *(each.parameters for each in larger)):

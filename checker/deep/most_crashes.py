@@ -113,11 +113,10 @@ class MostCrashes:
 
     def _in_larger_clusters(self, work: int) -> Iterator[_Series]:
         ledger = self._ledger
-        for size, row in ledger.rows.by_variation.items():
-            if (size.nodes or 0) <= self._space.protocol.nodes or not ledger.claims.row_split(
-                size
-            ).claimed:
+        for size in ledger.rows.larger_clusters():
+            if not ledger.claims.row_split(size).claimed:
                 continue
+            row = ledger.rows.by_variation[size]
             for fault in self._faults:
                 claimed, *weaker = self._scopes(fault, size)
                 # If the cluster is too large even without a crash, fewer crashes would hardly reach

@@ -53,6 +53,11 @@ class RowSet:
             elif variation.is_implied:
                 self._add_base_result(row)
 
+    def larger_clusters(self) -> list[Variation]:
+        """The variations that have more nodes than the base scope, in the order of their rows."""
+        own_nodes = self._space.protocol.nodes
+        return [each for each in self.by_variation if (each.nodes or 0) > own_nodes]
+
     def _add_base_result(self, row: DeepRow) -> None:
         """Record what the plain check has shown about a fault that every scope has."""
         plan = self._space.plan(TrialScope())

@@ -148,11 +148,7 @@ class Walks:
 
     def _larger_cluster(self) -> Variation | None:
         ledger = self._ledger
-        larger = (
-            each
-            for each in ledger.rows.by_variation
-            if (each.nodes or 0) > self._space.protocol.nodes
-        )
+        larger = ledger.rows.larger_clusters()
         return next((each for each in larger if ledger.claims.row_split(each).claimed), None)
 
     def sample_unsearched_rows(self) -> None:
