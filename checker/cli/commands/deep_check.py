@@ -15,7 +15,7 @@ from splitbrain.checks.client_views import skipped_view_remarks
 from splitbrain.checks.diagnosis.outages import outage_exemption
 from splitbrain.checks.diagnosis.unchanged_fields import unchanged_field_remarks
 from splitbrain.checks.diagnosis.undecided import ways_to_decide
-from splitbrain.checks.grades import Grade
+from splitbrain.checks.grades import Grade, result_word
 from splitbrain.checks.scope_words import scope_line
 from splitbrain.checks.summary import unlisted_text
 from splitbrain.cli.click_extensions import WORDS
@@ -206,9 +206,11 @@ def _detail(table: Table, row: DeepRow) -> str:
 
 
 def _print_finding(console: Console, table: Table, finding: DeepFinding) -> None:
-    label = ("\nknown limit: ", "bold yellow") if finding.limit else ("\nviolated: ", "bold red")
+    grade = Grade.LIMIT if finding.limit else Grade.BUG
     if finding.doubt:
-        label = ("\nundetermined: ", "bold yellow")
+        grade = Grade.UNDETERMINED
+    style = "bold red" if grade is Grade.BUG else "bold yellow"
+    label = (f"\n{result_word(grade)}: ", style)
     text = f"{table.failure_text(finding)}. {finding.limit or finding.doubt}".strip()
     console.print(Text.assemble(label, printable(text)))
     if finding.is_error:
