@@ -100,7 +100,7 @@ def _draw_foot(canvas: Canvas, story: Story, y: float, page_width: float) -> flo
         y = canvas.paragraph("foot", title, (MARGIN, y + 5, width), 11, bold=True)
         fills = _entry_fills(table)
         for part in _parts(table, width) if story.outline else [table]:
-            y = _draw_table(canvas, part, (y + 4, width), _color(story), fills)
+            y = _draw_table(canvas, part, y + 4, width, _color(story), fills)
     for line in summary.history_sentences(story):
         y = canvas.paragraph("foot", line, (MARGIN, y + 5, width), _SIZE)
     return y
@@ -138,12 +138,12 @@ def _entry_fills(table: summary.FinalTable) -> dict[str, str]:
 def _draw_table(
     canvas: Canvas,
     table: summary.FinalTable,
-    place: tuple[float, float],
+    y: float,
+    width: float,
     color: str,
     fills: dict[str, str],
 ) -> float:
-    """Draw a table at a place, which is its top and its width. Returns its lower edge."""
-    y, width = place
+    """Draw a table from `y` on, and return its lower edge."""
     rows = _rows(table)
     grid = _grid(rows)
     widths = _column_widths(grid, width)
