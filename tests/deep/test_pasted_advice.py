@@ -340,6 +340,23 @@ def test_a_stale_leader_in_a_minority_is_not_exempted(author, model, prop, kind)
         assert "begin it with" not in report
 
 
+@pytest.mark.parametrize("options", ["--partitions 1", "--deep"])
+@pytest.mark.parametrize("model", ["KeepsFollowing", "KeepsFollowingTheFirst"])
+def test_a_goal_that_compares_nodes_gets_no_exemption_for_a_minority(author, model, options):
+    bug = undeclared(model, "same_leader", f"--nodes 3 {ONLY_PARTITIONS}")
+    code, report = author.check(bug, options)
+    assert code in VIOLATED, report
+    assert not any(each.exempts_nodes for each in advice_in(report))
+    assert "It also compares nodes" in report
+
+
+def test_no_minority_is_exempted_if_the_test_for_a_comparison_does_not_end(author, monkeypatch):
+    bug = undeclared("MajorityDecides", "all_decide", "--nodes 3 --partitions 1")
+    assert "begin it with" in author.check(bug)[1]
+    monkeypatch.setattr("splitbrain.checks.diagnosis.lagging_nodes.finish", lambda work: None)
+    assert "begin it with" not in author.check(bug)[1]
+
+
 @pytest.mark.parametrize(
     "report",
     [

@@ -266,6 +266,43 @@ class CountsMisses(StaleLeader):
         return evolve(s, misses=(s.misses + 1) % 2) if s.leads else s
 
 
+@frozen
+class Follower:
+    id: Id
+    up: bool = True
+    leader: Id | None = None
+
+
+@sb.at_rest
+def same_leader(nodes):
+    leaders = {node.leader for node in nodes if node.up}
+    return len(leaders) <= 1 and None not in leaders
+
+
+@frozen
+class KeepsFollowing(sb.Protocol):
+    """Faulty: a leader that is cut off keeps leading. A shorter run has only a lagging minority."""
+
+    properties = (same_leader,)
+
+    def initial(self, id):
+        return Follower(id)
+
+    @sb.poll(reply=lambda s: True)
+    def ping(self, s, replies):
+        if 2 * (1 + len(replies)) <= self.nodes:
+            return Outcome(s)
+        return Outcome(evolve(s, leader=min(s.id, *replies)))
+
+
+@frozen
+class KeepsFollowingTheFirst(KeepsFollowing):
+    """Faulty in the same way, but all nodes follow n1 from the start."""
+
+    def initial(self, id):
+        return Follower(id, leader=N1)
+
+
 @sb.at_rest(healed=True)
 def no_two_leaders_after_healing(nodes):
     return sum(node.leads for node in nodes) <= 1

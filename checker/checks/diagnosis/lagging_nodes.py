@@ -2,14 +2,16 @@
 
 A crashed client never gets its answer, and a minority never learns the decision. Withdrawing the whole
 fault would also excuse the other nodes. A stale leader is cut off too, so the advice is given only if
-the nodes merely lag behind.
+the nodes merely lag behind, and if the goal could not show such a conflict in another run.
 """
 
-from collections.abc import Callable, Collection, Sequence
+from collections.abc import Callable, Collection, Generator, Sequence
 from inspect import signature
 from typing import Any, NamedTuple
 
+from splitbrain.checks.diagnosis.comparing_goals import compares_nodes
 from splitbrain.checks.diagnosis.decorators import preparation
+from splitbrain.checks.diagnosis.walks import finish
 from splitbrain.checks.report import Report, Result
 from splitbrain.search.monitor import Monitor, Verdict
 from splitbrain.semantics.conflicts import Views, with_id
@@ -23,6 +25,11 @@ _CAUTION = (
     "It then says nothing about those nodes, so keep a rule of safety, such as at most one leader, in a"
     " property of its own."
 )
+_SPLIT = (
+    "{name} fails for nodes that are cut off from the majority. It also compares nodes, so exempting"
+    " those could hide a conflict, such as a stale leader. Split it into a rule of safety for all"
+    " nodes, and a goal for those that pass world.reaches_majority."
+)
 
 
 class _Exemption(NamedTuple):
@@ -31,6 +38,8 @@ class _Exemption(NamedTuple):
     is_exempt: Callable[[Id, Situation], bool]
     #: The lines of code, with `{views}` for the property's parameter.
     lines: tuple[str, ...]
+    #: If it exempts running nodes, the voters of whom those nodes reach no majority.
+    voters: Sequence[Id] = ()
 
 
 def node_exemption(report: Report, result: Result) -> list[str]:
@@ -47,6 +56,12 @@ def node_exemption(report: Report, result: Result) -> list[str]:
     exemption = next(filter(test.explains, _exemptions(system, prop)), None)
     if exemption is None:
         return []
+    if exemption.voters:
+        may_conflict = finish(test.compares_nodes(exemption.voters))
+        if may_conflict is None:
+            return []
+        if may_conflict:
+            return [_SPLIT.format(name=prop.name)]
     views = _parameter_of(prop)
     return [
         f"{prop.name} fails only for nodes that are {exemption.words}. If they need not meet it,"
@@ -84,6 +99,7 @@ def _exemptions(system: System, prop: Property) -> list[_Exemption]:
         "down, paused or cut off from the majority",
         lambda id, world: not world.reaches_majority(id, voters),
         (_voters_line(system, voters), reaching),
+        voters,
     )
     return [down, stopped, minority]
 
@@ -123,6 +139,9 @@ class _LagTest:
         if not all(self._holds_without(exempt, state) for state in self._ending):
             return False
         return self._have_not_begun(exempt) or self._are_waiting(exempt)
+
+    def compares_nodes(self, voters: Sequence[Id]) -> Generator[None, None, bool]:
+        return compares_nodes(self._system, self._value, self._states, voters)
 
     def _holds_without(self, exempt: Collection[Id], state: ClusterState) -> bool:
         views = tuple(view for view in self._system.views(state) if view.id not in exempt)
