@@ -13,7 +13,8 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import NamedTuple
 
-from splitbrain.checks.report import EXIT
+from splitbrain.checks.report import EXIT, STUCK
+from splitbrain.errors import ModelError
 from splitbrain.search.monitor import Verdict
 
 EXAMPLES = Path(__file__).parents[2] / "examples" / "errata"
@@ -31,8 +32,10 @@ class Row(NamedTuple):
     options: tuple[str, ...] = ()
     #: Whether the error needs a crash. Otherwise a deep check has none, so it finds no other failure.
     has_crashes: bool = False
-    #: Whether the settings of the search by episodes were tried on it.
+    #: Whether it was used while the search by episodes was developed.
     is_tuning: bool = True
+    #: The exit code of a check that shows the error.
+    exit_code: int = EXIT[Verdict.VIOLATED]
 
     @property
     def name(self) -> str:
@@ -46,6 +49,20 @@ SETS = {
             EXAMPLES / "made_live.py", "MadeLive", "CrashVectors", ("--nodes=5",), has_crashes=True
         ),
         Row(EXAMPLES / "membership.py", "Membership", "Barrier", ("--nodes=4", "--set=terms=3")),
+    ),
+    # The other errors of examples/errata.
+    "further": (
+        Row(EXAMPLES / "epaxos.py", "Compacted", "EPaxos", ("--requests=3",)),
+        Row(EXAMPLES / "made_simple.py", "Literal", "Paxos", ("--set=numbers=3",)),
+        Row(EXAMPLES / "craq.py", "Craq", "AtLeastClean", exit_code=ModelError.exit_code),
+        Row(
+            EXAMPLES / "chord.py",
+            "Chord",
+            "Corrected",
+            ("--crashes=1",),
+            has_crashes=True,
+            exit_code=STUCK,
+        ),
     ),
     "long": (
         Row(MODELS / "raft.py", "Faulty3", "Repaired3"),
@@ -71,14 +88,14 @@ def search_options(search: str, row: Row, seed: int) -> list[str]:
     return []
 
 
-def seconds_to_violation(arguments: list[str], cpu_seconds: int) -> float | None:
-    """The CPU time of a check; None unless it ends with a violation."""
+def seconds_to_violation(arguments: list[str], cpu_seconds: int, exit_code: int) -> float | None:
+    """The CPU time of a check; None unless it ends with this exit code."""
     command = [sys.executable, "-m", "splitbrain", "check", *arguments, "--workers=1", "--no-cache"]
     process = subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
     resource.prlimit(process.pid, resource.RLIMIT_CPU, (cpu_seconds, cpu_seconds))
     _, status, usage = os.wait4(process.pid, 0)
     process.returncode = os.waitstatus_to_exitcode(status)
-    if process.returncode == EXIT[Verdict.VIOLATED]:
+    if process.returncode == exit_code:
         return usage.ru_utime + usage.ru_stime
     if process.returncode > 0 and process.returncode not in EXIT.values():
         raise RuntimeError(f"{' '.join(command)} exited with {process.returncode}")
@@ -101,7 +118,7 @@ def main() -> None:
     def measure(row: Row, seed: int) -> float | None:
         model = f"{row.file}:{row.repaired if args.repaired else row.faulty}"
         options = [*row.options, *search_options(args.search, row, seed)]
-        return seconds_to_violation([model, *options], args.seconds)
+        return seconds_to_violation([model, *options], args.seconds, row.exit_code)
 
     times: dict[Row, list[float | None]] = {}
     with ThreadPoolExecutor(args.jobs) as pool:
