@@ -71,14 +71,13 @@ def test_stateright_gets_symmetry_wherever_our_model_declares_it(problem):
     assert MODES["dfs-symmetry"].applies_to(problem) == bool(model.symmetric())
 
 
-@pytest.mark.release
 def test_the_report_of_a_plain_check_is_read():
     found = attempt(MADE_SIMPLE, PlainCheck(), 0, AMPLE)
     # The published run has 24 steps.
     assert 20 <= found.steps <= 40
 
 
-@pytest.mark.release
+@pytest.mark.release("toolchain")
 @pytest.mark.skipif(not shutil.which("cargo"), reason="cargo is not installed")
 def test_stateright_finds_the_late_accept_but_only_with_three_proposals():
     assert attempt(MADE_SIMPLE, MODES["simulation"], 0, AMPLE).steps >= 20

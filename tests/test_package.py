@@ -56,7 +56,6 @@ def tracked_files():
     return {name for name in listing.stdout.split("\0") if (ROOT / name).is_file()}
 
 
-@pytest.mark.release
 def test_the_sdist_has_every_tracked_file_and_no_build_results(tracked_files, tmp_path):
     build_results = {
         "examples/implementations/etcd_raft/driver",

@@ -29,7 +29,7 @@ EXAMPLE = re.compile(r"(?m)^# (holds|violated|undetermined): .*\n(splitbrain che
 EXAMPLES = [found for page in PAGES for found in EXAMPLE.findall(page.read_text(encoding="utf-8"))]
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize(("verdict", "line"), EXAMPLES)
 def test_an_example_has_the_verdict_in_its_comment(
     verdict: str,
@@ -75,7 +75,7 @@ def test_generated_pages_match_the_models() -> None:
         assert made(text) == text, f"{page.name}: run python docs/make_pages.py"
 
 
-@pytest.mark.release(soak=["comparison.md"])
+@pytest.mark.release(ci=1, soak=["comparison.md"])
 @pytest.mark.parametrize("page", PAGES, ids=lambda page: page.name)
 def test_pages_match_the_output_of_their_commands(page, full_work):
     text = page.read_text(encoding="utf-8")

@@ -72,7 +72,6 @@ def test_only_a_stored_result_of_the_same_job_is_reused(tmp_path):
         result_of({"name": ROW, "seed": 1}, python, results)
 
 
-@pytest.mark.release
 def test_no_row_is_both_tuned_and_set_aside():
     tuning = set(rows_of("tuning"))
     set_aside = set(rows_of("set-aside"))

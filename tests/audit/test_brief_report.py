@@ -35,7 +35,6 @@ def here(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
 
 
-@pytest.mark.release
 def test_healthy_clusters_take_a_line_each_and_share_their_assumptions(command):
     write(Path(), {f"{name}/zk.yaml": ZOOKEEPER % (name, 3) for name in "abc"})
     assert command("audit", "--jobs", 1) == 0
@@ -82,7 +81,6 @@ def test_values_without_a_probe_contradict_the_assumed_gate():
     assert row.checks[0].values["gate"] == "started"
 
 
-@pytest.mark.release
 def test_a_cluster_that_is_undetermined_for_one_reason_takes_one_line(command):
     write(Path(), {"application.properties": FIRST + SECOND})
     assert command("audit", "--jobs", 1) == 20
@@ -122,7 +120,7 @@ def test_a_build_script_or_a_source_file_may_be_excluded(command, name):
     )
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize(("verbose", "rows"), [(False, 3), (True, 12)])
 def test_clusters_that_share_a_guess_are_grouped_and_their_rows_wrap(
     project, capsys, verbose, rows

@@ -69,7 +69,7 @@ def test_an_invalid_value_from_the_environment_is_masked(name, value, command, m
     assert "***" in text and not re.search("(?i)zebra|quokka", text)
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("source", ["environment", "file"])
 def test_names_in_reports_diagrams_and_file_names_are_masked(source, command, monkeypatch):
     if source == "file":

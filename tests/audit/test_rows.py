@@ -72,7 +72,6 @@ def test_other_deployments_and_malformed_files_stay_apart(tmp_path, files):
     assert len(rows) + len(problems) == 2
 
 
-@pytest.mark.release
 def test_settings_of_an_unread_launcher_are_checked_under_a_guess(tmp_path):
     files = {"files/zoo.cfg": ENSEMBLE, "templates/zk.service.j2": UNIT}
     (row,), problems = report(tmp_path, files)

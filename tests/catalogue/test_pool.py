@@ -130,7 +130,6 @@ def output_of(script):
     return subprocess.check_output([sys.executable, "-c", script], text=True, timeout=HUNG)
 
 
-@pytest.mark.release
 def test_ctrl_c_at_any_moment_ends_the_pool():
     assert int(output_of(INTERRUPTED_EVERYWHERE)) > 20
 

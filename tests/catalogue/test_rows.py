@@ -34,7 +34,7 @@ def test_a_row_is_as_expected(name):
 
 
 # Only a row that takes over a minute may be left to the soak.
-@pytest.mark.release(soak=["kafka/five-reduced", "mongodb/five-reduced"])
+@pytest.mark.release(ci=1, soak=["kafka/five-reduced", "mongodb/five-reduced"])
 @pytest.mark.parametrize("name", SLOW)
 def test_a_slow_row_is_as_expected(name):
     assert not run(*name.split("/")).problems

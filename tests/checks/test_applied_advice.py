@@ -219,7 +219,6 @@ def test_a_goal_gets_no_state_constraint(draft, command, decorator):
     assert run_offered(command) == 0
 
 
-@pytest.mark.release
 def test_real_code_gets_a_number_of_firings(draft):
     draft.edit({MODEL: ADAPTER})
     assert draft.check("--nodes=2", states=20) == 20
@@ -377,7 +376,7 @@ def test_the_goal_must_be_met_in_every_initial_state(draft, capsys, starts, is_n
     assert ("goal checks nothing" in capsys.readouterr().err) == is_named
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize(
     ("edits", "advice"),
     [

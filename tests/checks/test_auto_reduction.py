@@ -169,7 +169,6 @@ def test_a_contradicting_option_is_refused(command, option):
     assert "--auto-reduce cannot be combined with" in command.err
 
 
-@pytest.mark.release
 def test_a_counterexample_after_the_change_replays(early, command, tmp_path):
     trace = str(tmp_path / "bug.trace")
     assert command("check", "paxos:PrefersOwnValue", "--quiescent-faults", "--out", trace) == 12
@@ -177,14 +176,13 @@ def test_a_counterexample_after_the_change_replays(early, command, tmp_path):
     assert command("replay", trace) == 0
 
 
-@pytest.mark.release
 def test_a_sweep_obeys_no_reduce(command, monkeypatch):
     monkeypatch.setattr("splitbrain.cli.commands.sweep.STATES_BEFORE_REDUCTIONS", 8)
     assert command("sweep", "paxos", "--over=ballots=2", "--no-reduce", "--json") == 0
     assert "17593" in command.out
 
 
-@pytest.mark.release(cases=6)
+@pytest.mark.release(ci=1, cases=6)
 @pytest.mark.parametrize("model", installed(), ids=lambda model: model.name)
 def test_the_catalogue_keeps_its_verdicts(monkeypatch, model):
     """Few rows are large, so the change is forced."""
@@ -214,7 +212,6 @@ def test_many_distinct_parts_start_the_reductions_at_one_point_in_both_engines(m
         assert reduced_after("reference") == reduced_after("table") == expected
 
 
-@pytest.mark.release
 def test_a_plain_checkpoint_resumes_with_reduce(command, tmp_path):
     """An earlier release wrote one for --reduce if the model had no symmetry yet."""
     assert command(*PAXOS, "--max-states=20", "--checkpoint", tmp_path) == 20

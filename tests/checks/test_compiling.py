@@ -128,7 +128,7 @@ def test_the_time_on_drafts_adds_up_if_it_can_be_stored(monkeypatch, tmp_path):
     assert cache.earlier_seconds_on_drafts.__wrapped__() == 3.5
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("optimises", [False, True])
 def test_real_drafts_give_the_published_counts(tmp_path, monkeypatch, optimises):
     (tmp_path / "sitecustomize.py").write_text(FRESH.format(0.1 if optimises else 3600))

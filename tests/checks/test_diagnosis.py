@@ -448,7 +448,7 @@ def test_an_incomplete_search_names_nothing():
     assert inactivity(report) == ([], [], [])
 
 
-@pytest.mark.release(cases=12)
+@pytest.mark.release(ci=1, cases=12)
 @pytest.mark.parametrize("name", [model.name for model in installed()])
 def test_shipped_models_get_no_remark(name):
     plan = choose(name, (), None, (), (), all_properties=False).plan

@@ -70,7 +70,6 @@ def test_only_a_search_that_will_be_long_changes(sampling, monkeypatch, size, ch
     assert (reduced_after() is not None) == changes
 
 
-@pytest.mark.release
 def test_a_plain_model_changes_before_a_million_states():
     report = check(EPaxos(), reduce="auto")
     assert (report.verdict, report.distinct) == ("holds", 12_537)

@@ -121,7 +121,6 @@ def test_a_search_whose_code_cannot_be_compiled_goes_on_without(
     assert capsys.readouterr().err.count("could not be compiled") == 1
 
 
-@pytest.mark.release
 def test_a_short_search_compiles_nothing(monkeypatch: pytest.MonkeyPatch) -> None:
     started = Compiling(0)
     monkeypatch.setattr(engines, "COMPILE_AFTER_SECONDS", 3600)
@@ -169,7 +168,6 @@ def many() -> tuple[Property, ...]:
     return tuple(evolve(invariant()(never), name=f"never_{n}") for n in range(31))
 
 
-@pytest.mark.release
 def test_a_model_that_outgrows_the_tables_stays_on_the_reference_engine(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
@@ -237,7 +235,6 @@ def test_a_limit_of_few_states_ends_the_first_engine(monkeypatch: pytest.MonkeyP
     assert (report.engine, report.exploration.stopped) == ("table", StopReason("states", 500))
 
 
-@pytest.mark.release
 def test_the_command_line_chooses(capsys: pytest.CaptureFixture[str]) -> None:
     found = {}
     for engine in ("table", "reference"):
@@ -248,7 +245,6 @@ def test_the_command_line_chooses(capsys: pytest.CaptureFixture[str]) -> None:
     assert [found["table"][k] for k in same] == [found["reference"][k] for k in same]
 
 
-@pytest.mark.release
 def test_a_search_whose_tables_grow_too_large_goes_on_without(
     command: Command, monkeypatch: pytest.MonkeyPatch
 ) -> None:

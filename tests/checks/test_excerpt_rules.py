@@ -181,7 +181,7 @@ def print_error_in_worker(cls):
 """
 
 
-@pytest.mark.release(cases=2)
+@pytest.mark.release(ci=1, cases=2)
 @pytest.mark.parametrize("command", [["test_shop.py"], ["-c", "import test_shop as t; t.main(2)"]])
 def test_a_worker_copies_such_a_model_too(tmp_path, command):
     """Other hash seeds would not find this dependence, because the set has integers."""

@@ -55,7 +55,6 @@ def test_symmetry_of_an_implementation_is_refused_as_such(command):
     assert "with an implementation" in command.err
 
 
-@pytest.mark.release
 def test_no_hint_advises_a_refused_option(command, monkeypatch):
     monkeypatch.setattr(progress, "HINT", 0)
     command("check", "paxos", "--max-states", 2_000)

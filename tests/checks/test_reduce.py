@@ -48,7 +48,6 @@ def test_a_plain_check_keeps_its_counts():
     assert (report.distinct, report.reductions) == (17_593, [])
 
 
-@pytest.mark.release
 def test_both_engines_remove_the_same_messages():
     reports = [
         check(Bully(), reduce=True, engine=engine).report for engine in ("reference", "table")
@@ -94,7 +93,7 @@ def test_a_pass_that_is_never_confirmed_does_not_hold(engine, monkeypatch):
     assert report.reductions == [] and report.distinct == check(model).distinct
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize(
     ("model", "nodes", "why"),
     [("multi-paxos", 3, "few nodes"), ("kraft", 4, "few deferred steps"), ("raft", 5, None)],
@@ -124,7 +123,6 @@ def test_the_hint_is_given_where_it_helps(command, monkeypatch, args, hinted):
     assert ("add --reduce (symmetry, dead-messages" in command.err) == hinted
 
 
-@pytest.mark.release
 def test_a_sweep_reduces_its_large_points(command, monkeypatch):
     monkeypatch.setattr(sweep, "STATES_BEFORE_REDUCTIONS", 5_000)
     assert command("sweep", "paxos", "--over", "ballots=1..2", "--json") == 0
@@ -132,7 +130,6 @@ def test_a_sweep_reduces_its_large_points(command, monkeypatch):
     assert ["--reduce" in point["command"] for point in points] == [False, True]
 
 
-@pytest.mark.release
 def test_symmetry_rests_on_the_catalogue_only_for_the_same_source_and_scope(monkeypatch, tmp_path):
     def rests(model):
         (search,) = check(model, reduce=True, properties=("agreement",)).report.searches

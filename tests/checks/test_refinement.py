@@ -105,7 +105,7 @@ class Cells(Protocol):
         return Outcome(evolve(s, value=mine), t=evolve(t, value=theirs))
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize(("engine", "symmetry"), [*product(("table", "reference"), (True, False))])
 def test_random_pairs_agree_with_a_naive_search(engine, symmetry):
     results = set()
@@ -151,7 +151,6 @@ def test_a_resumed_search_is_not_vacuous(tmp_path):
     assert check(model, resume=tmp_path).verdict == "holds"
 
 
-@pytest.mark.release
 def test_paxos_refines_voting_and_consensus():
     check(Paxos(), properties=("refines_voting", "refines_consensus"), reduce=True).assert_holds()
     broken = check(bugs.BreaksPromise(), properties=("refines_voting",))

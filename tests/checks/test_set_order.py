@@ -224,7 +224,6 @@ def test_each_node_comes_first_in_some_order(nodes):
     assert {Order(number)([*members])[0] for number in range(ORDER_COUNT)} == {*members}
 
 
-@pytest.mark.release
 def test_set_order_is_checked_in_a_function_that_pytest_has_rewritten():
     def tick(self, s):
         assert s.term < 2
@@ -234,7 +233,7 @@ def test_set_order_is_checked_in_a_function_that_pytest_has_rewritten():
         check(variant(tick=tick, ready=lambda self, s: not s.term)())
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @engines
 def test_a_property_may_not_depend_on_it(engine):
     @invariant()
@@ -273,12 +272,10 @@ def test_a_constant_built_from_a_set_may_not_decide(
         check(choosing(expression, constants))
 
 
-@pytest.mark.release
 def test_a_constant_built_from_a_set_is_fine_otherwise(choosing):
     check(choosing("max(PEERS)", "PEERS = []\nfor p in ALL: PEERS.append(p)")).assert_holds()
 
 
-@pytest.mark.release
 def test_a_module_that_was_changed_after_its_import_gets_a_warning(choosing, capsys):
     model = choosing("CHOICE", "CHOICE = Id('n', 1)")
     sys.modules["choosing"].CHOICE = Id("n", 2)
@@ -292,7 +289,6 @@ def test_a_model_that_cannot_be_copied_gets_a_warning(choosing, capsys):
     assert "cannot be sent to a new process" in capsys.readouterr().err
 
 
-@pytest.mark.release
 def test_the_main_script_is_copied_and_not_run_again(tmp_path):
     script = CHOOSING.format("cached(frozenset(peers))", "open('runs', 'a').write('x')")
     (tmp_path / "choosing.py").write_text(f"{script}\ncheck(Model())")
@@ -311,7 +307,7 @@ def test_the_seeds_put_any_two_nodes_in_both_orders():
     assert {len(set(pair)) for pair in zip(*map(bytes.split, orders), strict=True)} == {2}
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("model", entry_points(group="splitbrain.models"), ids=lambda m: m.name)
 def test_no_shipped_model_depends_on_set_order(model, monkeypatch, capsys):
     monkeypatch.setattr(confirm, "is_shipped_check", lambda *_: False)
@@ -337,7 +333,6 @@ def test_a_given_value_replaces_such_a_default(choosing, no_processes):
     check(evolve(model, head=Id("n", model.head.number))).assert_holds()
 
 
-@pytest.mark.release
 def test_the_seeds_compute_a_default_again(choosing):
     with pytest.raises(ModelError, match=DEPENDS):
         check(choosing("self.head", "hash(0)", default="first(ALL)"))

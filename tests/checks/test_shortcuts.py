@@ -189,7 +189,7 @@ def quiescent_views(case, reduce):
     return seen if report.exploration.complete else None
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("models", iterations(1, release=6, soak=60))
 def test_random_protocols_have_the_same_quiescent_states(models):
     plain = ((case, quiescent_views(case, frozenset())) for case in map(QuorumModel, count()))

@@ -81,7 +81,6 @@ def test_nothing_is_named_beside_a_counterexample(command, tmp_path):
     assert (report["verdict"], named(report)) == ("violated", [])
 
 
-@pytest.mark.release
 def test_a_change_that_only_a_worker_has_seen_counts(command, tmp_path, monkeypatch):
     def take_no_further_walk(team):
         if team.workers:
@@ -100,7 +99,7 @@ def test_a_change_that_only_a_worker_has_seen_counts(command, tmp_path, monkeypa
     assert recorded[0] == {"leads"}
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("option", ["--no-reduce", "--symmetry", "--reduce"])
 def test_a_shipped_model_is_no_exception(command, option):
     question = "len({n.follows for n in nodes if n.follows and n.leads and n.voted and n.log}) <= 1"
@@ -108,7 +107,6 @@ def test_a_shipped_model_is_no_exception(command, option):
     assert named(report) == [f"{COMPLETE}follows"]
 
 
-@pytest.mark.release
 def test_a_deep_check_names_those_of_its_base_scope(command, tmp_path):
     options = ("--deep", "--workers=1", "--invariant", QUESTION)
     report = command.json("check", write_model(tmp_path), *options)

@@ -64,7 +64,6 @@ def test_a_release_needs_its_system(command):
     assert command("bugs", "3.5.2") == 2 and "its system" in command.err
 
 
-@pytest.mark.release
 def test_the_rows_on_the_page_for_outages_exist(command):
     page = (ROOT / "docs/operators/broken-cluster.md").read_text(encoding="utf-8")
     cited = {*re.findall(r"`([a-z\d-]+/[a-z\d-]+)`", page)}
@@ -147,7 +146,6 @@ def test_every_system_has_causes_of_split_brain_and_data_loss():
             assert answer.rules, (guide.name, symptom)
 
 
-@pytest.mark.release
 def test_symptoms_agree_with_the_columns_of_the_failure_tables():
     known = catalogues(None)
     wrong = set()

@@ -20,7 +20,6 @@ RAFT = "benchmarks/models/raft_election.py:RaftElection"
 # -- verdicts and exit codes ---------------------------------------------------------------------
 
 
-@pytest.mark.release
 def test_in_a_pipe_lines_are_80_characters_wide_and_end_without_blanks(
     command: Command, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -88,7 +87,6 @@ def test_the_first_violation_ends_a_search(command: Command) -> None:
     assert command(*TWO_LEADERS) == 12 and "--continue searches" in command.out
 
 
-@pytest.mark.release
 def test_continue_goes_on_after_a_violation(command: Command, tmp_path: Path) -> None:
     """Also where that is asked for only later."""
     found = command.json(*TWO_LEADERS, "--continue")
@@ -405,7 +403,7 @@ def test_another_search_has_no_walks_to_tell_of(command: Command, ring: str) -> 
     assert [found[key] for key in told] == [None] * 4
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("broken", ["false", "true"])
 def test_the_same_walks_whichever_engine_runs(command: Command, broken: str) -> None:
     """The trace and all that is told, but for the time and the engine's name."""
@@ -457,7 +455,6 @@ def test_a_picture_that_needs_graphviz_is_refused_before_the_search(
 # -- a real system ---------------------------------------------------------------------------------
 
 
-@pytest.mark.release
 def test_the_unsafe_example_shows_two_masters(command: Command, tmp_path: Path) -> None:
     file = tmp_path / "brain.json"
     config = "examples/elasticsearch-unsafe.yml"
@@ -475,7 +472,6 @@ def test_the_unsafe_example_shows_two_masters(command: Command, tmp_path: Path) 
     assert command("replay", file) == 0
 
 
-@pytest.mark.release
 def test_the_safe_example_is_read_where_it_stands(command: Command) -> None:
     config = "examples/elasticsearch-safe.yml"
     lines = Path(config).read_text().splitlines()
@@ -496,7 +492,6 @@ def test_the_safe_example_is_read_where_it_stands(command: Command) -> None:
     assert found["settings"]["nodes"] == {"value": 2, "from": "--nodes"}
 
 
-@pytest.mark.release
 def test_the_safe_example_holds(command: Command) -> None:
     config = "examples/elasticsearch-safe.yml"
     assert command("check", "elasticsearch", "--config", config) == 0

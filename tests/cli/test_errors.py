@@ -343,7 +343,6 @@ def test_debug_shows_the_traceback_wherever_it_stands(command: Command, args: li
     assert "error: unknown model 'buly'" in command.err
 
 
-@pytest.mark.release
 def test_control_characters_from_a_file_are_escaped(command: Command, tmp_path: Path) -> None:
     file = tmp_path / "elasticsearch.yml"
     file.write_text('discovery.zen.minimum_master_nodes: 2\n"\\e[2J\\e]0;x\\a": 1\n')

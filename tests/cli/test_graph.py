@@ -174,7 +174,6 @@ def test_control_characters_leave_graphml_well_formed(command: Command, tmp_path
     assert r"\x1b[2J\x00\x07" in notes
 
 
-@pytest.mark.release
 def test_too_large_a_graph_is_refused(command: Command, tmp_path: Path) -> None:
     file = tmp_path / "bully.svg"
     assert command("graph", "bully", "--out", file) == 2

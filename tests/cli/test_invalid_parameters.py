@@ -21,7 +21,6 @@ def test_exit_code(model, setting, capsys):
     assert setting.partition("=")[0] in capsys.readouterr().err
 
 
-@pytest.mark.release
 def test_a_trace_with_an_unknown_role(tmp_path, capsys):
     trace = tmp_path / "x.trace"
     options = ["--set", "votes=off", "--crashes", "n1=1", "--out", str(trace)]

@@ -151,7 +151,7 @@ def test_an_expression_stays_text_in_the_report(command, ring):
     assert f"`{expression}` holds" in command.out
 
 
-@pytest.mark.release
+@pytest.mark.ci
 def test_a_deep_check_offers_a_command_with_the_expression(command, ring):
     expression = "all(n.up for n in nodes)"
     report = command.json("check", ring, "--deep", "--invariant", expression, "--workers=2")

@@ -44,7 +44,7 @@ def test_a_check(command: Command, ring: str, options: list[str]) -> None:
     assert checked(command, "check", ring, *options)["command"] == "check"
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("file", ["examples/elasticsearch-unsafe.yml", "{}/one-host.yml"])
 def test_a_check_of_files(command: Command, file: str) -> None:
     files = ROOT / "tests/systems/elasticsearch/files"

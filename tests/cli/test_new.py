@@ -11,7 +11,6 @@ from tests.support.cli_samples import Command
 from tests.support.places import ROOT
 
 
-@pytest.mark.release
 def test_a_new_model_works_as_it_is(
     command: Command, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -23,7 +23,6 @@ def starter(command, tmp_path, monkeypatch):
     sys.modules.pop("starter", None)
 
 
-@pytest.mark.release
 def test_the_cluster_is_followed_by_the_table_the_fix_and_a_short_trace(command, monkeypatch):
     monkeypatch.chdir(ROOT)
     monkeypatch.setenv("COLUMNS", "80")
@@ -38,7 +37,6 @@ def test_the_cluster_is_followed_by_the_table_the_fix_and_a_short_trace(command,
     assert command.out.count("a rollout waits") == 1
 
 
-@pytest.mark.release
 def test_the_first_report_of_the_readme_has_at_most_40_lines(command, monkeypatch, tmp_path):
     (tmp_path / "examples").symlink_to(ROOT / "examples")
     monkeypatch.chdir(tmp_path)
@@ -83,7 +81,6 @@ def test_show_cuts_no_name(columns, command, monkeypatch):
     assert all(row["name"] in command.out for row in facts["bugs"] + facts["properties"])
 
 
-@pytest.mark.release
 def test_the_test_of_the_starter_needs_the_durable_vote(starter):
     starter.write_text(starter.read_text().replace("durable(None)", "None"))
     with pytest.raises(AssertionError, match="one_leader"):

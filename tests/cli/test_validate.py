@@ -56,7 +56,6 @@ def test_the_run_replays_on_the_model(command, tmp_path):
     assert command("replay", tmp_path / "run.trace") == 0
 
 
-@pytest.mark.release
 @pytest.mark.skipif(not shutil.which("etcd"), reason="needs etcd")
 def test_a_new_recording_is_accepted(command, tmp_path):
     subprocess.run([sys.executable, LOGS / "record_etcd.py", tmp_path, "5"], check=True)
@@ -95,7 +94,7 @@ def without_time(events):
     return [{key: event[key] for key in ("node", "state")} for event in events]
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("merged", [True, False], ids=["one file", "a file per node"])
 @pytest.mark.parametrize("name", CORRUPTIONS)
 def test_a_corruption_is_rejected_at_its_line(command, tmp_path, name, merged):
@@ -230,7 +229,6 @@ def test_an_empty_log_and_a_node_in_two_files_are_errors(validate, command):
     assert "n1 also has lines in" in command.err
 
 
-@pytest.mark.release
 def test_a_log_is_validated_against_real_code(validate):
     def view(node, leads):
         return {"node": node, "view": {"leads": leads, "term": 1}}
@@ -351,7 +349,6 @@ def test_an_entry_needs_a_request(validate, command):
     assert "raise --requests" in command.out
 
 
-@pytest.mark.release
 def test_a_timer_is_not_the_built_in_event_of_its_name(validate, tmp_path):
     def model(name):
         text = BEATS.format(decorator="timeout(lambda s: not s.sent)", more="")

@@ -39,7 +39,6 @@ def test_only_a_maximum_is_called_one(command: Command):
     assert "\nscope        3 nodes, start=settled, elections=1," in command.out
 
 
-@pytest.mark.release
 def test_the_text_and_the_json_have_the_same_assumptions(command: Command):
     rows = command.json("check", "bully")["conditions"]
     assert {"kind": "not checked", "text": "client requests", "option": "--requests 1"} in rows

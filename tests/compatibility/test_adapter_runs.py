@@ -67,7 +67,6 @@ def test_a_converted_run_keeps_its_result(release, run, project, command):
     replay(command, release, run, "new.trace", "new.jsonl")
 
 
-@pytest.mark.release
 @pytest.mark.parametrize("release", ["894fc0d9"])
 def test_a_simulation_reports_the_stored_one_of_several_stalls(release, project):
     stored = schedule.load(FILES[release]["second-stall.trace"])

@@ -48,14 +48,14 @@ def test_contenders_share_the_globals_of_their_file(project, monkeypatch):
     import_module("shared_globals").test_only_long_work_overlaps()
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("release", FILES)
 def test_the_generated_test_passes(project, monkeypatch):
     monkeypatch.syspath_prepend(project)
     import_module("test_my_lock").test_each_fault()
 
 
-@pytest.mark.release
+@pytest.mark.release("ten seconds")
 @pytest.mark.usefixtures("installed")
 @pytest.mark.parametrize("release", ["b48d6fca"])
 def test_the_generated_test_for_postgres_passes(project, monkeypatch):

@@ -22,7 +22,6 @@ def python(source):
     return done.stdout.strip()
 
 
-@pytest.mark.release
 def test_a_script_needs_one_import(project):
     (project / "models").mkdir()
     everything = "".join(f"from {name} import *\n" for name in MODULES)
@@ -43,7 +42,6 @@ def test_the_users_own_modules_win(project):
     assert python(source + "print(checker.OWNER, util.find_spec('models.raft'))") == "user None"
 
 
-@pytest.mark.release
 @pytest.mark.parametrize("release", ["9680424"])
 def test_ordinary_runs_do_not_load_compat(project):
     source = "import sys; from splitbrain.cli.main import run\n"

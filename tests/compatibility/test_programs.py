@@ -97,7 +97,6 @@ def test_command(release, old, project, command, monkeypatch, request):
         assert sorted(key for key in missing if not key.startswith(exempt)) == []
 
 
-@pytest.mark.release
 def test_the_readme_of_34e2fff_may_choose_storage_without_crashes(command):
     assert command("check", "raft", "--nodes", 3, "--storage", "write-back") == 0
 

@@ -96,7 +96,7 @@ def mixed(data: st.DataObject, tree: dict) -> dict:
     return shown
 
 
-@pytest.mark.release
+@pytest.mark.ci
 @settings(deadline=None, max_examples=60)
 @given(trees, st.booleans(), st.data())
 def test_flat_nested_and_mixed_files_hold_the_same_settings(tree, flow, data):
@@ -295,7 +295,7 @@ PIECES = st.sampled_from(
 )
 
 
-@pytest.mark.release
+@pytest.mark.ci
 @settings(max_examples=150)
 @given(
     st.text(max_size=40) | st.lists(PIECES, max_size=40).map("".join),

@@ -28,7 +28,7 @@ def nodes(kind, *folders):
 READERS = ("audit", "configuration", "failures", "systems")
 
 
-@pytest.mark.release
+@pytest.mark.ci
 def test_the_table_has_the_id_of_every_guess_and_no_other():
     calls = {
         place: call

@@ -200,7 +200,7 @@ def test_a_mounted_file_replaces_the_one_of_the_chart(tmp_path):
     assert row.checks[0].values["bootstrap_expect"] in ("1", "all")
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("options", [[], ["--crashes", "0", "--partitions", "0"]])
 def test_no_kind_of_check_holds_with_a_guess(tmp_path, capsys, options):
     folder = write(tmp_path, ENCRYPTED)

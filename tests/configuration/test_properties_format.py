@@ -66,7 +66,7 @@ public class Load { public static void main(String[] files) throws Exception {
 """
 
 
-@pytest.mark.release
+@pytest.mark.ci
 @pytest.mark.skipif(not shutil.which("javac"), reason="needs a JDK, 17 or later")
 def test_java_itself_agrees(tmp_path):
     pieces = ["a", "b.c", "=", ":", " ", "\t", "\f", "\n", "\r", "\r\n", "\\", "\\\n", "#", "!"]

@@ -27,7 +27,6 @@ def repeats(command, text):
     return command(*shlex.split(text)[1:]) == 12
 
 
-@pytest.mark.release
 def test_a_violation_is_shrunk_reported_once_and_repeated_by_its_command(command, tmp_path):
     out = tmp_path / "bug.trace"
     result = command.json("check", TUTORIAL, "--deep", *FEW_ROWS, "--out", out)
@@ -49,7 +48,6 @@ def test_shrinking_removes_the_faults_that_a_violation_does_not_need(command, tm
     assert [finding["scope"]["pauses"] for finding in result["findings"]] == [0]
 
 
-@pytest.mark.release
 def test_the_options_of_the_user_stay_fixed(command):
     result = command.json("check", TUTORIAL, "--deep", *FEW_ROWS, "--restarts", 0)
     assert result["verdict"] == "passed"
@@ -72,14 +70,13 @@ def count(self, s, msg, src):
     assert rows["nodes=4"]["grade"] in ("holds", "sampled")
 
 
-@pytest.mark.release
 def test_compare_marks_the_counterexample(command, tmp_path):
     fixed = write_variant(tmp_path)
     assert command("check", TUTORIAL, "--deep", *FEW_ROWS, "--compare", fixed) == 12
     assert "Variant instead of Election" in command.out
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("can_start", [True, False])
 def test_the_result_does_not_depend_on_the_workers(command, monkeypatch, can_start):
     arguments = ("check", TUTORIAL, "--deep", *FEW_ROWS, "--restarts", 0)
@@ -117,7 +114,6 @@ def test_an_option_for_one_search_is_refused(command, option):
     assert f"{option[0]} cannot be combined with --deep" in command.err
 
 
-@pytest.mark.release
 def test_the_short_look_changes_only_the_verdict_line(command, full_work):
     assert command("check", TUTORIAL) == 0
     line = command.out.splitlines()[-1]
@@ -126,13 +122,11 @@ def test_the_short_look_changes_only_the_verdict_line(command, full_work):
     assert command.json("check", TUTORIAL)["verdict"] == "holds"
 
 
-@pytest.mark.release
 def test_the_short_look_of_a_large_model_reaches_its_smaller_cluster(command, full_work):
     assert command("check", "raft:HalfIsMajority") == 0
     assert "but fails with 2 nodes" in command.out
 
 
-@pytest.mark.release
 def test_the_short_look_says_what_it_has_tried(command, full_work):
     assert command("check", TUTORIAL, "--nodes=2") == 0
     assert "short look also tried crash, " in table_of(command.out)
@@ -167,7 +161,7 @@ def test_every_shipped_model_has_a_valid_declaration(model):
     FaultClaim(Space(model, model.build({}), {}, {}, (), all_properties=False))
 
 
-@pytest.mark.release(soak=["raft:CountsEarlierTerms"])
+@pytest.mark.release("ten seconds", soak=["raft:CountsEarlierTerms"])
 @pytest.mark.parametrize("variant", ["raft:CountsEarlierTerms", "paxos:AdoptsAnyValue"])
 def test_a_bug_that_needs_higher_bounds_is_found(command, variant, full_work):
     result = command.json("check", variant, "--deep")
@@ -175,7 +169,6 @@ def test_a_bug_that_needs_higher_bounds_is_found(command, variant, full_work):
     assert repeats(command, result["findings"][0]["command"])
 
 
-@pytest.mark.release
 def test_a_command_omits_the_rule_of_a_fault_that_shrinking_has_removed(command, tmp_path):
     body = "environment = Environment(budget=Budget(partitions=1))"
     name = write_variant(tmp_path, body, base=DURABLE.replace("durable(None)", "None"))
@@ -183,7 +176,6 @@ def test_a_command_omits_the_rule_of_a_fault_that_shrinking_has_removed(command,
     assert repeats(command, result["findings"][0]["command"])
 
 
-@pytest.mark.release
 def test_a_handler_that_runs_in_no_scope_is_named(command, tmp_path):
     body = """\
 @timeout(when=lambda s: len(s.votes) > 9)
@@ -196,7 +188,6 @@ def resume(self, s):
     assert "never happened in any search: resign" in notes
 
 
-@pytest.mark.release
 def test_the_short_look_follows_a_search_in_which_nothing_happened(command, tmp_path, full_work):
     body = """\
 @timeout(when=lambda s: False)

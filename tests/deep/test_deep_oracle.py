@@ -63,7 +63,7 @@ def plain_verdict(path, nodes, rules):
     return check(model, properties=names, workers=1, **rules).verdict
 
 
-@pytest.mark.release(cases=6)
+@pytest.mark.release(ci=1, cases=6)
 @pytest.mark.parametrize("seed", range(50))
 def test_plain_checks_confirm_the_table(tmp_path, command, seed):
     path = write_mutant(tmp_path, seed)

@@ -48,7 +48,7 @@ def test_the_verdict_names_each_row_with_its_result(tmp_path, nodes, is_complete
     assert text == f"No violation was found within the model's claim. {expected}{rest}"
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize(
     ("body", "code", "argument"),
     [
@@ -66,7 +66,6 @@ def test_the_printed_declaration_makes_the_check_pass(tmp_path, command, body, c
     assert command("check", write_pings(tmp_path / "second", body, line), *FEW_ROWS) == 0
 
 
-@pytest.mark.release
 def test_a_pass_names_its_assumption_and_the_limits_that_cut_runs_short(tmp_path, command):
     model = write_pings(tmp_path, RETRIES)
     conclusion = command.json("check", model, *FEW_ROWS, "--nodes=3")["conclusion"]
@@ -81,7 +80,6 @@ def test_the_rows_that_hold_keep_their_assumption_beside_a_violation(tmp_path, c
     assert "--links lossy" in [row["option"] for row in report["conditions"]]
 
 
-@pytest.mark.release
 def test_rows_appear_as_they_are_decided(tmp_path, command):
     command("check", write_pings(tmp_path, ALL), *FEW_ROWS, "--nodes", 3)
     lines = command.err.splitlines()

@@ -66,7 +66,7 @@ def test_a_row_names_the_optional_properties_that_it_does_not_show():
     assert (row.grade, row.undecided) == (Grade.HOLDS, ("b", "c"))
 
 
-@pytest.mark.release
+@pytest.mark.ci
 def test_faults_of_disks_are_limits_by_default(tmp_path):
     report = deep_check(build_variant(tmp_path, above=SMALL.format("")), **DISKS)
     report.assert_passes()
@@ -264,7 +264,7 @@ def test_walks_apply_the_claim_to_the_faults_that_a_run_has_spent(
     assert summaries == ["one_leader fails with a crash and a restart"]
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize(("down", "where"), [(0, "in the base scope"), (1, "with a crash")])
 def test_a_lack_of_progress_does_not_hide_a_violation_of_safety(tmp_path, command, down, where):
     above = LEADS_AT_REST.format(down) + SMALL.format("")

@@ -73,7 +73,6 @@ class Idle(Counting):
         return False
 
 
-@pytest.mark.release
 def test_thousands_of_partitions_are_only_sampled(trials):
     options = NO_FAULTS.copy()
     del options["partitions"]
@@ -91,7 +90,6 @@ def test_a_search_that_many_partitions_cut_off_has_spent_its_work():
     assert result.work >= SETUP_WORK + trial.work
 
 
-@pytest.mark.release
 def test_a_small_model_ends_when_nothing_is_new(tmp_path, trials, monkeypatch):
     monkeypatch.setattr("splitbrain.deep.schedule.DEEP_WORK", DEEP_WORK._replace(walks=10**9))
     model = build_variant(tmp_path, above='@tolerates(bounds={"nodes": ()})')
@@ -107,7 +105,7 @@ def count(self, s, msg, src):
     return Outcome(evolve(s, votes=votes, leads=2 * len(votes) > self.nodes))"""
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize(("claim", "grade"), [('"duplicates"', Grade.BUG), ("", Grade.LIMIT)])
 def test_a_fault_is_crossed_with_larger_clusters(tmp_path, claim, grade, full_work):
     model = build_variant(tmp_path, COUNTS_TWICE, f"@tolerates({claim})")

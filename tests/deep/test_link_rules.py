@@ -63,7 +63,7 @@ def test_declared_links_keep_the_implied_failure_detector(links):
     assert report.grades["crashes"] is Grade.BUG
 
 
-@pytest.mark.release
+@pytest.mark.ci
 @pytest.mark.usefixtures("full_work")
 def test_the_short_look_prints_the_declaration_and_a_command_that_repeats_the_loss(command):
     assert command("check", f"{streams.__file__}:Stream") == 0

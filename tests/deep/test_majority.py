@@ -86,7 +86,6 @@ def test_a_deep_check_finds_a_bug_behind_a_state_without_a_majority(tmp_path, co
     assert command("replay", trace, "--model", model) == 0
 
 
-@pytest.mark.release
 def test_a_deep_check_passes_a_model_that_fails_only_without_a_majority(tmp_path, command):
     assert command("check", write(tmp_path), *DEEP) == 0
     assert "required only with a majority of n1, n2 up and connected: two_serve" in command.out

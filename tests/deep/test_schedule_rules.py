@@ -101,7 +101,7 @@ def test_a_limit_of_one_property_is_searched_with_the_work_of_a_row():
     assert sb.deep_check(Variant(), **ONLY_RESTARTS).grades["restarts"] == "limit"
 
 
-@pytest.mark.release
+@pytest.mark.ci
 def test_a_time_limit_multiplies_the_work_of_a_row(monkeypatch):
     # That stage takes walks too.
     monkeypatch.setattr("splitbrain.deep.schedule._Stages.search_crashes", lambda *_, **__: None)
@@ -248,7 +248,7 @@ def test_a_sampled_row_names_the_scope_of_its_depth_and_not_that_of_its_walks():
     assert row_detail(space_for(Diary()), row) == expected
 
 
-@pytest.mark.release
+@pytest.mark.ci
 def test_a_row_gives_its_depth_beside_the_smaller_scope_that_holds(tmp_path, command, monkeypatch):
     monkeypatch.setattr("splitbrain.deep.schedule.DEEP_WORK", WORK._replace(pair=12_000))
     name = write_variant(tmp_path, "nodes: int = 4", above='@tolerates(bounds={"nodes": (3,)})')

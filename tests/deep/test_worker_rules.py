@@ -114,7 +114,7 @@ def test_a_worker_declines_a_model_whose_constant_the_caller_has_patched(
     assert (answer is None) == bool(slack)
 
 
-@pytest.mark.release(cases=3)
+@pytest.mark.release(ci=1, cases=3)
 @pytest.mark.parametrize("name", [model.name for model in installed()])
 def test_a_worker_accepts_a_shipped_model(monkeypatch, name):
     monkeypatch.delenv(MARK)
@@ -168,7 +168,7 @@ def test_the_fingerprint_covers_what_the_model_can_reach(tmp_path, monkeypatch, 
     assert (fingerprint(model) == before) == change.startswith("UNUSED")
 
 
-@pytest.mark.release
+@pytest.mark.ci
 def test_a_worker_accepts_a_class_that_travels_by_value(monkeypatch):
     monkeypatch.delenv(MARK)
     model = model_of(frozen(variant(environment=Environment(network="fifo"))))

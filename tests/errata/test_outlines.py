@@ -107,7 +107,6 @@ def test_the_title_names_the_handler_that_raises():
     assert "The model fails#58;" in to_mermaid(trace)
 
 
-@pytest.mark.release
 def test_the_dead_successor_is_in_conflict_and_the_join_is_not():
     trace = searched("chord.py:Chord", "ideal_ring", crashes=1)
     assert marked_cells(trace) == {("successors entry 1", "n2")}

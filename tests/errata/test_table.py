@@ -91,19 +91,19 @@ def test_the_command_finds_the_error(check, row):
     assert_violated(check(row.faulty, row.options), row.property)
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("row", ROWS, ids=name)
 def test_the_repair_holds_in_its_scope(check, row):
     assert_holds(check(row.repair, row.repair_options))
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("row", FAILING_IN_SCOPE, ids=name)
 def test_the_faulty_version_fails_in_a_scope_that_is_large_enough(check, row):
     assert_violated(check(row.faulty, row.repair_options), row.property)
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("row", HOLDING_IN_SCOPE, ids=name)
 def test_the_faulty_version_holds_in_a_scope_that_is_too_small(check, row):
     assert_holds(check(row.faulty, row.repair_options))

@@ -146,7 +146,7 @@ class Keyboard(Mouse):
         self._reach(name, "Tab")
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("device", [Mouse, Keyboard])
 def test_two_leaders_another_branch_a_search_and_its_replay(explore, device, tmp_path, capsys):
     tab = explore("bully", "--set", "votes=off")
@@ -172,7 +172,6 @@ def test_two_leaders_another_branch_a_search_and_its_replay(explore, device, tmp
     assert tab.inner_text("#position") == "5 of 5"
 
 
-@pytest.mark.release
 def test_shortcuts_the_filter_and_the_address(explore):
     tab = explore("bully", "--set", "votes=off")
     tab.keyboard.press("/")
@@ -191,7 +190,6 @@ def test_shortcuts_the_filter_and_the_address(explore):
     tab.wait_for_selector("#status:has-text('step 1 of the address is not enabled')")
 
 
-@pytest.mark.release
 def test_markup_stays_text_and_a_search_can_be_cancelled(explore, tmp_path):
     (tmp_path / "marked.py").write_text(MODEL)
     tab = explore(tmp_path / "marked.py", "--set", f"name={MARKUP}")
@@ -212,20 +210,17 @@ def test_markup_stays_text_and_a_search_can_be_cancelled(explore, tmp_path):
     assert tab.inner_text("#position") == "4 of 4"
 
 
-@pytest.mark.release
 def test_a_trace_opens_at_its_end_with_its_claim(explore):
     tab = explore(ROOT / "models/bully/counterexamples/crashed-leader-never-replaced.trace")
     assert tab.inner_text("#position") == "1 of 1"
     assert "unreachable after step 1" in tab.text_content("svg")
 
 
-@pytest.mark.release
 def test_a_configuration_names_the_lanes(explore):
     tab = explore("elasticsearch", "--config", ROOT / "examples/elasticsearch-unsafe.yml")
     assert tab.locator("#lanes b").all_text_contents() == ["es-1", "es-2", "es-3"]
 
 
-@pytest.mark.release
 def test_a_long_run_loads_as_it_scrolls_and_fits_on_request(explore):
     tab = explore("raft", "--nodes", 6, "--set", "terms=8")
     Mouse(tab).press("Run until quiescent")

@@ -74,7 +74,6 @@ def test_steps_without_effect_are_listed_on_request(raft):
     assert "client_request" in usual
 
 
-@pytest.mark.release
 def test_a_long_diagram_is_sent_in_parts():
     client = Client(Simulation(Raft(terms=20)))
     path = client("/quiescent", run="0", timers=1).json["run"]
@@ -145,7 +144,6 @@ def test_every_model_can_be_stepped_searched_and_saved(name):
     )
 
 
-@pytest.mark.release
 def test_an_implementation_is_not_stepped_during_a_search():
     model = find(str(ROOT / "examples/implementations/server.py")).build({})
     client = Client(Simulation(model))

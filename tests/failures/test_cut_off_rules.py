@@ -91,7 +91,7 @@ def test_a_limit_only_makes_cells_undetermined(text, changes, monkeypatch):
     assert_limits_only_undetermine(ledger(text, **changes), monkeypatch, request, (1, 4, 10))
 
 
-@pytest.mark.release(cases=6, keep=["redis/recommended-3"])
+@pytest.mark.release(ci=1, cases=6, keep=["redis/recommended-3"])
 @pytest.mark.parametrize("folder", FOLDERS, ids=lambda path: f"{path.parts[-3]}/{path.name}")
 def test_a_limit_only_makes_the_cells_of_each_system_undetermined(folder, monkeypatch):
     for prepared in audited(folder):

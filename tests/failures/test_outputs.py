@@ -38,7 +38,6 @@ def test_no_output_has_a_password(text, project, command):
     assert "Tr0ub4dor" not in "".join([*outputs, command.out, command.err])
 
 
-@pytest.mark.release
 def test_out_removes_only_its_own_files(audit, project):
     write(project, {"out/ledger.svg": "mine", "out/index.html": "mine"})
     assert audit(UNSAFE, "--out", "out")["picture"] == "out/ledger-2.svg"
@@ -55,7 +54,6 @@ def test_written_traces_replay(audit, command):
     assert command("replay", "out/ledger.trace") == 0
 
 
-@pytest.mark.release
 def test_a_baseline_with_rules_does_not_accept_a_new_error(audit):
     entry = 'file = "ledger.yml"\ncluster = ""\nverdict = "violated"\nreason = "scratch"\n'
     Path("baseline.toml").write_text(f'[[accepted]]\n{entry}rules = ["ledger/no-fsync"]\n')

@@ -134,7 +134,6 @@ def combined(project):
     return run
 
 
-@pytest.mark.release
 def test_a_finding_of_a_hunt_counts_and_its_command_repeats_it(combined, command):
     searches = zen(2, 2), *at_real_size([zen(7, 1)], voters=7)
     assert combined(*searches, deep=False)[0].status == "holds"

@@ -117,7 +117,7 @@ def protective_texts(cluster):
         yield from (procedure["warning"] for procedure in each["procedures"])
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize(
     ("model", "path"),
     [

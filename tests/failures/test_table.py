@@ -44,7 +44,6 @@ def test_no_fix_is_called_verified_if_none_passes(audit):
     assert (cluster["exit"], cluster["verified_fixes"]) == (12, [])
 
 
-@pytest.mark.release
 def test_the_smallest_fix_combines_edits_and_passes(audit):
     broken = THREE + "sync: no\nfencing: no\n"
     (fix,) = audit(broken)["verified_fixes"]
@@ -53,7 +52,6 @@ def test_the_smallest_fix_combines_edits_and_passes(audit):
     assert audit(broken, "--set", "fsync=true", "--set", "fencing=true")["exit"] == 0
 
 
-@pytest.mark.release
 def test_one_cluster_gets_a_table_for_each_model(audit, command):
     cluster = audit(TWO + "index: true\n")
     assert cell(cluster, "node-down", "availability") == "warning"
@@ -77,7 +75,6 @@ def test_the_time_limit_leaves_cells_undetermined(audit):
     assert audit(THREE, "--time-limit", 0)["exit"] == 20
 
 
-@pytest.mark.release
 def test_every_value_of_an_unspecified_size_is_checked(audit):
     cluster = audit("port: 1\n", "--require", "availability")
     assert (cluster["exit"], cluster["nodes"]) == (20, "2 to 3")
@@ -93,13 +90,11 @@ def test_a_single_node_is_one_line(audit, command):
     assert command("audit", ".", "--require", "availability") == 20
 
 
-@pytest.mark.release
 def test_each_command_reruns_its_cell(audit, command):
     for entry in audit(TWO + "fencing: no\n")["scenarios"][:9]:
         assert command.json(*shlex.split(entry["command"])[1:])["verdict"] == entry["verdict"]
 
 
-@pytest.mark.release
 def test_check_prints_the_table_of_audit(audit, command):
     cluster = audit(THREE + "sync: no\n")
     checked = command.json("check", "ledger", "--config", "ledger.yml")

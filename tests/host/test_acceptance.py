@@ -12,8 +12,6 @@ from tests.support.places import ROOT
 from tests.support.processes import HUNG
 from tests.support.readme import blocks, first_check
 
-pytestmark = pytest.mark.release
-
 
 @pytest.fixture
 def splitbrain(tmp_path):

@@ -26,7 +26,7 @@ def run(tmp_path, monkeypatch, broken, *args):
     return subprocess.run(command, capture_output=True, encoding="utf-8", check=False)
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("broken", BREAKS)
 def test_auto_continues_with_one_warning(tmp_path, monkeypatch, broken):
     done = run(tmp_path, monkeypatch, broken, "check", "paxos", "--verbose")
@@ -35,7 +35,6 @@ def test_auto_continues_with_one_warning(tmp_path, monkeypatch, broken):
     assert "reference engine" in " ".join(done.stdout.split())
 
 
-@pytest.mark.release
 def test_the_workers_of_a_pool_warn_once_together(tmp_path, monkeypatch):
     broken = "the system refuses executable memory"
     rows = "two-phase-commit/presumed-abort", "two-phase-commit/presumed-commit"

@@ -172,7 +172,6 @@ def test_the_import_path_of_a_model_is_undone(tmp_path):
     assert_always_restored(load)
 
 
-@pytest.mark.release
 def test_the_state_of_a_contender_is_undone(tmp_path, monkeypatch):
     (tmp_path / "interrupted_app.py").touch()
     monkeypatch.syspath_prepend(tmp_path)

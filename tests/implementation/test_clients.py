@@ -43,7 +43,7 @@ def test_a_stale_read_is_exported_and_replayed(command, tmp_path):
     assert command("replay", trace, "--model", stores.__file__) == 0
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("engine", ["reference", "table"])
 def test_an_exhaustive_search_tests_every_history(engine):
     def search(bug, requests):

@@ -120,7 +120,6 @@ def test_replay_shows_records_under_the_titled_delivery(command, file):
         assert not re.search(r"\bMessage\b", Path(diagram).read_text(encoding="utf-8"))
 
 
-@pytest.mark.release
 def test_the_log_covers_the_start_of_a_recovery_phase(command):
     write_pinger(leads=False)
     assert command(*HUNT, "--property=recovers") == 13
@@ -140,7 +139,6 @@ def test_another_file_is_neither_replaced_nor_removed(command):
     assert LOG.read_text() == "notes"
 
 
-@pytest.mark.release
 def test_an_earlier_log_is_replaced_or_removed(command, monkeypatch):
     write_pinger(leads=True)
     assert command(*CHECK) == 12

@@ -78,7 +78,7 @@ def test_the_json_text_of_a_driver_is_shown_by_its_fields():
     assert "n2 Message ← n1 vote(term 1)" in labels
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("file", ["new.trace", "new.json"])
 def test_a_new_trace_has_the_fields_and_replays(command, file):
     assert command(*CHECK, f"--out={file}") == 12

@@ -16,7 +16,6 @@ import pytest
 from tests.support.places import ROOT
 from tests.support.toolchains import ENVIRONMENT, copy_example, require, run
 
-pytestmark = pytest.mark.release
 EXAMPLES = ROOT / "examples/implementations"
 TRACES = ROOT / "tests/implementation/library_traces"
 RESTART = "--crashes 1 --restarts 1"
@@ -70,7 +69,7 @@ def violations(found):
     return {p["name"]: p["trace_length"] for p in broken}
 
 
-@pytest.mark.release(soak=["commit-stays", "two-batches", "one-batch"])
+@pytest.mark.release(ci=1, soak=["commit-stays", "two-batches", "one-batch"])
 @pytest.mark.parametrize(
     ("version", "options", "expected"),
     [
@@ -97,6 +96,7 @@ def test_pysyncobj(release, version, options, expected):
     assert (found["exit_code"], violations(found)) == (12 if expected else 0, expected)
 
 
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize(("size", "lost"), [("40000", "['z']"), ("100", "[]")])
 def test_pysyncobj_loses_a_write_without_the_checker(release, size, lost):
     words = [sys.executable, EXAMPLES / "syncobj_lost_write.py", size]
@@ -106,6 +106,7 @@ def test_pysyncobj_loses_a_write_without_the_checker(release, size, lost):
     assert printed.endswith(f"lost: {lost}\n")
 
 
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize(("size", "committed"), [("40000", []), ("100", ["x", "y", "z"])])
 def test_pysyncobj_is_stuck_without_the_checker(release, size, committed):
     words = [sys.executable, EXAMPLES / "syncobj_stuck.py", size]
@@ -124,7 +125,7 @@ def test_pysyncobj_recovers_with_one_batch(release):
     assert (found["exit_code"], found["tallies"]["recovered"]) == (20, 50)
 
 
-@pytest.mark.release(soak=["two-terms"])
+@pytest.mark.release("toolchain", soak=["two-terms"])
 @pytest.mark.parametrize(
     ("options", "expected"),
     [
@@ -140,28 +141,33 @@ def test_etcd(go, options, expected):
     assert (found["exit_code"], violations(found)) == (12 if expected else 0, expected)
 
 
+@pytest.mark.release("toolchain")
 def test_etcd_status_is_an_incomplete_key(go):
     found = check("etcd_raft/etcd_raft.py", "--set status_key=true", go)
     assert found["exit_code"] == 75
     assert "incomplete state key" in found["error"]["message"]
 
 
+@pytest.mark.release("toolchain")
 def test_etcd_logs_in_a_saved_finding(go, tmp_path):
     options = f"{RESTART} --set stores_vote=false --out {tmp_path}/run.trace"
     check("etcd_raft/etcd_raft.py", options, go)
     assert (tmp_path / "run.log").read_text(encoding="utf-8").count("became leader") == 2
 
 
+@pytest.mark.release("toolchain")
 def test_hashicorp_logs_under_the_right_step_of_a_replay(go):
     output = replay("hashicorp_raft/hashicorp_raft.py", "hashicorp_demotion", go)
     assert output.index(" 3. n2") < output.index("n2| [INFO] election won") < output.index(" 4. n3")
 
 
+@pytest.mark.release("toolchain")
 def test_hashicorp_durability_accepts_a_brief_sole_voter_in_a_replay(go):
     output = replay("hashicorp_raft/hashicorp_raft.py", "hashicorp_sole_voter", go)
     assert "the last state does not violate committed_entries_are_durable" in output
 
 
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize(
     ("holders", "change", "is_durable"),
     [
@@ -183,17 +189,20 @@ def test_hashicorp_durability(holders, change, is_durable):
     assert (result is True) == is_durable
 
 
+@pytest.mark.release("toolchain")
 def test_raft_rs_logs_in_a_replay(raft_rs):
     output = replay(raft_rs / "raft_rs_store.py", "raft_rs_stuck", ENVIRONMENT)
     assert "n3| INFO became leader at term 1" in output
 
 
+@pytest.mark.release("toolchain")
 def test_raft_rs_survives_a_snapshot_during_a_change_in_a_replay(raft_rs):
     output = replay(raft_rs / "raft_rs_store.py", "raft_rs_snapshot_in_change", ENVIRONMENT)
     assert "8. n1 request_snapshot" in output
     assert "non-joint" not in output
 
 
+@pytest.mark.release("toolchain")
 def test_raft_rs_old_loses_an_entry_in_a_run_that_the_fix_passes(raft_rs, monkeypatch):
     monkeypatch.chdir(raft_rs)
     hunt = "--search hunt --workers 1 --walks 500 --time-limit 3600 --out run.jsonl"
@@ -205,6 +214,7 @@ def test_raft_rs_old_loses_an_entry_in_a_run_that_the_fix_passes(raft_rs, monkey
     assert run([*replay, "run.jsonl"], raft_rs).returncode == 0
 
 
+@pytest.mark.release("toolchain")
 @pytest.mark.parametrize("async_writes", ["false", "true"])
 def test_raft_rs_has_no_finding_without_snapshot_requests(raft_rs, async_writes):
     options = f"--set snapshot_requests=0 --set async_writes={async_writes}"
@@ -212,6 +222,7 @@ def test_raft_rs_has_no_finding_without_snapshot_requests(raft_rs, async_writes)
     assert check(raft_rs / "raft_rs.py", f"{hunt} {options}", ENVIRONMENT)["exit_code"] == 20
 
 
+@pytest.mark.release("toolchain")
 @pytest.mark.parametrize(
     ("arguments", "entry"), [([], '"" of term 2'), (["no-request"], '"y" of term 1')]
 )
@@ -224,6 +235,7 @@ def test_raft_rs_loses_a_write_on_its_own(raft_rs, arguments, entry):
     ]
 
 
+@pytest.mark.release("toolchain")
 @pytest.mark.parametrize(
     ("program", "symptom", "control"),
     [
@@ -237,6 +249,7 @@ def test_raft_rs_fails_on_its_own(raft_rs, program, symptom, control):
     assert run([*command, "control"], raft_rs).stdout.endswith(f"{control}\n")
 
 
+@pytest.mark.release("toolchain")
 @pytest.mark.parametrize(
     ("adapter", "name", "options"),
     [

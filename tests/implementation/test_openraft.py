@@ -7,7 +7,7 @@ import pytest
 
 from tests.support.toolchains import copy_example, require, run
 
-pytestmark = pytest.mark.release
+pytestmark = pytest.mark.release("toolchain")
 
 
 @pytest.fixture(scope="module")

@@ -98,7 +98,6 @@ def test_a_node_that_cannot_start_has_its_output_in_the_error(command):
     assert "output: no configuration" in command.out + command.err
 
 
-@pytest.mark.release
 def test_a_breakpoint_and_a_warning_reach_the_user():
     write_adapter("warnings.warn('out' + 'dated'); breakpoint()")
     result = subprocess.run(

@@ -22,7 +22,7 @@ def declaring(**members):
     return type("Declaring", (Store,), members)
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("suffix", ["trace", "json"])
 def test_a_stuck_cluster_is_shortened_exported_and_replayed(suffix, command, tmp_path):
     trace, run = tmp_path / f"run.{suffix}", tmp_path / "run.jsonl"
@@ -38,7 +38,6 @@ def test_a_stuck_cluster_is_shortened_exported_and_replayed(suffix, command, tmp
     assert "the cluster recovers" in command.out
 
 
-@pytest.mark.release
 def test_a_finding_has_the_final_views_and_the_steps_that_repeat():
     trace = hunt(bug="silent", properties=("recovers",)).traces["recovers"]
     assert [dict(view)["version"] for _, view in trace.recovery.views] == ["1", "0", "0"]
@@ -69,14 +68,12 @@ def test_a_panic_in_the_phase_is_a_finding():
     assert "n1 panics during recovery" in report.traces["recovers"].reason
 
 
-@pytest.mark.release
 def test_an_adapter_can_add_a_goal():
     recovery = Recovery(periodic="resend", goal=lambda views: views[0].version < 2, rounds=3)
     trace = hunt(declaring(recovery=recovery)).traces["recovers"]
     assert (trace.length, trace.recovery.rounds) == (2, 3) and "goal" in trace.recovery.stage
 
 
-@pytest.mark.release
 def test_a_core_must_be_a_quorum_of_the_declared_voters():
     timers = {"periodic": "resend", "election": "resend", "rounds": 5}
     trace = hunt(declaring(recovery=Recovery(**timers)), walks=40).traces["recovers"]
@@ -107,7 +104,6 @@ def test_a_wrong_declaration_is_an_error(members, error):
         hunt(declaring(**members))
 
 
-@pytest.mark.release
 def test_a_report_names_a_property_that_was_never_evaluated(monkeypatch):
     # Without requests, further walks would wait in vain for an answered operation.
     monkeypatch.setattr("splitbrain.checks.hunts.hunting.MAX_FURTHER_WALKS", 1)
@@ -123,7 +119,6 @@ def test_a_report_names_a_property_that_was_never_evaluated(monkeypatch):
     assert any("A read sees a write" in note for note in hunt(requests=0).report.notes)
 
 
-@pytest.mark.release
 def test_a_hunt_keeps_the_budgets_that_are_set_and_names_the_others():
     diskless = declaring(environment=Environment(budget=Budget(crashes=0, requests=1)))
     report = hunt(diskless, walks=1).report
@@ -150,7 +145,6 @@ def test_an_event_knows_the_least_bound_that_allows_it():
             run.timeout("n1", name)
 
 
-@pytest.mark.release
 def test_every_worker_runs_recovery_phases(monkeypatch):
     monkeypatch.setattr(hunting, "ALONE_SECONDS", 0)
     monkeypatch.delenv(MARK)

@@ -98,7 +98,7 @@ def test_a_missing_program_is_an_error(tmp_path, command):
     assert f"./absent cannot be started in {tmp_path}" in command.err
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGKILL])
 def test_no_process_outlives_the_checker(adapter, number):
     main = "from splitbrain.cli.main import main; main()"

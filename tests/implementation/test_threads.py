@@ -84,7 +84,7 @@ def test_a_hunt_continues_to_a_finding_that_repeats(hunt, command):
     assert "1 finding did not repeat on fresh nodes" in command.out
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize(
     ("lapse", "period", "least"), [("fall", 10, FRESH_NODE_TRIES + 1), ("answer", 10**9, 1)]
 )
@@ -203,7 +203,7 @@ def starter(tmp_path, monkeypatch):
     return folder
 
 
-@pytest.mark.release
+@pytest.mark.release("toolchain")
 @pytest.mark.parametrize(
     ("planted", "failure"),
     [("s.votes++", "election_safety is violated"), ('panic("a vote")', "panic: a vote")],
@@ -222,7 +222,7 @@ def test_an_exported_run_fails_as_a_go_test_until_the_fix(starter, command, plan
     assert run(["go", "test", "-vet=off"], starter).returncode == 0
 
 
-@pytest.mark.release
+@pytest.mark.release("toolchain")
 @pytest.mark.parametrize("planted", ["for {}", "s.mutex.Lock()"])
 def test_a_goroutine_that_never_blocks_is_named_and_ended(starter, command, monkeypatch, planted):
     edit(starter, "s.votes++", planted)
@@ -244,7 +244,7 @@ def test_a_goroutine_that_never_blocks_is_named_and_ended(starter, command, monk
     assert len(stuck) == 1 and not psutil.pid_exists(stuck[0])
 
 
-@pytest.mark.release
+@pytest.mark.release("toolchain")
 def test_the_go_test_refuses_runs_that_it_cannot_judge(starter):
     assert "there is no run" in run(["go", "test", "-vet=off"], starter).stdout
     header = '{"format": "splitbrain-run", "version": 1, "property": "agreement"}\n'
@@ -277,7 +277,7 @@ def test_no_overlay_remains_without_a_working_toolchain(go, tmp_path, monkeypatc
     assert not (tmp_path / "overlay/overlay.json").exists()
 
 
-@pytest.mark.release
+@pytest.mark.release("toolchain")
 def test_the_overlay_makes_select_and_small_maps_repeatable(starter, monkeypatch):
     chance = """ready := make(chan int); close(ready); term := 0
         for range 20 { select { case <-ready: term *= 2; case <-ready: term = 2*term + 1 } }
@@ -337,7 +337,7 @@ def test_hashicorp_raft_is_built_with_the_overlay_or_a_warning(
     assert ("will not repeat" in output) != has_overlay
 
 
-@pytest.mark.release
+@pytest.mark.release("toolchain")
 def test_a_hunt_in_hashicorp_raft_repeats(hashicorp, command):
     require([sys.executable, STARTER / "overlay.py"], hashicorp)
     build_as_declared(hashicorp)
@@ -351,7 +351,7 @@ def test_a_hunt_in_hashicorp_raft_repeats(hashicorp, command):
     assert hunt() == hunt()
 
 
-@pytest.mark.release
+@pytest.mark.release("toolchain")
 def test_hashicorp_raft_serves_clients_and_recovers(hashicorp, command):
     build_as_declared(hashicorp)
     options = "--walks=30", "--set=changes=0", "--set=trailing=10240", "--json"
@@ -361,7 +361,7 @@ def test_hashicorp_raft_serves_clients_and_recovers(hashicorp, command):
     assert tallies["answered"] > 30 and tallies["recovered"] > 15
 
 
-@pytest.mark.release
+@pytest.mark.release("toolchain")
 def test_a_hunt_finds_a_forgotten_vote_in_hashicorp_raft(hashicorp, command, monkeypatch):
     monkeypatch.setattr("splitbrain.search.hunt.findings.EXTRA_WALKS", 0)
     build_as_declared(hashicorp)

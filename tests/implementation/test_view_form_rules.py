@@ -193,7 +193,7 @@ def test_a_violation_of_only_the_present_form_is_reported_with_a_warning(checked
     assert "it now gets the keys of View.data, not its pairs" in command.err
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize(
     ("condition", "exit_code"),
     [(ONE_VALUE, 12), ('all(set(v.data) <= {("db", str(v.id))} for v in views)', 0)],
@@ -223,7 +223,7 @@ def mine(views, written):
 """
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize(
     ("field", "condition", "exit_code", "is_named"),
     [
@@ -265,7 +265,7 @@ def test_a_step_property_keeps_its_unchanged_views(checked, command):
     assert PAIRS in command.err
 
 
-@pytest.mark.release
+@pytest.mark.ci
 def test_declared_fields_still_apply(checked, command):
     assert checked(invariant(ONE_VALUE, options='fields=["data"]')) == 0
     assert "mine is violated with the views" in command.out

@@ -69,7 +69,6 @@ def test_an_exhaustive_search_needs_a_key(adapter, command, search):
     assert command("simulate", adapter, "--steps", 3) == 0
 
 
-@pytest.mark.release
 def test_a_panic_is_one_shortened_finding_that_replays(adapter, command, tmp_path):
     files = [tmp_path / f"run.{kind}" for kind in ("trace", "json", "jsonl", "html")]
     out = [f"--out={file}" for file in files]
@@ -132,7 +131,6 @@ class Failing(Forgetful):
         assert self.voted in (None, self.id, "n1", "n2")
 
 
-@pytest.mark.release
 def test_a_hunt_continues_after_a_finding_and_groups_exceptions():
     @invariant()
     def undecided(views):

@@ -87,7 +87,6 @@ def test_a_component_that_no_handler_takes(command: Command, tmp_path: Path) -> 
     assert "no handler takes the component archive" in command.out
 
 
-@pytest.mark.release
 def test_installed_models_are_clean() -> None:
     assert not [finding for model in installed() for finding in lint(model.protocol)]
 

@@ -26,7 +26,6 @@ def job(tmp_path, monkeypatch):
     Path("job.py").write_text(EXAMPLE)
 
 
-@pytest.mark.release
 def test_a_counterexample_is_a_story_that_replays(command):
     Path("job.py").write_text(EXAMPLE.replace('"job"', '"<b>[/x]"'))
     outputs = [f"--out=run.{kind}" for kind in ("trace", "json", "svg", "html", "mmd", "dot")]
@@ -47,7 +46,6 @@ def test_a_counterexample_is_a_story_that_replays(command):
     assert command("replay", "run.trace", "--model", "job.py") != 0
 
 
-@pytest.mark.release
 def test_the_example_is_violated(command, monkeypatch):
     keep_rows(monkeypatch, "crash", "pause", "failover")
     assert command("check", "job.py", *SMALLEST, "--json-trace", "--out", "run.svg") == 12
@@ -60,7 +58,6 @@ def test_the_example_is_violated(command, monkeypatch):
     assert command(*shlex.split(cells["failover"]["command"])[1:]) == 12
 
 
-@pytest.mark.release
 def test_the_starter_releases_atomically_and_passes(command):
     assert command("new", "redis", "--adapter", "lock") == 2
     assert command("new", "mine", "--adapter", "lock") == 0
@@ -77,7 +74,6 @@ def test_main_imports_a_module_beside_it_and_has_a_state_graph(command):
     assert command("graph", "job.py", *SMALLEST, "--out", "graph.dot") == 0
 
 
-@pytest.mark.release
 def test_the_test_of_the_starter_passes(command, monkeypatch):
     assert command("new", "my_lock", "--adapter", "lock") == 0
     monkeypatch.syspath_prepend(".")

@@ -1,13 +1,11 @@
 """In the DOT of a lock's run, the store orders the calls that it executes."""
 
 import networkx as nx
-import pytest
 
 from tests.support.event_graphs import parsed
 from tests.support.places import ROOT
 
 
-@pytest.mark.release
 def test_the_store_orders_the_calls_but_not_a_paused_contender(command, tmp_path):
     file = tmp_path / "run.dot"
     scope = ("--pauses=1", "--set=races=0", "--set=late_starts=0", "--set=repeats=1")

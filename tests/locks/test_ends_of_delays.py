@@ -11,7 +11,7 @@ from tests.locks.support import Lease, program, violations
 LEASE = 10
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("fault", ["pauses", "slow_calls"])
 @pytest.mark.parametrize(("operation", "is_bug"), [("put", True), ("renew", False)])
 def test_a_delay_ends_just_after_an_expiry_that_no_store_shows(fault, operation, is_bug):
@@ -29,7 +29,7 @@ def test_a_delay_ends_just_after_an_expiry_that_no_store_shows(fault, operation,
     assert ("exclusive" in violations(model)) == is_bug
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize(("lease", "attempts"), [(10.001, 1), (10.1, 1), (10, 5)])
 @pytest.mark.parametrize(("operation", "is_bug"), [("put", True), ("renew", False)])
 def test_an_expiry_is_not_rounded_to_a_second_or_a_poll(lease, attempts, operation, is_bug):
@@ -76,7 +76,7 @@ def clear_between_waits(db):
     time.sleep(1.7)
 
 
-@pytest.mark.release(cases=4)
+@pytest.mark.release(ci=1, cases=4)
 @pytest.mark.parametrize("attempts", [2, 7])
 @pytest.mark.parametrize(
     ("retry", "work"), [(clear_and_wait, 4.2), (wait_and_clear, 1.2), (clear_between_waits, 2.9)]

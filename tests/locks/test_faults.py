@@ -119,7 +119,7 @@ def test_a_bug_needs_its_fault_and_its_fix_holds(main, fault, violated):
     assert violations(program(lambda node: main(node, True), seconds=10, **fault)) == {}
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("is_fixed", [False, True])
 @pytest.mark.usefixtures("short_trials")
 def test_a_cancellation_during_the_acquisition_orphans_a_lock(is_fixed):
@@ -152,7 +152,6 @@ def test_a_blocked_waiter_is_woken_unless_the_holder_crashes():
     assert list(violations(model, crashes=1)) == ["taken_over"]
 
 
-@pytest.mark.release
 def test_the_table_separates_limits_from_bugs():
     def main(node):
         db = node.db()

@@ -44,7 +44,7 @@ def test_a_table_raises_the_bounds_that_a_program_needs(monkeypatch):
     assert table.notes[1].startswith("late_starts was raised to 2")
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("is_periodic", [False, True])
 def test_a_blind_delete_needs_two_late_starts_which_the_default_gets(is_periodic):
     def main(node):
@@ -102,7 +102,6 @@ def test_two_contenders_show_a_late_release(is_blind, violated, fault):
     assert list(violations(program(main, **{fault: 1}))) == violated
 
 
-@pytest.mark.release
 def test_a_waiter_may_write_while_another_holds():
     def main(node):
         while not node.db().take(node.name, 3):
@@ -288,7 +287,6 @@ def test_working_without_a_lock_in_an_outage_is_no_limit(attempts, error):
     assert check(program(main, outages=1), properties=["exclusive"]).verdict == "violated"
 
 
-@pytest.mark.release
 def test_the_horizon_includes_a_timeout_of_many_leases():
     def main(node):
         for _ in range(60):
@@ -375,7 +373,6 @@ def test_skipping_polls_hides_no_overlap(options):
     assert bool(model.calibration.habits.polling_paths) == ("attempts" not in options)
 
 
-@pytest.mark.release
 def test_the_table_depends_on_counted_work_alone(monkeypatch):
     def bounds(total_work):
         monkeypatch.setattr(deepening, "TOTAL_WORK", total_work)

@@ -126,7 +126,7 @@ def test_a_waiter_may_back_off_unless_there_is_a_deadline():
     assert result(backs_off, crashes=1, lease=3, takeover=10).verdict == "violated"
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("retries", [True, False])
 def test_the_end_of_a_long_wait_is_not_a_stuck_lock(retries):
     def main(node):

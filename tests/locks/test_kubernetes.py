@@ -18,7 +18,6 @@ def client():
     return pytest.importorskip("kubernetes.client")
 
 
-@pytest.mark.release
 def test_writes_use_optimistic_concurrency(client):
     def status(method, *arguments, **options):
         try:
@@ -55,7 +54,6 @@ def test_a_list_is_refused(client):
         )
 
 
-@pytest.mark.release
 def test_the_elector_survives_an_outage_unless_its_deadline_exceeds_the_lease(client):
     from kubernetes.leaderelection import electionconfig, leaderelection
     from kubernetes.leaderelection.resourcelock.leaselock import LeaseLock

@@ -338,7 +338,6 @@ def test_a_real_postgres_is_not_reached(call, postgres):
     assert_only_python_connects(session_count, words)
 
 
-@pytest.mark.release
 @pytest.mark.usefixtures("postgres")
 def test_top_level_code_may_import_clients_and_run_a_check():
     lock = LOCK.replace("Plain({})", "Postgres()").replace("Plain", "Postgres")

@@ -97,7 +97,7 @@ def mutant(style, mutation):
     return program(asynchronous if style == "async" else blocking, {"db": Redis()}, nodes=3)
 
 
-@pytest.mark.release(cases=7)
+@pytest.mark.release(ci=1, cases=7)
 @pytest.mark.parametrize("mutation", MUTANTS)
 @pytest.mark.parametrize("style", ["blocking", "async", "try once"])
 def test_each_harmful_mutant_is_reported(style, mutation):

@@ -229,7 +229,7 @@ def test_the_loaders_of_kubernetes_lead_to_the_store(write, loader):
     assert results(main, {"k8s": Kubernetes()}) == {"default"}
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("package", ["kubernetes.aio", "kubernetes_asyncio"])
 def test_an_async_loader_leads_to_the_store(package):
     client = pytest.importorskip(f"{package}.client")
@@ -270,7 +270,7 @@ def test_only_a_django_cache_on_redis_is_shared(write, backend, outcomes, port):
     assert results(main, {"redis": Redis()}) == outcomes
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize(
     ("library", "decorator"),
     [
@@ -293,7 +293,6 @@ def test_each_process_registers_its_own_functions(write, library, decorator):
     assert results(lambda node: import_module("shop").work() == node.name) == {True}
 
 
-@pytest.mark.release
 def test_the_id_of_a_celery_app_repeats_for_one_contender():
     celery = pytest.importorskip("celery")
     assert len(results(lambda node: celery.Celery().oid)) == 2

@@ -89,7 +89,6 @@ def test_a_missing_module_is_a_violation_in_an_earlier_trace():
     assert "my_lokc" in model.state_graph.states[state].error
 
 
-@pytest.mark.release
 @pytest.mark.filterwarnings("error")
 def test_finalisers_print_nothing(capsys, monkeypatch):
     monkeypatch.setattr(histories, "MAX_UNCOLLECTED", 10)
@@ -144,6 +143,5 @@ def test_a_verdict_counts_only_the_contenders_that_can_start_late(monkeypatch):
     assert row.bounds["late_starts"] == 1
 
 
-@pytest.mark.release
 def test_a_lease_that_no_store_shows_gets_a_note_on_the_instants_tried():
     assert CHOSEN_INSTANTS in check(program(works_once)).report.notes

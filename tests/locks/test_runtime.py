@@ -226,7 +226,6 @@ def test_an_endless_loop_is_an_error(body, monkeypatch):
     assert "endless loop" in refusal(main)
 
 
-@pytest.mark.release
 @pytest.mark.skipif(
     sys.platform == "win32", reason="not on this machine: a signal does not interrupt a lock"
 )

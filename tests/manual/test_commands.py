@@ -69,7 +69,7 @@ def folder(page, tmp_path, monkeypatch):
     return tmp_path
 
 
-@pytest.mark.release(soak=["README", "index"])
+@pytest.mark.release(ci=1, soak=["README", "index"])
 @each_page
 def test_commands_run_in_order(page, folder, command, monkeypatch):
     for words, codes in commands(page):

@@ -49,7 +49,6 @@ def test_zab_deletes_a_skipped_proposal_when_the_old_leader_returns(proposed):
     proposed.assert_holds()
 
 
-@pytest.mark.release
 def test_both_guarantees_of_zab_hold_and_are_not_vacuous():
     assert check(example("zab"), workers=1).verdict == "holds"
 
@@ -59,7 +58,6 @@ def test_a_vote_by_id_loses_a_committed_proposal():
     assert report.verdict == "violated"
 
 
-@pytest.mark.release
 def test_a_vote_by_zxid_revives_a_skipped_proposal_as_drawn(command, tmp_path, monkeypatch):
     monkeypatch.chdir(ROOT)
     picture = tmp_path / "zab-by-zxid.svg"
@@ -74,7 +72,7 @@ def test_bully_must_reject_a_late_victory(name, verdict):
     assert check(example(name), crashes=2, restarts=2, workers=1).verdict == verdict
 
 
-@pytest.mark.release(soak=["zab-0"])
+@pytest.mark.release(ci=1, soak=["zab-0"])
 @pytest.mark.parametrize(
     ("name", "code"),
     [("bully", 0), ("bully_meek", 12), ("zab", 0), ("zab_by_id", 12), ("zab_by_zxid", 12)],

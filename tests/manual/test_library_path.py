@@ -45,7 +45,6 @@ def test_the_page_shows_the_whole_adapter():
     assert "\n".join(blocks(PAGE, "python")) == adapter.partition("\n\n")[2]
 
 
-@pytest.mark.release
 def test_each_bug_is_found_and_fixed(tmp_path):
     """Each command gets a process, because the library changes between them."""
     (_, first), *steps = BLOCK.findall(PAGE)
@@ -69,7 +68,7 @@ def test_each_bug_is_found_and_fixed(tmp_path):
     assert "100 of 100 phases made progress" in printed
 
 
-@pytest.mark.release(cases=3)
+@pytest.mark.release("toolchain", cases=3)
 @pytest.mark.parametrize("line", GO_FINDINGS)
 def test_a_go_command_of_the_table_shows_its_bug(line, tmp_path):
     for name in ("etcd_raft", "hashicorp_raft", "starters"):
@@ -159,7 +158,6 @@ def test_a_polling_asyncio_task_continues_in_the_next_event(async_node):
     assert result.done()
 
 
-@pytest.mark.release
 def test_an_asyncio_request_is_answered_later_or_garbage_collected() -> None:
     page = (ROOT / "docs/authors/implementations.md").read_text(encoding="utf-8")
     names = {}
@@ -203,7 +201,6 @@ def test_the_skill_has_front_matter():
     ] == []
 
 
-@pytest.mark.release
 def test_the_commands_of_the_skill(command, tmp_path, monkeypatch):
     (tmp_path / "examples").symlink_to(ROOT / "examples")
     monkeypatch.chdir(tmp_path)

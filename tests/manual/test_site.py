@@ -5,7 +5,6 @@ import runpy
 import shutil
 from pathlib import Path
 
-import pytest
 import yaml
 
 from splitbrain.failures.systems import installed_systems
@@ -46,7 +45,6 @@ def test_the_overview_has_a_thumbnail_for_each_entry_of_the_gallery() -> None:
     assert "(#acksall-means-that-a-record-is-replicated)" in overview
 
 
-@pytest.mark.release
 def test_the_fix_of_the_example_cluster_works(command: Command, tmp_path: Path) -> None:
     page = (DOCS / "operators/check-my-cluster.md").read_text(encoding="utf-8")
     ((number, name),) = re.findall(r"line (\d+) of `(.*?)`", page)

@@ -89,7 +89,7 @@ def test_clean_crashes_spare_no_invariant_with_asynchronous_timing(name):
     assert spared == SPARED_PROPERTIES[name]
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize(
     ("model", "completed", "name", "budgets"),
     [
@@ -114,7 +114,6 @@ def test_raft_election_claims_a_stable_leader_after_a_crash_but_not_a_pause(faul
     assert bool(FaultClaim(space).limit(plan, "leadership_stabilises")) == is_limit
 
 
-@pytest.mark.release
 def test_raft_election_stabilises_after_an_abrupt_crash():
     report = check(RaftElection(spread=2), crashes=1, crash_mode="abrupt", workers=1)
     assert report.verdict == "holds"

@@ -114,7 +114,7 @@ def test_a_subclass_takes_the_same_steps_under_faults(name):
     compare_walks(plan.protocol, attrs.evolve(plan.environment, budget=budget), walks=2)
 
 
-@pytest.mark.release(cases=12)
+@pytest.mark.release(ci=1, cases=12)
 @pytest.mark.parametrize("name", MODELS)
 def test_a_subclass_takes_the_same_steps_in_each_catalogue_row(name):
     for plan in plans_of(MODELS[name]):

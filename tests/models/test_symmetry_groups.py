@@ -50,7 +50,7 @@ def test_groups(model, faults, expected):
     assert ["".join(str(id.number) for id in group) for group in groups] == expected.split()
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize(("model", "faults", "expected"), CASES)
 def test_symmetry_is_verified_and_keeps_the_verdicts(model, faults, expected):
     plain = check(model, go_on=True, **faults)

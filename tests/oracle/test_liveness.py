@@ -136,12 +136,11 @@ def one_crash_mode(monkeypatch):
     )
 
 
-@pytest.mark.release
 def test_a_seeded_share():
     assert_agreement(0, 15)
 
 
-@pytest.mark.release(cases=2)
+@pytest.mark.release(ci=1, cases=2)
 @pytest.mark.parametrize("batch", range(1, 61))
 def test_batches_of_random_models(batch, run_seed):
     assert_agreement(run_seed + batch * 10_000, 50)
@@ -195,7 +194,7 @@ def test_random_assumptions(models, run_seed):
 
 
 @pytest.mark.parametrize("crash_mode", ["abrupt", "fading"])
-@pytest.mark.parametrize("models", iterations(release=15, soak=150))
+@pytest.mark.parametrize("models", iterations(15, soak=150))
 @pytest.mark.usefixtures("endless_reports_are_allowed")
 def test_messages_of_dead_nodes(models, crash_mode, run_seed):
     assert_agreement(run_seed + models * 1_000, models, with_dead_senders(FairModel, crash_mode))

@@ -89,13 +89,14 @@ def test_ordinary_python(models, run_seed):
     assert_agreement(run_seed + models * 1_000, models, OrdinaryModel)
 
 
-@pytest.mark.release(cases=2)
+@pytest.mark.release(ci=1, cases=2)
 @pytest.mark.parametrize("batch", range(1, 101))
 def test_batches_of_random_models(batch, run_seed):
     assert_agreement(run_seed + batch * 10_000, 50)
 
 
-@pytest.mark.parametrize("models", iterations(release=20, soak=400))
+@pytest.mark.ci
+@pytest.mark.parametrize("models", iterations(20, soak=400))
 def test_rollouts_and_one_way_cuts(models, run_seed):
     assert_agreement(run_seed + models * 1_000, models, OperatedModel)
 
@@ -150,7 +151,8 @@ def test_abrupt_crashes_reach_the_states_of_the_oracle(models):
     assert_same_states(with_abrupt_crashes(RandomModel), models)
 
 
-@pytest.mark.parametrize("models", iterations(release=3, soak=12))
+@pytest.mark.ci
+@pytest.mark.parametrize("models", iterations(3, soak=12))
 @pytest.mark.usefixtures("endless_reports_are_allowed")
 def test_abrupt_crashes_beside_rollouts_and_one_way_cuts(models):
     """Few models with both faults are small enough for the oracle, so each takes long to find."""

@@ -107,14 +107,13 @@ def test_a_refuted_pass_that_skips_states_decides_nothing(monkeypatch, models):
     assert_agreement(12, models)
 
 
-@pytest.mark.release
 def test_a_tabulated_step_that_no_state_has_decides_nothing():
     case, expected = next(small(80313))
     assert searched(case, ALL).seen > expected.seen
     assert not disagreement(case, expected)
 
 
-@pytest.mark.release(cases=2)
+@pytest.mark.release(ci=1, cases=2)
 @pytest.mark.parametrize("batch", range(1, 101))
 def test_batches_of_random_models(batch, run_seed):
     assert_agreement(run_seed + batch * 10_000, 50)
@@ -199,7 +198,7 @@ def test_abrupt_crashes(models, run_seed):
     assert_agreement(run_seed + models * 1_000, models, with_abrupt_crashes(QuorumModel))
 
 
-@pytest.mark.parametrize("models", iterations(release=10, soak=100))
+@pytest.mark.parametrize("models", iterations(10, soak=100))
 def test_fading_crashes(models, run_seed):
     assert_agreement(run_seed + models * 1_000, models, with_dead_senders(QuorumModel, "fading"))
 

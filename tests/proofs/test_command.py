@@ -15,7 +15,6 @@ from tests.support.output_schema import VALIDATOR
 MAJORITY = "2 * len(votes) > self.nodes"
 
 
-@pytest.mark.release
 def test_a_proof_is_written_and_checked_again(command, tmp_path):
     out = tmp_path / "bully.proof"
     assert command("prove", "bully-election", "--out", out) == 0
@@ -48,7 +47,6 @@ def test_a_violation_gives_the_usual_trace(command, tmp_path):
     assert not out.exists() and "was not written" in command.err
 
 
-@pytest.mark.release
 def test_a_fault_beyond_the_samples_gives_a_counterexample_to_induction(command, tmp_path):
     file = load(tmp_path, edited(EXAMPLE, {MAJORITY: f"{MAJORITY} or len(votes) >= 50"})).__file__
     assert command("prove", file, "--proof", EXAMPLE_PROOF) == 20
@@ -56,7 +54,6 @@ def test_a_fault_beyond_the_samples_gives_a_counterexample_to_induction(command,
         assert part in command.out
 
 
-@pytest.mark.release
 def test_inference_gives_up_on_a_fault_beyond_the_samples(command, tmp_path):
     file = load(tmp_path, edited(EXAMPLE, {MAJORITY: f"{MAJORITY} or len(votes) >= 50"})).__file__
     result = command.json("prove", file)
@@ -102,7 +99,6 @@ def test_the_command_and_the_package_load_without_the_solver():
     assert subprocess.run([sys.executable, "-c", program], check=False).returncode == 0
 
 
-@pytest.mark.release
 def test_inference_reports_progress_and_stops_at_the_time_limit(monkeypatch):
     statuses = []
     ticks = count()

@@ -82,7 +82,7 @@ def compare(folder, seed):
     return counts
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize(
     "seeds",
     [
@@ -133,7 +133,7 @@ def compare_property(folder, seed):
     return counts
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize(
     "seeds",
     [

@@ -85,7 +85,6 @@ def test_a_poll_receives_its_selection(tmp_path, selected, verdict):
     assert core_verdict(model, "one_holder", proof) == verdict
 
 
-@pytest.mark.release
 def test_the_scope_of_a_proof_with_meetings(tmp_path):
     model = load(tmp_path, TOKEN.format(outcome=f"Outcome({GIVES}, t={TAKES}, sync=True)")).Token()
     report = prove(model, storage="write-back")

@@ -104,7 +104,7 @@ def compare_steps(folder, seed):
     return counts
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("seeds", SEEDS, ids=str)
 def test_the_extended_translation_includes_every_real_step(tmp_path, seeds):
     counts = sum((compare_steps(tmp_path, seed) for seed in seeds), Counter())
@@ -153,7 +153,7 @@ def compare_idleness(folder, seed):
     return counts
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("seeds", SEEDS, ids=str)
 def test_a_poll_without_an_effect_is_idle_in_the_translation(tmp_path, seeds):
     counts = sum((compare_idleness(tmp_path, seed) for seed in seeds), Counter())
@@ -198,7 +198,7 @@ def compare_violations(folder, seed):
     return counts
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("seeds", [range(10), *SEEDS[2:]], ids=str)
 def test_a_property_at_rest_is_violated_if_python_raises_or_rejects(tmp_path, seeds):
     results = {seed: compare_violations(tmp_path, seed) for seed in seeds}

@@ -120,7 +120,7 @@ def catalogued_bugs():
                 yield pytest.param(model, prop, bug, id=f"{model}/{bug['name']}")
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize(("name", "prop", "bug"), list(catalogued_bugs()))
 def test_no_catalogued_bug_is_proved(name, prop, bug):
     found = find(name).variant(bug["variant"]) if "variant" in bug else find(name)
@@ -135,7 +135,6 @@ def test_no_catalogued_bug_is_proved(name, prop, bug):
     assert core_verdict(model, prop, proof, write_back) != "proved"
 
 
-@pytest.mark.release
 def test_a_bug_that_only_a_history_shows_keeps_election_safety():
     """Its leader steps down when it votes for another, so the two leaders of a term never overlap."""
     model = find("raft").variant("ForgetsOwnVote").protocol(terms=1)

@@ -15,8 +15,6 @@ from splitbrain.proofs.trusted.encoding import encode
 from splitbrain.proofs.trusted.quiescence import encode_rest, verify_rest
 from splitbrain.properties.consensus import agreement
 
-pytestmark = pytest.mark.release
-
 
 def violations(name, is_wanted):
     model = find(name)
@@ -52,13 +50,13 @@ def test_paxos_is_proved_from_its_shipped_file(command):
     assert "written, not inferred" in command.out
 
 
-@pytest.mark.release(cases=1)
+@pytest.mark.release(ci=1, cases=1)
 @pytest.mark.parametrize("parameters", [{"proposers": 3}, {"repeat_promise": True}], ids=str)
 def test_the_proof_of_paxos_fits_other_parameters(parameters):
     assert proves_agreement(Paxos(**parameters))
 
 
-@pytest.mark.release(cases=4)
+@pytest.mark.release(ci=1, cases=4)
 @pytest.mark.parametrize("plan", violations("paxos", lambda prop: prop.name == "agreement"))
 def test_no_faulty_paxos_is_proved(plan):
     assert not proves_agreement(plan.protocol)
@@ -68,12 +66,14 @@ def test_a_fault_that_needs_six_acceptors_is_not_proved():
     assert not proves_agreement(AtMostThree())
 
 
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("model", [WithSpare, MajorityOfNodes])
 def test_acceptors_that_nodes_does_not_count_are_refused(model):
     with pytest.raises(RefusedError, match="must return ids"):
         encode(model(), agreement, write_back=False, is_extended=True)
 
 
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("nodes", [5, 7])
 def test_a_majority_is_proved(command, nodes):
     minimum = f"minimum_master_nodes={nodes // 2 + 1}"
@@ -82,7 +82,7 @@ def test_a_majority_is_proved(command, nodes):
     assert command.out.splitlines()[0].endswith(f"with {nodes} nodes")
 
 
-@pytest.mark.release(cases=3)
+@pytest.mark.release(ci=1, cases=3)
 @pytest.mark.parametrize(
     ("nodes", "minimum"),
     [(nodes, minimum) for nodes in range(3, 8) for minimum in (-1, *range(1, nodes // 2 + 1))],
@@ -97,7 +97,7 @@ def test_a_wrong_minimum_gets_a_real_run():
     assert "both lead indefinitely" in report.trace.reason
 
 
-@pytest.mark.release(cases=3)
+@pytest.mark.release(ci=1, cases=3)
 @pytest.mark.parametrize("plan", violations("elasticsearch", lambda prop: prop.kind == "at_rest"))
 def test_no_catalogued_violation_is_proved(plan):
     try:
@@ -107,6 +107,7 @@ def test_no_catalogued_violation_is_proved(plan):
     assert verify_rest(encoding, plan.environment, lambda: None).answer != "unsat"
 
 
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("name", proof_mutants.SUBJECTS)
 def test_no_proved_mutant_is_refuted(tmp_path, monkeypatch, name):
     monkeypatch.syspath_prepend(tmp_path)

@@ -52,6 +52,7 @@ def test_each_shipped_file_is_tested():
 
 
 @pytest.mark.release(
+    ci=1,
     soak=[
         "raft-election",
         "two-phase-commit",
@@ -59,7 +60,7 @@ def test_each_shipped_file_is_tested():
         "raft-vote-record",
         "raft-write-back",
         "raft-pre-vote",
-    ]
+    ],
 )
 @pytest.mark.parametrize("name", CASES)
 def test_each_stored_proof_can_be_inferred(name):
@@ -68,14 +69,12 @@ def test_each_stored_proof_can_be_inferred(name):
     assert (report.verdict, report.source) == (Verdict.PROVED, "inferred")
 
 
-@pytest.mark.release
 def test_cvc5_confirms_the_exported_obligations():
     pytest.importorskip("cvc5")
     report = prove(find(str(EXAMPLE)).protocol(), proof=EXAMPLE_PROOF)
     assert cvc5_answers(report.smtlib) == {"unsat": report.obligations}
 
 
-@pytest.mark.release
 def test_no_lemma_of_a_minimised_proof_can_be_omitted(example):
     lemmas = read_lemmas(EXAMPLE_PROOF)
     for at in range(0, len(lemmas), 4):

@@ -102,7 +102,7 @@ def test_the_faulty_twin_is_proved_only_where_it_is_correct(build):
     assert not is_proved(build(HALF, nodes=4))
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("nodes", [2, 3, 4, 5])
 @pytest.mark.parametrize("member", ["pass", HALF], ids=["majority", "half"])
 @pytest.mark.parametrize("cut", ["symmetric", "intersecting", "one-way", "star"])
@@ -178,7 +178,7 @@ def test_each_write_is_checked_against_its_annotation(build, place):
     assert not is_proved(build(ILL_TYPED[place]))
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("place", ILL_TYPED)
 def test_a_write_that_fits_keeps_the_proof(build, place):
     assert is_proved(build(ILL_TYPED[place].replace("None", "False")))
@@ -340,7 +340,7 @@ def test_an_even_split_excuses_no_leader_but_not_two(build, monkeypatch, member,
     assert is_proved(build(member, "holds='with-majority'", nodes=4, edits=edits)) == verdict
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize(
     "rule",
     [

@@ -283,7 +283,7 @@ def test_a_lemma_that_does_not_fit_is_rejected(build, write):
             prove(model, proof=write(**changes))
 
 
-@pytest.mark.release
+@pytest.mark.ci
 def test_the_report_says_that_the_lemmas_were_written(build, write, command, tmp_path):
     build()
     (file,) = tmp_path.glob("*.py")

@@ -89,7 +89,7 @@ def histories(draw: Any, operations: list[Any], answers: list[Any]) -> list[Even
 REGISTER = [Read(), Write(1), Write(2), CompareAndSet(0, 1), CompareAndSet(1, 2)]
 
 
-@pytest.mark.release
+@pytest.mark.ci
 @settings(max_examples=150)
 @given(histories(REGISTER, [0, 1, 2, True, False]))
 def test_a_register_is_judged_as_the_definition_has_it(events: list[Event]) -> None:

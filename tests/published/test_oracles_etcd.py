@@ -13,8 +13,6 @@ from splitbrain.models.etcd.model import Etcd
 from splitbrain.models.raft.model import NOOP, Raft
 from tests.published.states import reachable
 
-pytestmark = pytest.mark.release
-
 
 @frozen
 class SteppingDown(Raft):
@@ -24,6 +22,7 @@ class SteppingDown(Raft):
         return Outcome(self.follow(s))
 
 
+@pytest.mark.release(ci=1)
 @pytest.mark.skipif(not (shutil.which("spin") and shutil.which("gcc")), reason="needs SPIN and gcc")
 @pytest.mark.parametrize("pre_vote", [True, False])
 def test_spin_counts_the_same_states(tmp_path, pre_vote):

@@ -90,7 +90,7 @@ class Generous(Zen):
         return tuple(Outcome(o.state, to(self.processes(), o.sends[0].message)) for o in first)
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize(
     ("model", "broken"),
     [
@@ -112,7 +112,6 @@ class ColourBlind(EWD998):
         return Outcome(attrs.evolve(s, active=True, counter=s.counter - 1))
 
 
-@pytest.mark.release
 def test_an_end_that_is_none_is_found_where_nodes_have_no_colour() -> None:
     model = ColourBlind()
     asked = Question(model, model.environment, (termination_detection,))
@@ -123,7 +122,6 @@ def test_an_end_that_is_none_is_found_where_nodes_have_no_colour() -> None:
     assert len(state.flight) > 1 or any(node.active for node in state.locals)
 
 
-@pytest.mark.release
 def test_a_livelock_is_reported(command: Command) -> None:
     """Without its rule of whitening, EWD 840 still has runs that end well, and others that never do."""
     answer = assert_agreement(question(EWD840(), livelocks=True))

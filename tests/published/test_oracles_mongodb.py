@@ -76,7 +76,6 @@ def test_the_shipped_reconfiguration_model_has_the_reference_counts(model, symme
     assert str(result["verdicts"]["election_safety"]) == "holds"
 
 
-@pytest.mark.release
 def test_the_halved_quorum_fails_with_four_servers():
     assert (
         len(logless(HalvedConfigQuorum(nodes=4, voters=3, versions=3))["runs"]["election_safety"])
@@ -93,7 +92,7 @@ def closure(start, successors):
     return seen
 
 
-@pytest.mark.parametrize("writes", [slow(1), slow(2)])
+@pytest.mark.parametrize("writes", [1, slow(2)])
 def test_protocol_version_0_has_the_states_of_a_second_model(writes):
     def times(log):
         return tuple((entry.time, entry.term, entry.primary.number) for entry in log)
@@ -107,7 +106,6 @@ def test_protocol_version_0_has_the_states_of_a_second_model(writes):
     }
 
 
-@pytest.mark.release
 def test_protocol_version_1_reaches_the_oplogs_and_commit_points_of_raft_mongo():
     """Two terms, each with the one entry that a new primary writes."""
     spec = OwnTerms()

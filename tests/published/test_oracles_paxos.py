@@ -107,7 +107,6 @@ def test_some_broken_rules_need_three_ballots(engine: str, model: Protocol, dept
     assert broken_by(engine, model, agreement, symmetry=True) == depth
 
 
-@pytest.mark.release
 def test_three_ballots_break_nothing() -> None:
     """The control of the two above. There is no published count."""
     counted_by("table", Paxos(last=2), (agreement,), symmetry=True)

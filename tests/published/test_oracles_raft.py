@@ -69,7 +69,7 @@ def test_a_read_is_stale(model: Coarse, depth: int) -> None:
     assert broken_at(model, "reads are linearizable") == depth
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("length", [1, 2])
 def test_no_read_by_lease_is_stale(length: int) -> None:
     """Where the promise outlives the trust. There is no published count."""

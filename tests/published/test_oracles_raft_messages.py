@@ -92,7 +92,7 @@ LATER = [
 ]
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("engine", PATIENT)
 @pytest.mark.parametrize(("model", "broken", "depth"), LATER, ids=shown)
 def test_some_broken_rules_need_two_terms(

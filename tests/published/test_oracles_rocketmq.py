@@ -13,9 +13,8 @@ from splitbrain.models.rocketmq_controller.model import RocketMQController
 from splitbrain.models.rocketmq_dledger.model import RocketMQDLedger
 from tests.published.states import reachable
 
-pytestmark = pytest.mark.release
 
-
+@pytest.mark.release(ci=1)
 @pytest.mark.skipif(not (shutil.which("spin") and shutil.which("gcc")), reason="needs SPIN and gcc")
 @pytest.mark.parametrize(("unclean", "minimum"), [(False, 1), (True, 1), (False, 2)])
 def test_spin_counts_the_same_states(tmp_path, unclean, minimum):

@@ -52,7 +52,7 @@ def modelled(sentinels: int, quorum: int, epochs: int) -> set[tuple[Sentinel, ..
     return found
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize(
     ("sentinels", "quorum", "epochs", "count"),
     [(3, 2, 1, 532), (3, 1, 1, 589), (3, 3, 1, 268), (2, 2, 2, 72)],

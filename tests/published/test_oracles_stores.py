@@ -43,7 +43,7 @@ COUNTS = [
 ]
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize(("model", "distinct", "depth"), COUNTS, ids=shown)
 def test_states_are_as_many_as_published(model: Protocol, distinct: int, depth: int) -> None:
     asked = question(model, until="explored", symmetry=isinstance(model, MultiPaxos | StaticRaft))
@@ -120,7 +120,7 @@ def all_apply_the_same(views: Any) -> bool:
     return all(a == b for one in logs for other in logs for a, b in zip(one, other, strict=False))
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize(
     ("model", "properties"),
     [

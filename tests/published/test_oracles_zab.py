@@ -52,7 +52,6 @@ def test_a_broken_rule_violates_a_property(model: Coarse, promise: str, depth: i
     assert broken_at(model, promise, symmetric=False) == depth
 
 
-@pytest.mark.release
 def test_nothing_is_lost_one_notch_below() -> None:
     """The old order of votes loses nothing within three epochs and two crashes."""
     model = CoarseZab(epochs=3, **WITHOUT_EPOCHS)

@@ -73,7 +73,6 @@ def test_orbits_of_raft_election(nodes: int, terms: int, orbits: int, depth: int
     assert exploration.complete
 
 
-@pytest.mark.release
 def test_a_voter_that_votes_twice_breaks_election_safety() -> None:
     """Two stand, the third votes for both, both count the vote, both lead: 8 steps."""
     exploration, monitor = searched(RaftElection(broken=True))

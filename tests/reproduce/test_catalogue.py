@@ -46,7 +46,7 @@ def test_bugs_show_names_the_server(command):
 
 
 @pytest.mark.release(
-    cases=0, keep=[f"{name}-{run}" for name in RELEASE_ROWS for run in ("bug", "control")]
+    "server", cases=0, keep=[f"{name}-{run}" for name in RELEASE_ROWS for run in ("bug", "control")]
 )
 @pytest.mark.parametrize(
     ("options", "code"), [((), 12), (("--control",), 0)], ids=["bug", "control"]

@@ -44,7 +44,7 @@ ROWS = {
 }
 
 
-@pytest.mark.release(cases=0, keep=["eureka-node-down", "rocketmq-restart"])
+@pytest.mark.release("server", cases=0, keep=["eureka-node-down", "rocketmq-restart"])
 @pytest.mark.parametrize(("model", "row"), ROWS)
 def test_a_cell_is_violated_exactly_if_the_servers_show_it(model, row, tmp_path):
     require(model)

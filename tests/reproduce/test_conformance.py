@@ -128,7 +128,7 @@ SCHEDULES = {"elasticsearch": 10, "elasticsearch-zen2": 10, "patroni": 10, "eure
 SCHEDULES |= {"rocketmq": 4, "rocketmq-controller": 6}
 
 
-@pytest.mark.release(cases=0, keep=[f"{model}-0" for model in SCENARIOS])
+@pytest.mark.release("server", cases=0, keep=[f"{model}-0" for model in SCENARIOS])
 @pytest.mark.parametrize(
     ("model", "seed"),
     [(model, seed) for model in SCENARIOS for seed in range(SCHEDULES.get(model, 20))],

@@ -25,7 +25,7 @@ from tests.support.servers import require
 from tests.support.systems import write
 
 CASES = (*RISKY, elasticsearch_minimum, sentinel_persistence)
-pytestmark = pytest.mark.release
+pytestmark = pytest.mark.release("server")
 
 
 def by_case(cases):

@@ -28,7 +28,7 @@ def test_audit_predicts_whether_kafka_starts(name, tmp_path):
     assert refused == (name in startup.REFUSED)
 
 
-@pytest.mark.release(cases=6)
+@pytest.mark.release("server", cases=6)
 @pytest.mark.parametrize("name", startup.REFUSED)
 def test_kafka_refuses(name):
     changes, message = startup.REFUSED[name]
@@ -37,14 +37,14 @@ def test_kafka_refuses(name):
     assert message in log
 
 
-@pytest.mark.release(cases=4)
+@pytest.mark.release("server", cases=4)
 @pytest.mark.parametrize("name", startup.ACCEPTED)
 def test_kafka_accepts(name):
     started, log = run(startup.start, startup.ACCEPTED[name], ())
     assert started, log
 
 
-@pytest.mark.release
+@pytest.mark.release("server")
 @pytest.mark.parametrize(
     ("changes", "folders", "message"),
     [
@@ -68,7 +68,7 @@ def read(text, folder):
     return values, [found.rule for found in (*health.errors, *health.losses)]
 
 
-@pytest.mark.release
+@pytest.mark.release("server")
 def test_described_topics(tmp_path):
     rules = {}
     for state, text in run(damage.topics).items():
@@ -83,7 +83,7 @@ def test_described_topics(tmp_path):
     }
 
 
-@pytest.mark.release(cases=1)
+@pytest.mark.release("server", cases=1)
 @pytest.mark.parametrize("kraft_version", [0, 1])
 def test_described_quorum(kraft_version, tmp_path):
     outputs = run(damage.quorum, kraft_version)
@@ -94,7 +94,7 @@ def test_described_quorum(kraft_version, tmp_path):
         assert found == ["health/member-down"] * state.startswith("one-down"), text
 
 
-@pytest.mark.release(cases=1)
+@pytest.mark.release("server", cases=1)
 @pytest.mark.parametrize("node", ["n1", "controller"])
 def test_a_server_exits_when_its_disk_is_full(node):
     assert "No space left on device" in run(damage.full_disk, node)

@@ -19,7 +19,7 @@ from tests.reproduce.conformance import conform
 from tests.support.servers import require
 from tests.systems.redis.deployments import sentinel
 
-pytestmark = pytest.mark.release
+pytestmark = pytest.mark.release("server")
 NO_FAULT = {"crashes": 0, "partitions": 0, "requests": 2}
 ROLLOUT = NO_FAULT | {"rollouts": 1, "gate": "rejoined"}
 ONE_CUT = NO_FAULT | {"partitions": 1}

@@ -25,7 +25,7 @@ def races(example):
     return racing_steps(example.system, example.states)
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize(
     "arguments",
     [
@@ -40,7 +40,6 @@ def test_a_racing_trace_is_replaced(arguments, search, command):
     assert reproducible(shortest.trace).steps == calm.trace.steps
 
 
-@pytest.mark.release
 def test_a_violation_that_needs_a_race_is_still_reported(search, command):
     assert races(search(f"{SENTINEL} --crashes redis=1 --partitions 1 --quiescent-faults"))
     assert "no counterexample with quiescent faults" in command.err

@@ -17,7 +17,7 @@ from tests.support.places import ROOT
 from tests.support.servers import require
 from tests.support.systems import configured
 
-pytestmark = pytest.mark.release
+pytestmark = pytest.mark.release("server")
 FILES = {
     "etcd": ROOT / "tests/systems/etcd/contract/recommended-3/etcd.conf.yml",
     "consul": ROOT / "tests/systems/consul/contract/recommended-3",

@@ -75,7 +75,6 @@ def test_a_server_that_exits_is_not_awaited():
         run_isolated(samples.exiting)
 
 
-@pytest.mark.release
 def test_a_one_way_cut_passes_a_request_and_loses_its_reply():
     require()
     events = []
@@ -83,7 +82,6 @@ def test_a_one_way_cut_passes_a_request_and_loses_its_reply():
     assert events == [("192.0.2.13", False), True]
 
 
-@pytest.mark.release
 def test_a_closed_connection_can_be_kept_from_outlasting_a_partition():
     require()
     assert run_isolated(samples.orphaned)
@@ -109,7 +107,7 @@ def test_hosts_cannot_be_created_outside_the_sandbox(monkeypatch):
         Hosts(["a"])
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("name", ["SIGINT", "SIGKILL"])
 def test_no_process_survives_the_command(name, install, tmp_path):
     require()
@@ -142,7 +140,7 @@ def test_no_process_survives_the_command(name, install, tmp_path):
         assert process.wait() not in (0, 12)
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize(
     ("version", "message"),
     [("etcd Version: 3.2.9", "is etcd 3.2.9; put version 3.4 or later"), ("?", "no known version")],

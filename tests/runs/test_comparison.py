@@ -266,7 +266,7 @@ def test_a_model_without_a_catalogued_defect_has_no_fix():
     assert [*catalogued_fixes(plan, "election_safety")] == []
 
 
-@pytest.mark.release(cases=12)
+@pytest.mark.release(ci=1, cases=12)
 @pytest.mark.parametrize("model", sorted(entry_points()))
 def test_each_bug_has_its_plan_and_control_by_name_and_by_trace(model):
     catalogue = read(find(model))

@@ -193,7 +193,6 @@ def written_and_run(
     return trace, rerun(load(dump(trace)), model)
 
 
-@pytest.mark.release
 @settings(SOME, max_examples=2 * FEW)
 @given(drawn(), environments(), st.randoms(use_true_random=False))
 def test_any_run_is_found_again_by_its_lines(

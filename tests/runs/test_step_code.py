@@ -133,7 +133,6 @@ def test_a_repeated_call_has_the_outcome_of_its_step(name):
     assert calls
 
 
-@pytest.mark.release
 def test_the_page_shows_source_as_text_and_the_writes_of_a_field(file, page):  # noqa: F811
     render(rename(trace_of(file), {"n1": "alpha"}), file.with_suffix(".html"))
     page.goto(file.with_suffix(".html").as_uri())

@@ -148,7 +148,7 @@ def compare(
     assert tables == reference
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("many", iterations(FEW, release=50, soak=500))
 def test_both_engines_fail_alike(many: int) -> None:
     drawn_from(

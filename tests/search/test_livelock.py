@@ -135,8 +135,7 @@ def compare(model: Any, environment: Any, workers: int, symmetry: bool) -> None:
         state = after
 
 
-@pytest.mark.release
-@pytest.mark.parametrize("many", iterations(release=30, soak=300))
+@pytest.mark.parametrize("many", iterations(30, soak=300))
 def test_both_engines_find_the_existing_livelocks(many: int) -> None:
     models = st.builds(Wander, seed=NUMBERS)
     drawn_from(many, compare, models, environments(), st.integers(1, 2), st.booleans())

@@ -56,7 +56,6 @@ def early(monkeypatch):
     monkeypatch.setattr(portfolio, "projected", lambda totals: float("inf"))
 
 
-@pytest.mark.release
 def test_walks_find_a_violation_that_the_search_would_find_late(early):
     reports = [
         check(unsafe(engine="reference")),
@@ -92,7 +91,7 @@ def own_walks(monkeypatch):
     return numbers
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("states", [None, 200])
 def test_walks_that_overlap_the_next_level_give_the_same_result(
     early, delegating, own_walks, states
@@ -128,7 +127,6 @@ def test_the_searches_of_a_check_take_each_walk_once(early, own_walks, monkeypat
     assert own_walks == [*range(len(own_walks))]
 
 
-@pytest.mark.release
 def test_a_finding_of_a_walk_serves_a_search_of_fewer_properties(early, command, tmp_path):
     trace = tmp_path / "run.trace"
     options = "--nodes=5", "--reduce", "--max-states=300", "--workers=1"
@@ -144,7 +142,7 @@ def all_is_well(views: object) -> bool:
     return True
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("engine", ["reference", "table"])
 def test_a_violation_in_a_walk_ends_the_search_though_other_properties_are_open(
     early, monkeypatch, engine
@@ -169,7 +167,6 @@ def test_a_search_that_finds_it_itself_shows_a_shortest_run(early, monkeypatch):
     assert len(broken.run) - 1 == DEPTH
 
 
-@pytest.mark.release
 def test_walks_change_nothing_where_everything_is_searched(request):
     protocol = find("elasticsearch").build({"nodes": 2, "minimum_master_nodes": 2})
     plan = attrs.evolve(unsafe(engine="table"), protocol=protocol)
@@ -223,7 +220,6 @@ def test_a_reduced_search_is_accompanied_too(early, reductions):
     assert "dead-messages" in report.reductions
 
 
-@pytest.mark.release
 def test_a_plain_check_of_a_large_cluster_finds_a_deep_bug():
     report = check(plan_of("paxos/own-value-beats-accepted", 7)[0])
     assert (report.verdict, [*report.exploration.walked]) == ("violated", ["agreement"])

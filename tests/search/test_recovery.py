@@ -191,8 +191,7 @@ def agree(
         assert_agreement(question)
 
 
-@pytest.mark.release
-@pytest.mark.parametrize("many", iterations(release=40, soak=1000))
+@pytest.mark.parametrize("many", iterations(40, soak=1000))
 def test_both_engines_say_the_same(many: int) -> None:
     goals = st.lists(GOALS, min_size=1, max_size=2, unique_by=lambda prop: prop.name)
     sizes = st.sampled_from((50, 400))
@@ -202,8 +201,7 @@ def test_both_engines_say_the_same(many: int) -> None:
     )  # fmt: skip
 
 
-@pytest.mark.release
-@pytest.mark.parametrize("many", iterations(release=40, soak=1000))
+@pytest.mark.parametrize("many", iterations(40, soak=1000))
 def test_the_rules_on_the_whole_graph(many: int) -> None:
     SEEN.clear()
     drawn_from(many, compare, drawn(), environments(), GOALS)

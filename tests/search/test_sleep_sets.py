@@ -38,7 +38,7 @@ WORLDS = st.builds(
     budget=st.sampled_from((Budget(), Budget(requests=1), Budget(partitions=1), Budget(pauses=1))),
 )
 
-MANY = pytest.mark.parametrize("many", iterations(release=50, soak=500))
+MANY = pytest.mark.parametrize("many", iterations(50, soak=500))
 
 
 class Recorder(Monitor):
@@ -83,7 +83,6 @@ def compare_in_reference(protocol: Any, world: Environment, until: Until) -> Non
     assert answer(question, sleep_sets=True)[:2] == answer(question, sleep_sets=False)[:2]
 
 
-@pytest.mark.release
 @MANY
 def test_the_reference_explorer_finds_the_same(many: int) -> None:
     drawn_from(many, compare_in_reference, drawn(), WORLDS, UNTIL)
@@ -101,7 +100,6 @@ def compare_engines(
     assert slept == answer(question, sleep_sets=True)[2]
 
 
-@pytest.mark.release
 @MANY
 def test_the_same_steps_sleep_in_both_engines(many: int) -> None:
     capacities = st.sampled_from((NORMAL, TINY))

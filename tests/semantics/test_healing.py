@@ -174,7 +174,7 @@ def test_every_output_names_the_rule(command, tmp_path, suffix):
         assert command("replay", file) == 0
 
 
-@pytest.mark.release
+@pytest.mark.ci
 def test_a_checkpoint_belongs_to_its_rule(command, tmp_path):
     check = "check", "elasticsearch", "--set", "minimum_master_nodes=2"
     assert command(*check, "--heal", "at-rest", "--max-states", 300, "--checkpoint", tmp_path) == 20
@@ -194,7 +194,8 @@ def test_bad_options(command, options, message):
     assert message in command.err
 
 
-@pytest.mark.parametrize("examples", iterations(release=20, soak=300))
+@pytest.mark.ci
+@pytest.mark.parametrize("examples", iterations(20, soak=300))
 def test_the_engines_agree(examples):
     @settings(SOME, max_examples=examples)
     @given(drawn(), environments(), st.randoms(use_true_random=True))

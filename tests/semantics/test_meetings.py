@@ -211,7 +211,7 @@ def test_a_step_of_many_changes_all_reachable_processes() -> None:
     assert [local.holds for local in state.locals] == [False, False, True]
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("search", ["bfs", "dfs"])
 def test_both_engines_take_steps_of_many(search: Any) -> None:
     for environment in (

@@ -271,7 +271,7 @@ def test_both_engines_agree(sync: bool, search: Any) -> None:
         assert_agreement(attrs.evolve(asked, until=until))
 
 
-@pytest.mark.release
+@pytest.mark.ci
 @settings(max_examples=10)
 @given(st.integers(0, 2**16), st.sampled_from(("bag", "set", "fifo")), st.booleans(), st.booleans())
 def test_both_engines_agree_at_random(
@@ -324,7 +324,7 @@ def test_write_through_is_the_default_and_is_not_shown() -> None:
     assert "still on disk" not in Recorder(report.system, ()).state(state).processes["n1"]
 
 
-@pytest.mark.release
+@pytest.mark.ci
 def test_the_command_line_takes_it(capsys: pytest.CaptureFixture[str]) -> None:
     command = Command(capsys)
     vote = "examples/majority_vote.py:MajorityVote"

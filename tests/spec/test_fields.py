@@ -252,7 +252,7 @@ def test_the_table_engine_notices_a_read_that_evades_its_recording():
     assert outcome(prop, engine="table") == outcome(prop, engine="reference") == ("violated", 4)
 
 
-@pytest.mark.release(cases=4)
+@pytest.mark.release(ci=1, cases=4)
 @pytest.mark.parametrize("kind", KINDS)
 def test_many_generated_properties(kind):
     assert len(assert_same_verdicts(kind, range(3, 200))) > 1
@@ -342,7 +342,7 @@ def test_a_simulation_and_a_hunt_see_an_undeclared_field():
     assert outcome(prop, search="hunt", walks=20, time_limit=3600)[0] == "violated"
 
 
-@pytest.mark.release
+@pytest.mark.ci
 def test_a_checkpoint_that_trusted_a_users_fields_is_outdated(tmp_path):
     prop = sb.invariant(fields=["term"])(claim(lambda views: True))
     plan = with_storage(check(model(prop)).report.plan, None, None, tmp_path, None)

@@ -74,7 +74,7 @@ VALUES = st.recursive(
 RENAMINGS = st.permutations(IDS).map(lambda image: dict(zip(IDS, image, strict=True)))
 
 
-@pytest.mark.release
+@pytest.mark.ci
 @given(st.lists(VALUES, max_size=8))
 @example([True, 1, Level.HIGH])
 @example(["red", Word.RED, Color.RED])

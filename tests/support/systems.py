@@ -18,20 +18,17 @@ from splitbrain.search.request import SearchRequest
 from tests.support.places import SHARED
 
 SYSTEMS = installed_systems()
-#: The corpus is an optional input of the release tier. These are the marks of a case that reads it.
-CORPUS_MARKS = (
-    pytest.mark.release,
-    pytest.mark.skipif(
-        not SHARED.is_dir(), reason="not on this machine: the corpus of real files is absent"
-    ),
+_SKIP_WITHOUT_CORPUS = pytest.mark.skipif(
+    not SHARED.is_dir(), reason="not on this machine: the corpus of real files is absent"
 )
+#: The marks of a case that reads the optional corpus, in a test that has other cases too.
+CORPUS_MARKS = (pytest.mark.release, _SKIP_WITHOUT_CORPUS)
 
 
 def needs_corpus(test):
-    """Give `CORPUS_MARKS` to all cases of a test."""
-    for mark in CORPUS_MARKS:
-        test = mark(test)
-    return test
+    """Mark a test whose cases all read the optional corpus. CI runs one of them if it is present."""
+    one_case_in_ci = pytest.mark.release(ci=1)
+    return one_case_in_ci(_SKIP_WITHOUT_CORPUS(test))
 
 
 def write(folder: Path, files: dict[str, str]) -> Path:

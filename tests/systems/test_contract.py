@@ -88,7 +88,7 @@ def test_unknown_input_on_one_node_prevents_a_verdict(folder):
     assert (judgement.exit_code, judgement.place) == (10, last.place)
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("folder", cases("recommended", quick=lambda f: f.name == "recommended-3"))
 def test_recommended_deployment_passes(folder):
     judgement = judged(cluster_in(folder))
@@ -98,7 +98,7 @@ def test_recommended_deployment_passes(folder):
 
 
 @pytest.mark.release(
-    cases=4, soak=["consul/recommended-3", "kafka/recommended-3", "redis/recommended-3"]
+    ci=1, cases=4, soak=["consul/recommended-3", "kafka/recommended-3", "redis/recommended-3"]
 )
 @pytest.mark.parametrize("folder", cases("recommended-3"))
 def test_deep_table_of_recommended_deployment_is_decided(folder):
@@ -121,6 +121,7 @@ def test_recommended_deployment_survives_two_voters_down_from_five(folder):
 
 
 @pytest.mark.release(
+    ci=1,
     cases=3,
     soak=[
         "etcd-node-down",
@@ -133,7 +134,7 @@ def test_recommended_deployment_survives_two_voters_down_from_five(folder):
 @pytest.mark.parametrize(
     ("name", "row"),
     [
-        pytest.param("mongodb", "startup", marks=pytest.mark.release),
+        ("mongodb", "startup"),
         *(
             pytest.param(name, row, marks=pytest.mark.release)
             for name in ("etcd", "mongodb", "consul", "kafka", "redis")
@@ -153,7 +154,9 @@ def test_deep_searches_five_voters_as_five_with_the_reduced_verdicts(name, row):
     assert real.notes[0] == f"searched at the real size: {row}"
 
 
-@pytest.mark.release(soak=["elasticsearch/contract/recommended-5", "consul/contract/recommended-5"])
+@pytest.mark.release(
+    ci=1, soak=["elasticsearch/contract/recommended-5", "consul/contract/recommended-5"]
+)
 @pytest.mark.parametrize(
     "folder",
     [
@@ -173,7 +176,7 @@ def test_deep_partitions_five_voters_without_healing(folder):
     assert all(word in real.cells[0].job.command for word in ("--nodes 5", "--heal never"))
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("folder", cases(*QUESTIONS))
 def test_column_is_violated_and_the_advice_works(folder, command):
     prepared = cluster_in(folder)

@@ -50,7 +50,6 @@ def test_a_warning_contradicts_only_its_own_column(tmp_path, name, text, denied)
     assert {q for finding in check.spec.diagnostics for q in denied_questions(finding)} == denied
 
 
-@pytest.mark.release
 def test_a_contradicted_column_is_undetermined_until_the_warning_is_accepted(command, tmp_path):
     write(tmp_path, {"elasticsearch.yml": LOOPBACK})
     assert command("audit", tmp_path, "--jobs", 1) == 20

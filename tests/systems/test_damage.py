@@ -257,18 +257,19 @@ def test_a_saved_nodes_conf_shows_no_outage(tmp_path):
     assert not row_of(tmp_path, text).checks[0].spec.health
 
 
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize(
     ("name", "label"),
     [
-        pytest.param("etcd-two-down-table", "violated (warning)", marks=pytest.mark.release),
-        pytest.param("kafka-one-down", "violated (warning)", marks=pytest.mark.release),
-        pytest.param("sentinel-replicas-down", "violated", marks=pytest.mark.release),
-        pytest.param("etcd-one-down-stdout", "holds", marks=pytest.mark.release),
-        pytest.param("consul-one-down-json", "violated (warning)", marks=pytest.mark.release),
-        pytest.param("zookeeper-one-down", "violated (warning)", marks=pytest.mark.release),
-        pytest.param("mongodb-one-down", "violated (warning)", marks=pytest.mark.release),
-        pytest.param("opensearch-one-down", "violated (warning)", marks=pytest.mark.release),
-        pytest.param("kraft-one-down", "violated (warning)", marks=pytest.mark.release),
+        ("etcd-two-down-table", "violated (warning)"),
+        ("kafka-one-down", "violated (warning)"),
+        ("sentinel-replicas-down", "violated"),
+        ("etcd-one-down-stdout", "holds"),
+        ("consul-one-down-json", "violated (warning)"),
+        ("zookeeper-one-down", "violated (warning)"),
+        ("mongodb-one-down", "violated (warning)"),
+        ("opensearch-one-down", "violated (warning)"),
+        ("kraft-one-down", "violated (warning)"),
     ],
 )
 def test_the_table_shows_the_next_failure(name, label):
@@ -285,7 +286,6 @@ def test_the_table_shows_the_next_failure(name, label):
     assert (judgement.exit_code == 0) == (label != "violated")
 
 
-@pytest.mark.release
 def test_a_piped_outage_is_an_error_in_every_mode(command, monkeypatch):
     stdin = io.TextIOWrapper(io.BytesIO(real("etcd-nospace-simple").encode()))
     monkeypatch.setattr("sys.stdin", stdin)
@@ -299,7 +299,7 @@ def test_a_piped_outage_is_an_error_in_every_mode(command, monkeypatch):
     assert command("check", "kafka", "--config", path, "--crashes", 0, "--workers", 1) == 20
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize(
     ("name", "down"), [("etcd-two-down-table", "n4=1,n5=1"), ("etcd-one-down-stdout", "n5=1")]
 )

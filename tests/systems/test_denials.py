@@ -100,7 +100,6 @@ def test_only_the_contradicted_cells_are_undetermined():
     assert cells == {(row, q) for row in ("restart", "rolling-restart") for q in QUESTIONS}
 
 
-@pytest.mark.release
 def test_a_lagging_member_contradicts_the_failover_until_it_is_accepted(command, tmp_path):
     line = "10.0.0.{0}:2379, {0}2345678, 3.6.9, 20 kB, {1}, false, 2, {2}, {2}, \n"
     members = [(1, "true", 900_000), (2, "false", 900_000), (3, "false", 7)]

@@ -82,7 +82,7 @@ def test_a_value_that_the_model_cannot_take_gives_no_verdict(texts, message):
         spec_of(*texts)
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize(
     ("extra", "code"), [("", 0), ("tags: {nofailover: false}", 0), ("tags: {nofailover: true}", 20)]
 )

@@ -206,7 +206,6 @@ def test_each_server_may_have_a_file_of_its_own(tmp_path, name, start):
     assert SPLIT in state_of(tmp_path)
 
 
-@pytest.mark.release
 def test_a_split_brain_is_the_first_line_and_nothing_holds(tmp_path, command):
     files = {"a/out.txt": real("etcd-no-leader"), "b/out.txt": incident("etcd-two-clusters-json")}
     assert command("audit", write(tmp_path, files), "--jobs", 1) == 12
@@ -222,7 +221,7 @@ def test_healthy_output_without_settings_is_described_and_not_excluded(command):
     assert "1 master and 2 other instances" in command.out and "exclude" not in command.out
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("stalled", [False, True])
 def test_a_fix_must_not_block_the_writes_that_succeed_now(tmp_path, stalled):
     write(tmp_path, {"out.txt": STALE if stalled else real("mongodb-healthy")})

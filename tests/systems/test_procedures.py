@@ -289,7 +289,6 @@ def test_a_rule_gets_the_procedure_of_its_model(title, model, rule, words):
     assert words in " ".join(procedure.lines())
 
 
-@pytest.mark.release
 def test_every_format_has_the_steps_and_the_stored_values(command, tmp_path):
     files = etcd_members.files()
     # PreVote keeps the search for the fix small.

@@ -125,7 +125,6 @@ def test_zookeeper(text, expected, findings):
     assert findings({"zoo.cfg": text}) == expected
 
 
-@pytest.mark.release
 def test_availability_is_undetermined_and_the_line_is_named_once(tmp_path):
     files = compose("apache/kafka:4.1.0", KRAFT | {"CLUSTER_ID": "id#"})
     (cluster,) = audited(write(tmp_path, files))

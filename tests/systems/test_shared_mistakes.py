@@ -195,7 +195,6 @@ def test_a_fix_has_the_name_of_the_file_and_the_version(tmp_path, system, edit, 
     assert Spelling(target.system, target.cluster).apply(text) == expected
 
 
-@pytest.mark.release
 def test_a_finding_names_the_arbiter_behind_the_default_write_concern(tmp_path):
     files = project("MongoDB")
     files["compose.yml"] = files["compose.yml"].replace("_id:3,", "_id:3,arbiterOnly:true,")

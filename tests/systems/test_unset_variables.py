@@ -108,7 +108,7 @@ def suspects():
     return found
 
 
-@pytest.mark.release(cases=25)
+@pytest.mark.release(ci=1, cases=25)
 @pytest.mark.parametrize("name", suspects())
 def test_no_value_of_a_failing_deployment_gives_a_pass_when_it_is_unset(tmp_path, name):
     files = suspects()[name]

@@ -70,7 +70,7 @@ def test_rows_of_the_catalogues(model: str, name: str) -> None:
     assert lengths(found) in ([], [row.depth])
 
 
-@pytest.mark.release(cases=46)
+@pytest.mark.release(ci=1, cases=46)
 @pytest.mark.parametrize(("model", "name"), rows())
 def test_more_states_of_the_catalogues(model: str, name: str) -> None:
     catalogue = read(find(model))

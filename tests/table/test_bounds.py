@@ -67,7 +67,7 @@ def test_no_kernel_leaves_its_arrays(search: Search, symmetry: bool) -> None:
     assert_agreement(asked)
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("name", ["elasticsearch", "zab", "raft", "bully"])
 def test_no_kernel_leaves_its_arrays_with_polls_faults_and_histories(name: str) -> None:
     model = find(name).protocol()

@@ -27,14 +27,14 @@ def test_nothing_begins_larger_than_it_must() -> None:
     assert all(getattr(TINY, name) < size for name, size in normal.items() if name != "gradual")
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("search", ["bfs", "dfs", "random"])
 @pytest.mark.parametrize("symmetry", [False, True])
 def test_a_small_search(search: Search, symmetry: bool) -> None:
     assert_agreement(asked(RAFT, search, symmetry=symmetry))
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("symmetry", [False, True])
 def test_recoverability(symmetry: bool) -> None:
     asked_for = attrs.evolve(asked(RAFT, symmetry=symmetry), properties=RAFT.properties)
@@ -42,7 +42,7 @@ def test_recoverability(symmetry: bool) -> None:
     assert_agreement(asked_for)
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("workers", [2, 3])
 def test_several_workers(workers: int) -> None:
     assert_agreement(asked(RAFT, workers=workers))
@@ -61,7 +61,7 @@ def test_polls_faults_and_histories(name: str, search: Search) -> None:
 LARGE = TwoPhase(nodes=7), 296_448, 1_735_809
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("search", ["bfs", "dfs"])
 def test_beyond_a_hundred_thousand_states(search: Search) -> None:
     """The counts are those that other checkers agree on."""
@@ -71,7 +71,7 @@ def test_beyond_a_hundred_thousand_states(search: Search) -> None:
     assert found["complete"]
 
 
-@pytest.mark.release(cases=2)
+@pytest.mark.release(ci=1, cases=2)
 @pytest.mark.parametrize("search", ["bfs", "dfs", "random"])
 @pytest.mark.parametrize("symmetry", [False, True])
 def test_beyond_a_hundred_thousand_states_of_the_reference(search: Search, symmetry: bool) -> None:

@@ -70,7 +70,6 @@ def is_there() -> bool:
     return compiling.compiled()
 
 
-@pytest.mark.release
 def test_a_damaged_file_counts_as_missing(place: Path) -> None:
     assert not is_there()
     file = put(place)
@@ -90,7 +89,6 @@ def test_a_damaged_file_counts_as_missing(place: Path) -> None:
     assert not is_there()
 
 
-@pytest.mark.release
 def test_code_that_others_may_have_written_is_not_read(
     monkeypatch: pytest.MonkeyPatch, place: Path
 ) -> None:
@@ -106,7 +104,6 @@ def test_code_that_others_may_have_written_is_not_read(
     assert is_there() == (os.getuid() == 0)
 
 
-@pytest.mark.release
 @pytest.mark.skipif(
     os.name != "posix" or os.geteuid() != 0,
     reason="not on this machine: only root gives files away",
@@ -144,7 +141,6 @@ def test_the_kernel_cache_avoids_unsuitable_folders(
         kernel_cache.folders.cache_clear()
 
 
-@pytest.mark.release
 @pytest.mark.skipif(
     os.name != "posix" or os.geteuid() != 0,
     reason="not on this machine: only root gives files away",
@@ -257,7 +253,7 @@ def test_another_processor_has_other_files(monkeypatch: pytest.MonkeyPatch, plac
     assert before[0] != after[0] and before[1] != after[1]
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("search", ["bfs", "dfs", "random"])
 def test_a_search_loads_only_kernels_that_it_needs(tmp_path: Path, search: str) -> None:
     """Others would be compiled while it waits."""

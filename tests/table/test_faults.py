@@ -106,7 +106,6 @@ def test_it_agrees_where_few_needs_can_be_noted(question: Question, room: int) -
     assert spoilt(question, nothing, narrow) == expected(question)
 
 
-@pytest.mark.release
 def test_pending_table_entries_are_written_before_results_take_effect(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:

@@ -19,7 +19,6 @@ def test_the_width_of_replies_changes_no_result(bits, drops, monkeypatch):
     assert_agreement(Question(model, environment, (), limits=Limits(states=200)))
 
 
-@pytest.mark.release
 def test_the_coarse_replies_of_sentinel_change_no_result():
     model = find("redis-sentinel").protocol()
 

@@ -103,8 +103,7 @@ def assert_alike(question: Question, place: Path, first: int = 20) -> None:
         assert searched(asked) == without
 
 
-@pytest.mark.release
-@pytest.mark.parametrize("many", iterations(release=20, soak=200))
+@pytest.mark.parametrize("many", iterations(20, soak=200))
 def test_protocols_drawn_at_random(place: Path, many: int) -> None:
     def test(
         protocol: Any, environment: Any, properties: Any, until: Until, search: Any, workers: int,
@@ -218,7 +217,6 @@ def test_a_model_is_not_asked_again(
     assert (place / NAME).stat().st_mtime_ns == whole
 
 
-@pytest.mark.release
 @pytest.mark.smoke
 def test_reports_of_the_command_line(
     place: Path, runs: Callable[[], int], command: Command, monkeypatch: pytest.MonkeyPatch
@@ -241,7 +239,6 @@ def test_reports_of_the_command_line(
     assert report(*options, "--no-cache") == first and runs() == asked
 
 
-@pytest.mark.release
 def test_tables_that_may_not_be_read_are_computed_again(
     place: Path, runs: Callable[[], int]
 ) -> None:
@@ -266,7 +263,6 @@ def test_tables_that_may_not_be_read_are_computed_again(
         assert_anew()
 
 
-@pytest.mark.release
 def test_a_search_begins_anew_where_a_model_answers_otherwise(
     place: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -310,7 +306,6 @@ def name_of(protocol: Protocol, request: SearchRequest = SearchRequest(), **more
     return found._name if found else ""
 
 
-@pytest.mark.release
 def test_every_input_of_the_tables_changes_the_file_name(monkeypatch: pytest.MonkeyPatch) -> None:
     raft = find("raft").protocol()
     world = raft.world()

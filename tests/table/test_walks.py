@@ -101,7 +101,6 @@ def test_bugs_of_the_catalogues(model: Any, bug: Any, control: bool) -> None:
 SOME = settings(max_examples=40)
 
 
-@pytest.mark.release
 @SOME
 @given(
     drawn(),
@@ -145,7 +144,6 @@ def test_more_states_than_the_arrays_begin_with() -> None:
     assert assert_agreement(question)["distinct"] > 1000
 
 
-@pytest.mark.release
 def test_many_messages_at_once_outgrow_every_first_size() -> None:
     assert_agreement(walks(RaftElection(nodes=6, max_term=2), 40))
 
@@ -182,7 +180,6 @@ def test_a_walk_does_not_depend_on_how_many_there_are_nor_how_long_others_were()
     assert few and few == {name: many[name] for name in few}
 
 
-@pytest.mark.release
 def test_views_are_counted_per_process() -> None:
     """Of 3 processes, each follows or leads in terms 0, 1 and 2, and nobody leads in term 0."""
     system = System(RAFT, RAFT.environment)
@@ -356,7 +353,6 @@ def test_result_bits_that_hide_a_violation_are_caught() -> None:
     assert told((run_search(search), search.workspace.monitor)) != expected(question)
 
 
-@pytest.mark.release
 def test_a_stale_rename_table_is_caught(monkeypatch: pytest.MonkeyPatch) -> None:
     def stale(search: Any) -> None:
         table = table_of(search.workspace.tables.storage.arena, "local_images")

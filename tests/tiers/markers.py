@@ -18,6 +18,8 @@ class Tier(IntEnum):
 SOAK = pytest.mark.release(cases=0)
 
 KEYWORDS = {"ci": {"readme"}, "release": {"readme", "ci", "cases", "keep", "soak"}}
+#: What a test must need if CI runs none of its cases, as in `release("server")`.
+NEEDS = ("server", "toolchain", "ten seconds")
 
 
 class MarkerError(Exception):
@@ -34,7 +36,16 @@ def tiers_of(cases, file_tier):
     tiers = sample(earliest, sampling) if sampling else earliest
     if min(tiers.values()) is Tier.SOAK:
         raise MarkerError("only the soak would run this test; keep a case in the release tier")
+    if min(tiers.values()) is Tier.RELEASE and not all(map(states_a_need, cases)):
+        raise MarkerError(
+            "CI would run no case of this test; give it one, or name what it needs as the first"
+            f" argument of `release`: {', '.join(NEEDS)}"
+        )
     return tiers
+
+
+def states_a_need(case):
+    return any(mark.args for mark in tier_marks(case))
 
 
 def tier_marks(case):
@@ -54,7 +65,9 @@ def sampling_mark(cases):
 
 def sample_sizes(mark):
     """How many of the marked cases each tier runs in all. None stands for every case."""
-    if mark.args or not mark.kwargs.keys() <= KEYWORDS[mark.name]:
+    if mark.name == "release" and not set(mark.args) <= set(NEEDS):
+        raise MarkerError(f"`release` knows only these needs: {', '.join(NEEDS)}")
+    if (mark.name == "ci" and mark.args) or not mark.kwargs.keys() <= KEYWORDS[mark.name]:
         allowed = ", ".join(sorted(KEYWORDS[mark.name]))
         raise MarkerError(f"`{mark.name}` takes only these keywords: {allowed}")
     readme = mark.kwargs.get("readme", 0)
@@ -97,10 +110,9 @@ def named(cases, ids):
     return [by_id[id] for id in ids]
 
 
-def iterations(*early, release, soak):
+def iterations(*early, release=None, soak):
     """The parameters of a random test that runs longer in the later tiers."""
-    return [
-        *early,
-        pytest.param(release, marks=pytest.mark.release),
-        pytest.param(soak, marks=SOAK),
-    ]
+    parameters = [*early]
+    if release is not None:
+        parameters.append(pytest.param(release, marks=pytest.mark.release))
+    return [*parameters, pytest.param(soak, marks=SOAK)]

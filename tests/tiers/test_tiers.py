@@ -22,6 +22,9 @@ def test_plain(): pass
 @pytest.mark.ci
 def test_ci(): pass
 
+@pytest.mark.release("server")
+def test_server(): pass
+
 @pytest.mark.release(readme=1, ci=2, cases=3, keep=["7"], soak=["2"])
 @pytest.mark.parametrize("n", [pytest.param(0, marks=SOAK), *range(1, 8)])
 def test_n(n): pass
@@ -80,13 +83,13 @@ def cases(result, outcome="PASSED"):
     return set(re.findall(rf"(?m)^(?:{outcome}) \S+::test_(\S+)", result.stdout))
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize(
     ("arguments", "expected"),
     [
         ("", "plain n[1]"),
         ("tests", "plain n[1] ci other n[3]"),
-        ("--tier release --after ci", "n[4] n[7]"),
+        ("--tier release --after ci", "server n[4] n[7]"),
         ("--tier soak --after release", "n[0] n[2] n[5] n[6]"),
         ("tests/test_some_rules.py::test_n", "n[1] n[3] n[4] n[7]"),
         ("--tier ci tests/test_some_rules.py::test_n[4]", ""),
@@ -98,18 +101,20 @@ def test_each_case_has_one_first_tier(suite, arguments, expected):
     assert result.returncode == (0 if expected else pytest.ExitCode.NO_TESTS_COLLECTED)
 
 
-@pytest.mark.release
 def test_the_readme_tier_does_not_import_the_other_files(suite):
     assert suite(MARKED, other="import no_such_package").returncode == 0
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize(
     ("marker", "message"),
     [
         ("SOAK", "only the soak would run this test"),
         ("pytest.mark.release(soak=['0', '1'])", "only the soak would run this test"),
         ("pytest.mark.release(keep=['2'])", "names cases that it does not have: ['2']"),
+        ("pytest.mark.release", "CI would run no case of this test"),
+        ("pytest.mark.release(cases=1)", "CI would run no case of this test"),
+        ("pytest.mark.release('patience')", "knows only these needs: server, "),
         ("pytest.mark.ci(1)", "takes only these keywords: readme"),
         ("pytest.mark.ci(readme=1)\n@pytest.mark.release(ci=1)", "only one marker"),
     ],
@@ -121,13 +126,11 @@ def test_a_wrong_marker_is_an_error(suite, marker, message):
     assert message in result.stdout
 
 
-@pytest.mark.release
 def test_strict_skips_fail_unless_the_machine_cannot_run_the_case(suite):
     assert suite(SKIPPING).returncode == 0
     assert cases(suite(SKIPPING, "--strict-skips"), "FAILED|ERROR") == {"package", "program"}
 
 
-@pytest.mark.release
 def test_strict_skips_reject_a_skipped_file(suite):
     result = suite(
         MARKED, "tests", "--strict-skips", other="pytest.importorskip('no_such_package')"
@@ -135,7 +138,6 @@ def test_strict_skips_reject_a_skipped_file(suite):
     assert result.returncode == pytest.ExitCode.INTERRUPTED
 
 
-@pytest.mark.release
 def test_a_failure_of_the_soak_repeats_with_the_printed_command(suite):
     soak = suite(RANDOM, "--soak", "60", "-n", "1")
     assert cases(soak) == {"n[1]"}
@@ -144,12 +146,10 @@ def test_a_failure_of_the_soak_repeats_with_the_printed_command(suite):
     assert re.search(r"drew \d+\.", soak.stdout)[0] in repeated.stdout
 
 
-@pytest.mark.release
 def test_the_soak_starts_no_case_after_its_time(suite):
     assert "2 skipped" in suite(RANDOM, "--soak", "0").stdout
 
 
-@pytest.mark.release
 def test_the_seed_decides_what_hypothesis_draws(suite):
     def drawn(*arguments):
         return re.findall(r"drew \S+", suite(DRAWING, *arguments).stdout)
@@ -157,7 +157,6 @@ def test_the_seed_decides_what_hypothesis_draws(suite):
     assert drawn() == drawn() != drawn("--seed", "1") == drawn("--seed", "1", "--soak", "60")
 
 
-@pytest.mark.release
 def test_hypothesis_draws_the_same_whatever_else_is_imported(suite, tmp_path):
     write(tmp_path, {"ports.py": f"PORTS = {list(range(73_500, 73_600))}"})
     alone = suite(DRAWING, "tests").stdout

@@ -29,7 +29,6 @@ def test_a_file_gives_the_same_trace(name: str) -> None:
     assert to_svg(draw(load(dump(trace)))) == to_svg(draw(trace))
 
 
-@pytest.mark.release
 @settings(max_examples=50, deadline=None)
 @given(random_runs())
 def test_any_trace_survives(run: Run) -> None:

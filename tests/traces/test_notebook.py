@@ -8,7 +8,6 @@ import sys
 from base64 import b64decode
 from xml.etree import ElementTree
 
-import pytest
 from attrs import evolve
 
 from splitbrain import Simulation, check
@@ -43,7 +42,6 @@ def diagrams(html):
     return [" ".join(ElementTree.fromstring(b64decode(image)).itertext()) for image in images]
 
 
-@pytest.mark.release
 def test_the_notebook_runs_without_graphviz(tmp_path, monkeypatch):
     monkeypatch.delenv(MARK, raising=False)
     done = subprocess.run(

@@ -240,7 +240,6 @@ def test_each_episode_is_a_band_around_its_steps():
     assert labels == "1-10 n1 propose 11-20 n2 propose 21-30 n3 propose 31-40 n4 propose"
 
 
-@pytest.mark.release
 def test_a_line_of_the_page_opens_its_steps(page, tmp_path):  # noqa: F811
     file = tmp_path / "run.html"
     file.write_text(to_html(twelve_processes()), encoding="utf-8")

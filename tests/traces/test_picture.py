@@ -50,7 +50,6 @@ def test_stored_counterexamples_are_clean_and_mark_the_culprits(path: Path) -> N
     assert rings or unavailable, "the reason names no process"
 
 
-@pytest.mark.release
 @settings(max_examples=30, deadline=None, phases=PHASES)
 @given(random_runs())
 def test_labels_never_overlap(run: Run) -> None:

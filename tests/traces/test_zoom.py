@@ -1,14 +1,11 @@
 """The page of a trace fits its diagram to the window, and zooms."""
 
-import pytest
-
 from splitbrain import Simulation
 from splitbrain.models.raft.model import Raft
 from splitbrain.traces.render import render
 from tests.support.browser import browser, page  # noqa: F401
 
 
-@pytest.mark.release
 def test_six_lanes_fit_until_the_user_zooms_in(page, tmp_path):  # noqa: F811
     sim = Simulation(Raft(nodes=6, terms=1))
     sim.run_until_quiescent()

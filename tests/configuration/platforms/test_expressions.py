@@ -199,7 +199,7 @@ def test_ruby_agrees(tmp_path):
     assert differences(texts, required, ours, real) == []
 
 
-@pytest.mark.release
+@pytest.mark.ci
 @pytest.mark.skipif(not shutil.which("tofu"), reason="tofu is not installed")
 def test_tofu_agrees(tmp_path):
     required = [*cases(TERRAFORM), *generated()]

@@ -101,13 +101,13 @@ def test_the_unchanged_deployments_are_accepted(tmp_path, files):
     assert not prepared.problems
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("files", [COMPOSE, KUBERNETES])
 def test_the_unchanged_deployments_hold(tmp_path, files):
     assert verdicts(tmp_path, files) == ["holds"]
 
 
-@pytest.mark.release
+@pytest.mark.ci
 @settings(deadline=None, max_examples=80)
 @given(NEW_KEYS)
 def test_an_unrecognised_key_never_holds(tmp_path_factory, insertion):
@@ -139,7 +139,7 @@ PIECES = [
 ]
 
 
-@pytest.mark.release
+@pytest.mark.ci
 @settings(deadline=None, max_examples=100)
 @given(st.randoms(use_true_random=True))
 def test_damaged_files_give_located_errors(tmp_path_factory, rng):

@@ -134,7 +134,7 @@ exec(input())
 """
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("end", ["pass", "1 / 0", "SIGINT", "SIGTERM", "SIGKILL"])
 def test_the_server_ends_with_the_checker(installed, tmp_path, end):
     (tmp_path / (100 * "x")).mkdir()
@@ -180,7 +180,7 @@ class Job(Contenders):
 """
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("end", ["error", "SIGINT", "SIGTERM", "SIGKILL"])
 def test_the_server_ends_with_the_command(installed, tmp_path, end):
     (tmp_path / "job.py").write_text(ENDLESS_CHECK, encoding="utf-8")

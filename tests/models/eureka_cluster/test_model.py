@@ -60,7 +60,7 @@ def observations(states):
     return {(instance, entries) for instance, entries, _ in states}
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize(
     ("scope", "omitted"),
     [

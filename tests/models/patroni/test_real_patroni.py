@@ -12,7 +12,6 @@ import pytest
 from splitbrain import ids
 from splitbrain.models.patroni.model import DCS, MIB, Dcs, Node, Patroni, Status
 
-pytestmark = pytest.mark.release
 N1, N2, N3 = ids("n", 3)
 WAL = ((N1, 1), (N1, 2))
 #: No reply, a primary, and a replica at each WAL position.
@@ -40,6 +39,7 @@ def accepts(**settings):
     return True
 
 
+@pytest.mark.ci
 def test_the_model_accepts_the_timeouts_that_patroni_keeps(real):
     config = object.__new__(real("config").Config)
     for ttl, loop_wait, retry_timeout in product((19, 20, 21, 30, 60), range(1, 25), range(1, 25)):
@@ -49,6 +49,7 @@ def test_the_model_accepts_the_timeouts_that_patroni_keeps(real):
         assert accepts(**settings) == (adjusted == settings), settings
 
 
+@pytest.mark.ci
 def test_the_default_overrun_is_the_time_to_reload_the_members_of_etcd(real):
     client = object.__new__(real("dcs.etcd3").Etcd3Client)
     client.username = client._token = None
@@ -61,6 +62,7 @@ def test_the_default_overrun_is_the_time_to_reload_the_members_of_etcd(real):
         assert model.overrun_time == ceil(round(seconds, 6)), (retry_timeout, servers)
 
 
+@pytest.mark.ci
 def test_the_watchdog_has_patronis_timeout(real):
     modes = ("off", "automatic", "required")
     for mode, ttl, loop_wait, margin in product(modes, (21, 30), range(1, 16), range(-1, 22, 2)):
@@ -120,6 +122,7 @@ def ha_of(real, model, position, replies, dcs):
     return ha
 
 
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("lag", [0, MIB])
 @pytest.mark.parametrize(
     ("synchronous", "leader", "standby"),

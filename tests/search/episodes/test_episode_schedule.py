@@ -68,7 +68,6 @@ def found(report):
     )
 
 
-@pytest.mark.release
 def test_a_deep_finding_ends_the_search_at_once_on_each_engine_and_with_workers(monkeypatch):
     monkeypatch.setattr(episode_schedule, "MIN_STATES", 0)
     monkeypatch.setattr(episode_schedule, "MIN_LENGTH", 1_000)
@@ -194,7 +193,7 @@ def test_a_base_scope_that_ends_soon_is_searched_once(base_searches):
     assert base_searches == [None]
 
 
-@pytest.mark.release
+@pytest.mark.release("ten seconds")
 def test_episodes_follow_the_walks_in_the_wide_scopes(monkeypatch):
     work = schedule.DEEP_WORK._replace(walks=400_000)
     monkeypatch.setattr(schedule, "DEEP_WORK", work)

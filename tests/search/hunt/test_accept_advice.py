@@ -23,7 +23,6 @@ def advised_arguments(text):
     return shlex.split(re.search("to accept the findings as known bugs: splitbrain (.*)", text)[1])
 
 
-@pytest.mark.release
 def test_the_advised_command_makes_a_hunt_pass(command):
     hunt = ("check", ballots.__file__, "--search=hunt", "--walks=40", "--time-limit=3600")
     hunt += ("--workers=1", "--ci", "--findings", "my findings")

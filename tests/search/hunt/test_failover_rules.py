@@ -74,7 +74,7 @@ def test_a_stored_phase_keeps_all_its_nodes(version):
     assert first_stall(stuck.system, stuck.state) is None
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize(
     ("rounds", "patience", "version", "is_stuck"),
     [
@@ -107,7 +107,7 @@ def test_the_wait_for_a_slow_election_can_be_interrupted():
         FailoverPhase(run.system, run.state, Ending((0, 1), loses_messages=False)).run()
 
 
-@pytest.mark.release
+@pytest.mark.ci
 def test_a_failover_may_take_thousands_of_ticks(full_work):
     run = simulation(declaring(recovery=Recovery(periodic="tick")).model(patience=4_000))
     phase = FailoverPhase(run.system, run.state, Ending((0, 1, 2), loses_messages=False))
@@ -151,7 +151,7 @@ def test_a_settled_leader_crashes_if_the_scope_allows_it(adapter, crashes, is_st
     assert phase.has_tested_failover == is_tested
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("name", ["run.trace", "run.json"])
 def test_a_failed_failover_replays(command, tmp_path, name):
     model = f"{__file__}:Loyal"

@@ -3,8 +3,6 @@
 import re
 from types import SimpleNamespace
 
-import pytest
-
 from splitbrain import Implementation, Recovery, check, invariant, timeout
 from splitbrain.checks.hunts import findings as hunt_findings
 from splitbrain.checks.hunts import groups as hunt_groups
@@ -52,7 +50,6 @@ def printed(command):
     return [re.sub(r"_\d", "", n) for n in re.findall(r"counterexample to (\w+)", command.out)]
 
 
-@pytest.mark.release
 def test_a_violation_precedes_one_trace_for_each_exception_and_stall(command):
     command(*HUNT)
     assert printed(command) == ["terms_are_low", "no_panic", "recovers"]
@@ -61,7 +58,6 @@ def test_a_violation_precedes_one_trace_for_each_exception_and_stall(command):
     assert printed(command).count("no_panic") == 2
 
 
-@pytest.mark.release
 def test_accepting_one_finding_of_a_group_does_not_hide_another(command, tmp_path):
     command(*HUNT, "--findings", tmp_path)
     (tmp_path / "accepted").mkdir()
@@ -114,7 +110,6 @@ def test_stalls_do_not_use_up_the_time_of_a_later_violation(monkeypatch):
     assert seconds.count("election_safety") == 600
 
 
-@pytest.mark.release
 def test_a_saved_run_is_shortened_further(monkeypatch, tmp_path):
     def hunt():
         return check(Faulty.model(), search="hunt", workers=1, walks=100, findings=tmp_path)

@@ -40,7 +40,6 @@ def hunt(command, monkeypatch, tmp_path):
     return hunt
 
 
-@pytest.mark.release
 def test_a_finding_keeps_only_the_settings_that_it_needs(hunt, command):
     assert hunt("hasty", "--out=run.trace") == 12
     assert "the run of election_safety needs hasty=true parameters that varied" in hunt.text
@@ -60,7 +59,6 @@ def test_a_parameter_that_the_user_sets_stays_fixed(hunt):
     assert "varied: colour parameters that never varied: nodes, hasty, fixed" in hunt.text
 
 
-@pytest.mark.release
 def test_workers_draw_the_same_settings_and_know_the_baseline(hunt, monkeypatch):
     monkeypatch.setattr(hunting, "ALONE_SECONDS", 0)
     monkeypatch.delenv(MARK)
@@ -75,7 +73,6 @@ class TwoStalls(stores.Store):
     recovery = Recovery(periodic="resend", write="put", goal=lambda views: False, rounds=20)
 
 
-@pytest.mark.release
 def test_a_stuck_cluster_does_not_hide_another_and_no_walk_counts_twice():
     report = check(TwoStalls.model(bug="silent"), search="hunt", walks=12, time_limit=3600)
     stages = {name: trace.recovery.stage.split()[0] for name, trace in report.traces.items()}
@@ -109,7 +106,6 @@ def test_a_model_is_not_advised_to_save_findings(command, monkeypatch):
     assert "--findings" not in command.out
 
 
-@pytest.mark.release
 def test_a_continued_hunt_is_not_advised_to_save_findings(hunt, monkeypatch):
     monkeypatch.setattr(hunt_findings.Findings, "lacked_time", True)
     assert hunt("twice", "--out=run.trace") == 12
@@ -127,7 +123,7 @@ def test_a_clean_hunt_passes_only_with_the_option(hunt, command):
     assert (report["verdict"], report["ci"]["passed"], command.err) == ("undetermined", True, "")
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize(
     ("bugs", "code", "reason"),
     [
@@ -152,14 +148,12 @@ def test_a_violation_that_does_not_repeat_is_saved_with_its_first_difference(hun
     assert lines[-1]["view"]["leads"]
 
 
-@pytest.mark.release
 def test_a_missing_temporary_folder_does_not_hide_that_violation(hunt, monkeypatch):
     monkeypatch.setattr("tempfile.tempdir", "absent")
     assert hunt("twice random", walks=12) == 14
     assert "the run was not saved" in hunt.text
 
 
-@pytest.mark.release
 def test_a_saved_run_is_replayed_before_any_walk(hunt):
     assert hunt("hasty", "--findings=found") == 12
     assert hunt("hasty", "--findings=found", "--seed=9") == 12
@@ -187,7 +181,6 @@ reason = "n1 and n3 both lead in term 1"
 """
 
 
-@pytest.mark.release
 def test_a_saved_run_passes_after_a_fix_unless_it_cannot_be_followed(hunt):
     Path("found").mkdir()
     Path("found/second-vote.trace").write_text(SECOND_VOTE, encoding="utf-8")
@@ -198,7 +191,7 @@ def test_a_saved_run_passes_after_a_fix_unless_it_cannot_be_followed(hunt):
     assert "cannot be followed (step " in hunt.text
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize(
     ("known", "later"),
     [
@@ -217,7 +210,6 @@ def test_another_finding_of_an_accepted_property_fails(hunt, known, later):
     assert hunt(later, *options, walks=300) == 12
 
 
-@pytest.mark.release
 def test_a_stuck_cluster_can_be_accepted(hunt):
     options = {"adapter": stores.__file__, "walks": 15}
     assert hunt("", "--set=bug=silent", "--findings=found", "--accept", "--ci", **options) == 0
@@ -243,7 +235,6 @@ def test_the_self_test_warns_and_the_hunt_still_runs(hunt, command):
     assert "is not deterministic" in hunt.text
 
 
-@pytest.mark.release
 def test_the_self_test_names_the_stage_that_fails_without_faults(capsys):
     check(TwoStalls.model(), search="hunt", walks=1)
     assert "without faults did not reach the adapter's goal: check" in capsys.readouterr().err

@@ -55,7 +55,6 @@ def assert_walks_are_runs(system, walks):
     return kinds
 
 
-@pytest.mark.release
 def test_every_step_is_one_of_the_system_and_every_kind_occurs():
     kinds = set()
     for seed in range(120):
@@ -88,7 +87,7 @@ def replayed(system, start, moves):
     return states
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("row", ["raft/vote-without-log", "paxos/acceptor-loses-disk"])
 def test_a_bug_is_found_among_seven_nodes_and_no_step_can_go(row):
     report = hunted(row, 7)
@@ -115,7 +114,7 @@ def with_workers(monkeypatch):
     monkeypatch.delenv(MARK)
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("until", ["violated", "decided"])
 def test_a_seed_gives_the_same_finding_with_any_number_of_workers(with_workers, capsys, until):
     row, found = "paxos/own-value-beats-accepted", set()
@@ -137,7 +136,7 @@ def test_the_walks_of_a_lost_worker_are_taken(with_workers, monkeypatch, capsys,
     assert "warning: " in capsys.readouterr().err
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("model", ["majority_vote.py", "implementations/server.py"])
 def test_workers_load_the_code_of_a_user(with_workers, command, model):
     found = command.json(
@@ -155,7 +154,6 @@ def test_workers_load_the_code_of_a_user(with_workers, command, model):
     assert (found["exit_code"], found["workers"], command.err) == (20, 2, "")
 
 
-@pytest.mark.release
 def test_a_finding_replays(command, tmp_path):
     faults = "--storage", "write-back", "--crashes", 1, "--restarts", 1
     words = "raft:VotesBeforeDisk", "--nodes", 5, *faults, "--search", "hunt", "--workers", 1
@@ -164,7 +162,6 @@ def test_a_finding_replays(command, tmp_path):
     assert command("replay", tmp_path / "found.trace") == 0
 
 
-@pytest.mark.release
 def test_continue_reports_each_property(command):
     words = "raft:VotesWithoutLog", "--set", "start=settled", "--search", "hunt", "--walks", 300
     words += "--workers", 1
@@ -242,7 +239,7 @@ def test_the_depth_limits_a_walk():
     assert checked(Counting(), prop, search="hunt", walks=200, depth=8).verdict == "undetermined"
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("row", ["raft/counting-commits-earlier-term", "raft/vote-by-length-only"])
 def test_rivals_find_bugs_that_need_several_terms(row):
     plan, _ = plan_of(row, 9)

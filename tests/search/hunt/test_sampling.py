@@ -124,7 +124,6 @@ def test_the_bounds_of_the_user_hold(ticks, options):
     assert not hunt(Counting.model(ticks=ticks), **options).decisive
 
 
-@pytest.mark.release
 def test_a_misleading_sample_is_dismissed(ticks_in_turn):
     report = hunt(Gradual.model())
     assert gate(report).exit_code == 0
@@ -132,7 +131,7 @@ def test_a_misleading_sample_is_dismissed(ticks_in_turn):
     assert "no violation within the scope" in notes_of(report)
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("adapter", [JumpsInDriver, PanicsInDriver])
 def test_a_violation_that_only_the_driver_saw_is_no_finding_and_no_pass(adapter, monkeypatch):
     monkeypatch.setattr(Sampler, "is_available", True)
@@ -142,7 +141,7 @@ def test_a_violation_that_only_the_driver_saw_is_no_finding_and_no_pass(adapter,
     assert "inside the driver, but not when" in gate(report).reasons[0]
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("adapter", [JumpsInDriver, PanicsInDriver])
 def test_a_depth_limit_does_not_hide_a_violation_within_it(adapter, monkeypatch):
     monkeypatch.setattr(Sampler, "is_available", True)
@@ -271,7 +270,6 @@ def test_a_precondition_must_be_met_before_the_recovery_phase(precondition):
     assert [*Screening(walk, [prop], length).applicable(set())] == []
 
 
-@pytest.mark.release
 def test_the_operations_of_a_recovery_phase_are_not_counted(monkeypatch):
     # Without requests, further walks would wait in vain for an answered operation.
     monkeypatch.setattr("splitbrain.checks.hunts.hunting.MAX_FURTHER_WALKS", 1)
@@ -329,7 +327,6 @@ def test_the_quick_phase_names_the_missing_stage(adapter, core, stage):
     assert phase.missing_stage(is_brief=True) == stage
 
 
-@pytest.mark.release
 def test_a_stuck_sample_is_confirmed_by_the_phase_of_the_checker():
     plan = hunt_plan(IgnoresReads.model())
     walks = hunter.Hunter(plan.system, plan.properties, seed=0, depth=5, mode=HUNT_IN_CODE)

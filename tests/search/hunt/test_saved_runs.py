@@ -144,7 +144,6 @@ class Asserts(Pinger):
         raise AssertionError from None
 
 
-@pytest.mark.release
 def test_exceptions_without_a_message_differ_by_their_source():
     hunt(Asserts, bug="first")
     accept()
@@ -158,7 +157,6 @@ def test_a_delivery_that_always_panics_is_no_evidence():
     assert hunt(Asserts)[0] == 21
 
 
-@pytest.mark.release
 def test_an_accepted_stall_must_keep_the_reason_of_its_goal():
     reasons = ["n1 lags"]
 
@@ -177,7 +175,7 @@ class Brief(Store):
     recovery = Recovery(periodic="resend", write="put", rounds=20)
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("has_symptom", [False, True])
 def test_an_accepted_stall_must_keep_its_symptom(has_symptom):
     options = {"bug": "silent", "properties": ("recovers",)}
@@ -284,7 +282,6 @@ class AnswersEarly(Store):
         super().get(operation)
 
 
-@pytest.mark.release
 def test_an_accepted_stale_read_does_not_hide_a_write_that_never_overwrites():
     options = {"walks": 40, "properties": ("linearizable",)}
     assert hunt(AnswersEarly, **options)[0] == 12

@@ -82,7 +82,6 @@ def test_row(row, values, columns, rule):
     assert violated(row, **values) == dict.fromkeys(columns, f"consul/{rule}")
 
 
-@pytest.mark.release
 def test_interrupted_leave_stops_two_servers():
     assert not violated("restart", nodes=2)
     assert "availability" in violated("restart", nodes=2, leave_on_terminate=True)
@@ -95,7 +94,7 @@ def test_pre_vote_keeps_an_isolated_server_from_campaigning():
     assert verdicts == ["vacuous", "holds"]
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize(
     "text",
     [
@@ -123,7 +122,7 @@ def test_reduced_bootstrap_splits_like_the_real_one(text):
         assert verdict == ("violated" if can_split(real) else "holds")
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize(
     ("nodes", "row"),
     [(4, "node-down"), (4, "restart"), (4, "partition"), (5, "node-down"), (5, "restart")],

@@ -221,7 +221,7 @@ def test_a_list_that_names_another_node_implies_at_least_two():
     assert [(case["nodes"], case[LISTS]) for case in cases] == [(2, "2"), (3, "2")]
 
 
-@pytest.mark.release
+@pytest.mark.ci
 def test_a_lone_container_with_seed_hosts_needs_a_list():
     text = f"services:\n  a:\n    image: elasticsearch:7.17.0\n    environment:\n      {SEEDS}: a\n"
     assert judged(read(text)).exit_code == 12
@@ -257,7 +257,7 @@ def test_replicas_of_a_single_node_are_separate_clusters():
     assert check_of(f"{CHART}extraEnvs: {variables}").values[LISTS] == "self"
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("version", ["6.8.0", "8.15.0"])
 @pytest.mark.parametrize(
     ("counts", "status"),
@@ -270,7 +270,7 @@ def test_a_zone_with_a_majority_is_a_single_point_of_failure(version, counts, st
     assert {*cells.values()} <= {"holds", "known limit", status}
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize(
     ("name", "rule"),
     [

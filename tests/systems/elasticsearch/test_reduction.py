@@ -9,8 +9,6 @@ from splitbrain.models.systems.elasticsearch.zen_scenarios import FAULTS, availa
 from tests.support.systems import judged
 from tests.systems.elasticsearch.reading import read
 
-pytestmark = pytest.mark.release
-
 
 def violated_cells(text, **given):
     (table,) = judged(read(text, **given)).tables
@@ -35,6 +33,7 @@ def assert_agreement(cells, models, rows):
             assert real == ((row, question) in cells), (row, question)
 
 
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize(("nodes", "quorum"), [(n, q) for n in (3, 4, 5) for q in range(1, n + 1)])
 def test_zen(nodes, quorum):
     given = {"nodes": nodes, "minimum_master_nodes": quorum}
@@ -43,6 +42,7 @@ def test_zen(nodes, quorum):
     assert_agreement(violated_cells("node.ingest: true", **given), models, rows)
 
 
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("voting_only", ["none", "4", "3,4", "2,3,4"])
 def test_zen2(voting_only):
     given = {"nodes": 4, "voting_only": voting_only, "initial_master_nodes": "none"}
@@ -51,6 +51,7 @@ def test_zen2(voting_only):
     assert_agreement(cells, [model], ("node-down", "restart", "partition"))
 
 
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("lists", ["1", "self", "1,2", "1,2/none/3,4/none", "1,2/none/2,3/none"])
 def test_zen2_bootstrap(lists):
     given = {"nodes": 4, "initial_master_nodes": lists}

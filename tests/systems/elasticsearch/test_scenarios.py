@@ -19,7 +19,6 @@ ONE_DATA_NODE = {
         for number, row in enumerate(("mr *", "mr -", "mr -", "hs -", "r -"))
     ),
 }
-slow = pytest.mark.release
 
 
 def violations(check, row, **changes):
@@ -94,7 +93,6 @@ def test_two_voters_do_not_outlive_a_read_only_disk():
     assert violations(check_of(compose()), "disk-stall", nodes=2) == {"availability": "no-quorum"}
 
 
-@slow
 def test_rollout_without_volumes_needs_the_gate():
     check = check_of(eck({"count": 3}))
     lost = {"ephemeral": "all", "ephemeral_copies": 2}
@@ -105,7 +103,6 @@ def test_rollout_without_volumes_needs_the_gate():
     }
 
 
-@slow
 def test_only_zen_is_stuck_in_a_star_of_five():
     zen = check_of(compose(ZEN, image="elasticsearch:6.8.23"))
     assert "availability" not in violations(zen, "partial-partition")

@@ -280,7 +280,7 @@ VALUES = [
 FILE = st.dictionaries(st.sampled_from(NAMES), st.sampled_from(VALUES), min_size=1)
 
 
-@pytest.mark.release
+@pytest.mark.ci
 @settings(deadline=None, max_examples=100, suppress_health_check=list(HealthCheck))
 @given(st.lists(FILE, min_size=1, max_size=3))
 def test_any_settings_give_a_located_error_or_searches(files):

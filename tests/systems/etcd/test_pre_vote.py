@@ -30,7 +30,7 @@ def substitutes(size, values):
                 yield from () if search.real_size else (search,)
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("size", range(2, 8))
 def test_a_search_with_pre_vote_never_holds_for_a_cluster_without_it(size):
     (check,) = configured("etcd", FILE, nodes=size, pre_vote=False).checks

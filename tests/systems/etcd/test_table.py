@@ -85,7 +85,7 @@ def test_cells(scenario, settings, expected, rule):
     assert {cell.finding.rule for cell in cells if cell.finding} == {rule} - {None}
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize(
     "settings",
     [
@@ -103,7 +103,7 @@ def test_errors_have_a_verified_fix(settings):
     assert "undetermined" not in {cell.status for cell in table.cells}
 
 
-@pytest.mark.release(cases=5)
+@pytest.mark.release(ci=1, cases=5)
 @pytest.mark.parametrize(
     ("scenario", "settings"),
     [

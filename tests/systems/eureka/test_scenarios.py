@@ -55,7 +55,7 @@ def test_each_fact_changes_its_cell(scenario, changes, expected):
     assert violated(scenario, changes) == expected
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("scenario", ["startup", "node-down", "restart"])
 @pytest.mark.parametrize("peers", ["", "2/3/4/1", "2,3,4/1,3,4/1,2,4/1,2"])
 def test_reduced_and_real_clusters_agree(scenario, peers):

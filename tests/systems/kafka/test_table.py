@@ -110,7 +110,7 @@ def test_a_release_without_pre_vote_gets_a_warning(version, rules):
     assert [part.finding.rule for part in parts if part.finding] == rules
 
 
-@pytest.mark.release(cases=7)
+@pytest.mark.release(ci=1, cases=7)
 @pytest.mark.parametrize("minimum", [1, 2, 3, 4])
 @pytest.mark.parametrize(
     ("scenario", "changes"),
@@ -125,20 +125,18 @@ def test_reduced_topic_agrees(scenario, changes, minimum):
     assert violations("kafka", scenario, changes) == violations("kafka", scenario, changes, 4)
 
 
-@pytest.mark.release(cases=2)
+@pytest.mark.release(ci=1, cases=2)
 @pytest.mark.parametrize(("nodes", "down"), [(4, 1), (4, 2), (4, 3), (5, 2), (5, 3)])
 def test_reduced_quorum_agrees(nodes, down):
     row = "kraft", "host-down", {"nodes": nodes, "per_host": down, "epochs": 1}
     assert violations(*row) == violations(*row, nodes)
 
 
-@pytest.mark.release
 def test_reduced_quorum_misses_no_effect_of_a_lost_disk():
     row = "kraft", "restart", {"nodes": 4, "ephemeral": True}
     assert {"data-loss"} == set(violations(*row, 4)) <= set(violations(*row))
 
 
-@pytest.mark.release
 def test_current_release_holds_at_the_bound_that_breaks_older_ones():
     assert check(KafkaFailover(epochs=4)).verdict == "holds"
 

@@ -141,7 +141,7 @@ def test_partial_partitions_keep_the_star(members, searched):
     assert (None if isinstance(entry, NotSearched) else entry.parameters["nodes"]) == searched
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize(
     "changes",
     [
@@ -160,7 +160,7 @@ def test_the_primarys_turn_gives_the_verdicts_of_the_whole_rollout(changes):
     assert violated([short], values) == violated([whole], values)
 
 
-@pytest.mark.release(cases=7)
+@pytest.mark.release(ci=1, cases=7)
 @pytest.mark.parametrize("w", ["1", "2", "3", "4", "majority"])
 @pytest.mark.parametrize(
     ("members", "changes"),
@@ -194,7 +194,7 @@ def test_reduced_instances_give_the_real_verdicts(members, changes, w):
             ), row
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize(
     ("files", "rule", "words"),
     [

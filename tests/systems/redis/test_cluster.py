@@ -55,14 +55,13 @@ def test_parameters(tmp_path, name):
     assert_values(checks[0], **parameters)
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("name", CHANGES)
 def test_errors(tmp_path, name):
     given, _, rules = CHANGES[name]
     assert errors(cluster(tmp_path, **given)) == set(rules.split())
 
 
-@pytest.mark.release
 def test_a_cluster_without_any_replica_gets_a_warning(tmp_path):
     judgement = judged(cluster(tmp_path, shards=["1", "2", "3"]))
     assert judgement.exit_code == 0 and "warning: unavailable (node-down)" in judgement.headline
@@ -71,7 +70,7 @@ def test_a_cluster_without_any_replica_gets_a_warning(tmp_path):
 RESTART = "replicated_updates_survive --partitions=0 --restarts=1 --requests=1"
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize(
     ("line", "options", "without", "with_it"),
     [

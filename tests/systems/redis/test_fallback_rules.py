@@ -262,7 +262,7 @@ def test_the_script_of_a_host_is_judged_too(tmp_path, script, row):
     assert first_row(warnings(tmp_path, files)) == row
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.skipif(not shutil.which("redis-server"), reason="redis-server is not installed")
 @pytest.mark.parametrize("name", [*FALLING_BACK, *STOPPING])
 def test_a_real_shell_starts_a_server_only_for_the_reported_scripts(tmp_path, name):

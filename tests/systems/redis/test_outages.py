@@ -37,7 +37,7 @@ def test_cluster(tmp_path, lines, row, question, expected):
     assert cell(cluster(tmp_path, lines), row, question) == expected
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize(
     ("given", "row", "expected"),
     [
@@ -60,7 +60,6 @@ def test_availability_with_sentinel(tmp_path, given, row, expected):
     assert cell(sentinel(tmp_path, **given), row, "availability") == expected
 
 
-@pytest.mark.release
 def test_quorum_1_gets_one_warning_with_a_trace(tmp_path):
     findings = judged(sentinel(tmp_path, quorum=1, replicas=1)).findings
     (warning,) = (f for f in findings if f.diagnostic.rule == "redis/sentinel-low-quorum")

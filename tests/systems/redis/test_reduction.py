@@ -53,7 +53,7 @@ def compare(monkeypatch):
     return run
 
 
-@pytest.mark.release(cases=2)
+@pytest.mark.release(ci=1, cases=2)
 @pytest.mark.parametrize(
     ("nodes", "quorum"), [*((4, q) for q in range(1, 6)), (5, 3), (5, 4), (5, 5)]
 )
@@ -61,7 +61,7 @@ def test_sentinels(tmp_path, compare, nodes, quorum):
     compare(sentinel(tmp_path, nodes=nodes, quorum=quorum, placement="sentinel1+sentinel2+redis1"))
 
 
-@pytest.mark.release(cases=2)
+@pytest.mark.release(ci=1, cases=2)
 @pytest.mark.parametrize(("replicas", "required"), [(3, 0), (3, 2), (3, 3), (4, 1), (4, 2)])
 def test_replicas(tmp_path, compare, replicas, required):
     compare(
@@ -76,7 +76,7 @@ def test_replicas(tmp_path, compare, replicas, required):
     )
 
 
-@pytest.mark.release(cases=1)
+@pytest.mark.release(ci=1, cases=1)
 @pytest.mark.parametrize("nodes", [4, 5, 6])
 def test_masters(tmp_path, compare, nodes):
     compare(cluster(tmp_path, nodes=nodes, elections=1, placement="m1+m2,m3+m4+m5"))

@@ -148,7 +148,7 @@ def test_the_commands_of_a_host_run_at_every_start(tmp_path, name, text, is_over
     assert bool(doubts(tmp_path, files)) == is_overwritten
 
 
-@pytest.mark.release
+@pytest.mark.release("server")
 @pytest.mark.skipif(not shutil.which("redis-server"), reason="redis-server is not installed")
 @pytest.mark.parametrize(("mistake", "keys"), [("", 500), ("flag", 0), ("copy", 0)])
 def test_only_the_advised_start_keeps_the_writes_after_a_failover(tmp_path, mistake, keys):

@@ -95,20 +95,19 @@ def test_parameters(tmp_path, name):
     assert_values(*sentinel(tmp_path, **lines).checks, **parameters)
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("name", CHANGES)
 def test_errors(tmp_path, name):
     lines, _, rules = CHANGES[name]
     assert errors(sentinel(tmp_path, **lines)) == set(rules.split())
 
 
-@pytest.mark.release
 def test_an_acl_without_the_hello_channel_is_undetermined(tmp_path):
     prepared = sentinel(tmp_path, both=ACL.replace(" &*", ""), sentinels=AUTH)
     assert judged(prepared).exit_code == 20
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize(("replicas", "status"), [(2, "holds"), (3, "known limit")])
 def test_min_replicas_prevents_two_masters_unless_both_sides_have_one(tmp_path, replicas, status):
     (table,) = judged(sentinel(tmp_path, both=NEEDS_ONE, replicas=replicas)).tables
@@ -152,7 +151,6 @@ def test_shared_hosts_are_read_from_the_recorded_addresses(tmp_path):
     assert "2 of 3 sentinels run on the host 10.0.0.1" in check.spec.diagnostics[0].message
 
 
-@pytest.mark.release
 def test_the_masters_host_may_hold_a_replica_but_not_a_majority(tmp_path):
     assert errors(crowded(tmp_path, "10.0.0.2 26379", "10.0.0.1 26380")) == {"shared-host"}
     assert not errors(crowded(tmp_path, "10.0.0.2 6379", "10.0.0.1 6380"))

@@ -146,7 +146,6 @@ def test_orderly_stop_writes_the_buffer_out(tmp_path):
     assert {cell.verdict for cell in cells(check, ["rolling-restart"])} == {"holds"}
 
 
-@pytest.mark.release
 def test_dledger_is_asked_while_a_partition_lasts(tmp_path):
     (check,) = checks(tmp_path, compose(*MEMBERS))
     assert cells(check, ["partial-partition"])[2].status == "holds"
@@ -176,7 +175,6 @@ def test_old_dledger_has_an_unstable_leader(tmp_path, version, warned):
     ] * warned
 
 
-@pytest.mark.release
 def test_three_dledger_members_survive_crashes_and_a_partition(tmp_path):
     rows = ("startup", "node-down", "restart", "partition", "restart-all")
     assert {cell.verdict for cell in cells(*checks(tmp_path, compose(*MEMBERS)), rows)} == {"holds"}
@@ -201,7 +199,7 @@ def instances():
     yield compose(*MEMBERS), ("host-down",), {"per_host": 2}
 
 
-@pytest.mark.release(cases=7)
+@pytest.mark.release(ci=1, cases=7)
 @pytest.mark.parametrize(("files", "rows", "values"), list(instances()))
 def test_reduced_instance_has_the_verdicts_of_four_brokers(tmp_path, files, rows, values):
     reduced = checks(tmp_path, files)[0]

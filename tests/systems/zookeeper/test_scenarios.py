@@ -62,7 +62,7 @@ def test_each_fact_changes_its_cell(scenario, changes, expected):
     assert violated(scenario, changes) == expected
 
 
-@pytest.mark.release(cases=3)
+@pytest.mark.release(ci=1, cases=3)
 @pytest.mark.parametrize(
     ("scenario", "changes"),
     [

@@ -223,8 +223,7 @@ def compare_random(protocol, environment, properties, until, random):
     assert random.choice(MODES)(question, *sizes, capacities=capacities) == in_memory(question)
 
 
-@pytest.mark.release
-@pytest.mark.parametrize("examples", iterations(release=20, soak=400))
+@pytest.mark.parametrize("examples", iterations(20, soak=400))
 def test_random_models(examples):
     randoms = st.randoms(use_true_random=True)
     drawn_from(examples, compare_random, drawn(), environments(), PROPERTIES, UNTIL, randoms)
@@ -243,12 +242,11 @@ def compare_rows(model, states, stride=1):
         assert mode(question, shards, task_size=1024) == in_memory(question), row.name
 
 
-@pytest.mark.release
 def test_some_catalogue_rows():
     compare_rows(find("raft"), 300, stride=5)
 
 
-@pytest.mark.release(cases=8)
+@pytest.mark.release(ci=1, cases=8)
 @pytest.mark.parametrize("model", installed(), ids=lambda model: model.name)
 def test_catalogue_rows(model):
     compare_rows(model, 2_000)

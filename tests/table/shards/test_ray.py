@@ -9,7 +9,7 @@ import pytest
 from tests.support.isolated_ray import PYTHON
 
 
-@pytest.mark.release(soak=["shard_counts"])
+@pytest.mark.release("server", soak=["shard_counts"])
 @pytest.mark.parametrize(
     "scenario",
     [

@@ -43,7 +43,7 @@ def losing(method, *calls):
     return LosingFleet
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("method", ["expand", "insert", "commit"])
 def test_the_remaining_hosts_take_over(method, tmp_path):
     fleet = losing(method, 4, 7)
@@ -65,7 +65,7 @@ def test_hosts_that_always_die_end_the_search(tmp_path):
     assert (found["stopped"].kind, fleet.losses) == ("cluster", RESTARTS + 1)
 
 
-@pytest.mark.release
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize(("symmetry", "fits"), [(False, False), (True, True)])
 def test_a_checkpoint_moves_between_memory_disk_and_hosts(symmetry, fits, tmp_path, monkeypatch):
     if not fits:
