@@ -341,20 +341,24 @@ def test_a_stale_leader_in_a_minority_is_not_exempted(author, model, prop, kind)
 
 
 @pytest.mark.parametrize("options", ["--partitions 1", "--deep"])
-@pytest.mark.parametrize("model", ["KeepsFollowing", "KeepsFollowingTheFirst"])
-def test_a_goal_that_compares_nodes_gets_no_exemption_for_a_minority(author, model, options):
-    bug = undeclared(model, "same_leader", f"--nodes 3 {ONLY_PARTITIONS}")
-    code, report = author.check(bug, options)
+@pytest.mark.parametrize(
+    ("model", "prop"), [("KeepsFollowing", "same_leader"), ("AbortsAlone", "same_decision")]
+)
+def test_the_exemption_of_a_minority_keeps_a_conflict_in_a_longer_run(author, model, prop, options):
+    bug = undeclared(model, prop, f"--nodes 3 {ONLY_PARTITIONS}")
+    _, report = author.check(bug, options)
+    (exemption,) = [each for each in advice_in(report) if each.exempts_nodes]
+    code, report = author.check(pasted(bug, exemption), options)
     assert code in VIOLATED, report
-    assert not any(each.exempts_nodes for each in advice_in(report))
-    assert "It also compares nodes" in report
+    assert "begin it with" not in report
 
 
-def test_no_minority_is_exempted_if_the_test_for_a_comparison_does_not_end(author, monkeypatch):
-    bug = undeclared("MajorityDecides", "all_decide", "--nodes 3 --partitions 1")
-    assert "begin it with" in author.check(bug)[1]
-    monkeypatch.setattr("splitbrain.checks.diagnosis.lagging_nodes.finish", lambda work: None)
-    assert "begin it with" not in author.check(bug)[1]
+def test_a_minority_that_meets_the_goal_on_its_own_is_not_exempted(author):
+    bug = undeclared("KeepsFollowingTheFirst", "same_leader", "--nodes 3 --partitions 1")
+    code, report = author.check(bug)
+    assert code in VIOLATED, report
+    assert advice_in(report) == []
+    assert "could hide a conflict" in report
 
 
 @pytest.mark.parametrize(

@@ -420,6 +420,37 @@ class MajorityDecides(sb.Protocol):
 
 
 @frozen
+class Participant:
+    id: Id
+    is_prepared: bool = False
+    decision: str | None = None
+
+
+@sb.at_rest
+def same_decision(nodes):
+    decisions = {node.decision for node in nodes}
+    return len(decisions) == 1 and None not in decisions
+
+
+@frozen
+class AbortsAlone(sb.Protocol):
+    """Faulty: a prepared node aborts when it is cut off. A shorter run has only an undecided node."""
+
+    properties = (same_decision,)
+
+    def initial(self, id):
+        return Participant(id)
+
+    @sb.poll(reply=lambda s: True, when=lambda s: s.decision != "commit")
+    def decide(self, s, replies):
+        if 2 * (1 + len(replies)) <= self.nodes:
+            return Outcome(evolve(s, decision="abort")) if s.is_prepared else ()
+        if s.is_prepared:
+            return Outcome(evolve(s, decision="commit"))
+        return Outcome(evolve(s, is_prepared=True))
+
+
+@frozen
 class AllDecide(MajorityDecides):
     """Faulty: the majority waits for the minority."""
 

@@ -2,16 +2,16 @@
 
 A crashed client never gets its answer, and a minority never learns the decision. Withdrawing the whole
 fault would also excuse the other nodes. A stale leader is cut off too, so the advice is given only if
-the nodes merely lag behind, and if the goal could not show such a conflict in another run.
+the nodes merely lag behind. A minority still runs, and may do harm in another run. Its nodes are
+therefore exempt only while their views look like those of this counterexample.
 """
 
-from collections.abc import Callable, Collection, Generator, Sequence
+from collections.abc import Callable, Collection, Sequence
 from inspect import signature
 from typing import Any, NamedTuple
 
-from splitbrain.checks.diagnosis.comparing_goals import compares_nodes
 from splitbrain.checks.diagnosis.decorators import preparation
-from splitbrain.checks.diagnosis.walks import finish
+from splitbrain.checks.diagnosis.view_conditions import differs_from
 from splitbrain.checks.report import Report, Result
 from splitbrain.search.monitor import Monitor, Verdict
 from splitbrain.semantics.conflicts import Views, with_id
@@ -26,9 +26,9 @@ _CAUTION = (
     " property of its own."
 )
 _SPLIT = (
-    "{name} fails for nodes that are cut off from the majority. It also compares nodes, so exempting"
-    " those could hide a conflict, such as a stale leader. Split it into a rule of safety for all"
-    " nodes, and a goal for those that pass world.reaches_majority."
+    "{name} fails for nodes that are cut off from the majority, but exempting those could hide a"
+    " conflict, such as a stale leader. Split it into a rule of safety for all nodes, and a goal for"
+    " those that pass world.reaches_majority."
 )
 
 
@@ -38,8 +38,8 @@ class _Exemption(NamedTuple):
     is_exempt: Callable[[Id, Situation], bool]
     #: The lines of code, with `{views}` for the property's parameter.
     lines: tuple[str, ...]
-    #: If it exempts running nodes, the voters of whom those nodes reach no majority.
-    voters: Sequence[Id] = ()
+    #: Whether the nodes may be running. The lines then have `{differs}`, for those that do not lag.
+    includes_running: bool = False
 
 
 def node_exemption(report: Report, result: Result) -> list[str]:
@@ -56,17 +56,16 @@ def node_exemption(report: Report, result: Result) -> list[str]:
     exemption = next(filter(test.explains, _exemptions(system, prop)), None)
     if exemption is None:
         return []
-    if exemption.voters:
-        may_conflict = finish(test.compares_nodes(exemption.voters))
-        if may_conflict is None:
-            return []
-        if may_conflict:
+    differs = ""
+    if exemption.includes_running:
+        differs = test.differs_from_lagging(exemption)
+        if not differs:
             return [_SPLIT.format(name=prop.name)]
     views = _parameter_of(prop)
     return [
         f"{prop.name} fails only for nodes that are {exemption.words}. If they need not meet it,"
         f" {preparation(prop)}begin it with:",
-        *(f"    {line.format(views=views)}" for line in exemption.lines),
+        *(f"    {line.format(views=views, differs=differs)}" for line in exemption.lines),
         _CAUTION,
     ]
 
@@ -93,13 +92,13 @@ def _exemptions(system: System, prop: Property) -> list[_Exemption]:
     if len(groups) != 1:
         return [down, stopped]
     voters = groups[0].members
-    # Without a majority it keeps all nodes, or it would hide two leaders in an even split.
-    reaching = keeping("world.reaches_majority(each.id, voters)") + " or {views}"
+    # A property is seldom written for a cluster without nodes.
+    reaching = keeping("world.reaches_majority(each.id, voters) or {differs}") + " or {views}"
     minority = _Exemption(
         "down, paused or cut off from the majority",
         lambda id, world: not world.reaches_majority(id, voters),
         (_voters_line(system, voters), reaching),
-        voters,
+        includes_running=True,
     )
     return [down, stopped, minority]
 
@@ -130,9 +129,8 @@ class _LagTest:
     def explains(self, exemption: _Exemption) -> bool:
         """Whether the run ends well for all other nodes, and the exempt ones only lag behind."""
         last = self._states[-1]
-        world = self._system.situation(last)
         ids = self._system.model_cache.ids
-        exempt = {id for id in ids if exemption.is_exempt(id, world)}
+        exempt = self._exempt_ids(exemption)
         has_ids = [getattr(view, "id", None) for view in self._system.views(last)] == [*ids]
         if not (has_ids and exempt and len(exempt) < len(ids)):
             return False
@@ -140,8 +138,22 @@ class _LagTest:
             return False
         return self._have_not_begun(exempt) or self._are_waiting(exempt)
 
-    def compares_nodes(self, voters: Sequence[Id]) -> Generator[None, None, bool]:
-        return compares_nodes(self._system, self._value, self._states, voters)
+    def differs_from_lagging(self, exemption: _Exemption) -> str:
+        """The code that keeps each view but those that lag in this run; "" if that is not enough."""
+        exempt = self._exempt_ids(exemption)
+        lagging = []
+        for state in self._ending:
+            # A view that meets the goal on its own may be one side of a conflict.
+            own = self._views_of(exempt, state)
+            failing = [view for view in own if self._value((view,), state) is False]
+            if not self._holds_without({view.id for view in failing}, state):
+                return ""
+            lagging += failing
+        return differs_from(self._prop, lagging, self._system.views(self._states[-1]))
+
+    def _exempt_ids(self, exemption: _Exemption) -> set[Id]:
+        world = self._system.situation(self._states[-1])
+        return {id for id in self._system.model_cache.ids if exemption.is_exempt(id, world)}
 
     def _holds_without(self, exempt: Collection[Id], state: ClusterState) -> bool:
         views = tuple(view for view in self._system.views(state) if view.id not in exempt)

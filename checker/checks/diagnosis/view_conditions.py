@@ -1,0 +1,51 @@
+"""Writes the code that tells other views from some given ones, as far as a property can see."""
+
+from collections.abc import Sequence
+from enum import Enum
+from typing import Any
+
+from splitbrain.checks.read_names import names_read
+from splitbrain.spec.properties import Property
+
+
+def differs_from(prop: Property, given: Sequence[Any], all_views: Sequence[Any]) -> str:
+    """A condition on `each`, such as `each.decision is not None`; "" if a value has no literal."""
+    names = names_read(prop, {*map(type, all_views)}) - {"id"}
+    fields = [name for name in sorted(names) if any(_has_field(view, name) for view in given)]
+    rows = [[_literal(getattr(view, name, ...)) for name in fields] for view in given]
+    if not fields or not all(map(all, rows)):
+        return ""
+    left = _tuple([_access(name, all_views) for name in fields])
+    values = [*dict.fromkeys(map(_tuple, rows))]
+    if len(values) > 1:
+        return f"{left} not in [{', '.join(values)}]"
+    if values[0] in ("None", "False", "True"):
+        return f"{left} is not {values[0]}"
+    return f"{left} != {values[0]}"
+
+
+def _has_field(view: Any, name: str) -> bool:
+    return hasattr(view, name) and not callable(getattr(view, name))
+
+
+def _access(name: str, all_views: Sequence[Any]) -> str:
+    if all(hasattr(view, name) for view in all_views):
+        return f"each.{name}"
+    # The views of another role lack this field.
+    return f'getattr(each, "{name}", ...)'
+
+
+def _literal(value: Any) -> str:
+    if value is ...:
+        return "..."
+    if isinstance(value, Enum):
+        return f"{type(value).__name__}.{value.name}"
+    if value is None or type(value) in (bool, int, str):
+        return repr(value)
+    if type(value) in (tuple, frozenset) and not value:
+        return repr(value)
+    return ""
+
+
+def _tuple(items: Sequence[str]) -> str:
+    return items[0] if len(items) == 1 else f"({', '.join(items)})"
