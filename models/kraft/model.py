@@ -155,7 +155,8 @@ class Voter:
         "version!=4.0, a_working_leader_is_not_deposed": (
             "Without pre-vote, a voter that cannot fetch forces an election."
         ),
-        "unflushed_writes, terms_never_fall": (
+        "unflushed_writes, terms_never_fall, every_voter_rejoins, metadata_can_be_committed, "
+        "metadata_can_be_committed_after_restart": (
             "Unlike Kafka, the model does not flush a new epoch when it refuses the vote."
         ),
     },

@@ -3,9 +3,9 @@
 from typing import Any
 
 import pytest
-from attrs import evolve
+from attrs import evolve, frozen
 
-from splitbrain import check
+from splitbrain import check, upon
 from splitbrain.models.kraft.model import Granted, Kraft, Role, Voter, VoteRequest
 from splitbrain.spec.protocol import Outcome, Send
 from splitbrain.spec.values import Id
@@ -136,3 +136,19 @@ def test_a_restart_forgets_the_initial_high_watermark() -> None:
 def test_the_first_leader_must_exist() -> None:
     with pytest.raises(ValueError, match="first_leader"):
         Kraft(first_leader=4)
+
+
+@frozen
+class FlushesEachEpoch(Kraft):
+    @upon(VoteRequest)
+    def vote_request(self, s, msg, src):
+        outcome = super().vote_request(s, msg, src)
+        return evolve(outcome, sync=outcome.sync or outcome.state.epoch > s.epoch)
+
+
+@pytest.mark.ci
+def test_the_limit_of_unflushed_writes_stands_for_an_omitted_flush():
+    names = ["metadata_can_be_committed_with_majority", "every_voter_rejoins_with_majority"]
+    scope = {"crashes": 1, "restarts": 1, "storage": "write-back", "properties": names}
+    assert check(Kraft(nodes=2), **scope).verdict == "violated"
+    assert check(FlushesEachEpoch(nodes=2), **scope).verdict == "holds"
