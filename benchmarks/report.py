@@ -182,7 +182,8 @@ collision can hide a state.
   that differs from the known value is shown in bold.
 - The tools run in turn. Time and peak memory cover the whole process in its fastest round.
 - The figure for eight cores is a projection from the CPU clocks of eight workers
-  (`benchmarks/critical_path.py`), not a measurement. It ignores memory bandwidth.
+  (`benchmarks/critical_path.py`), not a measurement. It ignores memory bandwidth. It counts
+  episodes as if the search waited for them, which lowers the figure of a search that takes them.
 - Peak memory cannot be measured below that of the benchmark's own process, so the
   smallest figures for Stateright are upper bounds.
 - splitbrain starts without cached tables, and its time includes checking that the model does not
