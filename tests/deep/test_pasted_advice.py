@@ -341,16 +341,29 @@ def test_a_stale_leader_in_a_minority_is_not_exempted(author, model, prop, kind)
 
 
 @pytest.mark.parametrize("options", ["--partitions 1", "--deep"])
-@pytest.mark.parametrize(
-    ("model", "prop"), [("KeepsFollowing", "same_leader"), ("AbortsAlone", "same_decision")]
-)
-def test_the_exemption_of_a_minority_keeps_a_conflict_in_a_longer_run(author, model, prop, options):
-    bug = undeclared(model, prop, f"--nodes 3 {ONLY_PARTITIONS}")
+def test_the_exemption_of_a_minority_keeps_a_conflict_in_a_longer_run(author, options):
+    bug = undeclared("MustCommit", "all_commit", f"--nodes 3 {ONLY_PARTITIONS}")
     _, report = author.check(bug, options)
     (exemption,) = [each for each in advice_in(report) if each.exempts_nodes]
     code, report = author.check(pasted(bug, exemption), options)
     assert code in VIOLATED, report
     assert "begin it with" not in report
+
+
+@pytest.mark.parametrize(
+    ("model", "prop", "options"),
+    [
+        ("KeepsFollowing", "same_leader", "--partitions 1"),
+        ("AbortsAlone", "same_decision", f"--deep {ONLY_PARTITIONS}"),
+        ("CommitsOnMajority", "commit_is_atomic", "--partitions 1"),
+        ("CommitsOnMajority", "commit_is_atomic", "--crashes 1"),
+    ],
+)
+def test_a_property_that_relates_nodes_must_be_split(author, model, prop, options):
+    code, report = author.check(undeclared(model, prop, "--nodes 3"), options)
+    assert code in VIOLATED, report
+    assert not any(each.exempts_nodes for each in advice_in(report))
+    assert "Move each rule of safety" in report
 
 
 def test_a_minority_that_meets_the_goal_on_its_own_is_not_exempted(author):

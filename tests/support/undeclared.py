@@ -450,6 +450,39 @@ class AbortsAlone(sb.Protocol):
         return Outcome(evolve(s, is_prepared=True))
 
 
+@sb.at_rest
+def all_commit(nodes):
+    return all(node.decision == "commit" for node in nodes)
+
+
+@frozen
+class MustCommit(AbortsAlone):
+    """Faulty in the same way, but its goal judges each node by itself."""
+
+    properties = (all_commit,)
+
+
+@sb.at_rest
+def commit_is_atomic(nodes):
+    decisions = [node.decision for node in nodes]
+    if "commit" in decisions and not all(node.is_prepared for node in nodes):
+        return "a node has not prepared"
+    return None not in decisions
+
+
+@frozen
+class CommitsOnMajority(AbortsAlone):
+    """Faulty: the majority does not wait. The minority only lags, but that shows the bug."""
+
+    properties = (commit_is_atomic,)
+
+    @sb.poll(reply=lambda s: True, when=lambda s: s.decision is None)
+    def decide(self, s, replies):
+        if 2 * (1 + len(replies)) <= self.nodes:
+            return ()
+        return Outcome(evolve(s, is_prepared=True, decision="commit"))
+
+
 @frozen
 class AllDecide(MajorityDecides):
     """Faulty: the majority waits for the minority."""

@@ -2,8 +2,9 @@
 
 A crashed client never gets its answer, and a minority never learns the decision. Withdrawing the whole
 fault would also excuse the other nodes. A stale leader is cut off too, so the advice is given only if
-the nodes merely lag behind. A minority still runs, and may do harm in another run. Its nodes are
-therefore exempt only while their views look like those of this counterexample.
+the nodes merely lag behind, and the property judges each node by itself. A minority still runs, and
+may do harm in another run. Its nodes are therefore exempt only while their views look like those of
+this counterexample.
 """
 
 from collections.abc import Callable, Collection, Sequence
@@ -11,7 +12,8 @@ from inspect import signature
 from typing import Any, NamedTuple
 
 from splitbrain.checks.diagnosis.decorators import preparation
-from splitbrain.checks.diagnosis.view_conditions import differs_from
+from splitbrain.checks.diagnosis.per_node_goals import is_per_node
+from splitbrain.checks.diagnosis.view_conditions import are_among, differs_from
 from splitbrain.checks.report import Report, Result
 from splitbrain.search.monitor import Monitor, Verdict
 from splitbrain.semantics.conflicts import Views, with_id
@@ -26,9 +28,9 @@ _CAUTION = (
     " property of its own."
 )
 _SPLIT = (
-    "{name} fails for nodes that are cut off from the majority, but exempting those could hide a"
-    " conflict, such as a stale leader. Split it into a rule of safety for all nodes, and a goal for"
-    " those that pass world.reaches_majority."
+    "{name} fails for nodes that are {words}, but exempting those could hide a conflict, such as a"
+    " stale leader. Move each rule of safety, such as agreement, into a property for all nodes. State"
+    " the remaining goal for one node at a time, as in all(... for each in {views} if {condition})."
 )
 
 
@@ -36,6 +38,8 @@ class _Exemption(NamedTuple):
     #: Describes the nodes.
     words: str
     is_exempt: Callable[[Id, Situation], bool]
+    #: The code that is true of each other view.
+    condition: str
     #: The lines of code, with `{views}` for the property's parameter.
     lines: tuple[str, ...]
     #: Whether the nodes may be running. The lines then have `{differs}`, for those that do not lag.
@@ -56,12 +60,17 @@ def node_exemption(report: Report, result: Result) -> list[str]:
     exemption = next(filter(test.explains, _exemptions(system, prop)), None)
     if exemption is None:
         return []
+    views = _parameter_of(prop)
+    split = _SPLIT.format(
+        name=prop.name, words=exemption.words, views=views, condition=exemption.condition
+    )
+    if not is_per_node(prop):
+        return [split]
     differs = ""
     if exemption.includes_running:
         differs = test.differs_from_lagging(exemption)
         if not differs:
-            return [_SPLIT.format(name=prop.name)]
-    views = _parameter_of(prop)
+            return [split]
     return [
         f"{prop.name} fails only for nodes that are {exemption.words}. If they need not meet it,"
         f" {preparation(prop)}begin it with:",
@@ -77,26 +86,26 @@ def _parameter_of(prop: Property) -> str:
 def _exemptions(system: System, prop: Property) -> list[_Exemption]:
     """Those that exempt fewer nodes come first."""
     keeping = "{{views}} = [each for each in {{views}} if {}]".format
-    down = _Exemption(
-        "down", lambda id, world: id in world.down, (keeping("each.id not in world.down"),)
-    )
+    is_up = "each.id not in world.down"
+    down = _Exemption("down", lambda id, world: id in world.down, is_up, (keeping(is_up),))
     if prop.holds == "always":
         # The author has said that no outage of a running node excuses it.
         return [down]
+    runs = "each.id not in world.down | world.paused"
     stopped = _Exemption(
-        "down or paused",
-        lambda id, world: id in world.down | world.paused,
-        (keeping("each.id not in world.down | world.paused"),),
+        "down or paused", lambda id, world: id in world.down | world.paused, runs, (keeping(runs),)
     )
     groups = Quorum.of_voters(system.protocol).groups
     if len(groups) != 1:
         return [down, stopped]
     voters = groups[0].members
+    reaches = "world.reaches_majority(each.id, voters)"
     # A property is seldom written for a cluster without nodes.
-    reaching = keeping("world.reaches_majority(each.id, voters) or {differs}") + " or {views}"
+    reaching = keeping(reaches + " or {differs}") + " or {views}"
     minority = _Exemption(
         "down, paused or cut off from the majority",
         lambda id, world: not world.reaches_majority(id, voters),
+        reaches,
         (_voters_line(system, voters), reaching),
         includes_running=True,
     )
@@ -149,7 +158,19 @@ class _LagTest:
             if not self._holds_without({view.id for view in failing}, state):
                 return ""
             lagging += failing
+        # A node that has reached a view only in the outage, such as an abort, went its own way.
+        if not are_among(self._prop, lagging, self._views_outside(exemption)):
+            return ""
         return differs_from(self._prop, lagging, self._system.views(self._states[-1]))
+
+    def _views_outside(self, exemption: _Exemption) -> list[Any]:
+        """Each view in the run, unless its node is exempt at that step."""
+        return [
+            view
+            for state in self._states
+            for view in self._system.views(state)
+            if not exemption.is_exempt(view.id, self._system.situation(state))
+        ]
 
     def _exempt_ids(self, exemption: _Exemption) -> set[Id]:
         world = self._system.situation(self._states[-1])

@@ -24,6 +24,7 @@ _MAX_STATES = 300
 _FINAL_KINDS = ("at_rest", "eventually_always", "infinitely_often")
 _SAYS_NOTHING = (
     '"Holds" then says nothing about a cluster in such an outage, even if a majority works.'
+    " Keep a rule of safety, such as at most one leader, in a property of its own."
 )
 
 

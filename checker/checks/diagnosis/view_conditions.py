@@ -1,7 +1,10 @@
 """Writes the code that tells other views from some given ones, as far as a property can see."""
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
+from contextlib import suppress
 from enum import Enum
+from inspect import unwrap
+from operator import attrgetter
 from typing import Any
 
 from splitbrain.checks.read_names import names_read
@@ -10,9 +13,9 @@ from splitbrain.spec.properties import Property
 
 def differs_from(prop: Property, given: Sequence[Any], all_views: Sequence[Any]) -> str:
     """A condition on `each`, such as `each.decision is not None`; "" if a value has no literal."""
-    names = names_read(prop, {*map(type, all_views)}) - {"id"}
-    fields = [name for name in sorted(names) if any(_has_field(view, name) for view in given)]
-    rows = [[_literal(getattr(view, name, ...)) for name in fields] for view in given]
+    fields = _fields_read(prop, given, all_views)
+    scope = getattr(unwrap(prop.function), "__globals__", {})
+    rows = [[_literal(getattr(view, name, ...), scope) for name in fields] for view in given]
     if not fields or not all(map(all, rows)):
         return ""
     left = _tuple([_access(name, all_views) for name in fields])
@@ -22,6 +25,22 @@ def differs_from(prop: Property, given: Sequence[Any], all_views: Sequence[Any])
     if values[0] in ("None", "False", "True"):
         return f"{left} is not {values[0]}"
     return f"{left} != {values[0]}"
+
+
+def are_among(prop: Property, given: Sequence[Any], others: Sequence[Any]) -> bool:
+    """Whether each given view looks to the property like one of the others."""
+    fields = _fields_read(prop, given, [*given, *others])
+
+    def row(view: Any) -> list[Any]:
+        return [getattr(view, name, ...) for name in fields]
+
+    known = [*map(row, others)]
+    return all(row(view) in known for view in given)
+
+
+def _fields_read(prop: Property, given: Sequence[Any], all_views: Sequence[Any]) -> list[str]:
+    names = names_read(prop, {*map(type, all_views)}) - {"id"}
+    return [name for name in sorted(names) if any(_has_field(view, name) for view in given)]
 
 
 def _has_field(view: Any, name: str) -> bool:
@@ -35,15 +54,25 @@ def _access(name: str, all_views: Sequence[Any]) -> str:
     return f'getattr(each, "{name}", ...)'
 
 
-def _literal(value: Any) -> str:
+def _literal(value: Any, scope: Mapping[str, Any]) -> str:
     if value is ...:
         return "..."
     if isinstance(value, Enum):
-        return f"{type(value).__name__}.{value.name}"
+        return _member(value, scope)
     if value is None or type(value) in (bool, int, str):
         return repr(value)
     if type(value) in (tuple, frozenset) and not value:
         return repr(value)
+    return ""
+
+
+def _member(value: Enum, scope: Mapping[str, Any]) -> str:
+    """Its dotted name, if the property's file has that name. A union of flags has none."""
+    name = f"{type(value).__qualname__}.{value.name}"
+    outermost, _, rest = name.partition(".")
+    with suppress(KeyError, AttributeError):
+        if attrgetter(rest)(scope[outermost]) is value:
+            return name
     return ""
 
 
