@@ -366,6 +366,23 @@ def test_a_property_that_relates_nodes_must_be_split(author, model, prop, option
     assert "Move each rule of safety" in report
 
 
+@pytest.mark.parametrize(
+    ("model", "kind", "options"),
+    [
+        ("AbortsAtOnce", "at_rest", "--partitions 1"),
+        ("BeginsAborted", "at_rest", "--partitions 1"),
+        ("BeginsAborted", "eventually_always", "--pauses 1"),
+    ],
+)
+def test_a_node_that_differs_from_the_common_start_is_not_exempted(author, model, kind, options):
+    bug = undeclared(model, "all_commit", f"--nodes 3 {options}")
+    source = bug.source.replace("@sb.at_rest\ndef all_commit(", f"@sb.{kind}\ndef all_commit(")
+    code, report = author.check(evolve(bug, source=source))
+    assert code in VIOLATED, report
+    assert not any(each.exempts_nodes for each in advice_in(report))
+    assert "could hide a conflict" in report
+
+
 def test_a_minority_that_meets_the_goal_on_its_own_is_not_exempted(author):
     bug = undeclared("KeepsFollowingTheFirst", "same_leader", "--nodes 3 --partitions 1")
     code, report = author.check(bug)

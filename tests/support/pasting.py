@@ -26,7 +26,7 @@ _REMARKS = (
     r'(The model|It) declares \w+="[\w-]+"\.',
     r"these voters are a guess; @tolerates\(voters=\[\.\.\.\]\) names their roles",
     r"If it is required only of running nodes, skip those in world\.down\.",
-    r"Move each rule of safety, .* for one node at a time, as in all\(.*\)\.",
+    r"Move each rule of safety, .* for one node at a time, .* as in all\(\.\.\. .*\)",
     r"not varied, because they are not declared with bound\(\): .*",
 )
 #: The role that an author removes from the advised voters.

@@ -462,6 +462,31 @@ class MustCommit(AbortsAlone):
     properties = (all_commit,)
 
 
+@frozen
+class AbortsAtOnce(MustCommit):
+    """Faulty: the shortest run already has the abort of a node that is cut off."""
+
+    def initial(self, id):
+        return Participant(id, is_prepared=True)
+
+    @sb.poll(reply=lambda s: True, when=lambda s: s.decision is None)
+    def decide(self, s, replies):
+        has_majority = 2 * (1 + len(replies)) > self.nodes
+        return Outcome(evolve(s, decision="commit" if has_majority else "abort"))
+
+
+@frozen
+class BeginsAborted(MustCommit):
+    """Faulty: n1 begins with an abort, and keeps it while it is cut off."""
+
+    def initial(self, id):
+        return Participant(id, decision="abort" if id == N1 else "commit")
+
+    @sb.poll(reply=lambda s: True, when=lambda s: s.decision != "commit")
+    def decide(self, s, replies):
+        return Outcome(evolve(s, decision="commit")) if replies else ()
+
+
 @sb.at_rest
 def commit_is_atomic(nodes):
     decisions = [node.decision for node in nodes]

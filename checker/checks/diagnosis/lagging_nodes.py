@@ -2,9 +2,9 @@
 
 A crashed client never gets its answer, and a minority never learns the decision. Withdrawing the whole
 fault would also excuse the other nodes. A stale leader is cut off too, so the advice is given only if
-the nodes merely lag behind, and the property judges each node by itself. A minority still runs, and
-may do harm in another run. Its nodes are therefore exempt only while their views look like those of
-this counterexample.
+the nodes merely lag behind, and the property judges each node by itself. A node that is cut off or
+paused may still do harm. It is therefore exempt only while it looks as all nodes did at the start:
+only the author knows whether a later view is a stage on the way to the goal, or a wrong decision.
 """
 
 from collections.abc import Callable, Collection, Sequence
@@ -13,7 +13,7 @@ from typing import Any, NamedTuple
 
 from splitbrain.checks.diagnosis.decorators import preparation
 from splitbrain.checks.diagnosis.per_node_goals import is_per_node
-from splitbrain.checks.diagnosis.view_conditions import are_among, differs_from
+from splitbrain.checks.diagnosis.view_conditions import are_alike, differs_from
 from splitbrain.checks.report import Report, Result
 from splitbrain.search.monitor import Monitor, Verdict
 from splitbrain.semantics.conflicts import Views, with_id
@@ -30,7 +30,8 @@ _CAUTION = (
 _SPLIT = (
     "{name} fails for nodes that are {words}, but exempting those could hide a conflict, such as a"
     " stale leader. Move each rule of safety, such as agreement, into a property for all nodes. State"
-    " the remaining goal for one node at a time, as in all(... for each in {views} if {condition})."
+    " the remaining goal for one node at a time, with a last parameter `world`, as in"
+    " all(... for each in {views} if {condition}){legend}."
 )
 
 
@@ -44,6 +45,8 @@ class _Exemption(NamedTuple):
     lines: tuple[str, ...]
     #: Whether the nodes may be running. The lines then have `{differs}`, for those that do not lag.
     includes_running: bool = False
+    #: Explains the names in `condition`.
+    legend: str = ""
 
 
 def node_exemption(report: Report, result: Result) -> list[str]:
@@ -62,7 +65,11 @@ def node_exemption(report: Report, result: Result) -> list[str]:
         return []
     views = _parameter_of(prop)
     split = _SPLIT.format(
-        name=prop.name, words=exemption.words, views=views, condition=exemption.condition
+        name=prop.name,
+        words=exemption.words,
+        views=views,
+        condition=exemption.condition,
+        legend=exemption.legend,
     )
     if not is_per_node(prop):
         return [split]
@@ -93,7 +100,11 @@ def _exemptions(system: System, prop: Property) -> list[_Exemption]:
         return [down]
     runs = "each.id not in world.down | world.paused"
     stopped = _Exemption(
-        "down or paused", lambda id, world: id in world.down | world.paused, runs, (keeping(runs),)
+        "down or paused",
+        lambda id, world: id in world.down | world.paused,
+        runs,
+        (keeping(runs + " or {differs}"),),
+        includes_running=True,
     )
     groups = Quorum.of_voters(system.protocol).groups
     if len(groups) != 1:
@@ -108,6 +119,7 @@ def _exemptions(system: System, prop: Property) -> list[_Exemption]:
         reaches,
         (_voters_line(system, voters), reaching),
         includes_running=True,
+        legend=", where voters lists the ids of the nodes that vote",
     )
     return [down, stopped, minority]
 
@@ -158,19 +170,16 @@ class _LagTest:
             if not self._holds_without({view.id for view in failing}, state):
                 return ""
             lagging += failing
-        # A node that has reached a view only in the outage, such as an abort, went its own way.
-        if not are_among(self._prop, lagging, self._views_outside(exemption)):
+        if not all(map(self._looks_initial, lagging)):
             return ""
         return differs_from(self._prop, lagging, self._system.views(self._states[-1]))
 
-    def _views_outside(self, exemption: _Exemption) -> list[Any]:
-        """Each view in the run, unless its node is exempt at that step."""
-        return [
-            view
-            for state in self._states
-            for view in self._system.views(state)
-            if not exemption.is_exempt(view.id, self._system.situation(state))
+    def _looks_initial(self, view: Any) -> bool:
+        """Whether every node of its role began like this. An initial leader is not like the others."""
+        starts = [
+            each for each in self._system.views(self._states[0]) if each.id.kind == view.id.kind
         ]
+        return are_alike(self._prop, [view, *starts])
 
     def _exempt_ids(self, exemption: _Exemption) -> set[Id]:
         world = self._system.situation(self._states[-1])

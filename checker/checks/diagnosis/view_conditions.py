@@ -27,15 +27,11 @@ def differs_from(prop: Property, given: Sequence[Any], all_views: Sequence[Any])
     return f"{left} != {values[0]}"
 
 
-def are_among(prop: Property, given: Sequence[Any], others: Sequence[Any]) -> bool:
-    """Whether each given view looks to the property like one of the others."""
-    fields = _fields_read(prop, given, [*given, *others])
-
-    def row(view: Any) -> list[Any]:
-        return [getattr(view, name, ...) for name in fields]
-
-    known = [*map(row, others)]
-    return all(row(view) in known for view in given)
+def are_alike(prop: Property, views: Sequence[Any]) -> bool:
+    """Whether the views agree in each field that the property reads, apart from their ids."""
+    fields = _fields_read(prop, views, views)
+    rows = [[getattr(view, name, ...) for name in fields] for view in views]
+    return all(row == rows[0] for row in rows)
 
 
 def _fields_read(prop: Property, given: Sequence[Any], all_views: Sequence[Any]) -> list[str]:
