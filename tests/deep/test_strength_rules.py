@@ -179,12 +179,18 @@ from tests.deep.test_strength_rules import Following
 
 @at_rest(holds="with-majority")
 def same_leader(nodes, world):
-    # ADVICE
+    # EXEMPTION
     return len({node.leader for node in nodes}) == 1 and nodes[0].leader is not None
 
 @frozen
 class Model(Following):
     properties = (same_leader,)
+"""
+EXEMPTION = """\
+    voters = [each.id for each in nodes]
+    nodes = [
+        each for each in nodes if world.reaches_majority(each.id, voters) or each.leader is not None
+    ] or nodes
 """
 
 
@@ -192,9 +198,10 @@ def test_an_exempt_minority_leaves_two_leaders_in_an_even_split(tmp_path, comman
     before = tmp_path / "before.py"
     before.write_text(SAME_LEADER)
     assert command("check", f"{before}:Model", "--partitions", 1) == 12
-    lines = [line for line in command.out.splitlines() if "for each in nodes" in line]
+    # A report prints no such lines for a property that relates nodes, but the manual shows them.
+    assert "begin it with" not in command.out
     after = tmp_path / "after.py"
-    after.write_text(SAME_LEADER.replace("    # ADVICE", "\n".join(lines)))
+    after.write_text(SAME_LEADER.replace("    # EXEMPTION\n", EXEMPTION))
     assert command("check", f"{after}:Model", "--partitions", 1, "--nodes", 3) == 0
     assert command("check", f"{after}:Model", "--partitions", 1) == 12
 
