@@ -76,6 +76,12 @@ def elasticsearch(program, steps, words, emit):
         reply = driver.call(node, "GET", f"{path}?format=json")
         return reply and CONDITIONS[condition](reply, node)
 
+    def delay_discovery(node):
+        """A founder joins the others if it finds them before its own election, which is a race."""
+        driver.hosts.block(link for link in permutations(NODES, 2) if node in link)
+        until(f"{node} has a cluster", partial(driver.cluster_uuid, node), 180)
+        driver.hosts.block([])
+
     # Each pair of nodes has the only copies of one shard.
     assert driver.call("n1", "PUT", "orders", {"settings": {"number_of_shards": 3}})
     until("every shard has its replica", partial(is_met, "n1", "_cluster/health", "is green"), 60)
@@ -88,9 +94,12 @@ def elasticsearch(program, steps, words, emit):
         for node, other in zip(NODES, (*NODES[1:], NODES[0]), strict=True):
             # Each edit of the Compose file replaces the container, which has no volume yet.
             stop(driver.hosts, node)
-            if TAKES_DATA not in words:
+            is_empty = TAKES_DATA not in words
+            if is_empty:
                 driver.hosts.wipe(node)
             driver.launch(node, settings)
+            if is_empty and settings.get("cluster.initial_master_nodes") == [node]:
+                delay_discovery(node)
             store(other)
             for path, condition in re.findall(r"`GET (\S+)` ([^,.]+)", words):
                 until(f"{path} {condition}", partial(is_met, node, path, condition), 180)
