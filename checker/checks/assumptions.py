@@ -17,10 +17,9 @@ from splitbrain.checks.report import Report, Result
 from splitbrain.checks.scope_words import own_crashes, searched_plan, size_and_bounds, usual_scope
 from splitbrain.errors import CallError
 from splitbrain.search.failure import NO_FAILURE
-from splitbrain.search.livelock import Unsought
 from splitbrain.search.monitor import Verdict
 from splitbrain.semantics.system import System
-from splitbrain.spec.properties import REACHABLE_SUFFIX, Property, assumptions_of, bounds_of
+from splitbrain.spec.properties import Property, assumptions_of, bounds_of
 from splitbrain.traces.assumptions import Assumption, in_order
 from splitbrain.traces.faults import BY_BUDGET
 from splitbrain.traces.scope import absent_faults, listed, scope_assumptions
@@ -100,11 +99,6 @@ def caveats(report: Report) -> Iterator[Assumption]:
             yield Assumption("scope", text)
     if report.limits:
         yield beyond_limits(report.limits)
-        yield from _retry_test(report)
-    if report.silent:
-        yield unsettled_runs(listed(report.silent))
-    else:
-        yield from _unsought_livelocks(report)
     if report.notes and report.verdict is Verdict.HOLDS:
         yield Assumption("assumes", "what the notes above say")
 
@@ -179,23 +173,6 @@ def beyond_limits(handlers: Sequence[str]) -> Assumption:
 def unsettled_runs(properties: str) -> Assumption:
     """A livelock has been found, and these properties speak only of quiescent states."""
     return Assumption("not checked", f"{properties} in the runs that never settle; some exist")
-
-
-def _unsought_livelocks(report: Report) -> Iterator[Assumption]:
-    is_skipped = isinstance(report.exploration.livelock, Unsought)
-    held = [each.property for each in report.results if each.verdict is Verdict.HOLDS]
-    names = [prop.name for prop in held if prop.kind == "at_rest"]
-    if names and is_skipped:
-        yield Assumption("not checked", f"{listed(names)} in any runs that never settle")
-
-
-def _retry_test(report: Report) -> Iterator[Assumption]:
-    """A run that a `limit` cuts short never comes to rest."""
-    properties = report.plan.properties
-    goals = [prop for prop in properties if prop.kind == "at_rest" and not prop.declared.is_shipped]
-    if goals and report.verdict is Verdict.HOLDS and report.plan.subject.has_plain_states:
-        options = " ".join(f"--property {prop.name}{REACHABLE_SUFFIX}" for prop in goals)
-        yield Assumption("not checked", "a retry that never succeeds", options)
 
 
 def declared_conditions(properties: Sequence[Property]) -> Iterator[Assumption]:

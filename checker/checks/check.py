@@ -34,7 +34,7 @@ from splitbrain.checks.report import (
     allowed_faults,
     merged,
 )
-from splitbrain.checks.shortcuts import Shortcuts, without_shortcuts
+from splitbrain.checks.shortcuts import Shortcuts
 from splitbrain.checks.tally import Tally
 from splitbrain.checks.task import Task
 from splitbrain.checks.verdicts import results_of
@@ -54,6 +54,7 @@ from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.system import System
 from splitbrain.semantics.watchdog import Stopped, Watchdog, run_until_stopped
 from splitbrain.spec.epochs import spread_of
+from splitbrain.spec.properties import Property
 
 __all__ = ["EXIT", "STUCK", "Report", "Result", "Seconds", "check"]
 
@@ -131,11 +132,11 @@ class _Searches:
         #: The declarations of fields that a search has relied on in vain.
         self._incomplete_fields: dict[Declaration, str] = {}
         self._inference = FieldInference()
-        self._failed_shortcuts = without_shortcuts(plan)
+        self._failed_shortcuts = set[Property]()
 
     def run(self) -> Report:
         while self._waiting and not (self._reports and _ends_check(self._reports[-1])):
-            shortcuts = Shortcuts(self._waiting, self._failed_shortcuts)
+            shortcuts = Shortcuts(self._waiting[0], self._failed_shortcuts)
             search = shortcuts.search
             earlier_states = self._tally.states
             earlier_work = self._tally.work
@@ -288,7 +289,6 @@ def _task(plan: Plan, system: System, search: PlannedSearch, tally: Tally, begun
         system.bound_spread(*spread)
     # A property of quiescent states can also stay false in a run that never becomes quiescent.
     resting = any(prop.kind == "at_rest" for prop in plan.properties)
-    resting &= not request.fills_table
     if plan.continues_a_run:
         # That run may have left a partition or a pause, which episodes do not know.
         request = attrs.evolve(request, episodes="never")

@@ -232,6 +232,7 @@ def _unconfirmed(task: Task, found: SearchResult, routes: Routes) -> Exploration
             except NotApplicableError:
                 continue
     monitor.recoveries.clear()
+    monitor.judged.clear()
     monitor.decided = {name: monitor.decided[name] for name in runs}
     return attrs.evolve(found.exploration, runs=runs, livelock=None)
 

@@ -10,6 +10,7 @@ from splitbrain.search.api import Exploration
 from splitbrain.search.failure import NO_FAILURE
 from splitbrain.search.fair_lassos import starved_message
 from splitbrain.search.lasso import ProgressResult
+from splitbrain.search.livelock import Unsought
 from splitbrain.search.monitor import Monitor, Verdict
 from splitbrain.search.runs import Run
 from splitbrain.semantics.links import undeclared_polls
@@ -48,6 +49,7 @@ def results_of(
         results = [_with_omitted_steps(result, reason) for result in results]
     if system.outages.are_noticed and exploration.complete and reacts_forever(system.model_cache):
         results = [_with_omitted_steps(result, ENDLESS_REPORTS) for result in results]
+    results = [_if_judged(result, exploration, monitor) for result in results]
     coverage = exploration.counts.coverage
     if system.environment.heal != "any" and coverage.get("cut") and not coverage.get("heal"):
         results = [_without_healing(result, system.environment.heal) for result in results]
@@ -65,6 +67,19 @@ def results_of(
             )
         )
     return tuple(results)
+
+
+def _if_judged(result: Result, exploration: Exploration, monitor: Monitor) -> Result:
+    """Withdraw "holds" from an `@at_rest` property unless the runs that never settle were judged."""
+    prop = result.property
+    if result.verdict is not Verdict.HOLDS or prop.kind != "at_rest" or prop.name in monitor.judged:
+        return result
+    reason = "the runs that never settle were not judged"
+    if isinstance(skipped := exploration.livelock, Unsought):
+        is_stored = skipped.reason.kind == "sharded"
+        fix = "omit --spill and --cluster" if is_stored else "allow more, or choose a smaller scope"
+        reason += f" ({skipped.reason}): {fix}"
+    return Result(prop, Verdict.UNDETERMINED, reason, None)
 
 
 def _without_evidence(
@@ -147,7 +162,13 @@ def _recovery_result(
         case Verdict.UNDETERMINED:
             reasons = found.stopped, exploration.stopped
             reason = str(next(filter(None, reasons[:: -1 if prop.is_liveness else 1]), ""))
-            if found.suspect:
+            if found.suspect and prop.kind == "at_rest":
+                reason = (
+                    f"suspected at the bound of {', '.join(found.bounds)}: it does not become true for"
+                    " good in any run that was tried beyond it; to get a verdict, let the model come to"
+                    " rest or repeat a state there, instead of bounding it"
+                )
+            elif found.suspect:
                 reason = (
                     f"suspected at the bound of {', '.join(found.bounds)}: no execution recovers"
                     " within it, and none was found beyond it"

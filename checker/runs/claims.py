@@ -126,7 +126,8 @@ def _not_suspect(goal: Goal, trap: Trap, run: Sequence[ClusterState]) -> str:
     """Why a run does not end in a suspected trap with these bounds, or "" if it does."""
     state = run[-1]
     beyond = BeyondBounds(goal)
-    if not goal.is_asked(state.world) or beyond.reaches(state):
+    is_met = beyond.settles if goal.prop.kind == "at_rest" else beyond.reaches
+    if not goal.is_asked(state.world) or is_met(state):
         return f"after the last step {goal.prop.name} is still reachable, or does not apply"
     if (names := beyond.bounds(state)) != trap.bounds:
         return f"the trace reaches the bound of {_names(names)}, not of {_names(trap.bounds)}"

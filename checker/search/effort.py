@@ -2,8 +2,8 @@
 
 #: The maximum number of random walks from a state.
 MAX_WALKS = 16
-#: The same for `NAME_stays_reachable`, whose failure prevents a pass. Among thousands of states, the
-#: usual number fails on some only by bad luck.
+#: The same for `@at_rest` and `NAME_stays_reachable`, whose failure prevents a pass. Among thousands of
+#: states, the usual number fails on some only by bad luck.
 MAX_RETRY_WALKS = 100
 #: The maximum length of a walk.
 MAX_WALK_STEPS = 80
@@ -16,3 +16,9 @@ WITHIN_BOUNDS_SHARE = 18
 #: Among this many first walks, walk k takes the k-th step of a kind if it can. This visits fewer
 #: distinct states beyond the bounds, and needs fewer calls to the model.
 FIXED_CHOICE_WALKS = 8
+#: An `@at_rest` property that stays true for this many steps of a walk is taken to be true for good.
+STEADY_STEPS = 150
+#: The maximum length of such a walk.
+MAX_SETTLING_STEPS = 400
+#: The most states from which such walks only look for a property that fails again and again.
+MAX_SAMPLED_FAILURES = 32

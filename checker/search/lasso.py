@@ -1,5 +1,8 @@
 """Lassos: runs that miss a goal, and end in a quiescent state or a cycle."""
 
+from collections.abc import Callable
+from itertools import islice
+
 import attrs
 
 from splitbrain.search.graphs import StatePath, breadth_first
@@ -74,6 +77,29 @@ def close(system: System, run: Run, *, restarts: bool = False) -> Lasso:
             run = run[:begun]
         places[state] = len(run) - 1
     return Lasso((*run, *cycle), trapped, len(run) - 1)
+
+
+def close_through(
+    system: System, run: Run, is_wanted: Callable[[ClusterState], bool]
+) -> Lasso | None:
+    """Extend a run from one wanted state to the nearest other, until one of them repeats.
+
+    Returns None if none does soon, as when epochs keep growing.
+    """
+
+    def moves(path: StatePath) -> list[Move]:
+        return system.fault_free_steps(path.state)
+
+    trapped = len(run) - 1
+    places: dict[ClusterState, int] = {}
+    while (state := run[-1][1]) not in places:
+        places[state] = len(run) - 1
+        following = islice(breadth_first([state], moves, limit=MAX_EXPANDED_STATES), 1, None)
+        path = next((path for path, _ in following if is_wanted(path.state)), None)
+        if path is None or len(run) - trapped > MAX_STEPS_TO_REPEAT:
+            return None
+        run = (*run, *path.run()[1:])
+    return Lasso(run, trapped, places[state])
 
 
 def can_close(system: System, state: ClusterState) -> bool:

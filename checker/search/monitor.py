@@ -57,7 +57,8 @@ class Monitor:
 
     `decided` maps a property's name to the reason for its violation, or to "" for a reachability
     property that was reached. `recoveries` has the results that are known only after the search: those
-    of recoverable and liveness properties, and of `@at_rest` properties that stay false in a livelock.
+    of recoverable and liveness properties, and of `@at_rest` properties that a run without
+    quiescence leaves false. `judged` has the `@at_rest` properties that no such run leaves false.
     """
 
     def __init__(
@@ -70,6 +71,7 @@ class Monitor:
         self.decided: dict[str, str] = {}
         self.non_vacuous: set[str] = set()
         self.recoveries: dict[str, ProgressResult] = {}
+        self.judged: set[str] = set()
         #: Whether walks go beyond a bound that may block a goal. Otherwise that is undetermined.
         self.seeks_suspects = True
         self.recoverable = [p for p in self.properties if p.is_progress]

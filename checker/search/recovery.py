@@ -28,9 +28,11 @@ from splitbrain.search.effort import (
     DELIVERY_SHARE,
     FIXED_CHOICE_WALKS,
     MAX_RETRY_WALKS,
+    MAX_SETTLING_STEPS,
     MAX_WALK_STEPS,
     MAX_WALKS,
     SHARE_DENOMINATOR,
+    STEADY_STEPS,
     WITHIN_BOUNDS_SHARE,
 )
 from splitbrain.search.graphs import StatePath, breadth_first, leading_to
@@ -51,7 +53,7 @@ NO_RESTART_LEFT = ("restarts",)
 
 def walks_beyond_bounds(prop: Property) -> int:
     """The attempts to reach the goal of a property from one state."""
-    return MAX_RETRY_WALKS if prop.tests_retries else MAX_WALKS
+    return MAX_RETRY_WALKS if prop.tests_retries or prop.kind == "at_rest" else MAX_WALKS
 
 
 @attrs.frozen
@@ -211,6 +213,28 @@ class BeyondBounds:
                 return False
             at = walk % len(moves) if walk < FIXED_CHOICE_WALKS else draws.below(len(moves))
             state = moves[at][1]
+        return False
+
+    def settles(self, state: ClusterState) -> bool:
+        """Whether a run was found in which the goal is met, and stays met."""
+        return any(self._settling_walk(state, walk) for walk in range(MAX_WALKS))
+
+    def _settling_walk(self, state: ClusterState, walk: int) -> bool:
+        """Unlike `_walk`, this does not put off the steps beyond a limit, which may undo the goal."""
+        draws = Draws(0, walk)
+        steady_steps = 0
+        for _ in range(MAX_SETTLING_STEPS):
+            try:
+                steady_steps = steady_steps + 1 if self._is_done(state) else 0
+                prefers_delivery = draws.below(SHARE_DENOMINATOR) < DELIVERY_SHARE
+                moves = self._arrivals(state) if prefers_delivery else []
+                moves = moves or self._fault_free_steps(state, limited=False)
+            except CallError:
+                # The model was not written for this state, so its run ends here.
+                moves = []
+            if not moves or steady_steps == STEADY_STEPS:
+                return steady_steps > 0
+            state = moves[draws.below(len(moves))][1]
         return False
 
     def bounds(self, state: ClusterState) -> tuple[str, ...]:

@@ -41,7 +41,7 @@ class SearchRequest:
     workers: int = 1
     limits: Limits = attrs.field(factory=Limits)
     until: Until = "violated"
-    #: Look for livelocks after a complete search.
+    #: After a complete search, judge the runs that never become quiescent.
     livelocks: bool = False
     #: The checkpoints of a breadth-first search by the table engine.
     checkpoints: CheckpointPolicy | None = None
@@ -63,7 +63,7 @@ class SearchRequest:
     may_be_idle: bool = False
     #: Whether a hunt that has not exercised the code may exceed `Limits.walks`, to pass a build.
     seeks_evidence: bool = False
-    #: Whether this is one of the many searches of a failure table, which reports no livelocks.
+    #: Whether this is one of the many searches of a failure table.
     fills_table: bool = False
     #: Whether this is part of a deep check, in which a rule for losses applies to further outages.
     is_deep: bool = False

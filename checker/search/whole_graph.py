@@ -3,19 +3,21 @@
 Only the transition system of a cluster has state constraints, livelocks or properties of progress.
 """
 
+from functools import partial
 from typing import cast
 
 from splitbrain.search.api import Counts, TransitionSystem
 from splitbrain.search.fair_cycles import find_progress
 from splitbrain.search.lasso import ProgressResult
-from splitbrain.search.livelock import Livelock, Unsought, find_livelock
+from splitbrain.search.livelock import Livelock, Unsought
 from splitbrain.search.monitor import Monitor
 from splitbrain.search.recovery import Explored, is_bounded, judge
+from splitbrain.search.settling import find_unsettled, judge_unsettled
 from splitbrain.search.unspent import unspent_budgets
 from splitbrain.search.visited import VisitedStates
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.system import System
-from splitbrain.semantics.watchdog import Watchdog
+from splitbrain.semantics.watchdog import Stopped, Watchdog
 from splitbrain.spec.properties import Property
 
 
@@ -38,9 +40,13 @@ def seek_livelock(
 ) -> Livelock | Unsought | None:
     """After a complete search, judge the states that never become quiescent."""
     cluster = cast(System, system)
-    return find_livelock(
-        cluster, monitor, visited.states, visited.index_of, visited.run_to, watchdog.stop_reason
-    )
+
+    def look() -> None:
+        if stopped := watchdog.stop_reason():
+            raise Stopped(stopped)
+
+    find = partial(find_unsettled, cluster, visited.states, visited.index_of, visited.run_to, look)
+    return judge_unsettled(cluster, monitor, find)
 
 
 def judge_progress(

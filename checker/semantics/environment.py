@@ -285,10 +285,10 @@ class Environment(_Fixed):
     @property
     def repeats_after_restarts(self) -> bool:
         """Whether a set network can give a restarted node a message that it has already had, although
-        the links are declared reliable. No transport does that."""
+        the links are not lossy. No transport does that."""
         budget = self.budget
         has_restarts = bool(budget.rollouts or (budget.has_crashes and budget.restarts))
-        return self.network == "set" and self.links == "reliable" and has_restarts
+        return self.network == "set" and self.links != "lossy" and has_restarts
 
     @property
     def has_lossy_outages(self) -> bool:

@@ -9,7 +9,7 @@ import attrs
 #: disk: a write failed. cluster: a host was lost. Three kinds only prevent a verdict. bounds: a state
 #: constraint was exceeded. sharded: the whole graph is unavailable. held: a limit or bound truncates a
 #: run that liveness depends on. large: a reduced search takes over, so no report has this kind.
-#: deferred: why livelocks were not sought. paused: a deep check tries other scopes first.
+#: recurring: a property fails again and again in a run that never settles. paused: a deep check tries other scopes first.
 #: epochs: a run that never settles has no cycle, because its epochs keep growing.
 Kind = Literal[
     "time",
@@ -27,7 +27,7 @@ Kind = Literal[
     "sharded",
     "held",
     "large",
-    "deferred",
+    "recurring",
     "paused",
     "epochs",
 ]
@@ -80,8 +80,11 @@ class StopReason:
                 return "the search is large enough for reductions"
             case "epochs":
                 return "a run never settles, and keeps raising its epochs"
-            case "deferred":
-                return "replies were deferred (select an @at_rest property alone to prevent that)"
+            case "recurring":
+                return (
+                    "it fails again and again in a run that never settles; to get a verdict, let the"
+                    " model come to rest, or declare the property with @eventually_always"
+                )
             case "paused":
                 return "the search was far from its end, so other scopes came first"
             case "disk":

@@ -256,6 +256,8 @@ def _parts(result: Result) -> tuple[str, str]:
 
 def _kind_of_run(report: Report, result: Result) -> str:
     """The heading of a trace."""
+    if result.bounds and result.property.kind == "at_rest":
+        return f"trace to a state from which {result.property.name} may never stay true"
     if result.bounds:
         return f"trace to a state from which {result.property.name} may be unreachable"
     kinds = {
@@ -279,7 +281,7 @@ def _shortened(report: Report, result: Result) -> str:
 
 
 def _print_livelock(console: Console, report: Report, names: Mapping[str, str]) -> None:
-    """Report livelocks, which quiescent properties do not cover."""
+    """Report the states from which no run becomes quiescent."""
     found = report.exploration.livelock
     if isinstance(found, Unsought):
         console.print(f"livelock detection was skipped: {found.reason}")
@@ -288,13 +290,6 @@ def _print_livelock(console: Console, report: Report, names: Mapping[str, str]) 
         console.print(
             f"\n[yellow]possible livelock: from {states} no execution becomes quiescent.[/] Only a"
             " fault, the end of a fault or a client request leaves them."
-        )
-    if report.silent:
-        if not isinstance(found, Livelock):
-            console.print()
-        console.print(
-            f"[yellow]{', '.join(report.silent)}[/] cannot detect this: quiescence properties do"
-            " not cover executions that never become quiescent."
         )
     # A counterexample with a cycle already shows the livelock.
     shown = any(run.lasso and run.lasso.loop is not None for run in report.decisive)

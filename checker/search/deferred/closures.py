@@ -4,7 +4,7 @@ from collections import defaultdict
 from collections.abc import Callable, Iterable, Sequence
 from functools import cache, reduce
 from itertools import chain
-from operator import or_, xor
+from operator import or_
 from typing import NamedTuple, TypeVar
 
 from splitbrain.errors import NotApplicableError
@@ -52,11 +52,7 @@ class QuietReach(NamedTuple):
 class Closures:
     """Memoised by cell and history, which many states share."""
 
-    def __init__(self, cells: Cells, steps: LocalSteps, *, is_exact: bool) -> None:
-        """is_exact: keep every set of sent messages. A superset allows all the steps of a subset, but
-        need not be quiescent where the subset is."""
-        #: Not zero if the first set of sent messages cannot stand for the second.
-        self._lacks: Callable[[int, int], int] = xor if is_exact else _missing
+    def __init__(self, cells: Cells, steps: LocalSteps) -> None:
         self._cells = cells
         self._steps = steps
         #: Pairs of a sender's index and a message.
@@ -100,10 +96,10 @@ class Closures:
                 more = sent | sends
                 known = found.get(after, ())
                 for each in known:
-                    if each == more or not self._lacks(each, more):
+                    if not _missing(each, more):
                         break
                 else:
-                    found[after] = [*[each for each in known if self._lacks(more, each)], more]
+                    found[after] = [*[each for each in known if _missing(more, each)], more]
                     waiting.append((after, more))
             _limit(waiting)
         return found
@@ -146,7 +142,7 @@ class Closures:
             return {
                 late
                 for late in nodes
-                if any(not self._lacks(early[1] | sent, late[1]) for sent in later.get(late[0], ()))
+                if any(not _missing(early[1] | sent, late[1]) for sent in later.get(late[0], ()))
             }
 
         return [
@@ -189,7 +185,7 @@ class Closures:
                     reach.broken.setdefault(prop, more)
                 if step.volume == SILENT:
                     known = reach.nodes.setdefault(step.local, [])
-                    if all(self._lacks(s, sent) or n & ~more for s, n in known):
+                    if all(_missing(s, sent) or n & ~more for s, n in known):
                         known.append((sent, more))
                         waiting.append((step.local, sent, more))
                 elif more or step.volume == LOUD:
@@ -248,7 +244,7 @@ class Closures:
     def _is_among(self, reach: QuietReach, start: End, end: End) -> bool:
         """Whether deferred steps lead from one to the other, needing no more and sending no less."""
         return any(
-            not self._lacks(start.sent | sent, end.sent) and not needed & ~end.needed
+            not _missing(start.sent | sent, end.sent) and not needed & ~end.needed
             for sent, needed in reach.nodes.get(end.local, ())
         )
 

@@ -13,7 +13,6 @@ from typing import Any, NamedTuple
 
 from splitbrain.search.deferred.cells import Cells, DeferredState, Key, Leg, Memo, Numbering, bits
 from splitbrain.search.deferred.closures import Closures, End, Offers, Outputs
-from splitbrain.search.deferred.quiescence import Quiescence
 from splitbrain.search.deferred.steps import Answers, LocalSteps, LoudChanges
 from splitbrain.search.monitor import Monitor
 from splitbrain.spec.properties import Property
@@ -55,9 +54,7 @@ class Expansion:
     def __init__(self, cells: Cells, monitor: Monitor, loud: LoudChanges) -> None:
         self._cells = cells
         self.steps = LocalSteps(cells, monitor, loud)
-        self._monitor = monitor
-        self._resting = [prop for prop in monitor.properties if prop.kind == "at_rest"]
-        self._closures = Closures(cells, self.steps, is_exact=bool(self._resting))
+        self._closures = Closures(cells, self.steps)
         self._up = cache(lambda w: [cells.worlds[w].steps(id) for id in cells.system.ids])
         self._restartable = cache(self._list_restartable)
         self._processes = Memo[tuple[int, bool, int], Process](self._describe)
@@ -73,10 +70,6 @@ class Expansion:
         """Forget all findings, and all that rests on dead messages. The local steps stay."""
         self._cells.forget_dead_messages()
         self._closures.forget_dead_messages()
-        self.quiescence: Quiescence | None = None
-        if self._resting:
-            monitor = self._monitor.sharing(self._resting)
-            self.quiescence = Quiescence(self._cells, self._closures, monitor)
         self.decision_paths: dict[Property, DecisionPath] = {}
         #: The changes of the histories that transitions have made.
         self.history_changes: set[tuple[int, int]] = set()
@@ -98,8 +91,6 @@ class Expansion:
             self._examine(state, processes)
         offers, news = self._offers(state, outputs)
         stale = [messages & ~news for messages in sendable]
-        if self.quiescence:
-            self.quiescence.examine(state, ups, offers, stale)
         found: dict[Key, Route] = {}
         represented = 1
         for actor, answers in enumerate(self._answers(replies)):

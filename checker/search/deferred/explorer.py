@@ -106,9 +106,6 @@ class DeferringExplorer:
             self.counts.release_states()
         self.counts.distinct = len(self._parents)
         self.counts.coverage |= self._expansion.steps.coverage
-        if quiescence := self._expansion.quiescence:
-            # The others seem vacuous, so `checks.shortcuts` leaves them to another search.
-            self.monitor.non_vacuous |= quiescence.confirmed()
         return Exploration(self.counts, stopped, monotonic() - begun, {})
 
     def _state_at(self, fraction: float) -> ClusterState:
@@ -206,7 +203,7 @@ class DeferringExplorer:
         for prop in self.monitor.properties:
             if prop in self._deciding:
                 self.monitor.decide(prop)
-            if prop.about in self._deciding and prop.kind != "at_rest":
+            if prop.about in self._deciding:
                 self.monitor.non_vacuous.add(prop.name)
 
     def refine(self) -> bool:

@@ -43,8 +43,7 @@ class LocalSteps:
         self._model = cells.system.model_cache
         self._merged_views = cells.system.merged_views
         self._merged_views.is_relied_on = True
-        properties = [prop for prop in monitor.properties if prop.kind != "at_rest"]
-        asked = dict.fromkeys(p for prop in properties for p in (prop, prop.about) if p)
+        asked = dict.fromkeys(p for prop in monitor.properties for p in (prop, prop.about) if p)
         steps, states = ([p for p in asked if (p.kind == "step") == is_step] for is_step in (1, 0))
         self._own_steps = [p for p in steps if p.over == "process"]
         self._own_states = [p for p in states if p.over == "process"]

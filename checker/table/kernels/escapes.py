@@ -1,8 +1,9 @@
-"""Compiled: finds the states that can reach quiescence, for `splitbrain.search.livelock`."""
+"""Compiled: finds the states that can reach quiescence, for `splitbrain.search.settling`."""
 
 from splitbrain.table.encoding.schema import Tables
 from splitbrain.table.kernels.fields import any_differs, unpack_field, unpack_visible
 from splitbrain.table.kernels.records import Expansions, Keys, Shard, Successors
+from splitbrain.table.kernels.sights import within_bounds
 from splitbrain.table.kernels.visited_set import find_slot, home_slot, number_in
 from splitbrain.table.native.kernel import kernel
 from splitbrain.table.native.record import (
@@ -19,8 +20,9 @@ from splitbrain.table.native.record import (
 class Escapes(Record):
     """The states that escape a livelock, and the reverse edges between the others."""
 
-    free: Int8_1D  # (states,): 1 if quiescence is, or may be, reachable
-    held: Int8_2D  # (n, local states): 1 if only a limit disables a step of the process
+    free: Int8_1D  # (states,): 1 if quiescence is reachable, or a process is paused
+    held: Int8_1D  # (states,): 1 if a limit or a bound may disable a step
+    limited: Int8_2D  # (n, local states): 1 if only a limit disables a step of the process
     latest: Int32_1D  #: (states,): the last of the links that lead to a state, -1 for none
     links: Int32_2D  # (most, 2): the source state, and the previous link to the same target
 
@@ -39,12 +41,12 @@ def link_states(
 ) -> int:
     """Mark states as free if they escape or have a free successor in the same world; link the rest.
 
-    A state escapes if it has no successor in the same world, has a paused process, or has a held one.
-    Returns the new size, or -2 on overflow.
+    A state escapes if it has a paused process, or if it is not held and has no successor in the same
+    world. Returns the new size.
 
     Args:
         visited: Any worker's shard. All are equally large.
-        size: The number of links, or -1 to store none.
+        size: The number of links. Those for which there is no room are only counted.
     """
     n = tables.n
     free = escapes.free
@@ -60,13 +62,18 @@ def link_states(
             continue
         unpack_visible(tables, rows, at, fields)
         world = fields[n]
-        escaping = tables.paused[world] != 0
+        if tables.paused[world]:
+            free[at] = 1
+            continue
+        is_held = within_bounds(tables, rows, at) <= 0
         for i in range(n):
-            if tables.stepping[world, i] and escapes.held[i, fields[i]]:
-                escaping = True
+            if tables.stepping[world, i] and escapes.limited[i, fields[i]]:
+                is_held = True
         rests = True
-        scan_end = states.begins[x] if escaping else states.ends[x]
-        for k in range(states.begins[x], scan_end):
+        if is_held:
+            escapes.held[at] = 1
+            rests = False
+        for k in range(states.begins[x], states.ends[x]):
             if successors.actions[k] == outage_loss:
                 continue
             unpack_field(tables, successors.rows, k, fields, n)
@@ -79,12 +86,9 @@ def link_states(
                 if free[after]:
                     free[at] = 1
                     break
-                if size < 0:
-                    continue
-                if size == links.shape[0]:
-                    return -2
-                links[size, 0], links[size, 1] = at, escapes.latest[after]
-                escapes.latest[after] = size
+                if size < links.shape[0]:
+                    links[size, 0], links[size, 1] = at, escapes.latest[after]
+                    escapes.latest[after] = size
                 size += 1
         if rests:
             free[at] = 1

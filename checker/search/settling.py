@@ -1,0 +1,234 @@
+"""Judges `@at_rest` properties in the runs of a complete search that never become quiescent.
+
+Only fault-free steps are followed (`System.fault_free_steps`): deliveries, timeouts, polls without lost
+replies, and correct reports of the failure detector. A state is *unsettled* if these steps lead to no
+quiescent state, and no process is paused, since that will resume. It is *held* if a `limit` or a bound
+disables a step, and *restless* if it is unsettled and leads to no held state.
+
+A property is *judged*, and only then can hold, if it can become true for good from every unsettled state.
+Suppose that a cut-off leader counts its missed pings:
+
+| the leader | its counter | result |
+| --- | --- | --- |
+| steps down | any | judged |
+| never steps down | repeats | violated: false in a restless state and in all that follow it |
+| steps down, and appoints itself again | repeats | undetermined, with a cycle in which it is false |
+| does either of these | reaches a `limit` | undetermined, with the run to that state |
+
+In the last case, random runs continue beyond the bounds. Where the property cannot become true within
+the bounds, each state needs such a run as a witness. Further runs look for a property that becomes true
+only to fail again. These can only withdraw a pass, so they start from a sample of the states.
+
+Other restless states are reported as a possible livelock. Retrying is normal during a partition, so
+those with one are not reported.
+"""
+
+from collections import defaultdict
+from collections.abc import Callable, Collection, Iterable, Sequence
+from functools import cache
+from itertools import chain, islice, zip_longest
+from typing import NamedTuple
+
+from splitbrain.search.effort import MAX_SAMPLED_FAILURES
+from splitbrain.search.graphs import leading_to
+from splitbrain.search.lasso import ProgressResult, can_close, close, close_through
+from splitbrain.search.livelock import Livelock, Unsought, is_held
+from splitbrain.search.monitor import Monitor
+from splitbrain.search.recovery import BeyondBounds, Goal
+from splitbrain.search.runs import Run
+from splitbrain.semantics.state import ClusterState
+from splitbrain.semantics.stop_reason import StopReason
+from splitbrain.semantics.system import System
+from splitbrain.semantics.watchdog import Stopped
+from splitbrain.semantics.world import World
+
+
+class Unsettled(NamedTuple):
+    """The unsettled states of a complete search, by their numbers. No fault-free step leaves them."""
+
+    numbers: set[int]
+    held: set[int]
+    #: Those of them that can reach one of some others, including these.
+    leading_to: Callable[[Iterable[int]], set[int]]
+    state: Callable[[int], ClusterState]
+    #: A state that no property can tell from the one with this number.
+    alike: Callable[[int], ClusterState]
+    #: The run to a state.
+    path: Callable[[int], Run]
+    #: Raises Stopped at a resource limit.
+    look: Callable[[], None]
+
+
+def find_unsettled(
+    system: System,
+    states: Sequence[ClusterState],
+    number: Callable[[ClusterState], int],
+    path: Callable[[int], Run],
+    look: Callable[[], None],
+) -> Unsettled:
+    """Analyse the states in Python, which specifies the table engine's version.
+
+    Args:
+        number: The index in `states` of an equivalent state.
+    """
+    before: dict[int, list[int]] = {at: [] for at in range(len(states))}
+    settled = []
+    held = set()
+    for at, state in enumerate(states):
+        look()
+        if state.world.is_transient:
+            settled.append(at)
+            continue
+        moves = []
+        if system.is_within(state):
+            moves = [*system.fault_free_steps(state), *system.last_copies(state)]
+        for _, successor in moves:
+            before[number(successor)].append(at)
+        if is_held(system, state):
+            held.add(at)
+        elif not moves:
+            settled.append(at)
+    numbers = before.keys() - leading_to(settled, before)
+
+    def leading(targets: Iterable[int]) -> set[int]:
+        return numbers & leading_to(targets, before)
+
+    state_at = states.__getitem__
+    return Unsettled(numbers, held & numbers, leading, state_at, state_at, path, look)
+
+
+def judge_unsettled(
+    system: System, monitor: Monitor, find: Callable[[], Unsettled]
+) -> Livelock | Unsought | None:
+    """Give the monitor the result for each `@at_rest` property. Returns the livelock to report."""
+    try:
+        graph = find()
+        restless = graph.numbers - graph.leading_to(graph.held)
+        livelocks = [
+            _Judgement(Goal(system, monitor, prop), graph, restless).record()
+            for prop in monitor.properties
+            if prop.kind == "at_rest" and prop.name not in monitor.decided
+        ]
+        return next(filter(None, livelocks), None) or _connected_livelock(system, graph, restless)
+    except Stopped as stopped:
+        return Unsought(stopped.reason)
+    except MemoryError:
+        return Unsought(StopReason("memory"))
+
+
+def _connected_livelock(
+    system: System, graph: Unsettled, restless: set[int]
+) -> Livelock | Unsought | None:
+    connected = {at for at in restless if system.undisturbed(graph.alike(at))}
+    if not connected:
+        return None
+    run = graph.path(min(connected))
+    if not can_close(system, run[-1][1]):
+        return Unsought(StopReason("epochs"))
+    return Livelock(len(connected), close(system, run))
+
+
+class _Judgement:
+    """That of one property."""
+
+    def __init__(self, goal: Goal, graph: Unsettled, restless: set[int]) -> None:
+        self._goal = goal
+        self._graph = graph
+        self._restless = restless
+        self._beyond = BeyondBounds(goal)
+        self._is_false = cache(self._fails_in)
+
+    def record(self) -> Livelock | None:
+        """Tell the monitor the result. Returns a cycle in which the property fails again and again."""
+        graph = self._graph
+        monitor = self._goal.monitor
+        name = self._goal.prop.name
+        failing = {at for at in graph.numbers if self._is_false(graph.alike(at))}
+        if not failing:
+            monitor.judged.add(name)
+            return None
+        if found := self._never_true(failing):
+            monitor.recoveries[name] = found
+            return None
+        if name not in monitor.non_vacuous:
+            # It cannot hold, and the lack of quiescent states is the plainer reason.
+            return None
+        true_for_good = graph.numbers - graph.leading_to(failing)
+        unsteady = graph.numbers - graph.leading_to(true_for_good)
+        if endless := unsteady & self._restless:
+            monitor.recoveries[name] = ProgressResult(stopped=StopReason("recurring"))
+            run = graph.path(min(endless & failing))
+            lasso = close_through(self._goal.system, run, self._is_false)
+            return lasso and Livelock(len(endless), lasso)
+        if found := self._true_only_briefly(failing, unsteady):
+            monitor.recoveries[name] = found
+        else:
+            monitor.judged.add(name)
+        return None
+
+    def _fails_in(self, state: ClusterState) -> bool:
+        return self._goal.is_asked(state.world) and not self._goal.is_met_or_excused(state)
+
+    def _never_true(self, failing: set[int]) -> ProgressResult | None:
+        graph = self._graph
+        system = self._goal.system
+        never_true = graph.numbers - graph.leading_to(graph.numbers - failing)
+        if trapped := never_true & self._restless:
+            run = graph.path(min(trapped))
+            if not can_close(system, run[-1][1]):
+                return ProgressResult(True, True, len(trapped), stopped=StopReason("epochs"))
+            return ProgressResult(True, True, len(trapped), close(system, run))
+        if never_true and not self._goal.monitor.seeks_suspects:
+            return ProgressResult(stopped=StopReason("held"))
+        return self._first_suspect(never_true & graph.held, self._comes_true)
+
+    def _comes_true(self, state: ClusterState) -> bool:
+        # The second kind of run costs more, and a stored suspect is replayed with it.
+        return self._beyond.reaches(state) or self._beyond.settles(state)
+
+    def _true_only_briefly(self, failing: set[int], unsteady: set[int]) -> ProgressResult | None:
+        graph = self._graph
+        # The rest lead to a witness of `_never_true`.
+        can_be_true = graph.leading_to(graph.numbers - failing)
+        cycling = unsteady - graph.leading_to(graph.numbers - can_be_true)
+        found = self._first_suspect(cycling & graph.held, self._beyond.settles)
+        if found:
+            return found
+        for at in self._sample(failing - self._restless):
+            graph.look()
+            if not self._beyond.settles(graph.state(at)):
+                return self._suspect(at)
+        return None
+
+    def _first_suspect(
+        self, numbers: set[int], has_witness: Callable[[ClusterState], bool]
+    ) -> ProgressResult | None:
+        """The first of these states that has no witness, and leads to no state with one."""
+        graph = self._graph
+        witnessed: list[int] = []
+        while numbers:
+            # Most steps lead to a later state. Each round costs a pass over the graph, so they grow.
+            for at in sorted(numbers, reverse=True)[: len(witnessed) + 1]:
+                graph.look()
+                if not has_witness(graph.state(at)):
+                    return self._suspect(at)
+                witnessed.append(at)
+            numbers = numbers - graph.leading_to(witnessed)
+        return None
+
+    def _suspect(self, at: int) -> ProgressResult:
+        run = self._graph.path(at)
+        # A replay has no bound on the spread of epochs, so it could not confirm such a run.
+        bounds = self._beyond.bounds(run[-1][1]) if self._goal.system.spread is None else ()
+        if not bounds:
+            return ProgressResult(stopped=StopReason("bounds"))
+        return ProgressResult(True, True, suspect=run, bounds=bounds)
+
+    def _sample(self, numbers: Collection[int]) -> Iterable[int]:
+        """The latest states that a property can tell apart, from each fault state in turn."""
+        by_world: dict[World, dict[tuple[object, ...], int]] = defaultdict(dict)
+        for at in sorted(numbers, reverse=True):
+            state = self._graph.alike(at)
+            by_world[state.world].setdefault(state.locals, at)
+        turns = zip_longest(*(each.values() for each in by_world.values()))
+        return islice((at for at in chain(*turns) if at is not None), MAX_SAMPLED_FAILURES)
