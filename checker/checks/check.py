@@ -11,6 +11,7 @@ import attrs
 from splitbrain.checks.auto_reduction import SizeTest, with_reductions
 from splitbrain.checks.client_views import require_clients
 from splitbrain.checks.confirmation.confirm import confirm, confirm_subject
+from splitbrain.checks.crashed_nodes import without_crashed_nodes
 from splitbrain.checks.dead_senders import (
     examine_second_copies,
     prepare_second_copies,
@@ -69,7 +70,11 @@ def check(plan: Plan, progress: Progress | None = None, begun: float | None = No
     """
     begun = monotonic() if begun is None else begun
     search = partial(_run_searches, progress=progress, begun=begun)
-    report = settle_dead_senders(plan, search(plan), search)
+
+    def search_all_copies(plan: Plan) -> Report:
+        return settle_dead_senders(plan, search(plan), search)
+
+    report = without_crashed_nodes(plan, search_all_copies(plan), search_all_copies)
     plan = attrs.evolve(plan, environment=report.plan.environment)
     return compared_with_earlier_form(plan, report, partial(_run_searches, progress=progress))
 

@@ -8,7 +8,7 @@ so the copies can mislead in both directions:
   the heartbeat: a follower that never starts an election would pass too.
 - A worker gets a job, restarts and forgets it. A second copy then reaches the goal.
 
-The second also happens with a live sender, if the links are declared reliable: a transport resends a
+The second also happens with a live sender, unless the links are lossy: a transport resends a
 message only until it has arrived.
 
 Fading crashes add the states without the message. A check begins without them, so that it has the
@@ -21,11 +21,11 @@ from collections.abc import Callable
 import attrs
 
 from splitbrain.checks.plan import Plan, change_environment
-from splitbrain.checks.planner import kind_of
+from splitbrain.checks.planner import is_allowed, kind_of
 from splitbrain.checks.report import Report, Result, merged
 from splitbrain.checks.task import Task
 from splitbrain.search.monitor import Verdict
-from splitbrain.search.request import EPOCH_SHIFT
+from splitbrain.search.request import EPOCH_SHIFT, REDUCTIONS
 from splitbrain.semantics.outages import is_delivery_from, lasting_crashes
 from splitbrain.semantics.reductions import Observes, observed_by
 from splitbrain.semantics.second_copies import can_examine_second_copies, second_copies_can_matter
@@ -57,14 +57,18 @@ def settle_dead_senders(plan: Plan, report: Report, search: Callable[[Plan], Rep
     # The user has chosen these limits for the states that the report counts. Those were finite, so
     # the further ones are too.
     limits = attrs.evolve(plan.request.limits, states=None, depth=None)
-    again = search(attrs.evolve(fading, properties=goals).searched(limits=limits))
-    report.tally.earlier_states += again.tally.states
-    report.tally.earlier_work += again.tally.work
-    report.tally.has_lacked_memory |= again.tally.has_lacked_memory
+    again = search(_reduced(attrs.evolve(fading, properties=goals).searched(limits=limits)))
+    report.tally.add(again.tally)
     if again.exploration.complete and again.verdict is Verdict.HOLDS:
         return attrs.evolve(report, seconds=report.seconds + again.seconds)
     both = merged(fading, [report, again], report.dropped, {})
     return attrs.evolve(both, tally=report.tally)
+
+
+def _reduced(plan: Plan) -> Plan:
+    """Each subset of the last copies has its own state, so an unreduced search may be huge."""
+    reduced = plan.searched(reduce_when_large=frozenset(REDUCTIONS))
+    return reduced if is_allowed(reduced) and not plan.continues_a_run else plan
 
 
 def prepare_second_copies(plan: Plan, task: Task) -> Task:

@@ -19,10 +19,12 @@ from splitbrain.search.monitor import Monitor, Verdict
 from splitbrain.search.repeating import panic_in
 from splitbrain.search.runs import Run
 from splitbrain.semantics.reductions import Observes
+from splitbrain.semantics.running_nodes import by_running_nodes
 from splitbrain.semantics.state import ClusterState
 from splitbrain.semantics.system import System
 from splitbrain.spec.harness import NEWEST_RECOVERY, Harness
 from splitbrain.spec.properties import Property
+from splitbrain.spec.protocol import Protocol
 
 
 class _ContinuedSystem(System):
@@ -118,7 +120,10 @@ def check_from(
         exploration = attrs.evolve(exploration, livelock=livelock)
     found_for = {result.property: _prefixed(prefix, result) for result in report.results}
     pending = {prop: found_for.pop(goal) for prop, goal in owed.items()}
-    results = [_judged(monitor, states, each, pending.get(p)) for p, each in found_for.items()]
+    results = [
+        _judged(plan.protocol, monitor, states, each, pending.get(p))
+        for p, each in found_for.items()
+    ]
     names = {prop.name for prop in plan.properties}
     searches = [
         attrs.evolve(search, properties=tuple(name for name in search.properties if name in names))
@@ -147,7 +152,11 @@ def _most_reduced(plan: Plan, run: Run) -> tuple[System, Run]:
 
 
 def _judged(
-    monitor: Monitor, prefix: Sequence[ClusterState], result: Result, pending: Result | None
+    protocol: Protocol,
+    monitor: Monitor,
+    prefix: Sequence[ClusterState],
+    result: Result,
+    pending: Result | None,
 ) -> Result:
     """The result for the whole run.
 
@@ -159,7 +168,7 @@ def _judged(
     def occurred(condition: Property) -> bool:
         return any(monitor.value(condition, state) is True for state in prefix)
 
-    if prop.kind == "eventually" and occurred(prop):
+    if prop.kind == "eventually" and occurred(by_running_nodes(prop, protocol)):
         return Result(prop, Verdict.HOLDS, "", None)
     if prop.is_liveness and result.verdict is Verdict.VACUOUS and occurred(prop.about or prop):
         result = Result(prop, Verdict.HOLDS, "", None)

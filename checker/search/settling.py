@@ -5,7 +5,7 @@ replies, and correct reports of the failure detector. A state is *unsettled* if 
 quiescent state, and no process is paused, since that will resume. It is *held* if a `limit` or a bound
 disables a step, and *restless* if it is unsettled and leads to no held state.
 
-A property is *judged*, and only then can hold, if it can become true for good from every unsettled state.
+A property can hold only if it is *judged*: it can become true for good from every unsettled state.
 Suppose that a cut-off leader counts its missed pings:
 
 | the leader | its counter | result |
@@ -41,6 +41,10 @@ from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.system import System
 from splitbrain.semantics.watchdog import Stopped
 from splitbrain.semantics.world import World
+from splitbrain.spec.properties import Property
+
+#: The sample is chosen among this many evenly spaced states.
+_SAMPLED_STATES = 2_000
 
 
 class Unsettled(NamedTuple):
@@ -50,6 +54,8 @@ class Unsettled(NamedTuple):
     held: set[int]
     #: Those of them that can reach one of some others, including these.
     leading_to: Callable[[Iterable[int]], set[int]]
+    #: Those of them in which a property is required and false, as this function says of a state.
+    failing: Callable[[Property, Callable[[ClusterState], bool]], set[int]]
     state: Callable[[int], ClusterState]
     #: A state that no property can tell from the one with this number.
     alike: Callable[[int], ClusterState]
@@ -93,8 +99,11 @@ def find_unsettled(
     def leading(targets: Iterable[int]) -> set[int]:
         return numbers & leading_to(targets, before)
 
+    def failing(prop: Property, is_false: Callable[[ClusterState], bool]) -> set[int]:
+        return {at for at in numbers if is_false(states[at])}
+
     state_at = states.__getitem__
-    return Unsettled(numbers, held & numbers, leading, state_at, state_at, path, look)
+    return Unsettled(numbers, held & numbers, leading, failing, state_at, state_at, path, look)
 
 
 def judge_unsettled(
@@ -143,7 +152,7 @@ class _Judgement:
         graph = self._graph
         monitor = self._goal.monitor
         name = self._goal.prop.name
-        failing = {at for at in graph.numbers if self._is_false(graph.alike(at))}
+        failing = graph.failing(self._goal.prop, self._is_false)
         if not failing:
             monitor.judged.add(name)
             return None
@@ -227,7 +236,7 @@ class _Judgement:
     def _sample(self, numbers: Collection[int]) -> Iterable[int]:
         """The latest states that a property can tell apart, from each fault state in turn."""
         by_world: dict[World, dict[tuple[object, ...], int]] = defaultdict(dict)
-        for at in sorted(numbers, reverse=True):
+        for at in sorted(numbers, reverse=True)[:: len(numbers) // _SAMPLED_STATES + 1]:
             state = self._graph.alike(at)
             by_world[state.world].setdefault(state.locals, at)
         turns = zip_longest(*(each.values() for each in by_world.values()))

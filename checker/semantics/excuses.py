@@ -54,7 +54,7 @@ def _excused(prop: Property, name: str, excuse: "DeclaredExcuse") -> Property:
 
     @wraps(prop.function)
     def holds(views: Views, *others: Any) -> bool | str:
-        seen = _observation(prop, views, others)
+        seen = observation(prop, views, others)
         try:
             value = seen.value_of(prop)
         except Exception:
@@ -64,7 +64,7 @@ def _excused(prop: Property, name: str, excuse: "DeclaredExcuse") -> Property:
             raise
         return value is True or excuse.applies(seen) or value
 
-    return _taking_world(excused, holds)
+    return taking_world(excused, holds)
 
 
 def _precondition(about: Property | None, excuse: "DeclaredExcuse") -> Property:
@@ -74,14 +74,14 @@ def _precondition(about: Property | None, excuse: "DeclaredExcuse") -> Property:
 
     @wraps(given.function)
     def is_tested(views: Views, *others: Any) -> bool | str:
-        seen = _observation(given, views, others)
+        seen = observation(given, views, others)
         return not excuse.may_apply(seen.world) and seen.value_of(given)
 
     described = attrs.evolve(given, sentence=f"{about.sentence} {sentence}" if about else sentence)
-    return _taking_world(described, is_tested)
+    return taking_world(described, is_tested)
 
 
-def _taking_world(prop: Property, function: Callable[..., bool | str]) -> Property:
+def taking_world(prop: Property, function: Callable[..., bool | str]) -> Property:
     """A property with another function, which takes all views and, last, the faults."""
     words: tuple[Word, ...] = ("messages", "world") if "messages" in prop.words else ("world",)
     return attrs.evolve(
@@ -89,7 +89,7 @@ def _taking_world(prop: Property, function: Callable[..., bool | str]) -> Proper
     )
 
 
-def _observation(prop: Property, views: Views, others: tuple[Any, ...]) -> Observation:
+def observation(prop: Property, views: Views, others: tuple[Any, ...]) -> Observation:
     """The arguments of such a function."""
     messages = others[-2] if "messages" in prop.words else ()
     return Observation(views, others[: prop.histories], messages, others[-1])

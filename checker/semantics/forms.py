@@ -8,6 +8,7 @@ from collections.abc import Mapping
 import attrs
 
 from splitbrain.semantics.excuses import MajorityExcuse, as_declared, with_majority
+from splitbrain.semantics.running_nodes import MetByRunningNodes, by_running_nodes
 from splitbrain.spec.majority import SUFFIX, asks_for_progress
 from splitbrain.spec.properties import REACHABLE_SUFFIX, Property
 from splitbrain.spec.protocol import Protocol
@@ -63,6 +64,8 @@ def same_form(prop: Property, declared: Property, protocol: Protocol) -> Propert
     if prop.origin is None:
         return declared
     origin = same_form(prop.origin, declared, protocol)
+    if isinstance(prop.function, MetByRunningNodes):
+        return by_running_nodes(origin, protocol)
     if prop.tests_retries:
         return stays_reachable(origin)
     if isinstance(prop.excuse, MajorityExcuse):

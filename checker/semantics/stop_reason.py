@@ -9,7 +9,8 @@ import attrs
 #: disk: a write failed. cluster: a host was lost. Three kinds only prevent a verdict. bounds: a state
 #: constraint was exceeded. sharded: the whole graph is unavailable. held: a limit or bound truncates a
 #: run that liveness depends on. large: a reduced search takes over, so no report has this kind.
-#: recurring: a property fails again and again in a run that never settles. paused: a deep check tries other scopes first.
+#: recurring: a property fails again and again in a run that never settles.
+#: paused: a deep check tries other scopes first.
 #: epochs: a run that never settles has no cycle, because its epochs keep growing.
 Kind = Literal[
     "time",

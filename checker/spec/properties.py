@@ -233,8 +233,10 @@ class Property:
 
     @property
     def tests_retries(self) -> bool:
-        """Whether it is the form `NAME_stays_reachable` of its origin."""
-        return self.origin is not None and self.name == self.origin.name + REACHABLE_SUFFIX
+        """Whether it is the form `NAME_stays_reachable`, or is derived from that form."""
+        if self.origin is None:
+            return False
+        return self.origin.tests_retries or self.name == self.origin.name + REACHABLE_SUFFIX
 
     @property
     def triggers(self) -> Fields:

@@ -1,8 +1,9 @@
 """Compiled: finds the states that can reach quiescence, for `splitbrain.search.settling`."""
 
 from splitbrain.table.encoding.schema import Tables
-from splitbrain.table.kernels.fields import any_differs, unpack_field, unpack_visible
-from splitbrain.table.kernels.records import Expansions, Keys, Shard, Successors
+from splitbrain.table.kernels.evaluate import state_word
+from splitbrain.table.kernels.fields import any_differs, field, unpack_field, unpack_visible
+from splitbrain.table.kernels.records import Expansions, Keys, Scratch, Shard, Successors
 from splitbrain.table.kernels.sights import within_bounds
 from splitbrain.table.kernels.visited_set import find_slot, home_slot, number_in
 from splitbrain.table.native.kernel import kernel
@@ -15,6 +16,9 @@ from splitbrain.table.native.record import (
     Int64_2D,
     Record,
 )
+
+#: The marks of `mark_failing`.
+FALSE, UNKNOWN = 1, 2
 
 
 class Escapes(Record):
@@ -118,3 +122,29 @@ def spread_escapes(escapes: Escapes, stack: Int32_1D) -> None:
                 stack[top] = before
                 top += 1
             at = escapes.links[at, 1]
+
+
+@kernel
+def mark_failing(
+    tables: Tables,
+    scratch: Scratch,
+    rows: Int64_2D,
+    free: Int8_1D,
+    bit: int,
+    healed: int,
+    marks: Int8_1D,
+) -> None:
+    """Mark the states that are not free, and in which an `@at_rest` property may be false.
+
+    Args:
+        bit: The property's result bit.
+        healed: Whether it applies only without a partition.
+    """
+    for at in range(free.shape[0]):
+        if free[at] or (healed and tables.calm[field(tables, rows, at, tables.n)] == 0):
+            continue
+        word = state_word(tables, scratch, rows, at)
+        if word < 0:
+            marks[at] = UNKNOWN
+        elif word & bit:
+            marks[at] = FALSE

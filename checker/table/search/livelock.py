@@ -13,6 +13,7 @@ from splitbrain.search.livelock import Livelock, Unsought
 from splitbrain.search.settling import Unsettled, find_unsettled, judge_unsettled
 from splitbrain.semantics.state import ClusterState
 from splitbrain.semantics.watchdog import Stopped
+from splitbrain.spec.properties import Property
 from splitbrain.table.kernels import escapes
 from splitbrain.table.native.buffer import Block
 from splitbrain.table.search.base import TableSearch, Workspace
@@ -21,8 +22,6 @@ from splitbrain.table.search.expansion import ChunkExpansion
 
 #: The number of a link has 31 bits.
 _MOST_LINKS = 1 << 31
-#: Translates the marks of `Escapes.free` to 1 for the states that are not free.
-_NOT_FREE = bytes([1]) + bytes(255)
 
 
 def find_livelock(search: TableSearch) -> Livelock | Unsought | None:
@@ -38,13 +37,15 @@ def find_livelock(search: TableSearch) -> Livelock | Unsought | None:
 def _find_compiled(search: TableSearch) -> Unsettled:
     workspace = search.workspace
     marks = _escapes(search)
-    numbers = _not_free(marks.free)
+    numbers = _marked(marks.free, 0)
+    alike = _representatives(workspace)
     return Unsettled(
         numbers,
-        set(filter(bytes(marks.held.flat).__getitem__, numbers)),
+        numbers and numbers & _marked(marks.held, 1),
         partial(_leading_to, marks, numbers),
+        partial(_failing, workspace, marks.free, alike),
         partial(_state, workspace),
-        _representatives(workspace),
+        alike,
         workspace.run_finder.run_to,
         partial(_look, workspace),
     )
@@ -100,11 +101,34 @@ def _look(workspace: Workspace) -> None:
         raise Stopped(stopped)
 
 
-def _not_free(free: Block) -> set[int]:
-    found = bytes(free.flat)
-    if 0 not in found:
+def _marked(marks: Block, mark: int) -> set[int]:
+    """The numbers of the states with this mark."""
+    found = bytes(marks.flat)
+    if mark not in found:
         return set()
-    return set(compress(range(len(found)), found.translate(_NOT_FREE)))
+    is_marked = found.translate(bytes(each == mark for each in range(256)))
+    return set(compress(range(len(found)), is_marked))
+
+
+def _failing(
+    workspace: Workspace,
+    free: Block,
+    alike: Callable[[int], ClusterState],
+    prop: Property,
+    is_false: Callable[[ClusterState], bool],
+) -> set[int]:
+    """See `Unsettled`."""
+    marks = Block("int8", len(free))
+    escapes.mark_failing(
+        workspace.tables.storage.arrays, workspace.workers[0].scratch, workspace.store.rows, free,
+        workspace.evaluation.bit_of(prop), int(prop.healed), marks,
+    )  # fmt: skip
+    false = _marked(marks, escapes.FALSE)
+    unknown = _marked(marks, escapes.UNKNOWN)
+    if prop.excuse and workspace.system.environment.budget.failed_disks:
+        # The tables lack the exemptions for failed disks.
+        false, unknown = set(), false | unknown
+    return false | {at for at in unknown if is_false(alike(at))}
 
 
 def _leading_to(marks: escapes.Escapes, numbers: set[int], targets: Iterable[int]) -> set[int]:
@@ -115,7 +139,7 @@ def _leading_to(marks: escapes.Escapes, numbers: set[int], targets: Iterable[int
     for at in targets:
         free.flat[at] = 1
     escapes.spread_escapes(marks.replace(free=free), Block("int32", size))
-    return numbers - _not_free(free)
+    return numbers - _marked(free, 0)
 
 
 def _state(workspace: Workspace, at: int) -> ClusterState:

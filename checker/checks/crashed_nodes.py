@@ -1,0 +1,70 @@
+"""Withdraws "holds" from a goal that only a crashed node meets; see `semantics/running_nodes.py`.
+
+The second search has the stricter form of each goal. The first has the goal as it is written, so a
+violation never rests on that form.
+"""
+
+from collections.abc import Callable
+
+import attrs
+
+from splitbrain.checks.plan import Plan
+from splitbrain.checks.report import Report, Result
+from splitbrain.search.monitor import Verdict
+from splitbrain.semantics.running_nodes import by_running_nodes, hides_crash
+from splitbrain.spec.majority import asks_for_progress
+
+
+def without_crashed_nodes(plan: Plan, report: Report, search: Callable[[Plan], Report]) -> Report:
+    """The report, in which a goal holds only if the running nodes meet it."""
+    budget = plan.environment.budget
+    goals = [each.property for each in report.results if _may_need_crashed_node(each)]
+    if not (goals and (budget.has_crashes or budget.rollouts)):
+        return report
+    classes = _views_that_hide_crashes(report)
+    if not classes:
+        return report
+    forms = tuple(by_running_nodes(prop, plan.protocol) for prop in goals)
+    # The checkpoint and the cached tables belong to the first search.
+    options = {"until": "decided", "checkpoints": None, "cache": False}
+    again = search(attrs.evolve(plan, properties=forms).searched(**options))
+    report.tally.add(again.tally)
+    reason = (
+        "it is true only because of a crashed node, whose view cannot show that it is down: add the"
+        f" field `up: bool = True` to {classes[0]}, and test `up` wherever a node must be running"
+    )
+    exploration = report.exploration
+    stopped = again.exploration.stopped
+    if again.exploration.interrupted:
+        exploration = attrs.evolve(exploration, stopped=stopped)
+    if stopped and stopped.kind != "decided":
+        reason = f"a crashed node may be what meets it, and the search for that ended ({stopped})"
+    confirmed = {each.property.origin for each in again.results if each.verdict is Verdict.HOLDS}
+    results = tuple(
+        Result(each.property, Verdict.UNDETERMINED, reason, None)
+        if each.property in goals and each.property not in confirmed
+        else each
+        for each in report.results
+    )
+    seconds = report.seconds + again.seconds
+    return attrs.evolve(report, results=results, exploration=exploration, seconds=seconds)
+
+
+def _may_need_crashed_node(result: Result) -> bool:
+    prop = result.property
+    if result.verdict is not Verdict.HOLDS or prop.declared.blind:
+        return False
+    if prop.kind == "reachable":
+        return bool(result.run and result.run[-1][1].world.down)
+    # What is true of each node or pair is true of fewer.
+    return asks_for_progress(prop) and prop.declared.over == "cluster"
+
+
+def _views_that_hide_crashes(report: Report) -> list[str]:
+    """The names of their classes."""
+    model = report.system.model_cache
+    seen = model.views_by_process()
+    # A search with stored tables may have computed no view.
+    views = [model.view(local) for local in model.beginnings.locals()]
+    views += [view for id in model.ids for view in seen.get(id, ())]
+    return [*dict.fromkeys(type(view).__name__ for view in views if hides_crash(view))]
