@@ -2,9 +2,9 @@
 
 For example, `splitbrain check raft` finds its model by an entry point, and `splitbrain check
 election.py` by a file. `registry.py` does both, and `source_import.py` imports the file.
-`expressions.py` compiles the invariants of the command line with `expression_guards.py`, and `scope.py`
-knows which options can affect a model. `source.py` reads a model's syntax trees for `lint.py` and the
-guards.
+`expressions.py` compiles the invariants of the command line with `expression_guards.py`, and
+`constant_conditions.py` refuses those that a constant decides. `scope.py` knows which options can
+affect a model. `source.py` reads a model's syntax trees for `lint.py` and the guards.
 
 **Sending a model to another process.** The workers of a hunt or a deep check get their model through
 `job_process.py`, which uses `transfer.py`. A worker imports the model's modules again, so its copy can

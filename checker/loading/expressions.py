@@ -15,6 +15,7 @@ from typing import Any
 import attrs
 
 from splitbrain.errors import UsageError, did_you_mean
+from splitbrain.loading.constant_conditions import ConstantConditions
 from splitbrain.loading.expression_guards import GuardInserter, guard_variables
 from splitbrain.loading.text_comparisons import TextCheck, compared_literals, names_beside_text
 from splitbrain.spec.properties import Property, make_property
@@ -86,7 +87,7 @@ def _is_part(node: ast.expr, parts: Collection[str]) -> bool:
 
 
 def check_names(prop: Property, model: Protocol, views: Sequence[Any]) -> None:
-    """Raise UsageError for an unknown name, or for a part that always counts as true.
+    """Raise UsageError for an unknown name, or for a condition that a constant decides.
 
     Args:
         views: Those of some state.
@@ -109,8 +110,8 @@ def check_names(prop: Property, model: Protocol, views: Sequence[Any]) -> None:
         if not any(hasattr(view, read.attr) for view in views):
             meant = did_you_mean(read.attr, fields)
             raise _error(prop.expression, f"no view has `{read.attr}`{meant}: {listing}")
-    for part in _unreduced_loops(tree):
-        problem = f"`{ast.unparse(part)}` is no truth value: put it into all() or any()"
+    conditions = ConstantConditions(NODES, [*_bound_names(tree)], _view_names(tree))
+    if problem := next(conditions.problems(tree), ""):
         raise _error(prop.expression, problem)
 
 
@@ -164,31 +165,21 @@ def _bound_names(tree: ast.expr) -> Iterator[str]:
             yield node.id
 
 
-def _view_reads(tree: ast.expr) -> Iterator[ast.Attribute]:
-    """The attributes that are read from a view, as in `nodes[0].x` or `n.x for n in nodes`."""
+def _view_names(tree: ast.expr) -> set[str]:
+    """The variables that always hold a view."""
     loops = [node for node in ast.walk(tree) if isinstance(node, ast.comprehension)]
     over_nodes = [ast.unparse(loop.target) for loop in loops if ast.unparse(loop.iter) == NODES]
     bound = [*_bound_names(tree)]
     # A name that is also bound elsewhere may hold anything.
-    names = {name for name in over_nodes if over_nodes.count(name) == bound.count(name)}
+    return {name for name in over_nodes if over_nodes.count(name) == bound.count(name)}
+
+
+def _view_reads(tree: ast.expr) -> Iterator[ast.Attribute]:
+    """The attributes that are read from a view, as in `nodes[0].x` or `n.x for n in nodes`."""
+    names = _view_names(tree)
     for node in ast.walk(tree):
         match node:
             case ast.Attribute(value=ast.Name(id=name)) if name in names:
                 yield node
             case ast.Attribute(value=ast.Subscript(value=ast.Name(id=name))) if name == NODES:
                 yield node
-
-
-def _unreduced_loops(tree: ast.expr) -> Iterator[ast.expr]:
-    """The generators that stand for a condition, and the lists that are the items of all() or any()."""
-    for node in ast.walk(tree):
-        match node:
-            case ast.Call(ast.Name("all" | "any"), [ast.GeneratorExp(item) | ast.ListComp(item)]):
-                if isinstance(item, ast.GeneratorExp | ast.ListComp):
-                    yield item
-            case ast.BoolOp(values=conditions) | ast.comprehension(ifs=conditions):
-                yield from (each for each in conditions if isinstance(each, ast.GeneratorExp))
-            case ast.UnaryOp(operand=ast.GeneratorExp() as loop):
-                yield loop
-            case ast.IfExp(test=ast.GeneratorExp() as loop):
-                yield loop
