@@ -30,8 +30,7 @@ from splitbrain.deep.ledger import Effort
 from splitbrain.deep.progress import BASE_ACTIVITY, DeepListener
 from splitbrain.deep.schedule import deep_table
 from splitbrain.deep.space import Space, TrialScope
-from splitbrain.deep.strict_trials import run_trial
-from splitbrain.deep.trials import Resources, Trial, TrialOutcome, result_of
+from splitbrain.deep.trials import Resources, Trial, TrialOutcome, result_of, run_trial
 from splitbrain.deep.wording import failure_text
 from splitbrain.errors import SplitbrainError
 from splitbrain.loading.registry import Model, find, installed

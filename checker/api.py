@@ -197,10 +197,10 @@ class CheckReport:
     def _raise_violation(self) -> None:
         if self.verdict is Verdict.VIOLATED:
             from splitbrain.checks.assumptions import NO_DETECTOR
-            from splitbrain.checks.diagnosis.outages import outage_exemption
+            from splitbrain.checks.diagnosis.outages import outage_remarks
 
             trace = trace_text(next(iter(self.traces.values())))
-            advice = [*outage_exemption(self.report, self.report.decisive[0])]
+            advice = outage_remarks([(self.report, self.report.decisive[0])])
             if self.report.plan.lacks_detector:
                 advice.append(NO_DETECTOR.sentence)
             raise AssertionError("\n".join([trace, *advice]))

@@ -25,7 +25,7 @@ This is how the package gets there:
    invariants. When the trial violates `one_leader`, `shrinking.py` finds the minimal scope of that run,
    and the ledger keeps the run as a `DeepFinding`.
 6. `rows.py` grades each row, and `table.py` gives the verdict. `wording.py` describes the rows,
-   `coverage.py` says what a pass has shown, and `next_steps.py` gives the advice after a failure.
+   `coverage.py` says what a pass has shown, and `next_steps.py` points to the manual after a failure.
 
 **The stages.** `exhaustive.py` has the stages that search breadth first. `points.py` gives their
 scopes, and `point_searches.py` enters their results in the rows. `walks.py` and `episodes.py` hunt in
@@ -41,13 +41,13 @@ vote. A run without progress may then have a working majority of the servers, bu
 processes. That run is only a doubt, and the search is repeated for a run that fails whichever roles
 vote. A goal that a bound `limit=` leaves open is a doubt too; see `retries.py`.
 
-**Majorities.** A deep check first requires an undeclared property in every run. It reports the first
-failure without a majority, and exempts later failures without a majority. `majority_guess.py` explains
-and controls this, with the rules of `excuses.py`. `strict_trials.py` is its part in the workers.
+**Majorities.** A deep check takes a property as it is written, so a property without `holds=` is
+required in every run. `excuses.py` applies the `holds=` of the shipped properties, which a plain check
+ignores. `voter_guess.py` repeats the searches whose result depends on which roles vote.
 
 A new kind of fault needs a row in `faults.py`.
 
-A pass rests on `claim.py`, `scope_claims.py`, `excuses.py`, `majority_guess.py`, `strict_trials.py`,
+A pass rests on `claim.py`, `scope_claims.py`, `excuses.py`, `voter_guess.py`,
 `requiredness.py`, `space.py:spent_scope`, `shrinking.py:limit_in`, `findings.py:prevents_pass`,
 `finding_log.py:add_failure` and `trial_log.py:record`. Outside this package, it rests on
 `spec/majority.py`, `semantics/excuses.py`, `semantics/conflicts.py`, `loading/fingerprint.py` and

@@ -104,7 +104,7 @@ class DeepReport:
             if not violation.limit:
                 lines += [violation.command, trace_text(violation.trace)]
         lines += next_steps(self._table)
-        lines += dict.fromkeys(each.advice(self._table.space) for each in self._table.failures)
+        lines += dict.fromkeys(each.loss_remark for each in self._table.failures)
         raise AssertionError("\n".join(filter(None, lines)))
 
 

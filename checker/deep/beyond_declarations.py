@@ -1,8 +1,8 @@
 """Shows a failing run that each declaration of the model rules out.
 
-The report advises `links="reliable"`, `crash_mode="clean"`, `holds=` and `limits=`, and an author may
-paste such a declaration over a real bug. This stage searches without the declaration, so that the
-failing run stays in the report as a known limit.
+A declaration such as `links="reliable"`, `crash_mode="clean"`, `holds=` or `limits=` can hide a real
+bug. This stage searches without the declaration, so that the failing run stays in the report as a known
+limit.
 """
 
 from collections.abc import Iterator

@@ -62,7 +62,7 @@ class _Limit(NamedTuple):
         return all(condition.is_met(plan) for condition in self.conditions)
 
 
-def needs_restart(name: str) -> bool:
+def _needs_restart(name: str) -> bool:
     """Whether the fault of this name contradicts crash-stop."""
     return "restarts" in _FAULTS[name].changes
 
@@ -82,13 +82,7 @@ class FaultClaim:
     The constructor raises ModelError if the model's `@tolerates` is invalid.
     """
 
-    def __init__(self, space: Space, failure_model: str = "") -> None:
-        """Read the model's `@tolerates`.
-
-        Args:
-            failure_model: A failure model, such as "crash-stop", to assume instead of the declared
-                model.
-        """
+    def __init__(self, space: Space) -> None:
         self._space = space
         self._base = space.plan(TrialScope())
         self._owner, tolerance = declared_tolerance(space.model.protocol)
@@ -100,11 +94,11 @@ class FaultClaim:
         for name in tolerance.faults:
             if name not in _FAULTS:
                 raise self._unknown("fault", name, [*_FAULTS, *FAILURE_MODELS])
-            if tolerance.failure_model == CRASH_STOP and needs_restart(name):
+            if tolerance.failure_model == CRASH_STOP and _needs_restart(name):
                 raise self._error(
                     f'{name} needs a restart, which {CRASH_STOP} rules out: write "{CRASH_RECOVERY}"'
                 )
-        self._failure_model = failure_model or tolerance.failure_model
+        self._failure_model = tolerance.failure_model
         self._withdrawn = _withdrawn_faults(self._failure_model, tolerance.faults)
         for name in tolerance.properties:
             if name not in self._known_properties and self._is_own():

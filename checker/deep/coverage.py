@@ -9,7 +9,7 @@ from splitbrain.checks.link_caveats import loss_caveats
 from splitbrain.checks.plan import Plan
 from splitbrain.deep.excuses import can_be_excused
 from splitbrain.deep.faults import FAULTS
-from splitbrain.deep.rows import BASE, COMBINATIONS, NO_MAJORITY, DeepRow
+from splitbrain.deep.rows import BASE, COMBINATIONS, DeepRow
 from splitbrain.deep.space import Space, TrialScope
 from splitbrain.deep.variations import OWN_FAULTS, is_lowered
 from splitbrain.deep.wording import TEXT_WORDS, RowWords, changes_in, cluster_text, has_faults
@@ -57,25 +57,21 @@ def coverage(
 
 
 def _relevant(rows: Sequence[DeepRow]) -> list[DeepRow]:
-    rows = [row for row in rows if row.name not in (BASE, NO_MAJORITY)]
+    rows = [row for row in rows if row.name != BASE]
     # An unclaimed fault without a failure has no part in the verdict.
     return [row for row in rows if row.is_claimed or row.grade in (Grade.LIMIT, Grade.ERROR)]
 
 
 def caveats(
-    plan: Plan,
-    properties: Sequence[Property],
-    weakened: Sequence[Property],
-    limited: Collection[str],
+    plan: Plan, properties: Sequence[Property], limited: Collection[str]
 ) -> Iterator[Assumption]:
     """List what a pass does not show.
 
     Args:
-        weakened: The properties that a search may have excused.
         limited: The handlers whose bound `limit=` has cut a run short.
     """
     quorum = Quorum.of(plan.protocol)
-    excused = [prop.name for prop in weakened if can_be_excused(plan, prop)]
+    excused = [prop.name for prop in properties if can_be_excused(plan, prop)]
     if excused and quorum.groups:
         beyond = f" and beyond {amount(quorum.crashes, 'crashes')}" if quorum.crashes else ""
         yield Assumption("assumes", f"without a majority{beyond}, {listed(excused)} may fail")

@@ -1,11 +1,10 @@
-"""Beyond the base scope, a property without a declaration is required only while a majority works.
+"""Beyond the base scope, a shipped property that needs a majority is required only while one works.
 
-This module gives a property the form `NAME_with_majority`, and decides whether that form would excuse a
-run. `majority_guess.py` decides when a trial uses which form.
+This module gives such a property the form `NAME_with_majority`. Every other property is searched as it
+is written. `voter_guess.py` decides whose majority counts in a trial.
 """
 
 from collections.abc import Sequence
-from typing import NamedTuple
 
 import attrs
 
@@ -16,87 +15,44 @@ from splitbrain.deep.space import Space, TrialScope
 from splitbrain.search.monitor import Monitor
 from splitbrain.semantics.environment import Budget
 from splitbrain.semantics.excuses import needs_majority_when_deep, with_majority
-from splitbrain.spec.majority import SUFFIX, Quorum, VoterGroup, asks_for_progress, declared_name
+from splitbrain.spec.majority import SUFFIX, Quorum, VoterGroup, declared_name
 from splitbrain.spec.properties import Property
 from splitbrain.spec.protocol import Protocol
 from splitbrain.spec.tolerance import declared_tolerance
 from splitbrain.traces.faults import Effect, budgets_with
 
-UNDECLARED = "No majority works then, and the property does not say whether it needs one."
-
-
-class MajorityRule(NamedTuple):
-    """Says which runs without a majority a search excuses. `MajorityGuess` chooses the rule.
-
-    By default, a search excuses every property that may need a majority, in the runs in which the
-    guessed voters lack a majority.
-    """
-
-    #: The properties that the search requires without a majority too.
-    strict: tuple[str, ...] = ()
-    #: Whether the search excuses a run if any choice of voters lacks a majority in that run.
-    for_any_voters: bool = False
-
-    def without_strict(self) -> "MajorityRule":
-        """A copy of this rule in which no property is strict."""
-        return self._replace(strict=())
-
-    def judge(
-        self, space: Space, scope: TrialScope, report: Report, result: Result
-    ) -> "MajorityJudgement":
-        """Decide how the failing run of a search with this rule depends on a majority."""
-        is_strict = declared_name(result.property) in self.strict
-        return MajorityJudgement(
-            is_excused=is_strict and _is_excused(space, scope, report, result, USUAL_RULE),
-            depends_on_voters=_is_excused(space, scope, report, result, ANY_VOTERS),
-        )
-
-
-USUAL_RULE = MajorityRule()
-ANY_VOTERS = MajorityRule(for_any_voters=True)
-
-
-class MajorityJudgement(NamedTuple):
-    """How a failing run depends on a majority."""
-
-    #: Whether the property was strict, and fails only because no majority works.
-    is_excused: bool
-    #: Whether some choice of voters would excuse the run.
-    depends_on_voters: bool
-
 
 def excusing(
-    space: Space, scope: TrialScope, names: Sequence[str], rule: MajorityRule = USUAL_RULE
+    space: Space, scope: TrialScope, names: Sequence[str], *, for_any_voters: bool = False
 ) -> Plan:
-    """The plan of a scope, with the named properties in the forms that the rule gives them.
+    """The plan of a scope, with the named properties in the forms that a deep check searches.
 
     A property gets the form `NAME_with_majority` only if the faults of the scope can remove a majority.
+
+    Args:
+        for_any_voters: Whether that form excuses a run in which any choice of voters lacks a majority.
     """
     plan = space.plan(scope, names)
     protocol = plan.protocol
-    quorum = Quorum.of_any_voters(protocol) if rule.for_any_voters else Quorum.of(protocol)
+    quorum = Quorum.of_any_voters(protocol) if for_any_voters else Quorum.of(protocol)
     quorum = _for_size(space, protocol, quorum)
     if scope == TrialScope() or _has_only_crashes(plan, quorum.crashes):
         return plan
     if not any(_may_be_lost(group, plan) for group in quorum.groups):
         return plan
     properties = [
-        with_majority(prop, protocol, quorum)
-        if can_be_excused(plan, prop) and prop.name not in rule.strict
-        else prop
+        with_majority(prop, protocol, quorum) if can_be_excused(plan, prop) else prop
         for prop in plan.properties
     ]
     return attrs.evolve(plan, properties=tuple(properties))
 
 
-def _is_excused(
-    space: Space, scope: TrialScope, report: Report, result: Result, rule: MajorityRule
-) -> bool:
-    """Whether a search with this rule would have excused the failing run of a result."""
+def depends_on_voters(space: Space, scope: TrialScope, report: Report, result: Result) -> bool:
+    """Whether some choice of voters would excuse the failing run of a result."""
     if not (result.run and can_be_excused(report.plan, result.property.declared)):
         return False
     name = declared_name(result.property)
-    [prop] = excusing(space, scope, [name], rule).properties
+    [prop] = excusing(space, scope, [name], for_any_voters=True).properties
     # A model may build its properties anew for each instance.
     prop = attrs.evolve(prop, folds=result.property.folds)
     system = result.system or report.system
@@ -115,12 +71,7 @@ def can_be_excused(plan: Plan, prop: Property) -> bool:
     # In a command, the name of that form would select the model's own property of the same name.
     if any(each.name == prop.name + SUFFIX for each in plan.protocol.properties):
         return False
-    return asks_for_progress(prop) and (prop.holds is None or needs_majority_when_deep(prop))
-
-
-def is_undeclared(plan: Plan, prop: Property) -> bool:
-    """Whether only a guess says that a property needs a majority."""
-    return prop.holds is None and can_be_excused(plan, prop)
+    return needs_majority_when_deep(prop)
 
 
 def _for_size(space: Space, protocol: Protocol, quorum: Quorum) -> Quorum:

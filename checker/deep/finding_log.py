@@ -100,10 +100,10 @@ class FindingLog:
             name: The property whose run is wanted, or "" to record only an error.
         """
         error = result.reason if result.outcome is TrialOutcome.ERROR else ""
-        trial = trial._replace(majority=result.majority)
+        trial = trial._replace(for_any_voters=result.for_any_voters)
         finding = self._shrinker.finding_of(trial) if name else None
         if finding:
-            finding = self._keep(finding) if finding.is_suspected else self.shrink_and_add(finding)
+            finding = self._keep(finding) if finding.is_suspected else self._shrink_and_add(finding)
         elif name and not self._runner.is_interrupted:
             error = f"a search violated {name}, but that did not repeat"
         if error:
@@ -118,7 +118,7 @@ class FindingLog:
             self.add_failure(self._rows.combinations, *self._shrinker.errors.pop())
         return finding
 
-    def shrink_and_add(self, finding: DeepFinding) -> DeepFinding:
+    def _shrink_and_add(self, finding: DeepFinding) -> DeepFinding:
         """Record a finding in its minimal scope. Returns an earlier finding if that covers it."""
         progress = self._progress
         activity = progress.activity

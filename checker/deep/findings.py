@@ -3,7 +3,6 @@
 import attrs
 
 from splitbrain.checks.report import Report, Result
-from splitbrain.deep.excuses import MajorityRule
 from splitbrain.deep.faults import FAULTS, total
 from splitbrain.deep.space import BUDGETS, Changes, Space, TrialScope
 from splitbrain.deep.trials import Trial
@@ -12,6 +11,10 @@ from splitbrain.search.failure import NO_FAILURE
 from splitbrain.semantics.outages import MESSAGE_LOST
 from splitbrain.spec.majority import asks_for_progress, declared_name
 from splitbrain.traces.scope import listed
+
+_LOSSES_SECTION = (
+    'The manual says when that can happen: "Lost messages" in docs/authors/deep-check.md.'
+)
 
 
 @attrs.define(eq=False)
@@ -35,9 +38,6 @@ class DeepFinding:
     needs_lower_bounds: bool = False
     #: Whether the run would be excused if other roles were the voters.
     depends_on_voters: bool = False
-    #: Whether the run fails only for lack of a majority, and the property does not say whether it needs
-    #: a majority.
-    is_excused: bool = False
 
     @property
     def is_suspected(self) -> bool:
@@ -76,16 +76,6 @@ class DeepFinding:
         undetermined.
         """
         return not (self.limit or (self.is_suspected and self.depends_on_voters))
-
-    @property
-    def majority_rule(self) -> MajorityRule:
-        """The rule for the searches that shrink this finding.
-
-        An excused finding needs its property to stay strict, or no search would find it again. A
-        failure is sought for any voters, because it must not shrink to a doubt.
-        """
-        strict = (self.name,) if self.is_excused else ()
-        return MajorityRule(strict, for_any_voters=self.is_failure)
 
     @property
     def name(self) -> str:
@@ -129,36 +119,13 @@ class DeepFinding:
         rules = [name for name, _ in self.scope.rules if name not in BUDGETS]
         return all(getattr(own, name) == getattr(other, name) for name in rules)
 
-    def advice(self, space: Space) -> str:
-        """The advice for a run that loses a message in an outage, or "" for any other run.
-
-        The advice says how to declare that such messages arrive.
-        """
+    @property
+    def loss_remark(self) -> str:
+        """Says that a run within the claim loses a message in an outage; "" for any other run."""
         run = self.result.run or ()
-        losses = [action for action, _ in run[1:] if action.kind == MESSAGE_LOST]
-        if not losses or self.limit:
+        if self.limit or all(action.kind != MESSAGE_LOST for action, _ in run[1:]):
             return ""
-        condition = "The failing run loses a message. If the transport resends it until it arrives"
-        rule = "links"
-        word = "reliable"
-        # No transport resends for a node that stays down.
-        senders = {action.envelope.src for action in losses}
-        _, last = run[-1]
-        if self.report.plan.environment.has_abrupt_crashes and senders <= last.world.crashed():
-            condition = (
-                "The failing run loses a message of a crashed node. If the algorithm may assume"
-                " that whatever was sent arrives"
-            )
-            rule = "crash_mode"
-            word = "clean"
-        if rule in space.rules:
-            return ""
-        if space.protocol.world() is None:
-            return (
-                f"{condition}, import Environment from splitbrain, and write in the model:"
-                f' environment = Environment({rule}="{word}")'
-            )
-        return f'{condition}, write in the model\'s Environment: {rule}="{word}"'
+        return f"The failing run loses a message. {_LOSSES_SECTION}"
 
     def command(self, space: Space) -> str:
         """The command of a plain check that finds this run again."""

@@ -8,7 +8,6 @@ from splitbrain.checks.grades import Grade
 from splitbrain.checks.report import Report
 from splitbrain.deep.finding_log import FindingLog
 from splitbrain.deep.findings import DeepFinding
-from splitbrain.deep.majority_guess import MajorityGuess
 from splitbrain.deep.progress import DeepListener, Progress
 from splitbrain.deep.row_set import RowSet
 from splitbrain.deep.scope_claims import ScopeClaims
@@ -23,6 +22,7 @@ from splitbrain.deep.trials import (
     TrialSearch,
     evidence_in,
 )
+from splitbrain.deep.voter_guess import VoterGuess
 from splitbrain.deep.work_budget import WorkBudget
 from splitbrain.deep.workers import TrialRunner
 from splitbrain.host.signals import on_interrupt
@@ -58,7 +58,6 @@ class Ledger:
     - `rows` has the rows of the table.
     - `findings` has the failures, the known limits and the doubts.
     - `trials` has the results of the complete trials, and the observations of all trials.
-    - `majority` has the undeclared properties that have not yet needed a majority.
 
     A stage runs a trial, and then records either its failure or its result:
 
@@ -119,9 +118,7 @@ class Ledger:
             self.progress,
             is_short=effort.is_short,
         )
-        self.majority = MajorityGuess(
-            space, self.claims, self.trials, self.findings, shrinker, is_short=effort.is_short
-        )
+        self._voter_guess = VoterGuess(space, self.claims, self.trials, self.findings)
 
     def add_base(self, base: Report) -> None:
         """Record the plain check as the result of the base scope."""
@@ -157,17 +154,16 @@ class Ledger:
             The result, or None if the check is over.
         """
         self.progress.show_decided_rows(self.rows.listed)
-        return self.majority.run(trial, upcoming)
+        return self._voter_guess.run(trial, upcoming)
 
     def add_early_failures(self) -> None:
         """Record the failures of the trials that workers had begun early when the time ran out."""
         if self.findings.has_failure():
             return
         for trial, result in self.runner.early_failures().items():
-            if result.is_excused:
-                self.majority.add_early_excused(trial, result)
-            elif not self.findings.has_failure():
-                result = result._replace(majority=trial.majority)
-                self.trials.record(trial, result)
-                if not self.findings.add_doubt(trial, result):
-                    self.findings.add_failure(self.rows.combinations, trial, result)
+            if self.findings.has_failure():
+                return
+            result = result._replace(for_any_voters=trial.for_any_voters)
+            self.trials.record(trial, result)
+            if not self.findings.add_doubt(trial, result):
+                self.findings.add_failure(self.rows.combinations, trial, result)

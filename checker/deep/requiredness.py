@@ -21,7 +21,7 @@ def never_required(space: Space, trial: Trial, result: TrialResult, budget: str)
     """The properties of a complete search that no state requires once the named budget is spent."""
     if not (budget and result.is_complete):
         return set()
-    plan = excusing(space, trial.scope, trial.properties, result.majority)
+    plan = excusing(space, trial.scope, trial.properties, for_any_voters=result.for_any_voters)
     excuses = {declared_name(prop): prop.excuse for prop in plan.properties if prop.excuse}
     if not excuses:
         return set()

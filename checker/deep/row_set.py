@@ -4,7 +4,7 @@ from functools import cache
 
 from splitbrain.checks.link_caveats import blind_to_loss
 from splitbrain.deep.findings import DeepFinding
-from splitbrain.deep.rows import BASE, COMBINATIONS, NO_MAJORITY, DeepRow
+from splitbrain.deep.rows import BASE, COMBINATIONS, DeepRow
 from splitbrain.deep.scope_claims import ScopeClaims
 from splitbrain.deep.space import Space, TrialScope
 from splitbrain.deep.trials import Trial, TrialResult, Undecided
@@ -117,19 +117,12 @@ class RowSet:
         if not finding.limit or finding.name in self._claims.row_split(variation).unclaimed:
             row.findings.append(finding)
 
-    def final(self, without_majority: list[DeepFinding]) -> list[DeepRow]:
-        """The rows of the table. If the base scope fails, it has only rows with a finding or an error.
-
-        Args:
-            without_majority: The findings for the row "no majority".
-        """
+    def final(self) -> list[DeepRow]:
+        """The rows of the table. If the base scope fails, only rows with a finding or an error."""
         for variation, row in self.by_variation.items():
             split = self._claims.row_split(variation)
             row.is_claimed = bool(split.claimed) or not split.unclaimed
         rows = [*self.listed, self.combinations]
         if self.base.has_violation:
             return [row for row in rows if row.findings or row.error]
-        if without_majority:
-            row = DeepRow(NO_MAJORITY, "no majority", is_claimed=False, findings=without_majority)
-            rows.insert(-1, row)
         return rows

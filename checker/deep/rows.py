@@ -16,7 +16,6 @@ from splitbrain.traces.scope import listed
 BASE = "base"
 COMBINATIONS = "combinations"
 DECLARATIONS = "declarations"
-NO_MAJORITY = "no_majority"
 NOT_SEARCHED = "not searched"
 _FAULT_ACTIONS = {fault.budget: fault.step for fault in FAULTS}
 
@@ -150,7 +149,7 @@ class DeepRow:
             self.full_size = None
             return
         # After a run that may be a violation, no depth is known to be free of violations.
-        has_doubt = result.outcome is TrialOutcome.SUSPECTED or result.majority.for_any_voters
+        has_doubt = result.outcome is TrialOutcome.SUSPECTED or result.for_any_voters
         if has_doubt or not result.states:
             return
         covered = checked.intersection(result.covered)
@@ -232,7 +231,7 @@ class DeepRow:
         if finding and finding.doubt:
             return Grade.UNDETERMINED
         if finding and self.name != COMBINATIONS:
-            return Grade.ERROR if finding.is_error and not finding.is_excused else Grade.LIMIT
+            return Grade.ERROR if finding.is_error else Grade.LIMIT
         if self.held is not None:
             return Grade.HOLDS
         return Grade.SAMPLED if self.sampled else self.problem

@@ -260,7 +260,7 @@ class _Schedule:
 
     def _table(self, base: Report) -> Table:
         ledger = self._ledger
-        rows = ledger.rows.final(ledger.majority.excused_findings)
+        rows = ledger.rows.final()
         observations = ledger.trials.observations
         is_interrupted = ledger.runner.is_interrupted
         table = Table(
@@ -273,15 +273,13 @@ class _Schedule:
             command = self._space.command(livelocks[0].scope, options)
             table.notes.append(f"to see a possible livelock: {command}")
         properties = self._ledger.claims.claim.properties(base.plan)
-        # A property that has never needed a majority has been searched without that assumption.
-        weakened = [prop for prop in properties if not ledger.majority.is_strict(prop.name)]
-        table.caveats += caveats(base.plan, properties, weakened, observations.limited)
+        table.caveats += caveats(base.plan, properties, observations.limited)
         if observations.has_untested_retries:
             table.caveats.append(
                 Assumption("not checked", "in some scopes, a retry that never succeeds")
             )
         if len(rows) > 1:
-            table.notes += majority_notes(base.plan, weakened)
+            table.notes += majority_notes(base.plan, properties)
         table.link_caveats += self._link_caveats(table)
         optional = self._space.optional_properties(base.plan)
         if omitted := [

@@ -14,7 +14,7 @@ from typing import Any
 import attrs
 
 from splitbrain.deep.claim import FaultClaim
-from splitbrain.deep.excuses import UNDECLARED, excusing
+from splitbrain.deep.excuses import depends_on_voters, excusing
 from splitbrain.deep.findings import DeepFinding
 from splitbrain.deep.space import BUDGETS, Space, TrialScope
 from splitbrain.deep.trials import Trial, TrialOutcome, TrialResult, evidence_in
@@ -65,8 +65,6 @@ class Shrinker:
         """The reason why this finding would be a known limit in a scope, or "" if it would not."""
         if scope == TrialScope():
             return ""
-        if finding.is_excused:
-            return UNDECLARED
         if not finding.result.run:
             return self._claim.limit(self._space.plan(scope), finding.name)
         _, last = finding.result.run[-1]
@@ -82,9 +80,7 @@ class Shrinker:
         if result.run and (trial.applies_claim or finding.is_suspected):
             _, last = result.run[-1]
             finding.scope = self._space.spent_scope(trial.scope, last.world.budget, result.property)
-        judgement = trial.majority.judge(self._space, trial.scope, report, result)
-        finding.is_excused = judgement.is_excused
-        finding.depends_on_voters = judgement.depends_on_voters
+        finding.depends_on_voters = depends_on_voters(self._space, trial.scope, report, result)
         finding.limit = self.limit_in(finding.scope, finding)
         finding.needs_lower_bounds = self._needs_lower_bounds(finding)
         return finding
@@ -143,7 +139,7 @@ class Shrinker:
             return False
         if not self._has_property(scope, finding):
             return False
-        plan = excusing(self._space, scope, [finding.name], finding.majority_rule)
+        plan = excusing(self._space, scope, [finding.name], for_any_voters=finding.is_failure)
         system = plan.system()
         start, *moves = finding.result.run
         # A smaller cluster lacks some nodes, whose steps the violation may not need.
@@ -245,7 +241,8 @@ class Shrinker:
                 break
             if (trial.scope, finding.name) in self._complete:
                 continue
-            trial = trial._replace(majority=finding.majority_rule)
+            # A failure must not shrink to a doubt.
+            trial = trial._replace(for_any_voters=finding.is_failure)
             if trial not in self._results:
                 self._results[trial] = self._search(trial, finding)
             found = self._results[trial]
@@ -257,10 +254,10 @@ class Shrinker:
         result = self._runner.run_here(trial, self._runner.resources())
         self.work += result.work
         if result.outcome is TrialOutcome.ERROR or (result.has_exception and not finding.is_error):
-            self.errors.append((trial, result._replace(majority=trial.majority.without_strict())))
+            self.errors.append((trial, result._replace(for_any_voters=trial.for_any_voters)))
         if result.outcome is TrialOutcome.VIOLATED:
             return self.finding_of(trial)
-        if result.is_complete and not result.is_excused:
+        if result.is_complete:
             self.add_complete(trial._replace(properties=(*trial.properties, NO_FAILURE.name)))
         return None
 

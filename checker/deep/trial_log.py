@@ -63,8 +63,6 @@ class TrialLog:
     def run(self, trial: Trial, upcoming: Iterable[Trial] = ()) -> TrialResult | None:
         """Run a trial once, and record its result. Returns None if the check is over.
 
-        An excused result is not recorded, because the caller must repeat its trial.
-
         Args:
             upcoming: The trials that will probably follow; see `TrialRunner.run`.
         """
@@ -78,9 +76,8 @@ class TrialLog:
         if result is None:
             return None
         self._work.spent += result.work
-        result = result._replace(majority=trial.majority)
-        if not result.is_excused:
-            self.record(trial, result)
+        result = result._replace(for_any_voters=trial.for_any_voters)
+        self.record(trial, result)
         return result
 
     def record(self, trial: Trial, result: TrialResult) -> None:

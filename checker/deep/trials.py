@@ -11,7 +11,7 @@ from splitbrain.checks.check import check
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.report import Report, Result
 from splitbrain.deep.claim import FaultClaim
-from splitbrain.deep.excuses import USUAL_RULE, MajorityRule, excusing
+from splitbrain.deep.excuses import depends_on_voters, excusing
 from splitbrain.deep.faults import total
 from splitbrain.deep.retries import open_goals, second_plan, suspects_in, work_beyond_limits
 from splitbrain.deep.space import Space, TrialScope
@@ -64,8 +64,8 @@ class Trial(NamedTuple):
     applies_claim: bool = False
     #: Whether a goal that a bound leaves open gets a second search; see `retries.py`.
     seeks_suspect: bool = False
-    #: Says which runs without a majority the search excuses. The stages leave it to `MajorityGuess`.
-    majority: MajorityRule = USUAL_RULE
+    #: Whether a run must fail whichever roles vote. The stages leave this to `VoterGuess`.
+    for_any_voters: bool = False
     #: Whether a hunt takes only rounds of episodes. Otherwise the hunt takes only walks.
     takes_episodes: bool = False
     #: Whether the search seeks only confirmed violations, because a suspected violation is already
@@ -76,14 +76,12 @@ class Trial(NamedTuple):
     def from_json(cls, fields: Sequence[Any]) -> "Trial":
         """Restore a trial that has passed through JSON."""
         trial = cls(*_as_tuples(fields))
-        return trial._replace(
-            scope=TrialScope(*trial.scope), majority=MajorityRule(*trial.majority)
-        )
+        return trial._replace(scope=TrialScope(*trial.scope))
 
     @property
     def is_lenient(self) -> bool:
         """Whether the search passes over some runs that an ordinary trial would report."""
-        return self.majority.for_any_voters or self.skips_suspects
+        return self.for_any_voters or self.skips_suspects
 
     @property
     def takes_walks(self) -> bool:
@@ -91,7 +89,7 @@ class Trial(NamedTuple):
 
     def plan(self, space: Space, resources: Resources) -> Plan:
         """The plan of this search, which has one thread."""
-        plan = excusing(space, self.scope, self.properties, self.majority)
+        plan = excusing(space, self.scope, self.properties, for_any_voters=self.for_any_voters)
         limits = Limits(seconds=resources.seconds, memory=resources.memory, work=self.work)
         if self.search == "hunt":
             seconds = _NO_TIME_LIMIT_SECONDS if limits.seconds is None else limits.seconds
@@ -180,10 +178,9 @@ class TrialResult(NamedTuple):
     #: If a breadth-first search was cut off: no run of up to this many steps violates these properties.
     covered_steps: int = 0
     covered: tuple[str, ...] = ()
-    #: The rule that repeats this result. It may differ from the rule in the trial that a stage built.
-    majority: MajorityRule = USUAL_RULE
-    #: The fields of the run's `MajorityJudgement`.
-    is_excused: bool = False
+    #: The value that repeats this result. It may differ from the value in the trial that a stage built.
+    for_any_voters: bool = False
+    #: Whether some choice of voters would excuse the run.
     depends_on_voters: bool = False
     undecided: tuple[Undecided, ...] = ()
     #: The names of the faults that the scope allows but that never occurred.
@@ -206,7 +203,6 @@ class TrialResult(NamedTuple):
         result = cls(*_as_tuples(fields))
         return result._replace(
             outcome=TrialOutcome(result.outcome),
-            majority=MajorityRule(*result.majority),
             undecided=tuple(Undecided(*each) for each in result.undecided),
         )
 
@@ -292,16 +288,6 @@ class TrialSearch(NamedTuple):
     resources: Resources
     tick: Callable[[], None]
 
-    def run(self, trial: Trial) -> ResultAndReport:
-        """Run the search of a trial, and a second search if a bound `limit=` leaves a goal open."""
-        try:
-            report = self._check(trial.plan(self.space, self.resources))
-            return self.examine(trial, report)
-        except (UsageError, UnsoundError) as error:
-            return TrialResult(TrialOutcome.REFUSED, reason=str(error)), None
-        except ModelError as error:
-            return TrialResult(TrialOutcome.ERROR, reason=str(error)), None
-
     def examine(self, trial: Trial, report: Report) -> ResultAndReport:
         """Finish a trial whose first search has given this report. Raises the errors of `check`."""
         result = result_of(report)
@@ -310,13 +296,13 @@ class TrialSearch(NamedTuple):
         if suspects := suspects_in(report):
             first = self._with_evidence(trial, result, report, suspects[0])
             # More walks are not worth their time for a run that prevents no pass.
-            if first.is_excused or (trial.seeks_suspect and first.depends_on_voters):
+            if trial.seeks_suspect and first.depends_on_voters:
                 return first, report
         names = open_goals(report) if trial.seeks_suspect else []
         if not names:
             return result, report
         plan = trial.plan(self.space, self.resources)
-        second = self._check(second_plan(plan, report, names))
+        second = self.check(second_plan(plan, report, names))
         result = result._replace(
             work=result.work + result_of(second).work,
             is_interrupted=second.exploration.interrupted,
@@ -334,20 +320,39 @@ class TrialSearch(NamedTuple):
         result = result._replace(undecided=(undecided, *others))
         return self._with_evidence(trial, result, second, evidence), second
 
-    def _check(self, plan: Plan) -> Report:
+    def check(self, plan: Plan) -> Report:
+        """Run one search."""
         return check(plan, lambda counts: self.tick())
 
     def _with_evidence(
         self, trial: Trial, result: TrialResult, report: Report, evidence: Result
     ) -> TrialResult:
-        """Add the `MajorityJudgement` of a run to a result. A run without a violation is a suspect."""
+        """Add to a result whether its run depends on the voters.
+
+        A run without a violation is a suspect.
+        """
         if result.outcome is not TrialOutcome.VIOLATED:
             name = declared_name(evidence.property)
             result = result._replace(outcome=TrialOutcome.SUSPECTED, property_name=name)
-        judgement = trial.majority.judge(self.space, trial.scope, report, evidence)
-        return result._replace(
-            is_excused=judgement.is_excused, depends_on_voters=judgement.depends_on_voters
-        )
+        depends = depends_on_voters(self.space, trial.scope, report, evidence)
+        return result._replace(depends_on_voters=depends)
+
+
+def run_trial(
+    space: Space, trial: Trial, resources: Resources, tick: Callable[[], None]
+) -> ResultAndReport:
+    """Run a trial, and turn the errors that are due to its scope into results.
+
+    Args:
+        tick: A function that the searches call now and then.
+    """
+    search = TrialSearch(space, resources, tick)
+    try:
+        return search.examine(trial, search.check(trial.plan(space, resources)))
+    except (UsageError, UnsoundError) as error:
+        return TrialResult(TrialOutcome.REFUSED, reason=str(error)), None
+    except ModelError as error:
+        return TrialResult(TrialOutcome.ERROR, reason=str(error)), None
 
 
 def _as_tuples(value: Any) -> Any:

@@ -19,8 +19,7 @@ from typing import NamedTuple
 
 from splitbrain.checks.report import Report
 from splitbrain.deep.space import Space
-from splitbrain.deep.strict_trials import run_trial
-from splitbrain.deep.trials import Resources, Trial, TrialResult
+from splitbrain.deep.trials import Resources, Trial, TrialResult, run_trial
 from splitbrain.host.exiting import exit_quickly
 from splitbrain.host.memory import resident
 from splitbrain.loading.fingerprint import fingerprint

@@ -1,8 +1,9 @@
 """The forms of a property that are required only while enough nodes work.
 
 `holds="with-all-nodes"` is applied literally. `holds="with-majority"` excuses everything without a
-majority, except a conflict between the sides of a partition. `NAME_with_majority` rests on a guess, and
-so excuses less: only a lack of progress.
+majority, except a conflict between the sides of a partition. `NAME_with_majority` excuses less: only a
+lack of progress. A deep check gives that form to the shipped properties that need a majority, and a
+command or a stored run can name it for any goal.
 """
 
 from collections.abc import Callable
@@ -35,7 +36,7 @@ def as_declared(prop: Property, protocol: Protocol) -> Property:
 def needs_majority_when_deep(prop: Property) -> bool:
     """Whether it is a shipped property that only a deep check weakens, to `NAME_with_majority`.
 
-    Failure tables and released programs ask a plain check whether its faults stop the cluster.
+    Failure tables ask a plain check whether its faults stop the cluster.
     """
     return prop.is_shipped and prop.holds == "with-majority"
 

@@ -26,9 +26,8 @@ def stays_reachable(prop: Property) -> Property:
     It applies where the goal is owed: for `@eventually` before it is first met, and for `@leads_to`
     after the cause. A goal that no state meets is not vacuous, because a retry may never succeed.
     """
-    # A retry that waits for a partition to heal has not come to rest, so only a declaration forbids it.
-    declared = prop.declared
-    may_wait = prop.kind == "at_rest" and (declared.holds is None or declared.is_shipped)
+    # A shipped property allows a retry to wait for a partition to heal.
+    may_wait = prop.kind == "at_rest" and prop.declared.is_shipped
     return attrs.evolve(
         prop,
         name=prop.name + REACHABLE_SUFFIX,

@@ -1,8 +1,8 @@
 """The voters of a model, and the faults that leave them without a majority.
 
-A property can declare that it needs a majority or all nodes. Without a declaration, a deep check uses
-the form `NAME_with_majority` where its faults may leave no majority. The name lets a plain command and
-a trace repeat the finding. `semantics/excuses.py` builds both.
+A property can declare that it needs a majority or all nodes. A shipped property that needs a majority
+has the form `NAME_with_majority` where the faults of a deep check may leave none. The name lets a plain
+command and a trace repeat the finding. `semantics/excuses.py` builds both.
 """
 
 from collections import Counter
@@ -90,8 +90,8 @@ class Quorum:
         if lacks_voters(protocol):
             raise ModelError(
                 f"{class_location(type(protocol))}: {prop.name} holds with a majority, but the model"
-                " has several roles and does not say which vote: above its class, write"
-                f" @tolerates({voters_argument(protocol)}) without those that do not"
+                " has several roles and does not say which vote: name those above its class in"
+                f" @tolerates(voters=[...]), choosing from {', '.join(roles_of(protocol))}"
             )
         return cls.of_voters(protocol)
 
@@ -177,12 +177,6 @@ def claimed_crashes(protocol: Protocol) -> int | None:
 def roles_of(protocol: Protocol) -> list[str]:
     """The roles of its processes, each once."""
     return [*dict.fromkeys(id.kind for id in protocol.processes())]
-
-
-def voters_argument(protocol: Protocol) -> str:
-    """The argument of `@tolerates` that names all its roles, for advice."""
-    roles = ", ".join(f'"{role}"' for role in roles_of(protocol))
-    return f"voters=[{roles}]"
 
 
 def process_names(protocol: Protocol) -> list[str]:

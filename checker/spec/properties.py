@@ -516,9 +516,9 @@ def at_rest(
 
     Args:
         holds: When it is required: `"always"`, `"with-majority"` (while a majority of the voters is
-            running and connected) or `"with-all-nodes"` (while there is no outage). Without it, a
-            plain check requires the property always, and a deep check only with a majority. The
-            lack of a majority never excuses a conflict between the sides of a partition.
+            running and connected) or `"with-all-nodes"` (while there is no outage). Without it,
+            every check requires the property always. The lack of a majority never excuses a
+            conflict between the sides of a partition.
         about: A `reachable` property that describes the situation of interest. If that never
             occurs, the verdict is "vacuous" instead of "holds".
         folds: The `history` variables whose values the function takes after the views.

@@ -63,11 +63,11 @@ def tolerates(
         bounds: The values that a deep check may give to a `bound` or to `nodes`, if the usual ones
             do not suit. With `()`, it keeps its value.
         voters: The roles or processes of which a majority must work for progress, as in
-            `("data", "witness")`. With `()`, progress is required under all claimed faults. The
-            default is the most numerous role.
+            `("data", "witness")`. With `()`, progress is required under all claimed faults. For a
+            shipped property, the default is the most numerous role.
         max_crashes: The most crashes in one run: a number, `"minority"` or `"all-but-one"`. The
             words refer to the `voters` if they are given, and otherwise to all processes. A deep
-            check tries this many, and requires progress despite them.
+            check tries this many.
 
     Returns:
         A decorator for the class of a model.

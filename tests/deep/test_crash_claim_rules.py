@@ -1,7 +1,5 @@
 """`@tolerates` states crash-stop or crash-recovery, and the most crashes."""
 
-import re
-
 import pytest
 from attrs import evolve, frozen
 
@@ -71,18 +69,10 @@ def test_faults_outside_the_failure_model_give_limits(faults, restarts, partitio
     assert (grades["restarts"], grades["partitions"]) == (restarts, partitions)
 
 
-def test_zeros_in_a_budget_withdraw_no_claim_but_the_printed_line_does():
+def test_zeros_in_a_budget_withdraw_no_claim_but_crash_stop_does():
     zeros = sb.Environment(budget=sb.Budget(crashes=1, restarts=0, partitions=0))
-    with pytest.raises(AssertionError, match="outside crash-stop") as error:
-        sb.deep_check(declared(Stream, environment=zeros)(), **OUTAGES).assert_passes()
-    (word,) = re.findall(r'@tolerates\("(.*)"', str(error.value))
-    sb.deep_check(declared(Stream, word, environment=zeros)(), **OUTAGES).assert_passes()
-
-
-def test_crash_stop_is_not_advised_for_a_failure_within_it():
-    with pytest.raises(AssertionError) as error:
-        sb.deep_check(declared(Idle, max_crashes=2)(), **CRASHES).assert_passes()
-    assert "crash-stop" not in str(error.value)
+    assert sb.deep_check(declared(Stream, environment=zeros)(), **OUTAGES).verdict == "violated"
+    sb.deep_check(declared(Stream, "crash-stop", environment=zeros)(), **OUTAGES).assert_passes()
 
 
 @pytest.mark.parametrize(
@@ -100,8 +90,22 @@ def test_a_minority_grows_with_the_cluster(sizes, verdict):
     assert sb.deep_check(model, properties=[at_most_one_is_down], **CRASHES).verdict == verdict
 
 
-def test_a_number_needs_fewer_survivors_only_at_a_size_that_the_user_chose():
-    model = declared(Idle, max_crashes=1, sizes=(2,))
+def test_a_number_of_crashes_is_claimed_at_every_size_for_a_goal_as_it_is_written():
+    assert (
+        sb.deep_check(declared(Idle, max_crashes=1, sizes=(2,))(), **CRASHES).verdict == "violated"
+    )
+
+
+def test_a_number_needs_fewer_survivors_of_a_shipped_goal_only_at_a_size_that_the_user_chose():
+    goal = evolve(two_survive, holds="with-majority", is_shipped=True)
+
+    class Shipped(Idle):
+        properties = (goal,)
+
+        def promises(self):
+            return (goal,)
+
+    model = declared(Shipped, max_crashes=1, sizes=(2,))
     sb.deep_check(model(), **CRASHES).assert_passes()
     assert sb.deep_check(model(nodes=2), **CRASHES).verdict == "violated"
 

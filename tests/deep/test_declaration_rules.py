@@ -1,4 +1,4 @@
-"""`holds=` is applied literally by every check, and without it nothing is excused unseen."""
+"""`holds=` is applied literally by every check, and without it nothing is excused."""
 
 import shlex
 from itertools import product
@@ -17,6 +17,7 @@ from splitbrain.spec.properties import Observation, Situation
 from tests.support.counting import engines, variant
 from tests.support.elections import space_of
 from tests.support.quorums import ALL, HALF, WITNESS, build_pings, write_pings
+from tests.support.undeclared import ConfirmsOnHalf
 
 CRASHES = {"restarts": 0, "partitions": 0, "pauses": 0, "drops": 0, "workers": 1}
 DEEP = ["--deep", *(f"--{name}={value}" for name, value in CRASHES.items())]
@@ -92,7 +93,7 @@ def test_a_cluster_that_rests_only_where_it_is_excused_is_not_tested(tmp_path):
 
 def test_a_declared_majority_guesses_no_voters(tmp_path):
     kind = 'at_rest(holds="with-majority")'
-    with pytest.raises(ModelError, match=r'election\.py:\d+.*voters=\["data", "witness"\]'):
+    with pytest.raises(ModelError, match=r"election\.py:\d+.*voters=\[\.\.\.\].* data, witness"):
         sb.check(build_pings(tmp_path / "guess", WITNESS, kind=kind))
     named = build_pings(tmp_path, WITNESS + ALL, '@tolerates(voters=["data", "witness"])', kind)
     assert sb.check(named, crashes=1).verdict == "violated"
@@ -113,6 +114,7 @@ def test_an_unknown_declaration_is_an_error():
 @pytest.mark.parametrize(
     ("holds", "body", "verdict"),
     [
+        (None, "pass", "violated"),
         ("always", "pass", "violated"),
         ("with-majority", "pass", "passed"),
         ("with-majority", ALL, "violated"),
@@ -122,7 +124,6 @@ def test_an_unknown_declaration_is_an_error():
 def test_a_deep_check_applies_the_declaration(tmp_path, holds, body, verdict):
     report = sb.deep_check(build_pings(tmp_path, body, SMALL, f"at_rest({holds=})"), **CRASHES)
     assert report.verdict == verdict
-    assert "no_majority" not in report.grades
 
 
 def test_a_plain_check_requires_a_shipped_property_always():
@@ -151,15 +152,19 @@ def test_a_checkpoint_does_not_resume_with_another_declaration(tmp_path, command
 
 @pytest.mark.ci(readme=1)
 @pytest.mark.parametrize("kind", ["at_rest", "recoverable", "infinitely_often"])
-def test_an_excused_failure_is_shown_once_with_its_command(tmp_path, command, kind):
+def test_an_undeclared_goal_is_required_without_a_majority(tmp_path, command, kind):
     result = command.json("check", write_pings(tmp_path, above=SMALL, kind=kind), *DEEP)
     [finding] = result["findings"]
-    assert (result["exit_code"], finding["summary"]) == (0, "goal fails with 2 crashes")
-    assert "No majority" in finding["limit"]
-    assert command(*shlex.split(finding["command"])[1:]) in (12, 13)
-    lines = [line.strip() for line in result["next_steps"] if line.startswith(" ")]
-    rest = ", healed=True" if kind == "recoverable" else ""
-    assert lines == [f'@{kind}(holds="{holds}"{rest})' for holds in ("always", "with-majority")]
+    assert (result["verdict"], finding["summary"]) == ("violated", "goal fails with 2 crashes")
+    assert finding["command"].endswith("--property goal")
+    assert command(*shlex.split(finding["command"])[1:]) == result["exit_code"]
+
+
+def test_a_deep_check_fails_where_a_plain_check_of_an_even_split_does():
+    options = CRASHES | {"crashes": 0}
+    del options["partitions"]
+    assert sb.check(ConfirmsOnHalf(), partitions=1).verdict == "violated"
+    assert sb.deep_check(ConfirmsOnHalf(), **options).grades["partitions"] == "bug"
 
 
 def test_a_property_that_never_needs_a_majority_gets_no_caveat(tmp_path):
@@ -169,15 +174,15 @@ def test_a_property_that_never_needs_a_majority_gets_no_caveat(tmp_path):
     assert "majority" not in repr(report)
 
 
-def test_an_exception_without_a_majority_is_shown_as_a_limit(tmp_path):
+def test_an_exception_without_a_majority_is_an_error(tmp_path):
     body = "properties = (at_rest(lambda nodes, world: 1 / (2 - len(world.down)) > 0),)"
     report = sb.deep_check(build_pings(tmp_path, body, SMALL), **CRASHES)
-    assert (report.verdict, report.grades["no_majority"]) == ("passed", "limit")
+    assert report.verdict == "error"
 
 
 def test_a_conflict_is_a_violation_although_an_excused_run_is_shorter(tmp_path):
     options = CRASHES | {"crashes": 0, "partitions": 1}
-    model = build_pings(tmp_path, HALF + "nodes: int = 4", SMALL)
+    model = build_pings(tmp_path, HALF + "nodes: int = 4", SMALL, 'at_rest(holds="with-majority")')
     assert sb.deep_check(model, **options).verdict == "violated"
 
 
@@ -212,6 +217,7 @@ def test_only_the_authors_size_makes_a_primary_and_a_backup(tmp_path, nodes, nee
     body = f"""nodes: int = {nodes}
 def processes(self):
     return (*ids("server", self.nodes - 1), Id("witness", 0))"""
-    space = space_of(write_pings(tmp_path, body, '@tolerates(voters=["server", "witness"])'))
+    above = '@tolerates(voters=["server", "witness"])'
+    space = space_of(write_pings(tmp_path, body, above, "shipped(at_rest)"))
     [prop] = excusing(space, space.scope({"nodes": 2}, {"crashes": 2}), ["goal"]).properties
     assert [group.needed for group in prop.excuse.quorum.groups] == [needed]

@@ -1,5 +1,6 @@
 """On mutants of small models, plain checks confirm all that the table of a deep check says."""
 
+import re
 import shlex
 from random import Random
 
@@ -13,10 +14,10 @@ from tests.support.quorums import PINGS
 #: Each model with its possible edits, of which some are harmless.
 MODELS = (
     (
-        PINGS.replace("KIND", "at_rest"),
+        PINGS.replace("KIND", 'at_rest(holds="with-majority")'),
         {
             "SLACK = 0": ["SLACK = 1", "SLACK = -1", "SLACK = 2"],
-            "@at_rest": ["@recoverable", "@recoverable(healed=False)", "@eventually_always"],
+            "@at_rest(": ["@recoverable(healed=True, ", "@recoverable(", "@eventually_always("],
             "== 1": ["<= 1", ">= 1"],
             "min(voters)": ["max(voters)", "self.processes()[0]"],
             "leads=self": ["leads=s.leads or self"],
@@ -55,11 +56,7 @@ def write_mutant(folder, seed):
 
 def plain_verdict(path, nodes, rules):
     model = find(path).build({"nodes": nodes})
-    names = [
-        prop.name if prop.kind == "invariant" else f"{prop.name}_with_majority"
-        for prop in model.properties
-        if prop.kind != "reachable"
-    ]
+    names = [prop.name for prop in model.properties if prop.kind != "reachable"]
     return check(model, properties=names, workers=1, **rules).verdict
 
 
@@ -78,7 +75,8 @@ def test_plain_checks_confirm_the_table(tmp_path, command, seed):
         violated = [
             each["name"] for each in repeated["properties"] if each["verdict"] == "violated"
         ]
-        assert finding["property"] in [name.removesuffix("_with_majority") for name in violated]
+        declared = [re.sub("_(always|with_majority)$", "", name) for name in violated]
+        assert finding["property"] in declared
     if table["verdict"] == "passed":
         for faults in CLAIMED_FAULTS:
             assert plain_verdict(path, 3, faults) != "violated", faults

@@ -1,4 +1,4 @@
-"""The verdict says what was shown, and each printed declaration does what it promises."""
+"""The verdict says what was shown."""
 
 import pytest
 
@@ -8,11 +8,9 @@ from splitbrain.deep.trials import Trial, TrialResult, Undecided
 from splitbrain.deep.wording import JSON_WORDS, TEXT_WORDS, row_detail
 from splitbrain.traces.assumptions import prose
 from tests.support.elections import space_of
-from tests.support.quorums import ALL, RETRIES, WITNESS, write_pings
+from tests.support.quorums import ALL, RETRIES, write_pings
 
 FEW_ROWS = ("--deep", "--drops", 0, "--pauses", 0, "--workers", 1)
-NEEDS_THREE = "def is_quorum(self, count):\n    return count >= {3: 2}[self.nodes]"
-RAISES_IN_OUTAGE = "def is_quorum(self, count):\n    return {self.nodes: True}[count]"
 
 
 @pytest.mark.parametrize(
@@ -48,26 +46,8 @@ def test_the_verdict_names_each_row_with_its_result(tmp_path, nodes, is_complete
     assert text == f"No violation was found within the model's claim. {expected}{rest}"
 
 
-@pytest.mark.release(ci=1)
-@pytest.mark.parametrize(
-    ("body", "code", "argument"),
-    [
-        (ALL, 12, "limits="),
-        (NEEDS_THREE, 75, "bounds="),
-        (WITNESS, 20, "voters="),
-        (RAISES_IN_OUTAGE, 75, "limits="),
-    ],
-    ids=["violation", "size", "voters", "exception"],
-)
-def test_the_printed_declaration_makes_the_check_pass(tmp_path, command, body, code, argument):
-    assert command("check", write_pings(tmp_path / "first", body), *FEW_ROWS) == code
-    [line] = [each.strip() for each in command.out.splitlines() if each.startswith("    @tol")]
-    assert argument in line
-    assert command("check", write_pings(tmp_path / "second", body, line), *FEW_ROWS) == 0
-
-
 def test_a_pass_names_its_assumption_and_the_limits_that_cut_runs_short(tmp_path, command):
-    model = write_pings(tmp_path, RETRIES)
+    model = write_pings(tmp_path, RETRIES, kind="shipped(at_rest)")
     conclusion = command.json("check", model, *FEW_ROWS, "--nodes=3")["conclusion"]
     assert "Assumes: without a majority, goal may fail." in conclusion
     assert "longer runs: the model limits ping" in conclusion

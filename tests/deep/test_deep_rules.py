@@ -153,7 +153,7 @@ def test_a_claimed_row_that_was_not_searched_does_not_pass(tmp_path, monkeypatch
 
 
 LEADS_AT_REST = """
-@at_rest()
+@at_rest(holds="with-majority")
 def leads_at_rest(nodes, world):
     return any(node.leads for node in nodes) or len(world.down) < {}
 """

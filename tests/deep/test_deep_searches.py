@@ -10,11 +10,11 @@ from splitbrain.deep import workers
 from splitbrain.deep.findings import DeepFinding
 from splitbrain.deep.schedule import DEEP_WORK
 from splitbrain.deep.space import Space, TrialScope
-from splitbrain.deep.strict_trials import run_trial
 from splitbrain.deep.trials import (
     SETUP_WORK,
     Resources,
     Trial,
+    run_trial,
     violation_in,
 )
 from splitbrain.deep.variations import needed_variation, variations_of

@@ -9,8 +9,7 @@ from splitbrain import deep_check
 from splitbrain.deep import workers
 from splitbrain.deep.ledger import DeepListener, Effort, Ledger
 from splitbrain.deep.shrinking import GUESS_WORK
-from splitbrain.deep.strict_trials import run_trial
-from splitbrain.deep.trials import Resources, Trial, TrialOutcome, TrialResult
+from splitbrain.deep.trials import Resources, Trial, TrialOutcome, TrialResult, run_trial
 from splitbrain.errors import ModelError
 from tests.support.counting import engines
 from tests.support.elections import space_of
@@ -29,6 +28,7 @@ def no_walks(monkeypatch):
 
 @pytest.mark.parametrize("kind", ["recoverable", "eventually"])
 def test_a_suspected_violation_is_no_pass_and_has_its_run(tmp_path, command, kind):
+    kind = f"shipped({kind})"
     right = write_pings(tmp_path / "right", RETRIES, SMALL.format(""), kind)
     assert command("check", right, *OPTIONS) == 0
     model = write_pings(tmp_path / "all", RETRIES + ALL, SMALL.format(""), kind)
@@ -115,7 +115,8 @@ def test_a_fault_that_is_claimed_by_name_always_has_a_row(tmp_path):
     ],
 )
 def test_a_finding_that_depends_on_guessed_voters_is_undetermined(tmp_path, body, voters, verdict):
-    report = deep_check(build_pings(tmp_path, body, SMALL.format(f"{voters=}, ")), **CRASHES)
+    model = build_pings(tmp_path, body, SMALL.format(f"{voters=}, "), "shipped(at_rest)")
+    report = deep_check(model, **CRASHES)
     assert report.verdict == verdict
     assert (report.grades["crashes"] == "undetermined") == (verdict == "undetermined")
 
@@ -127,7 +128,7 @@ def test_a_run_that_depends_on_the_voters_hides_none_that_does_not(tmp_path):
 def give_up(self, s, replies):
     tries = s.tries + (len(replies) == 1)
     return Outcome(evolve(s, tries=tries, is_broken=tries == 3))"""
-    space = space_of(write_pings(tmp_path, body))
+    space = space_of(write_pings(tmp_path, body, kind="shipped(at_rest)"))
     trial = Trial(space.scope({}, {"crashes": 2}), ("goal",), 40_000)
     with ExitStack() as stack:
         ledger = Ledger(stack, space, Effort(Resources(), workers=1), DeepListener())
@@ -136,7 +137,8 @@ def give_up(self, s, replies):
 
 
 def test_a_suspicion_that_depends_on_the_voters_only_leaves_its_row_undetermined(tmp_path):
-    report = deep_check(build_pings(tmp_path, WITNESS + RETRIES, kind="recoverable"), **CRASHES)
+    model = build_pings(tmp_path, WITNESS + RETRIES, kind="shipped(recoverable)")
+    report = deep_check(model, **CRASHES)
     assert (report.verdict, report.grades["crashes"]) == ("passed", "undetermined")
 
 

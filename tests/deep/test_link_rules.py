@@ -17,16 +17,17 @@ OUTAGES = {
 }  # fmt: skip
 
 
-def test_a_sender_without_retries_fails_until_it_follows_the_advice():
+def test_a_sender_without_retries_fails_unless_its_links_are_reliable():
     report = deep_check(Stream(), **OUTAGES)
     assert report.grades["crashes"] is Grade.HOLDS
     assert report.grades["restarts"] is report.grades["partitions"] is Grade.BUG
-    with pytest.raises(AssertionError) as error:
+    with pytest.raises(AssertionError, match=r'loses a message.*"Lost messages"'):
         report.assert_passes()
-    body = {}
-    exec(str(error.value).partition("write in the model: ")[2], {"Environment": Environment}, body)
-    declared = type("Declared", (Stream,), body | {"__module__": __name__})
-    deep_check(declared(), **OUTAGES).assert_passes()
+
+    class Declared(Stream):
+        environment = Environment(links="reliable")
+
+    deep_check(Declared(), **OUTAGES).assert_passes()
 
 
 def test_the_faults_of_the_base_scope_lose_messages_too():
@@ -65,9 +66,10 @@ def test_declared_links_keep_the_implied_failure_detector(links):
 
 @pytest.mark.ci
 @pytest.mark.usefixtures("full_work")
-def test_the_short_look_prints_the_declaration_and_a_command_that_repeats_the_loss(command):
+def test_the_short_look_names_the_loss_and_a_command_that_repeats_it(command):
     assert command("check", f"{streams.__file__}:Stream") == 0
     assert "but fails with a partition on lossy links" in command.out
-    assert 'environment = Environment(links="reliable")' in command.out
+    assert "The failing run loses a message." in command.out
+    assert "links=" not in command.out
     assert command(*shlex.split(next_step(command.out))[1:]) == 12
     assert "lost in the outage" in command.out

@@ -25,7 +25,10 @@ class Node:
     serves: bool = False
     is_stuck: bool = False
 
-@{kind}()
+def shipped(decorator):
+    return lambda goal: evolve(decorator(holds="with-majority")(goal), is_shipped=True)
+
+@{kind}
 def two_serve(nodes):
     return sum(node.serves for node in nodes) >= 2
 
@@ -76,7 +79,7 @@ def test_the_majority_assumption_excludes_only_a_lasting_loss(tmp_path, command,
 @pytest.mark.release(ci=1)
 @pytest.mark.parametrize("kind", ["at_rest", "eventually"])
 def test_a_deep_check_finds_a_bug_behind_a_state_without_a_majority(tmp_path, command, kind):
-    model = write(tmp_path, kind)
+    model = write(tmp_path, f"shipped({kind})")
     trace = tmp_path / "run.trace"
     result = command.json("check", model, *DEEP, "--set", "sticks=true", "--out", trace)
     [finding] = result["findings"]
@@ -87,7 +90,7 @@ def test_a_deep_check_finds_a_bug_behind_a_state_without_a_majority(tmp_path, co
 
 
 def test_a_deep_check_passes_a_model_that_fails_only_without_a_majority(tmp_path, command):
-    assert command("check", write(tmp_path), *DEEP) == 0
+    assert command("check", write(tmp_path, "shipped(at_rest)"), *DEEP) == 0
     assert "required only with a majority of n1, n2 up and connected: two_serve" in command.out
 
 

@@ -1,6 +1,7 @@
-"""In which scopes a deep check requires progress only while a majority works."""
+"""In which scopes a deep check requires a shipped goal only while a majority works."""
 
 import pytest
+from attrs import evolve
 
 import splitbrain as sb
 from splitbrain.deep.excuses import excusing
@@ -9,7 +10,7 @@ from splitbrain.spec.majority import SUFFIX
 from tests.support.counting import variant
 
 
-@sb.eventually()
+@sb.eventually(holds="with-majority")
 def advances(views):
     """Some node leaves its first term."""
     return any(view.term for view in views)
@@ -31,7 +32,7 @@ def advances(views):
 def test_progress_assumes_a_majority_only_if_the_faults_can_cost_it(
     nodes, faults, may_lose_majority
 ):
-    model = variant(properties=(advances,))(nodes=nodes)
+    model = variant(properties=(evolve(advances, is_shipped=True),))(nodes=nodes)
     space = Space.around(sb.Simulation(model).plan, ["nodes"], {}, (), all_properties=False)
     scope = TrialScope(rules=tuple(faults.items()))
     (prop,) = excusing(space, scope, ["advances"]).properties

@@ -6,8 +6,7 @@ from attrs import evolve, frozen
 import splitbrain as sb
 from splitbrain.deep.retries import second_plan
 from splitbrain.deep.space import Space, TrialScope
-from splitbrain.deep.strict_trials import run_trial
-from splitbrain.deep.trials import Resources, Trial, TrialOutcome
+from splitbrain.deep.trials import Resources, Trial, TrialOutcome, run_trial
 from splitbrain.loading.transfer import MARK
 from splitbrain.search.api import Limits
 from splitbrain.search.effort import MAX_RETRY_WALKS
@@ -139,9 +138,12 @@ def test_a_long_walk_beyond_a_limit_decides_whether_the_goal_stays_reachable(
     assert sb.check(Lonely(), properties=["done_stays_reachable"], engine=engine).verdict == verdict
 
 
-@pytest.mark.parametrize(("holds", "verdict"), [(None, "holds"), ("always", "undetermined")])
-def test_only_a_declaration_forbids_a_retry_to_wait_for_healing(holds, verdict):
-    model = replication(sb.at_rest(holds=holds)(acknowledged))
+@pytest.mark.parametrize(
+    ("arguments", "verdict"),
+    [({}, "undetermined"), ({"holds": "always"}, "undetermined"), ({"healed": True}, "holds")],
+)
+def test_only_a_declaration_allows_a_retry_to_wait_for_healing(arguments, verdict):
+    model = replication(sb.at_rest(**arguments)(acknowledged))
     report = sb.check(model, properties=["acknowledged_stays_reachable"], partitions=1)
     assert report.verdict == verdict
 

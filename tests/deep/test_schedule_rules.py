@@ -6,12 +6,10 @@ from attrs import evolve, frozen
 import splitbrain as sb
 from splitbrain.checks.check import check
 from splitbrain.checks.grades import Grade
-from splitbrain.deep.excuses import ANY_VOTERS
 from splitbrain.deep.rows import DeepRow
 from splitbrain.deep.schedule import StageWork
 from splitbrain.deep.space import Space, TrialScope
-from splitbrain.deep.strict_trials import run_trial
-from splitbrain.deep.trials import Resources, Trial, TrialOutcome, TrialResult, result_of
+from splitbrain.deep.trials import Resources, Trial, TrialOutcome, TrialResult, result_of, run_trial
 from splitbrain.deep.wording import row_detail
 from splitbrain.deep.workers import TrialRunner
 from splitbrain.loading.registry import model_of
@@ -226,7 +224,7 @@ def test_a_depth_that_rests_on_an_unverified_symmetry_is_not_claimed():
             TrialResult(TrialOutcome.SUSPECTED, "a", covered_steps=5, covered=("a", "b")),
             "(9 states)",
         ),
-        (TrialResult(covered_steps=5, covered=("a", "b"), majority=ANY_VOTERS), "(9 states)"),
+        (TrialResult(covered_steps=5, covered=("a", "b"), for_any_voters=True), "(9 states)"),
     ],
 )
 def test_a_row_claims_a_depth_only_for_the_properties_that_have_it(result, text):

@@ -209,7 +209,7 @@ def test_an_exempt_minority_leaves_two_leaders_in_an_even_split(tmp_path, comman
 def test_a_plain_check_advises_no_exemption_for_a_split_brain(tmp_path, command):
     model = write_pings(tmp_path, "def is_quorum(self, count):\n    return True")
     assert command("check", model, "--partitions", 1) == 12
-    assert "That is a conflict" in " ".join(command.out.split())
+    assert "goal fails while the network is partitioned." in " ".join(command.out.split())
     assert "holds=" not in command.out
 
 

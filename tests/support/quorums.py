@@ -13,6 +13,10 @@ from splitbrain import (
 
 SLACK = 0
 
+# Makes a goal like the built-in ones that need a majority, whose voters a deep check guesses.
+def shipped(decorator):
+    return lambda goal: evolve(decorator(holds="with-majority")(goal), is_shipped=True)
+
 @frozen
 class Node:
     id: Id

@@ -1,4 +1,4 @@
-"""Small models as an author first writes them, before any advice. A test edits a copy of this file."""
+"""Small faulty models whose goals have no `holds=`."""
 
 from attrs import evolve, frozen
 
@@ -249,14 +249,6 @@ class StaleLeader(sb.Protocol):
 
 
 @frozen
-class StaleFirstLeader(StaleLeader):
-    """Faulty in the same way, but its leader has not changed since the start."""
-
-    def initial(self, id):
-        return Member(id, leads=id == N1)
-
-
-@frozen
 class CountsMisses(StaleLeader):
     """Faulty: that leader also counts its failed rounds in a cycle, so it is never quiescent."""
 
@@ -264,43 +256,6 @@ class CountsMisses(StaleLeader):
 
     def without_majority(self, s):
         return evolve(s, misses=(s.misses + 1) % 2) if s.leads else s
-
-
-@frozen
-class Follower:
-    id: Id
-    up: bool = True
-    leader: Id | None = None
-
-
-@sb.at_rest
-def same_leader(nodes):
-    leaders = {node.leader for node in nodes if node.up}
-    return len(leaders) <= 1 and None not in leaders
-
-
-@frozen
-class KeepsFollowing(sb.Protocol):
-    """Faulty: a leader that is cut off keeps leading. A shorter run has only a lagging minority."""
-
-    properties = (same_leader,)
-
-    def initial(self, id):
-        return Follower(id)
-
-    @sb.poll(reply=lambda s: True)
-    def ping(self, s, replies):
-        if 2 * (1 + len(replies)) <= self.nodes:
-            return Outcome(s)
-        return Outcome(evolve(s, leader=min(s.id, *replies)))
-
-
-@frozen
-class KeepsFollowingTheFirst(KeepsFollowing):
-    """Faulty in the same way, but all nodes follow n1 from the start."""
-
-    def initial(self, id):
-        return Follower(id, leader=N1)
 
 
 @sb.at_rest(healed=True)
@@ -420,34 +375,52 @@ class MajorityDecides(sb.Protocol):
 
 
 @frozen
-class Participant:
-    id: Id
-    is_prepared: bool = False
-    decision: str | None = None
+class AllDecide(MajorityDecides):
+    """Faulty: the majority waits for the minority."""
+
+    def is_quorum(self, count):
+        return count == self.nodes
 
 
-@sb.at_rest
-def same_decision(nodes):
-    decisions = {node.decision for node in nodes}
-    return len(decisions) == 1 and None not in decisions
+# -- Bugs that an exemption hides ----------------------------------------------------------
 
 
 @frozen
-class AbortsAlone(sb.Protocol):
-    """Faulty: a prepared node aborts when it is cut off. A shorter run has only an undecided node."""
+class Replica:
+    id: Id
+    has_value: bool = durable(False)
+    is_confirmed: bool = durable(False)
 
-    properties = (same_decision,)
+
+@sb.at_rest
+def confirmed_is_on_a_majority(nodes):
+    copies = sum(node.has_value for node in nodes)
+    return 2 * copies > len(nodes) or not any(node.is_confirmed for node in nodes)
+
+
+@sb.tolerates(bounds={"nodes": ()})
+@frozen
+class ConfirmsOnHalf(sb.Protocol):
+    """Faulty: n1 confirms a write that only its side of an even split has."""
+
+    nodes: int = 4
+
+    properties = (confirmed_is_on_a_majority,)
 
     def initial(self, id):
-        return Participant(id)
+        return Replica(id, has_value=id == N1)
 
-    @sb.poll(reply=lambda s: True, when=lambda s: s.decision != "commit")
-    def decide(self, s, replies):
-        if 2 * (1 + len(replies)) <= self.nodes:
-            return Outcome(evolve(s, decision="abort")) if s.is_prepared else ()
-        if s.is_prepared:
-            return Outcome(evolve(s, decision="commit"))
-        return Outcome(evolve(s, is_prepared=True))
+    @sb.poll(reply=lambda s: s.has_value, when=lambda s: not s.is_confirmed)
+    def copy(self, s, replies):
+        is_confirmed = s.id == N1 and 2 * (1 + sum(replies.values())) >= self.nodes
+        has_value = s.has_value or any(replies.values())
+        return Outcome(evolve(s, has_value=has_value, is_confirmed=is_confirmed))
+
+
+@frozen
+class Participant:
+    id: Id
+    decision: str | None = durable(None)
 
 
 @sb.at_rest
@@ -456,61 +429,15 @@ def all_commit(nodes):
 
 
 @frozen
-class MustCommit(AbortsAlone):
-    """Faulty in the same way, but its goal judges each node by itself."""
+class AbortsFirst(sb.Protocol):
+    """Faulty: n1 stores an abort before it changes its mind, and may crash in between."""
 
     properties = (all_commit,)
 
-
-@frozen
-class AbortsAtOnce(MustCommit):
-    """Faulty: the shortest run already has the abort of a node that is cut off."""
-
     def initial(self, id):
-        return Participant(id, is_prepared=True)
+        return Participant(id)
 
-    @sb.poll(reply=lambda s: True, when=lambda s: s.decision is None)
-    def decide(self, s, replies):
-        has_majority = 2 * (1 + len(replies)) > self.nodes
-        return Outcome(evolve(s, decision="commit" if has_majority else "abort"))
-
-
-@frozen
-class BeginsAborted(MustCommit):
-    """Faulty: n1 begins with an abort, and keeps it while it is cut off."""
-
-    def initial(self, id):
-        return Participant(id, decision="abort" if id == N1 else "commit")
-
-    @sb.poll(reply=lambda s: True, when=lambda s: s.decision != "commit")
-    def decide(self, s, replies):
-        return Outcome(evolve(s, decision="commit")) if replies else ()
-
-
-@sb.at_rest
-def commit_is_atomic(nodes):
-    decisions = [node.decision for node in nodes]
-    if "commit" in decisions and not all(node.is_prepared for node in nodes):
-        return "a node has not prepared"
-    return None not in decisions
-
-
-@frozen
-class CommitsOnMajority(AbortsAlone):
-    """Faulty: the majority does not wait. The minority only lags, but that shows the bug."""
-
-    properties = (commit_is_atomic,)
-
-    @sb.poll(reply=lambda s: True, when=lambda s: s.decision is None)
-    def decide(self, s, replies):
-        if 2 * (1 + len(replies)) <= self.nodes:
-            return ()
-        return Outcome(evolve(s, is_prepared=True, decision="commit"))
-
-
-@frozen
-class AllDecide(MajorityDecides):
-    """Faulty: the majority waits for the minority."""
-
-    def is_quorum(self, count):
-        return count == self.nodes
+    @sb.timeout(when=lambda s: s.decision != "commit")
+    def decide(self, s):
+        is_hasty = s.id == N1 and s.decision is None
+        return Outcome(evolve(s, decision="abort" if is_hasty else "commit"))

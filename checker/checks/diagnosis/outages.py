@@ -1,127 +1,80 @@
-"""Shows how to exempt a goal that fails because a node stays down, cut off or paused."""
+"""Says in which outage a goal has failed.
 
-from collections.abc import Generator, Iterator
+It advises no exemption. A node that lags and a node that is wrong can look alike in one run, and every
+exemption also removes runs that the report has not seen.
+"""
 
-from splitbrain.checks.diagnosis.decorators import declaring_decorator
-from splitbrain.checks.diagnosis.lagging_nodes import node_exemption
+from collections.abc import Generator, Iterable
+
 from splitbrain.checks.diagnosis.walks import finish
-from splitbrain.checks.read_names import names_read
 from splitbrain.checks.report import Report, Result
 from splitbrain.search.graphs import breadth_first
 from splitbrain.search.monitor import Monitor, Verdict
 from splitbrain.search.sources import is_shipped
-from splitbrain.semantics.conflicts import ConflictTest
-from splitbrain.semantics.excuses import SidesExcuse
 from splitbrain.semantics.state import ClusterState
 from splitbrain.semantics.system import System
-from splitbrain.spec.majority import Quorum, asks_for_progress, lacks_voters
+from splitbrain.spec.majority import asks_for_progress
 from splitbrain.spec.properties import Property, Situation
-from splitbrain.spec.protocol import Protocol
+from splitbrain.traces.scope import listed
 
 #: The states in which the goal is sought without the outage. Few, because the report waits for it.
 _MAX_STATES = 300
 #: The kinds of goals that a run must meet in its last state, if it has one.
 _FINAL_KINDS = ("at_rest", "eventually_always", "infinitely_often")
-_SAYS_NOTHING = (
-    '"Holds" then says nothing about a cluster in such an outage, even if a majority works.'
-    " Keep a rule of safety, such as at most one leader, in a property of its own."
+_SECTION = (
+    "Such an outage need never end. Before you require less of the model, read"
+    ' "Goals during an outage" in docs/authors/properties.md.'
 )
 
 
-def outage_exemption(
-    report: Report, result: Result, *, tries_restarts: bool = False
-) -> Iterator[str]:
-    """The advice for one result, if it applies. Code is on indented lines of its own.
+def outage_remarks(results: Iterable[tuple[Report, Result]]) -> list[str]:
+    """A sentence for each goal that fails in a lasting outage, and then the section of the manual."""
+    remarks = [_remark(report, result) for report, result in results]
+    distinct = [*dict.fromkeys(filter(None, remarks))]
+    return [*distinct, _SECTION] if distinct else []
 
-    tries_restarts: whether other searches of the check restart a crashed node.
-    """
-    prop = result.property
-    plan = report.plan
-    is_suspected = prop.tests_retries and result.bounds
-    if not (result.verdict is Verdict.VIOLATED or is_suspected) or not asks_for_progress(prop):
-        return
-    if plan.lacks_detector:
+
+def _remark(report: Report, result: Result) -> str:
+    prop = result.property.declared
+    is_suspected = result.property.tests_retries and result.bounds
+    if not (result.run and asks_for_progress(prop)):
+        return ""
+    if not (result.verdict is Verdict.VIOLATED or is_suspected):
+        return ""
+    if report.plan.lacks_detector:
         # The verdict names that likelier cause.
-        return
-    if lines := node_exemption(report, result):
-        yield from lines
-        return
-    # The form that needs a majority has other arguments than the function that the author edits.
-    prop = prop.declared
-    name = prop.name
+        return ""
     # A shipped property of quiescent states is mostly one of safety, which no outage excuses.
-    if prop.is_shipped and (is_shipped(type(plan.protocol)) or not prop.is_progress):
-        return
+    if prop.is_shipped and (is_shipped(type(report.plan.protocol)) or not prop.is_progress):
+        return ""
     system = result.system or report.system
-    if _is_conflict(system, result):
-        yield (
-            f"No majority works at the end of the run of {name}. That does not excuse it, because the"
-            " nodes conflict or are in a state that it forbids, and do not merely lack progress. If"
-            " one side has only not learnt something yet, compare just the nodes that have."
-        )
-        return
-    if prop.holds and not prop.is_shipped:
-        # The author has said when it is required.
-        return
     if not _is_due_to_outage(system, result):
-        return
-    assert result.run
+        return ""
     _, last = result.run[-1]
-    if _do_sides_conflict(system, prop, last):
-        yield (
-            f"{name} is true of each side of the partition, but not of both together. That is a"
-            " conflict, which an exemption would hide."
-        )
-        return
-    outages = "down, cut off or paused"
-    is_about_running_nodes = bool(
-        names_read(prop, {*map(type, system.views(last))}) & {"up", "down"}
-    )
-    if is_about_running_nodes:
-        if not (last.world.blocked or last.world.paused):
-            return
-        outages = "cut off or paused"
-    elif last.world.dead() and not (tries_restarts or plan.environment.budget.restarts):
-        yield (
-            f"{name} fails while a node is down, and no node restarts in this scope. If it is"
-            " required only of running nodes, skip those in world.down. If it is required only"
-            " after a restart, allow one with --restarts 1."
-        )
-        return
-    yield f"{name} fails while a node is {outages}, and such an outage need never end."
-    if is_about_running_nodes or prop.is_shipped:
-        # "Every correct process decides" says nothing if `holds=` exempts each crash. An exemption
-        # inside the function would hide the run from every later report.
-        yield "If the model need not survive that, declare a known limit, as a deep check shows."
-    else:
-        yield from _declaration(plan.protocol, prop, system.situation(last))
-
-
-def _declaration(protocol: Protocol, prop: Property, world: Situation) -> Iterator[str]:
-    """The declaration that excuses this outage, and as few others as possible."""
-    if not lacks_voters(protocol) and Quorum.of_voters(protocol).is_lost(world):
-        yield "If it needs a majority, write:"
-        yield f"    {declaring_decorator(prop, 'with-majority')}"
-        return
-    yield "If it is not required during one, write:"
-    yield f"    {declaring_decorator(prop, 'with-all-nodes')}"
-    yield _SAYS_NOTHING
-
-
-def _is_conflict(system: System, result: Result) -> bool:
-    """Without a majority, only a conflict is reported, and the exemption would hide it."""
+    world = system.situation(last)
+    if world == Situation():
+        return ""
+    verb = "may fail" if is_suspected else "fails"
+    remark = f"{prop.name} {verb} while {_outage_text(world)}."
     excuse = result.property.excuse
-    if not (isinstance(excuse, SidesExcuse) and result.run):
-        return False
-    _, last = result.run[-1]
-    return excuse.may_apply(system.situation(last))
+    if excuse and excuse.may_apply(world):
+        remark += (
+            " The lack of a majority does not exempt it, because the nodes conflict or are in a state"
+            " that it forbids."
+        )
+    return remark
 
 
-def _do_sides_conflict(system: System, prop: Property, state: ClusterState) -> bool:
-    if not system.subject.has_plain_states:
-        return False
-    seen = Monitor(system, (), system.folds).observation(prop, state)
-    return ConflictTest(prop, system.protocol).is_between_sides(seen)
+def _outage_text(world: Situation) -> str:
+    """The faults in effect, as in "n1 and n2 are down and the network is partitioned"."""
+    clauses = []
+    for ids, word in ((world.down, "down"), (world.paused, "paused")):
+        if ids:
+            verb = "is" if len(ids) == 1 else "are"
+            clauses.append(f"{listed([str(id) for id in sorted(ids)])} {verb} {word}")
+    if world.cut:
+        clauses.append("the network is partitioned")
+    return listed(clauses)
 
 
 def _is_due_to_outage(system: System, result: Result) -> bool:

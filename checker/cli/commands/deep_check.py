@@ -12,7 +12,6 @@ from rich.console import Console
 from rich.text import Text
 
 from splitbrain.checks.client_views import skipped_view_remarks
-from splitbrain.checks.diagnosis.outages import outage_exemption
 from splitbrain.checks.diagnosis.unchanged_fields import unchanged_field_remarks
 from splitbrain.checks.diagnosis.undecided import ways_to_decide
 from splitbrain.checks.grades import Grade, result_word
@@ -38,7 +37,7 @@ from splitbrain.cli.reports.table_parts import (
 from splitbrain.cli.reports.verdict import print_assumptions, print_verdict_line
 from splitbrain.deep.findings import DeepFinding
 from splitbrain.deep.ledger import DeepListener
-from splitbrain.deep.next_steps import next_steps, node_exemptions
+from splitbrain.deep.next_steps import next_steps
 from splitbrain.deep.rows import DeepRow
 from splitbrain.deep.schedule import (
     deep_table,
@@ -159,7 +158,7 @@ def _print_text(
         console.print()
     for note in notes:
         console.print(Text(printable(note)))
-    for advice in (*_goal_advice(table), *next_steps(table)):
+    for advice in (*_ways_to_decide(table), *_next_steps(table)):
         console.print(Text(printable(advice)), soft_wrap=True)
     print_written(console, pictures)
     colour = _COLOURS.get(table.verdict, "yellow")
@@ -182,20 +181,15 @@ def _longer_check(table: Table) -> NextStep | None:
     return NextStep(command, "to search the incomplete scopes for longer")
 
 
-def _goal_advice(table: Table) -> list[str]:
-    tries_restarts = any(row.name == "restarts" and row.is_claimed for row in table.rows)
-    exemption_of = partial(outage_exemption, tries_restarts=tries_restarts)
-    with redirect_stdout(sys.stderr):
-        # `next_steps` has the advice for these.
-        answered = node_exemptions(table)
-        findings = [
-            each for each in (*table.failures, *table.blocking_doubts) if each not in answered
-        ]
-        exemptions = [tuple(exemption_of(each.report, each.result)) for each in findings]
-    # A goal that fails with a crash often fails with a partition too.
-    lines = [line for exemption in dict.fromkeys(exemptions) for line in exemption]
+def _ways_to_decide(table: Table) -> list[str]:
     suspects = [each.report for each in table.blocking_doubts if each.is_suspected]
-    return [*ways_to_decide(suspects[0] if suspects else table.base), *lines]
+    return [*ways_to_decide(suspects[0] if suspects else table.base)]
+
+
+def _next_steps(table: Table) -> list[str]:
+    # The model may print.
+    with redirect_stdout(sys.stderr):
+        return next_steps(table)
 
 
 def _detail(table: Table, row: DeepRow) -> str:
@@ -218,8 +212,8 @@ def _print_finding(console: Console, table: Table, finding: DeepFinding) -> None
             Text(f"  {printable(finding.result.reason.partition(chr(10))[0])}"), soft_wrap=True
         )
     console.print(Text(f"  {printable(finding.command(table.space))}", "dim"), soft_wrap=True)
-    if advice := finding.advice(table.space):
-        console.print(Text(f"  {advice}"), soft_wrap=True)
+    if finding.loss_remark:
+        console.print(Text(f"  {finding.loss_remark}"), soft_wrap=True)
 
 
 def _notes(table: Table) -> list[str]:
@@ -261,7 +255,7 @@ def _facts(table: Table, pictures: Pictures, traces: dict[DeepFinding, Trace]) -
         "rows": [_row_facts(table, row, findings) for row in table.rows],
         "findings": [_finding_facts(table, each, pictures, traces.get(each)) for each in findings],
         "notes": _notes(table),
-        "next_steps": [*next_steps(table)],
+        "next_steps": _next_steps(table),
     }
 
 
@@ -316,7 +310,7 @@ def _finding_facts(
         "trace_length": len(finding.result.run or ()) - 1,
         "outline": outline_of(finding.report, finding.result),
         "command": finding.command(table.space),
-        "advice": finding.advice(table.space),
+        "advice": finding.loss_remark,
         "files": pictures.files.get(_key(table, finding), []),
     }
     if trace:

@@ -31,10 +31,9 @@ Your own algorithm may also need these, from splitbrain:
     @request                             a client's request, on (self, s), with --requests 1
     @upon(Suspect)                       a peer has failed, on (self, s, peer), with --detector perfect
     terms: int = bound(2)                a parameter of the model that --deep may raise
-    @tolerates("crash-stop")             above the model: its only faults are crashes without a restart
-    @tolerates(limits={{"pauses": "why"}}) above the model: a fault that it is not meant to survive
-    @invariant                           a property of (views), or of (views, world) to see world.down
-    @at_rest(holds="with-majority")      a goal for the end of a run; or "always", or "with-all-nodes"
+    @tolerates                           see "What a model tolerates" in docs/authors/deep-check.md
+    @invariant                           a property of (views), or of (views, world) to see the faults
+    @at_rest                             a goal: "Goals during an outage" in docs/authors/properties.md
 """
 
 from attrs import evolve, frozen

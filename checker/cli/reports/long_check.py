@@ -122,12 +122,11 @@ def _goal_advice(report: Report) -> Iterator[str]:
     if report.verdict is Verdict.HOLDS or not any(map(asks_for_progress, report.plan.properties)):
         return
     # Imported late, for the start-up time of other checks.
-    from splitbrain.checks.diagnosis.outages import outage_exemption
+    from splitbrain.checks.diagnosis.outages import outage_remarks
     from splitbrain.checks.diagnosis.undecided import ways_to_decide
 
     yield from ways_to_decide(report)
-    for result in report.results:
-        yield from outage_exemption(report, result)
+    yield from outage_remarks((report, result) for result in report.results)
 
 
 def _tell(text: str) -> None:

@@ -1,7 +1,6 @@
 """After a plain check holds or is idle: a short look for a tolerated fault that breaks the model."""
 
 import sys
-from collections.abc import Sequence
 from contextlib import redirect_stdout
 from time import monotonic
 from typing import NamedTuple
@@ -16,11 +15,10 @@ from splitbrain.cli.reports.next_step import NextStep
 from splitbrain.cli.reports.status import StatusLine
 from splitbrain.deep.coverage import row_title
 from splitbrain.deep.ledger import DeepListener
-from splitbrain.deep.next_steps import lie_outside
+from splitbrain.deep.next_steps import next_steps
 from splitbrain.deep.schedule import deep_table
 from splitbrain.deep.table import Table
 from splitbrain.deep.wording import causes_of, has_faults
-from splitbrain.spec.tolerance import CRASH_STOP
 from splitbrain.traces.scope import listed
 
 #: The counted work usually ends the look long before this. A slow handler must not delay a verdict.
@@ -36,8 +34,6 @@ class Look(NamedTuple):
     verdict: str = ""
     sentence: str = ""
     next_step: NextStep | None = None
-    #: With which the author can answer that failure.
-    declarations: Sequence[str] = ()
 
 
 def short_look(arguments: CheckArguments, selected: Selection, report: Report) -> Look:
@@ -75,14 +71,14 @@ def _failure(table: Table, report: Report) -> Look:
     failure = table.failure_text(finding)
     if finding.is_error or finding.name in {prop.name for prop in report.plan.properties}:
         failure = f"{fails} with {causes_of(space, finding) or 'lower bounds'}"
-    declarations = []
-    if advice := finding.advice(space):
-        declarations.append(advice)
-    if lie_outside(table, CRASH_STOP):
-        declarations.append(f'if nodes only crash for good, declare @tolerates("{CRASH_STOP}")')
+    remarks = [table.failure_text(finding)]
+    if finding.loss_remark:
+        remarks.append(finding.loss_remark)
+    with redirect_stdout(sys.stderr):
+        remarks += next_steps(table)
     sentence = "The next step shows that run."
     verdict = f"{report.verdict} {held}, but {failure}"
     if not is_short(verdict, sentence):
         verdict = f"{report.verdict} {held}, but {fails} with other faults"
     step = NextStep(finding.command(space), "to see the failure")
-    return Look([table.failure_text(finding)], verdict, sentence, step, declarations)
+    return Look(remarks, verdict, sentence, step)

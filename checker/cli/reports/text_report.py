@@ -126,9 +126,8 @@ def print_verdict(
     if sweep and (why := _answer_for_files(report, selected, sweep)):
         rows += [("these files", why), ("this search", words)]
         words = "That is the answer for these files, and the lines above give the reason."
-    declarations = look.declarations if look else ()
     console = open_console()
-    print_assumptions(console, selected.assumptions(report), rows, next_step, declarations)
+    print_assumptions(console, selected.assumptions(report), rows, next_step)
     print_verdict_line(console, label, colour, words)
 
 

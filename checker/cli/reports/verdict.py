@@ -15,13 +15,11 @@ def print_assumptions(
     assumptions: Iterable[Assumption],
     further_rows: Sequence[tuple[str, str]] = (),
     next_step: NextStep | None = None,
-    declarations: Sequence[str] = (),
 ) -> None:
     """Print the table before a verdict.
 
     Args:
         further_rows: Pairs of a label and a text.
-        declarations: Advice that follows those rows. It has code, so it is not wrapped.
     """
     width = console.width
     lines = [*table_lines(assumptions, width)]
@@ -29,7 +27,6 @@ def print_assumptions(
     for label, text in further_rows:
         lines += labelled("" if label == last_label else label, text, width)
         last_label = label
-    lines += [command_row("", advice) for advice in declarations]
     if next_step:
         lines += labelled("next", f"{next_step.purpose}:", width)
         lines.append(command_row("", f"  {next_step.command}"))
