@@ -305,40 +305,14 @@ def test_a_state_constraint_that_prevents_a_verdict_is_replaced(draft, command, 
         ("eventually_always", "--pauses=1"),
     ],
 )
-def test_the_printed_exemption_covers_every_outage(draft, command, decorator, fault):
+def test_each_kind_of_goal_gets_its_outage_and_no_exemption(draft, command, decorator, fault):
     draft.write(decorator, {GUARD: GUARDED})
     assert draft.check(*fault.split()) in (12, 13)
-    line = draft.printed_code().replace("...", "lambda nodes: True")
-    draft.edit({f"@{decorator}": line})
-    assert draft.check("--crashes=1", "--partitions=1", "--pauses=1", states=999) == 0
+    assert "goal fails while" in command.out
+    assert not re.search(r"holds=|world\.down|return True", command.out)
 
 
-def test_a_crash_without_a_restart_is_not_exempted(draft, command):
-    draft.write("at_rest", {GUARD: GUARDED})
-    assert draft.check("--crashes=1") == 12
-    assert "--restarts 1" in command.out
-    assert "return True" not in command.out
-
-
-@pytest.mark.parametrize("decorator", ["at_rest", "eventually", LEADS_TO])
-def test_a_goal_about_running_nodes_is_exempted_only_from_other_outages(draft, command, decorator):
-    running = {
-        f"@{decorator}": f"def running(nodes): return [n for n in nodes if n.up]\n\n@{decorator}",
-        "nodes[1].heard > 0": "all(n.heard for n in running(nodes[1:]))",
-        "heard: int = 0": "heard: int = 0\n    up: bool = True",
-    }
-    draft.write(decorator, {GUARD: GUARDED, **running})
-    violated = 12 if decorator == "at_rest" else 13
-    assert draft.check("--crashes=1", "--restarts=1") == violated
-    assert "world.down" not in command.out
-    assert "need never end" not in command.out
-    assert draft.check("--partitions=1") == violated
-    assert "declare a known limit" in " ".join(command.out.split())
-    assert "return True" not in command.out
-    assert "holds=" not in command.out
-
-
-def test_a_goal_that_fails_anyway_gets_no_exemption(draft, command):
+def test_a_goal_that_fails_anyway_names_no_outage(draft, command):
     draft.write("at_rest", {GUARD: GUARDED, "heard > 0": "heard > 1"})
     assert draft.check("--crashes=1") == 12
     assert "n1 crash" in command.out
@@ -346,7 +320,7 @@ def test_a_goal_that_fails_anyway_gets_no_exemption(draft, command):
     assert "need never end" not in command.out
 
 
-def test_a_run_without_an_outage_gets_no_exemption(draft, command):
+def test_a_run_without_an_outage_names_none(draft, command):
     draft.write("eventually", {GUARD: f"{GUARDED}, fairness='none'"})
     assert draft.check() == 13
     assert "world.down" not in command.out
@@ -380,7 +354,7 @@ def test_the_goal_must_be_met_in_every_initial_state(draft, capsys, starts, is_n
 @pytest.mark.parametrize(
     ("edits", "advice"),
     [
-        ({GUARD: GUARDED}, 'holds="with-majority"'),
+        ({GUARD: GUARDED}, "Goals during an outage"),
         ({GUARD: LIMITED}, GUARDED),
         ({GUARD: GUARDED, **ALWAYS_TRUE}, "goal checks nothing"),
     ],
