@@ -170,11 +170,6 @@ def beyond_limits(handlers: Sequence[str]) -> Assumption:
     return Assumption("not checked", f"longer runs: the model limits {listed(handlers)}")
 
 
-def unsettled_runs(properties: str) -> Assumption:
-    """A livelock has been found, and these properties speak only of quiescent states."""
-    return Assumption("not checked", f"{properties} in the runs that never settle; some exist")
-
-
 def declared_conditions(properties: Sequence[Property]) -> Iterator[Assumption]:
     """Says of the properties that declare a need for nodes when they are required."""
     names: dict[str, list[str]] = {}

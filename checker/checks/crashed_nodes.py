@@ -37,11 +37,12 @@ def without_crashed_nodes(plan: Plan, report: Report, search: Callable[[Plan], R
     stopped = again.exploration.stopped
     if again.exploration.interrupted:
         exploration = attrs.evolve(exploration, stopped=stopped)
-    if stopped and stopped.kind != "decided":
+    is_decided = stopped is None or stopped.kind == "decided"
+    if not is_decided:
         reason = f"a crashed node may be what meets it, and the search for that ended ({stopped})"
     confirmed = {each.property.origin for each in again.results if each.verdict is Verdict.HOLDS}
     results = tuple(
-        Result(each.property, Verdict.UNDETERMINED, reason, None)
+        Result(each.property, Verdict.UNDETERMINED, reason, None, is_doubtful=is_decided)
         if each.property in goals and each.property not in confirmed
         else each
         for each in report.results

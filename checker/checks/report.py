@@ -49,6 +49,8 @@ class Result:
     bounds: tuple[str, ...] = ()
     #: The one that has the run, if the check has searched several.
     system: System | None = None
+    #: Whether it is undetermined because of a run that may violate it, and that `run` does not show.
+    is_doubtful: bool = False
 
 
 @attrs.frozen
@@ -227,18 +229,6 @@ class Report:
             return None
         run = found.lasso.run
         return Result(COMING_TO_REST, Verdict.VIOLATED, "", run, lasso=found.lasso)
-
-    @property
-    def silent(self) -> list[str]:
-        """The quiescence properties that are not violated but do not cover a livelock that was
-        found."""
-        lassos = [
-            r.lasso for r in (*self.results, self.endless) if r and r.lasso and not r.lasso.fair
-        ]
-        if all(lasso.loop is None for lasso in lassos):
-            return []
-        resting = [r for r in self.results if r.property.kind == "at_rest"]
-        return [r.property.name for r in resting if r.verdict is not Verdict.VIOLATED]
 
     @property
     def exit_code(self) -> int:

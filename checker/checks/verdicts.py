@@ -15,6 +15,7 @@ from splitbrain.search.monitor import Monitor, Verdict
 from splitbrain.search.runs import Run
 from splitbrain.semantics.links import undeclared_polls
 from splitbrain.semantics.outages import reacts_forever
+from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.system import System
 from splitbrain.spec.properties import Property
 from splitbrain.spec.refinement import Refinement
@@ -165,15 +166,18 @@ def _recovery_result(
             if found.suspect and prop.kind == "at_rest":
                 reason = (
                     f"suspected at the bound of {', '.join(found.bounds)}: it does not become true for"
-                    " good in any run that was tried beyond it; to get a verdict, let the model come to"
-                    " rest or repeat a state there, instead of bounding it"
+                    " good in any run that was tried beyond it; a verdict needs a model that comes to"
+                    " rest or repeats a state there"
                 )
             elif found.suspect:
                 reason = (
                     f"suspected at the bound of {', '.join(found.bounds)}: no execution recovers"
                     " within it, and none was found beyond it"
                 )
-            return Result(prop, verdict, reason, found.suspect, bounds=found.bounds)
+            is_doubtful = prop.kind == "at_rest" and found.stopped not in (None, StopReason("held"))
+            return Result(
+                prop, verdict, reason, found.suspect, bounds=found.bounds, is_doubtful=is_doubtful
+            )
     return Result(prop, verdict, "", None)
 
 

@@ -1,10 +1,10 @@
 """Tests that each goal stays reachable if a bound cuts runs short.
 
 Suppose that a client retries up to `limit=` times, and no retry can ever succeed. Such a run never
-becomes quiescent and is not a cycle, so it violates no `@at_rest` or liveness property. A second search
-of the scope therefore checks the form `NAME_stays_reachable` of each property, which is its goal as a
-recoverable property. The evidence is a state from which no way to the goal is found, even beyond the
-bounds. The trial then *suspects* a violation.
+ends and is not a cycle, so it violates no liveness property. A second search of the scope therefore
+checks the form `NAME_stays_reachable` of each such property, which is its goal as a recoverable
+property. The evidence is a state from which no way to the goal is found, even beyond the bounds. The
+trial then *suspects* a violation. For an `@at_rest` property, the first search has that evidence.
 """
 
 from collections.abc import Collection
@@ -57,7 +57,7 @@ def _is_open(result: Result, *, is_constrained: bool) -> bool:
     if prop.kind == "recoverable" and not is_constrained:
         # The second search takes more walks, so that bad luck prevents no pass.
         return _is_suspected(result)
-    return prop.kind == "at_rest" or (prop.is_progress and result.verdict is Verdict.UNDETERMINED)
+    return prop.is_progress and result.verdict is Verdict.UNDETERMINED
 
 
 def _is_suspected(result: Result) -> bool:
@@ -67,7 +67,9 @@ def _is_suspected(result: Result) -> bool:
 
 def suspects_in(report: Report) -> list[Result]:
     """The results with a run after which only a bound `limit=` might keep the goal out of reach."""
-    return [result for result in report.results if _is_suspected(result)]
+    suspects = [result for result in report.results if _is_suspected(result)]
+    # These come first, because they get no second search.
+    return sorted(suspects, key=lambda result: result.property.kind != "at_rest")
 
 
 def work_beyond_limits(report: Report) -> int:

@@ -18,6 +18,7 @@ from splitbrain.checks.plan import Plan
 from splitbrain.deep.beyond_declarations import search_beyond_declarations
 from splitbrain.deep.coverage import caveats
 from splitbrain.deep.episodes import Episodes
+from splitbrain.deep.excuses import excusing
 from splitbrain.deep.exhaustive import ExhaustiveSearches
 from splitbrain.deep.ledger import Effort, Ledger
 from splitbrain.deep.most_crashes import MostCrashes
@@ -266,12 +267,11 @@ class _Schedule:
         table = Table(
             self._space, base, rows, [*ledger.claims.names], is_interrupted=is_interrupted
         )
-        if livelocks := observations.livelocks:
-            table.livelock_scopes = {trial.scope for trial in livelocks}
-            plan = self._space.plan(livelocks[0].scope, livelocks[0].properties)
-            options = ["=".join(prop.options) for prop in plan.properties]
-            command = self._space.command(livelocks[0].scope, options)
-            table.notes.append(f"to see a possible livelock: {command}")
+        if observations.doubt:
+            trial, table.open_goal = observations.doubt
+            plan = excusing(self._space, trial.scope, [table.open_goal.name])
+            command = self._space.command(trial.scope, plan.properties[0].options)
+            table.notes.append(f"to see why {table.open_goal.name} is undetermined: {command}")
         properties = self._ledger.claims.claim.properties(base.plan)
         table.caveats += caveats(base.plan, properties, observations.limited)
         if observations.has_untested_retries:

@@ -4,7 +4,7 @@ from typing import Literal
 
 import attrs
 
-from splitbrain.checks.assumptions import NO_DETECTOR, outside_bound, scope_of, unsettled_runs
+from splitbrain.checks.assumptions import NO_DETECTOR, outside_bound, scope_of
 from splitbrain.checks.grades import Grade
 from splitbrain.checks.report import EXIT, STUCK, Report
 from splitbrain.checks.summary import is_short
@@ -13,7 +13,8 @@ from splitbrain.checks.verdicts import ENDLESS_REPORTS
 from splitbrain.deep.coverage import coverage, pass_text
 from splitbrain.deep.findings import DeepFinding
 from splitbrain.deep.rows import COMBINATIONS, DeepRow
-from splitbrain.deep.space import Space, TrialScope
+from splitbrain.deep.space import Space
+from splitbrain.deep.trials import Undecided
 from splitbrain.deep.wording import JSON_WORDS, RowWords, failure_text, row_detail
 from splitbrain.errors import INTERRUPTED, ModelError
 from splitbrain.search.monitor import Verdict
@@ -38,8 +39,8 @@ class Table:
     #: The losses of messages that those rows leave out. A report names these losses beside any verdict.
     link_caveats: list[Assumption] = attrs.field(factory=list)
     is_interrupted: bool = False
-    #: The scopes in which some runs never become quiescent.
-    livelock_scopes: set[TrialScope] = attrs.field(factory=set)
+    #: A goal that some run within the claim may violate, although no finding shows that run.
+    open_goal: Undecided | None = None
 
     @property
     def findings(self) -> list[DeepFinding]:
@@ -96,7 +97,7 @@ class Table:
             return "vacuous"
         if self.is_interrupted or self.unsearched or self.base_verdict is not Verdict.HOLDS:
             return "undetermined"
-        if self.lacks_losses or self.blocking_doubts:
+        if self.lacks_losses or self.blocking_doubts or self.open_goal:
             return "undetermined"
         return "passed"
 
@@ -122,10 +123,7 @@ class Table:
 
     def detail(self, row: DeepRow, words: RowWords = JSON_WORDS) -> str:
         """The scope or the reason that goes with the grade of a row."""
-        text = row_detail(self.space, row, words)
-        if row.grade is Grade.HOLDS and row.held in self.livelock_scopes:
-            return f"{text}; some runs never settle"
-        return text
+        return row_detail(self.space, row, words)
 
     def assumptions(self, words: RowWords = JSON_WORDS) -> list[Assumption]:
         """The conditions of the verdict."""
@@ -142,8 +140,6 @@ class Table:
             return in_order(self.link_caveats)
         rules = [each for each in scope_of(self.base.plan) if each.kind == "assumes"]
         found = [*coverage(self.space, self.rows, words), *rules, *self.caveats, *self.link_caveats]
-        if self.livelock_scopes:
-            found.append(unsettled_runs("@at_rest properties"))
         return in_order(found)
 
     def conclusion(self, words: RowWords = JSON_WORDS) -> str:
@@ -183,6 +179,8 @@ class Table:
             if has_clients and not self.space.environment.budget.requests:
                 text += " No client acts in the base scope: add --requests 1."
             return text
+        if goal := self.open_goal:
+            return f"No violation was found, but {goal.name} is undetermined: {goal.reason}."
         if self.lacks_losses:
             return f"No violation was found, but lossy links were not checked: {ENDLESS_REPORTS}."
         if self.unsearched:

@@ -9,7 +9,7 @@ from splitbrain.deep.progress import Progress
 from splitbrain.deep.scope_claims import Names, ScopeClaims
 from splitbrain.deep.shrinking import Shrinker
 from splitbrain.deep.space import TrialScope
-from splitbrain.deep.trials import Trial, TrialOutcome, TrialResult
+from splitbrain.deep.trials import Trial, TrialOutcome, TrialResult, Undecided
 from splitbrain.deep.work_budget import WorkBudget
 from splitbrain.deep.workers import TrialRunner
 
@@ -24,8 +24,8 @@ class Observations:
     limited: set[str] = attrs.field(factory=set)
     #: Whether some search could not tell if the goals stay reachable after such a run.
     has_untested_retries: bool = False
-    #: The trials that have found a livelock.
-    livelocks: list[Trial] = attrs.field(factory=list)
+    #: The first trial in which some run may violate a claimed property, and that property's result.
+    doubt: tuple[Trial, Undecided] | None = None
 
 
 class TrialLog:
@@ -91,8 +91,9 @@ class TrialLog:
             self._findings.apply_wider_claim()
         if result.has_failed or result.outcome is TrialOutcome.REFUSED:
             return
-        if result.has_livelock:
-            observations.livelocks.append(trial)
+        for each in result.undecided:
+            if each.name in result.doubtful and self._claims.is_claimed(trial, each.name):
+                observations.doubt = observations.doubt or (trial, each)
         if result.is_complete and not (trial.is_lenient or result.depends_on_voters):
             self._complete[trial.scope, trial.properties] = result
             self._shrinker.add_complete(trial)

@@ -190,8 +190,8 @@ class TrialResult(NamedTuple):
     #: The handlers that have run, and whether any handler has flushed its writes.
     fired: tuple[str, ...] = ()
     has_synced: bool = False
-    #: Whether some runs never become quiescent, so that an `@at_rest` property misses those runs.
-    has_livelock: bool = False
+    #: The `undecided` properties that some run may violate; see `Result.is_doubtful`.
+    doubtful: tuple[str, ...] = ()
     #: The handlers whose bound `limit=` has cut some run of a complete search short.
     limits: tuple[str, ...] = ()
     #: Whether the second search for such runs was cut off; see `retries.py`.
@@ -267,7 +267,7 @@ def result_of(report: Report) -> TrialResult:
         unspent=counts.unspent,
         fired=tuple(report.handlers[0]),
         has_synced=report.system.model_cache.has_synced(),
-        has_livelock=bool(report.silent),
+        doubtful=tuple(declared_name(each.property) for each in report.results if each.is_doubtful),
         limits=report.limits,
     )
 
@@ -293,10 +293,10 @@ class TrialSearch(NamedTuple):
         result = result_of(report)
         if violation := violation_in(report):
             return self._with_evidence(trial, result, report, violation), report
-        if suspects := suspects_in(report):
+        if trial.seeks_suspect and (suspects := suspects_in(report)):
             first = self._with_evidence(trial, result, report, suspects[0])
             # More walks are not worth their time for a run that prevents no pass.
-            if trial.seeks_suspect and first.depends_on_voters:
+            if first.depends_on_voters or suspects[0].property.kind == "at_rest":
                 return first, report
         names = open_goals(report) if trial.seeks_suspect else []
         if not names:

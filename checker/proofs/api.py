@@ -26,8 +26,8 @@ def prove(
 ) -> ProofReport:
     """Prove a property of a model, as `splitbrain prove` does.
 
-    An `invariant` is proved for every number of nodes from 2, and an `at_rest` property for the
-    model's number of nodes.
+    An `invariant` is proved for every number of nodes from 2. An `at_rest` property is never proved:
+    the `reason` says whether any quiescent state with the model's number of nodes can violate it.
 
     Args:
         model: An instance of a model.

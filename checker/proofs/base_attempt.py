@@ -59,7 +59,7 @@ class BaseAttempt:
         except FinishedError as finished:
             return finished.report
 
-    def _check(self, model: Protocol, states: int, **budgets: Any) -> Plan:
+    def _check(self, model: Protocol, states: int) -> Plan:
         """Run a short ordinary check, and finish with its trace if it finds a violation."""
         self._report(f"running an ordinary check with {model.nodes} nodes")
         name = self._property.name
@@ -70,7 +70,7 @@ class BaseAttempt:
             max_states=states,
             engine="reference",
             time_limit=left,
-            **scope.ordinary_world(model, self._world) | budgets,
+            **scope.ordinary_world(model, self._world),
         )
         for broken, trace in checked.traces.items():
             if checked.verdicts[broken] == "violated":

@@ -64,8 +64,7 @@ class ProofReport:
         lemma: The lemma of the obligation that failed.
         handler: The handler of that obligation, or `None` for the initial state.
         counterexample: The state and event for which it failed.
-        trace: The run that violates the property, or after which an `at_rest` property stays false
-            without quiescence.
+        trace: The run that violates the property.
         proof: The text of the proof file.
         smtlib: The obligations in SMT-LIB.
         notes: The lines that may have prevented a proof, or a warning that it may be vacuous.

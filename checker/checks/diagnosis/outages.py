@@ -36,7 +36,7 @@ def outage_remarks(results: Iterable[tuple[Report, Result]]) -> list[str]:
 
 def _remark(report: Report, result: Result) -> str:
     prop = result.property.declared
-    is_suspected = result.property.tests_retries and result.bounds
+    is_suspected = result.bounds and (result.property.tests_retries or prop.kind == "at_rest")
     if not (result.run and asks_for_progress(prop)):
         return ""
     if not (result.verdict is Verdict.VIOLATED or is_suspected):

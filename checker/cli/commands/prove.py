@@ -1,4 +1,4 @@
-"""`splitbrain prove`: prove an invariant for any number of nodes, or an @at_rest property for one."""
+"""`splitbrain prove`: prove an invariant for any number of nodes, or examine the quiescent states."""
 
 import sys
 from collections.abc import Callable, Iterator
@@ -101,8 +101,9 @@ def prove_command(
 ) -> int:
     """Prove a property with a solver (experimental).
 
-    An invariant is proved for any number of nodes, by induction. An @at_rest property is proved for
-    the given number. The command uses Z3, and needs the extra `proofs`.
+    An invariant is proved for any number of nodes, by induction. For an @at_rest property, the solver
+    can only exclude a quiescent state that violates it, which is no proof. The command uses Z3, and
+    needs the extra `proofs`.
     """
     if out is not None:
         if Path(out).suffix != ".proof":
@@ -154,7 +155,7 @@ def _lines(model: str, report: ProofReport, written: list[str]) -> Iterator[str]
     size = f" with {counted(report.nodes, 'nodes')}" if report.nodes else ""
     yield f"{_RESULTS[report.verdict]}: {report.property} of {model}{size}"
     yield from (f"  {line}" for line in (report.reason, *report.notes) if line)
-    if report.verdict is Verdict.PROVED and report.scope:
+    if report.proof and report.scope:
         yield from _scope_lines(report.scope)
         yield from _rest_lines(report) if report.nodes else _induction_lines(report)
         yield from (f"Wrote {file}" for file in written)
@@ -189,15 +190,8 @@ def _induction_lines(report: ProofReport) -> Iterator[str]:
 
 def _rest_lines(report: ProofReport) -> Iterator[str]:
     yield ""
-    yield "Z3 showed that no quiescent state violates the property, whether it is reachable or not."
-    yield (
-        "A proof does not cover runs that never become quiescent. Random runs found none in which the"
-        " property stays false."
-    )
-    yield (
-        "A real run came to rest, so this is not vacuous. The translation agreed with Python on"
-        f" {counted(report.validated_steps, 'sampled events')}."
-    )
+    events = counted(report.validated_steps, "sampled events")
+    yield f"The translation agreed with Python on {events}."
 
 
 def _scope_lines(scope: Scope) -> Iterator[str]:

@@ -88,7 +88,6 @@ class LongCheck:
         # Only an incomplete search needs these imports.
         from splitbrain.checks.diagnosis.growth import growing
         from splitbrain.cli.reports.next_command import longer_hunt, next_commands
-        from splitbrain.cli.reports.proof_advice import proof_advice
 
         if not report.kind.is_exhaustive:
             found.steps.extend(longer_hunt(report))
@@ -105,7 +104,6 @@ class LongCheck:
         if step := self._deferring_step():
             found.steps.append(step)
         if self._options is not None:
-            found.steps.extend(proof_advice(report, self._options))
             budgets = advisor.variety.costly_budgets() if advisor else []
             found.steps.extend(next_commands(report, self._options, growth, budgets))
 

@@ -1,11 +1,10 @@
-"""One attempt to prove an @at_rest property: a check, real runs, the translation and the solver."""
+"""Examines an @at_rest property: a check, real runs, the translation and the solver."""
 
 from collections.abc import Iterator
 from contextlib import suppress
 from itertools import permutations
 from pathlib import Path
 from random import Random
-from typing import Any
 
 import attrs
 
@@ -13,7 +12,6 @@ from splitbrain.checks.plan import Plan
 from splitbrain.errors import ModelError, UsageError
 from splitbrain.proofs import files, scope
 from splitbrain.proofs.at_rest.runs import RestingRuns
-from splitbrain.proofs.at_rest.traps import Trap
 from splitbrain.proofs.at_rest.validation import RestValidator
 from splitbrain.proofs.base_attempt import FIRST_STATES, BaseAttempt, FinishedError
 from splitbrain.proofs.result import ProofReport, Verdict
@@ -22,15 +20,12 @@ from splitbrain.proofs.trusted.quiescence import RestEncoding, encode_rest, veri
 from splitbrain.proofs.walks import InstanceWalker, check_deliveries
 from splitbrain.runs.recording import trace_of
 from splitbrain.search.monitor import Monitor
-from splitbrain.search.runs import Run
 from splitbrain.search.shortening import Shortener, Symptom
 from splitbrain.semantics.state import ClusterState
-from splitbrain.semantics.system import System
-from splitbrain.traces.scope import counted
 
-#: The fewest runs that are taken. They supply the states with which the translation is compared.
+#: The runs that supply the states with which the translation is compared.
 _LEAST_RUNS = 4
-#: The most runs that look for a quiescent state, for a violation, or for a trap.
+#: The runs that look for a violation which the solver cannot exclude.
 _MOST_RUNS = 60
 #: The number and the length of the walks that look for a message without a handler.
 _WALKS = 30
@@ -43,11 +38,16 @@ _REASONS = {
         " unreachable, so the property may still hold: search with `splitbrain check`"
     ),
     "unknown": "the solver gave up",
+    "unsat": (
+        "no quiescent state violates it, whether that state is reachable or not. The solver does not"
+        " show that the cluster becomes quiescent, and the property may stay false in a run that never"
+        " does: `splitbrain check` judges those runs"
+    ),
 }
 
 
 class RestAttempt(BaseAttempt):
-    """An attempt to prove an @at_rest property for the model's number of nodes."""
+    """Examines the quiescent states for an @at_rest property and the model's number of nodes."""
 
     def run(self, proof: Path | None, seed: int) -> ProofReport:
         """Return the result. Raises RefusedError, UsageError and ModelError."""
@@ -67,9 +67,8 @@ class RestAttempt(BaseAttempt):
             self._check_deliveries(encoding, random)
         self._report("bringing real runs to rest")
         runs = RestingRuns(plan.system(), plan.properties[0], random, self._interrupt)
-        for count in range(_MOST_RUNS):
-            if count < _LEAST_RUNS or not runs.is_exercised:
-                self._take_run(plan, runs)
+        for _ in range(_LEAST_RUNS):
+            self._take_run(plan, runs)
         self._report("comparing the translation with real states")
         self._validate(encoding, runs, random)
         self._report("looking for a quiescent state that violates the property")
@@ -80,14 +79,11 @@ class RestAttempt(BaseAttempt):
             for _ in range(_MOST_RUNS):
                 self._take_run(plan, runs)
             return attrs.evolve(self._not_proved(_REASONS[verification.answer]), scope=covered)
-        self._check_trap(plan, runs)
-        if not runs.is_exercised:
-            return self._not_proved(self._vacuity(plan, runs))
-        self._look_for_trap(plan, random)
         name = self._property.name
         return ProofReport(
-            Verdict.PROVED,
+            Verdict.NOT_PROVED,
             name,
+            _REASONS["unsat"],
             scope=covered,
             obligations=1,
             validated_steps=self._validated_steps,
@@ -104,29 +100,6 @@ class RestAttempt(BaseAttempt):
             moves = walker.walk(walker.initial_state(), _WALK_STEPS, lambda move: True)
             check_deliveries(self._model, encoding.receivers, moves)
 
-    def _look_for_trap(self, plan: Plan, random: Random) -> None:
-        """Finish without a proof if the property stays false after one of many more runs."""
-        self._report("looking for a run that never comes to rest")
-        # A proof covers these faults whatever the budget.
-        faults = ["partitions", "crashes", "restarts"]
-        widest = _with_faults(plan, faults)
-        for wider in (_with_faults(plan, ["partitions"]), widest):
-            runs = RestingRuns(wider.system(), wider.properties[0], random, self._interrupt)
-            for _ in range(_MOST_RUNS):
-                self._take_run(wider, runs)
-                self._check_trap(wider, runs)
-        # Few runs have all three faults in the right order, but a small cluster has few states.
-        budgets = {name: getattr(widest.environment.budget, name) for name in faults}
-        self._check(self._model, FIRST_STATES, **budgets)
-
-    def _check_trap(self, plan: Plan, runs: RestingRuns) -> None:
-        """Finish without a proof if one of the runs has ended in a trap."""
-        if runs.trap is None:
-            return
-        report = self._not_proved(_trap_reason(runs.trap))
-        trace = trace_of(plan, runs.system, None, "", _shortened(runs.system, runs.trap.run))
-        raise FinishedError(attrs.evolve(report, trace=trace))
-
     def _take_run(self, plan: Plan, runs: RestingRuns) -> None:
         """Finish with a trace if the run violates the property."""
         runs.take_run()
@@ -140,21 +113,6 @@ class RestAttempt(BaseAttempt):
         reason = f"a random run with {self._model.nodes} nodes violates it"
         raise FinishedError(ProofReport(Verdict.VIOLATED, prop.name, reason, trace=trace))
 
-    def _vacuity(self, plan: Plan, runs: RestingRuns) -> str:
-        about = plan.properties[0].about
-        if not runs.has_rested_whole:
-            where = "with all nodes up"
-        elif about:
-            where = (
-                f'where "{about.sentence}" is true, which may need a budget of faults or requests'
-            )
-        else:
-            where = "in a state to which the property applies"
-        return (
-            f"no quiescent state violates it, but that may be vacuous: none of {_MOST_RUNS} random"
-            f" runs came to rest {where}"
-        )
-
     def _validate(self, encoding: RestEncoding, runs: RestingRuns, random: Random) -> None:
         """Raise RefusedError unless the translation agrees with some real states."""
         validator = RestValidator(encoding, runs.system)
@@ -164,35 +122,6 @@ class RestAttempt(BaseAttempt):
             self._validated_steps += len(idle)
             if not validator.allows_idle(state, idle):
                 raise self._mismatch(self._model, "a state", is_open=validator.has_given_up)
-
-
-def _with_faults(plan: Plan, names: list[str]) -> Plan:
-    """Raise each of these budgets to at least 1, unless the model objects."""
-    for name in names:
-        budget = plan.environment.budget
-        raised: dict[str, Any] = {name: getattr(budget, name) or 1}
-        environment = attrs.evolve(plan.environment, budget=attrs.evolve(budget, **raised))
-        if not plan.protocol.objection(environment):
-            plan = attrs.evolve(plan, environment=environment)
-    return plan
-
-
-def _trap_reason(trap: Trap) -> str:
-    states = counted(trap.states, "states")
-    extent = f"it is false in the {states} that were searched, and the search did not end"
-    if trap.is_closed:
-        extent = f"it is false in every state that is still reachable ({trap.states:,} in all)"
-    return (
-        "no quiescent state violates it, but a random run never becomes quiescent, and the property"
-        f" stays false after the steps below. Without a further fault, healing or request, {extent}"
-    )
-
-
-def _shortened(system: System, run: Run) -> Run:
-    """Remove the steps without which a run still ends in the same state."""
-    _, end = run[-1]
-    symptom = Symptom(Monitor(system, []), check=lambda shorter: shorter[-1][1] == end)
-    return Shortener(system, run, symptom).prune(lambda: False)
 
 
 def _tested_states(runs: RestingRuns, random: Random) -> Iterator[ClusterState]:

@@ -7,7 +7,6 @@ from itertools import islice
 from random import Random
 
 from splitbrain.errors import CallError
-from splitbrain.proofs.at_rest.traps import Trap, TrapFinder
 from splitbrain.search.monitor import Monitor
 from splitbrain.search.runs import Run
 from splitbrain.semantics.state import Action, ClusterState, Move
@@ -29,27 +28,16 @@ class RestingRuns:
         self, system: System, prop: Property, random: Random, interrupt: Callable[[], None]
     ) -> None:
         self.system = system
-        self._property = prop
         self._random = random
         self._interrupt = interrupt
         self._monitor = Monitor(system, [prop])
-        self._traps = TrapFinder(system, prop, random, interrupt)
         self._starts = list(islice(system.initial_states(), _CHOICES))
         #: The states that the runs have passed through.
         self.states: list[ClusterState] = []
         #: The last state of each period of settling.
         self.settled: list[ClusterState] = []
-        #: A cluster that is quiescent only after a crash would pass for its healthy states too.
-        self.has_rested_whole = False
         #: A run to a quiescent state that violates the property.
         self.violation: Run | None = None
-        #: The first run after which the property stays false.
-        self.trap: Trap | None = None
-
-    @property
-    def is_exercised(self) -> bool:
-        """Whether runs have come to rest with all nodes up, and where the property applies."""
-        return self.has_rested_whole and self._property.name in self._monitor.non_vacuous
 
     def take_run(self) -> None:
         """Take one more run. Some begin with a disturbance."""
@@ -62,13 +50,9 @@ class RestingRuns:
                     self._disturb(run)
                 self._settle(run)
                 _, state = run[-1]
-                if self.trap is None:
-                    self.trap = self._traps.find(tuple(run))
                 if not self.system.is_within(state):
                     break
                 self.settled.append(state)
-                if not state.world.down and self.system.at_rest(state):
-                    self.has_rested_whole = True
                 if self._monitor.on_state(state):
                     self.violation = tuple(run)
                     break

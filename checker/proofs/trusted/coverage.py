@@ -65,20 +65,3 @@ def check_records(audit: Audit, classes: Iterable[type]) -> None:
         if not attrs.has(cls) or cls.__module__ == Cluster.__module__:
             raise RefusedError(location_of(cls), f"define {cls.__name__} with attrs.frozen")
         audit.check(cls, location_of(cls), pure=True)
-
-
-def may_cover_at_rest(model: Protocol, prop: Property) -> bool:
-    """Whether an @at_rest property and its model pass those tests of a proof that need no solver."""
-    try:
-        check_property(prop, "at_rest")
-        table = covered_handlers(model)
-        # Only a poll relates the states of several processes, and few proofs succeed without that.
-        if not any(handler.kind == "poll" for handler in table):
-            return False
-        audit = Audit(model)
-        audit.check_property(prop)
-        for handler in table:
-            audit.source(getattr(type(model), handler.name))
-    except RefusedError:
-        return False
-    return True
