@@ -105,4 +105,5 @@ def _may_need_second_copy(result: Result) -> bool:
     """A property that reads the messages takes them as all that was ever sent, as in TLA+."""
     observed = observed_by([result.property])
     is_goal = Observes.PROGRESS in observed and Observes.MESSAGES not in observed
-    return is_goal and result.verdict is Verdict.HOLDS
+    is_suspected = result.property.kind == "at_rest" and bool(result.bounds)
+    return is_goal and (result.verdict is Verdict.HOLDS or is_suspected)

@@ -5,6 +5,7 @@ A crash resets a node to its initial state. If the node leads in that state and 
 wrong decisions too, so this form needs the goal to be true both with and without them.
 """
 
+from collections.abc import Mapping
 from contextlib import suppress
 from functools import update_wrapper
 from types import SimpleNamespace
@@ -12,6 +13,7 @@ from typing import Any
 
 import attrs
 
+from splitbrain.semantics.conflicts import with_id
 from splitbrain.semantics.excuses import observation, taking_world
 from splitbrain.spec.properties import Observation, Property
 from splitbrain.spec.protocol import Protocol
@@ -50,14 +52,26 @@ class MetByRunningNodes:
             return value
         running = tuple(view for at, view in enumerate(views) if at not in crashed)
         # A goal such as `nodes[2].done` needs all places, and shows here that it reads no crashed node.
-        only_ids = tuple(
-            SimpleNamespace(id=crashed[at]) if at in crashed else view
-            for at, view in enumerate(views)
-        )
-        return self._is_true(seen, running) or self._is_true(seen, only_ids)
+        only_ids = {at: SimpleNamespace(id=id) for at, id in crashed.items()}
+        if self._is_true(seen, running) or self._is_true(seen, _replaced(views, only_ids)):
+            return True
+        if "world" not in self._prop.declared.words:
+            return False
+        if len(crashed) == len(self._ids) > 1:
+            # Nothing can stand in for them, and the states with fewer crashes have tested the goal.
+            return True
+        # A goal that skips `world.down` itself is true whatever the views of those nodes are.
+        roles = {type(views[at]) for at in crashed}
+        peers = [view for view in running if {type(view)} == roles]
+        clusters = ({at: with_id(peer, id) for at, id in crashed.items()} for peer in peers)
+        return bool(peers) and all(self._is_true(seen, _replaced(views, each)) for each in clusters)
 
     def _is_true(self, seen: Observation, views: tuple[Any, ...]) -> bool:
         # The goal need not be written for views that no run has.
         with suppress(Exception):
             return seen._replace(views=views).value_of(self._prop.declared) is True
         return False
+
+
+def _replaced(views: tuple[Any, ...], others: Mapping[int, Any]) -> tuple[Any, ...]:
+    return tuple(others.get(at, view) for at, view in enumerate(views))

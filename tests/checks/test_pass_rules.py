@@ -184,7 +184,10 @@ def test_an_unfinished_confirmation_does_not_hold(monkeypatch, owner, name, erro
 def test_a_prefix_without_the_goal_or_cause_grants_nothing(held, prop, verdict):
     prefix = [*held.system.initial_states()]
     result = Result(prop, verdict, "", None)
-    assert _judged(Monitor(held.system, ()), prefix, result, None).verdict is verdict
+    assert (
+        _judged(held.plan.protocol, Monitor(held.system, ()), prefix, result, None).verdict
+        is verdict
+    )
 
 
 @pytest.mark.parametrize("kind", get_args(Kind))

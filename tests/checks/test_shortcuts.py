@@ -1,25 +1,12 @@
 """A shortcut saves states, and changes no verdict."""
 
-from itertools import count, islice
-
 import pytest
 from attrs import evolve, frozen
 
 import splitbrain as sb
-from splitbrain.checks.check import check
-from splitbrain.checks.plan import Plan, change_environment
-from splitbrain.checks.planner import may_defer, plan_searches
-from splitbrain.checks.shortcuts import Shortcuts
-from splitbrain.cli.options.model_options import choose
-from splitbrain.loading.registry import Model
 from splitbrain.loading.transfer import MARK
 from splitbrain.properties.election import one_vote_per_term
 from splitbrain.properties.views.leaders import LeaderView
-from splitbrain.search.api import Limits
-from splitbrain.search.monitor import Monitor
-from splitbrain.search.request import REDUCTIONS, SearchRequest
-from tests.oracle.quorum_models import QuorumModel, shown
-from tests.tiers.markers import iterations
 
 N1, N2 = sb.ids("n", 2)
 
@@ -27,7 +14,6 @@ N1, N2 = sb.ids("n", 2)
 @pytest.fixture(autouse=True)
 def always_deferring(monkeypatch):
     monkeypatch.setattr("splitbrain.search.deferred.explorer.TRIAL_STATES", 10**9)
-    monkeypatch.setattr("splitbrain.checks.shortcuts.MIN_DEFERRED_STATES", 0)
 
 
 @frozen
@@ -148,61 +134,15 @@ class Teller(sb.Protocol[Node]):
         return sb.Outcome(evolve(s, count=1))
 
 
-def test_one_deferring_search_decides_a_quiescent_property():
+def test_a_search_with_deferred_replies_never_decides_a_quiescent_property():
     report = sb.check(Teller(nodes=2), reduce=True)
-    assert (report.verdict, report.distinct) == ("holds", 1)
+    deferring = [each for each in report.report.searches if "deferred-replies" in each.reductions]
+    assert (report.verdict, [each.properties for each in deferring]) == (
+        "holds",
+        [("counts_to_one",)],
+    )
 
 
 def test_a_state_that_is_quiescent_because_less_was_sent():
     report = sb.check(Teller(nodes=2, may_omit=True), reduce=True)
     assert report.verdicts["all_have_counted"] == "violated"
-
-
-@sb.at_rest()
-def anything(views):
-    """Every quiescent state is right."""
-    return True
-
-
-def quiescent_views(case, reduce):
-    """The quiescent views that a search tests; None if it is too large or cannot defer."""
-    seen = set()
-    on_state = Monitor.on_state
-
-    def record(monitor, state):
-        if monitor.system.at_rest(state):
-            fields = ["round", "value", "heard", "leads", "up"]
-            seen.add(tuple(shown(view, fields) for view in monitor.system.views(state)))
-        return on_state(monitor, state)
-
-    properties = (*case.properties[:2], anything)
-    limits = Limits(states=case.most_states * (20 if reduce else 1))
-    request = SearchRequest(engine="reference", until="explored", reduce=reduce, limits=limits)
-    environment = change_environment(None, case.scope)
-    plan = Plan(Model("random", type(case.model)), case.model, environment, properties, request)
-    if not may_defer(plan, properties[0]):
-        return None
-    with pytest.MonkeyPatch.context() as patch:
-        patch.setattr(Monitor, "on_state", record)
-        report = check(plan)
-    assert len(report.searches) == 1 or not seen
-    return seen if report.exploration.complete else None
-
-
-@pytest.mark.release(ci=1)
-@pytest.mark.parametrize("models", iterations(1, release=6, soak=60))
-def test_random_protocols_have_the_same_quiescent_states(models):
-    plain = ((case, quiescent_views(case, frozenset())) for case in map(QuorumModel, count()))
-    for case, expected in islice((pair for pair in plain if pair[1]), models):
-        assert quiescent_views(case, frozenset({"deferred-replies"})) == expected, case.seed
-        # An unconfirmed pass may see further states.
-        both = frozenset({"deferred-replies", "dead-messages"})
-        assert quiescent_views(case, both) >= expected, case.seed
-
-
-@pytest.mark.parametrize(("model", "joins"), [("two-phase-commit", False), ("multi-paxos", True)])
-def test_quiescence_joins_a_search_only_if_that_saves_another(model, joins):
-    plan = choose(model, (), None, (), (), all_properties=False).plan
-    searches = plan_searches(plan.searched(reduce=frozenset(REDUCTIONS))).searches
-    checked = Shortcuts(searches, set()).search.properties
-    assert any(prop.kind == "at_rest" for prop in checked) == joins

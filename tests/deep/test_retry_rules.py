@@ -95,7 +95,7 @@ def test_such_a_retry_is_no_pass(monkeypatch, drops):
     model = replication(sb.at_rest(acknowledged), repeats_acks=False)
     report = sb.deep_check(model, **ONLY_DROPS, **drops)
     assert report.verdict == "undetermined"
-    assert "--property acknowledged_stays_reachable" in report.violations[0].command
+    assert report.violations[0].command.endswith("--property acknowledged")
 
 
 @engines
@@ -153,7 +153,7 @@ def test_a_second_search_that_is_cut_off_is_recorded(monkeypatch):
         return second_plan(*arguments).searched(limits=Limits(states=2))
 
     monkeypatch.setattr("splitbrain.deep.trials.second_plan", tiny_plan)
-    assert result_with_a_drop(replication(sb.at_rest(acknowledged))).has_untested_retries
+    assert result_with_a_drop(replication(sb.eventually(acknowledged))).has_untested_retries
 
 
 @pytest.mark.parametrize("kind", ["at_rest(", "eventually(", "leads_to(lambda nodes: True, "])
@@ -185,8 +185,8 @@ def test_a_goal_must_stay_reachable_only_where_it_is_owed(prop, verdict, engine)
     assert report.verdict == verdict
 
 
-def test_a_plain_pass_names_the_test_of_its_retries(tmp_path, command):
+def test_a_plain_check_tests_the_retries(tmp_path, command):
     model = write_pings(tmp_path, RETRIES + ALL)
-    assert command("check", model, "--crashes", 1) == 0
-    assert "--property goal_stays_reachable" in " ".join(command.out.split())
-    assert command("check", model, "--crashes", 1, "--property", "goal_stays_reachable") == 20
+    assert command("check", model, "--crashes", 0) == 0
+    assert command("check", model, "--crashes", 1) == 20
+    assert "goal may fail while n" in " ".join(command.out.split())

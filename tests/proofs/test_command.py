@@ -95,7 +95,6 @@ def test_without_the_solver_the_message_names_the_extra(command, monkeypatch):
 def test_the_command_and_the_package_load_without_the_solver():
     program = "import sys; sys.modules['z3'] = None;"
     program += " import splitbrain.cli.commands.prove, splitbrain.proofs"
-    program += ", splitbrain.cli.reports.proof_advice"
     assert subprocess.run([sys.executable, "-c", program], check=False).returncode == 0
 
 

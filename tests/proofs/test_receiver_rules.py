@@ -135,8 +135,10 @@ def test_a_real_run_finds_a_reply_to_a_role_without_a_handler(build, name):
         prove(build(reply="Send(src, Command())"), name)
 
 
-@pytest.mark.parametrize("name", ["no_leader", "no_lasting_leader"])
-def test_a_proof_with_several_roles_states_what_it_assumes(build, name):
+@pytest.mark.parametrize(
+    ("name", "verdict"), [("no_leader", "proved"), ("no_lasting_leader", "not proved")]
+)
+def test_a_proof_with_several_roles_states_what_it_assumes(build, name, verdict):
     report = prove(build(), name)
-    assert report.verdict == "proved"
+    assert (report.verdict, bool(report.proof)) == (verdict, True)
     assert "a role without a handler" in "".join(report.scope.excludes)

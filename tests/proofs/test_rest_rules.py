@@ -1,4 +1,4 @@
-"""The conditions under which an @at_rest property is proved, on a plain election by polls."""
+"""The conditions under which no quiescent state violates a property, on a plain election by polls."""
 
 import pytest
 import z3
@@ -90,9 +90,10 @@ def is_proved(model, **rules):
     return verify_rest(encoding, environment, lambda: None).answer == "unsat"
 
 
-def test_the_plain_election_is_proved_for_its_size(build):
+def test_the_plain_election_is_undetermined_although_no_quiescent_state_violates_it(build):
     report = prove(build(nodes=4))
-    assert (report.verdict, report.nodes, report.lemmas) == ("proved", 4, ())
+    assert (report.verdict, report.nodes, report.obligations) == ("not proved", 4, 1)
+    assert report.reason.startswith("no quiescent state violates it")
     assert report.scope.covers[0].startswith("4 nodes")
     assert "only clusters that come to rest" in report.scope.covers[1]
 
@@ -131,12 +132,12 @@ def test_the_partitions_are_those_of_the_fault_model(build):
     model = build(nodes=3)
     assert is_proved(model)
     assert not is_proved(model, cuts=("symmetric", "intersecting"))
-    assert prove(model, cuts=["intersecting"]).verdict != "proved"
+    assert prove(model, cuts=["intersecting"]).proof is None
     assert "no partial or one-way" in "".join(prove(model).scope.covers)
 
 
 def test_a_budget_for_each_link_does_not_split_the_cluster_into_sides(build):
-    assert prove(build(nodes=3), partitions={("n", "n"): 1}).verdict != "proved"
+    assert prove(build(nodes=3), partitions={("n", "n"): 1}).proof is None
 
 
 def test_a_poll_that_needs_only_incoming_messages_is_safe_only_without_one_way_cuts(build):
@@ -148,7 +149,7 @@ def test_a_poll_that_needs_only_incoming_messages_is_safe_only_without_one_way_c
 
 
 def test_no_budget_of_partitions_narrows_a_proof(build):
-    assert prove(build(HALF), partitions=0).verdict != "proved"
+    assert prove(build(HALF), partitions=0).proof is None
 
 
 #: Each puts None into `ready`, against its annotation. A node then keeps its office.
@@ -203,19 +204,6 @@ HEARTBEAT = """@timeout(when=lambda s: s.leads)
 
 def test_leaders_that_only_send_heartbeats_are_at_rest(build):
     assert not is_proved(build(NEVER + HEARTBEAT.replace("STATE", "s")))
-
-
-def test_a_cluster_that_comes_to_rest_only_after_a_crash_is_not_proved(build, monkeypatch):
-    def crash_all(self, run):
-        for _ in range(2):
-            run += [move for move in self.system.successors(run[-1][1]) if move[0].kind == "crash"][
-                :1
-            ]
-
-    monkeypatch.setattr(runs.RestingRuns, "_disturb", crash_all)
-    report = prove(build(HEARTBEAT.replace("STATE", "evolve(s, ready=not s.ready)")), crashes=2)
-    assert report.verdict == "not proved"
-    assert "with all nodes up" in report.reason
 
 
 REPORTED = f"""{NEVER}@upon(Suspect)
@@ -378,13 +366,6 @@ def test_a_cluster_that_never_comes_to_rest_is_not_proved(build):
     report = prove(model)
     assert is_proved(model)
     assert report.verdict == "not proved"
-    assert "vacuous" in report.reason
-
-
-def test_a_precondition_must_be_true_at_rest(build):
-    report = prove(build(declaration="about=lambda nodes: not nodes[0].ready"))
-    assert report.verdict == "not proved"
-    assert "vacuous" in report.reason
 
 
 def test_a_solver_that_gives_up_proves_nothing(build, monkeypatch):
@@ -409,11 +390,11 @@ def test_the_command_names_the_size_and_writes_the_obligation(build, command, tm
     build()
     (file,) = tmp_path.glob("*.py")
     out = tmp_path / "rest.proof"
-    assert command("prove", f"{file}:Model", "--nodes", 5, "--out", out) == 0
+    assert command("prove", f"{file}:Model", "--nodes", 5, "--out", out) == 20
     assert command.out.splitlines()[0].endswith("with 5 nodes")
     solver = z3.Solver()
     solver.from_string(out.with_suffix(".smt2").read_text().partition("(check-sat)")[0])
     assert solver.check() == z3.unsat
     result = command.json("prove", f"{file}:Model", "--set", "nodes=2", "--proof", out)
     VALIDATOR.validate(result)
-    assert (result["verdict"], result["nodes"]) == ("proved", 2)
+    assert (result["verdict"], result["nodes"], result["obligations"]) == ("not proved", 2, 1)

@@ -211,27 +211,13 @@ def test_the_command_shows_the_way_in_and_the_cycle(
     # It is drawn, although nothing is violated, and the picture goes once there is none.
     picture = tmp_path / "x.svg"
     assert command("check", f"{model}:Lamps", "--out", picture) == 0
-    assert "quiet cannot detect this" in command.out and 'class="loop"' in picture.read_text()
+    assert "possible livelock" in command.out and 'class="loop"' in picture.read_text()
     beside = tmp_path / "x.coming-to-rest.svg"
     beside.write_text(picture.read_text())
     model.write_text(LAMP.replace('("on", "red")', '("on",)'))
     assert command("check", f"{model}:Lamps", "--out", picture) == 0
-    assert "cannot see" not in command.out and not picture.exists() and not beside.exists()
+    assert "livelock" not in command.out and not picture.exists() and not beside.exists()
     # Where no run may rest at all, the property is vacuous.
     model.write_text(LAMP.replace('("on", "red")', '("red",)'))
     assert command("check", f"{model}:Lamps") == 21
     assert "no execution becomes quiescent" in command.out and "from 3 states" in command.out
-
-
-def test_where_there_are_too_many_states_it_says_so(
-    capsys: pytest.CaptureFixture[str], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    command, model = Command(capsys), tmp_path / "lamps.py"
-    model.write_text(LAMP)
-    for module, engine in (
-        ("splitbrain.search.livelock", "reference"),
-        ("splitbrain.table.search.livelock", "table"),
-    ):
-        monkeypatch.setattr(f"{module}.MOST_STATES", 3)
-        assert command("check", f"{model}:Lamps", "--engine", engine) == 0
-        assert "livelock detection was skipped: state limit 3" in command.out

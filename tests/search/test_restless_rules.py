@@ -1,12 +1,13 @@
-"""An `@at_rest` property fails if it stays false in a run that never becomes quiescent."""
+"""An `@at_rest` property holds only if it becomes true for good in the runs that never settle."""
 
 import pytest
 from attrs import evolve, frozen
 
 import splitbrain as sb
+from splitbrain.semantics.stop_reason import StopReason
+from splitbrain.semantics.watchdog import Stopped
 from splitbrain.traces.render import render
 from tests.support.counting import engines
-from tests.support.verdicts import conditions
 
 
 @frozen
@@ -70,14 +71,16 @@ def test_a_leader_that_keeps_counting_violates_it(engine, options):
 
 @engines
 def test_counting_during_a_partition_is_no_livelock_if_the_property_comes_true(engine):
-    assert "never settle" not in conditions(sb.check(Counting(then="resign"), engine=engine))
+    report = sb.check(Counting(then="resign"), engine=engine)
+    assert (report.verdict, report.report.endless) == ("holds", None)
 
 
 @engines
-def test_a_property_that_never_stays_true_is_named_as_not_judged(engine):
+def test_a_second_leader_that_returns_forever_is_shown_in_a_cycle(engine):
     report = sb.check(Counting(then="flap"), engine=engine)
-    assert report.verdict == "holds"
-    assert "at_most_one in the runs that never settle" in conditions(report)
+    assert report.verdict == "undetermined"
+    lasso = report.report.endless.lasso
+    assert {at_most_one(state.locals) for _, state in lasso.run[lasso.loop :]} == {True, False}
 
 
 @engines
@@ -87,10 +90,74 @@ def test_an_exempt_partition_violates_nothing(engine, declaration):
     assert sb.check(model(), engine=engine).verdict == "holds"
 
 
+@frozen
+class Endless(Counting):
+    """Its count of missed rounds grows until a limit or a bound stops it."""
+
+    #: The count from which it does what `then` says.
+    patience: int = 1
+
+    def may_count(self, s):
+        return s.missed < 4
+
+    @sb.poll(reply=Counting.status, limit=lambda self, s: self.may_count(s))
+    def ping(self, s, replies):
+        if 2 * (len(replies) + 1) > self.nodes:
+            return sb.Outcome(Node(s.id, leads=all(s.id < peer for peer in replies)))
+        if s.id.number > 1:
+            return sb.Outcome(Node(s.id))
+        leads = {"resign": False, "stay": s.leads, "flap": s.missed % 3 == 0}[self.then]
+        leads = leads if s.missed >= self.patience else s.leads
+        return sb.Outcome(Node(s.id, leads, s.missed + 1))
+
+
+@frozen
+class Constrained(Endless):
+    def may_count(self, s):
+        return True
+
+    @sb.bound()
+    def few_rounds(self, nodes):
+        return nodes[0].missed < 3
+
+
 @engines
-def test_a_limit_proves_nothing(engine):
-    model = variant(may_count=lambda self, s: not s.missed)
-    assert sb.check(model(), engine=engine).verdict == "holds"
+@pytest.mark.parametrize("model", [Endless, Constrained])
+@pytest.mark.parametrize("patience", [1, 10], ids=["within", "beyond"])
+@pytest.mark.parametrize(
+    ("then", "verdict"), [("resign", "holds"), ("stay", "undetermined"), ("flap", "undetermined")]
+)
+def test_a_bound_hides_no_second_leader(engine, model, patience, then, verdict):
+    report = sb.check(model(then=then, patience=patience), engine=engine)
+    assert report.verdict == verdict
+    assert bool(report.traces) == (verdict == "undetermined")
+
+
+@engines
+@pytest.mark.parametrize(
+    "options", [{"search": "dfs"}, {"drops": "unlimited"}], ids=["dfs", "unlimited"]
+)
+def test_every_search_looks_beyond_a_limit(engine, options):
+    assert sb.check(Endless(), engine=engine, **options).verdict == "undetermined"
+
+
+@engines
+def test_each_state_in_which_it_is_never_true_needs_a_witness(engine, monkeypatch):
+    monkeypatch.setattr("splitbrain.search.settling.MAX_SAMPLED_FAILURES", 0)
+    assert sb.check(Endless(), engine=engine).verdict == "undetermined"
+
+
+@frozen
+class AlsoLimited(Counting):
+    @sb.timeout(when=lambda s: s.missed == 1, limit=lambda s: False)
+    def forget(self, s):
+        return sb.Outcome(evolve(s, missed=2))
+
+
+@engines
+def test_an_unrelated_limit_hides_no_cycle_with_a_second_leader(engine, monkeypatch):
+    monkeypatch.setattr("splitbrain.search.settling.MAX_SAMPLED_FAILURES", 0)
+    assert sb.check(AlsoLimited(then="flap"), engine=engine).verdict == "undetermined"
 
 
 @frozen
@@ -134,10 +201,24 @@ def test_epochs_hide_no_property_that_stays_false(engine, raises_terms, verdict)
 
 
 @engines
-def test_a_skipped_analysis_is_among_the_conditions(engine, monkeypatch):
-    monkeypatch.setattr("splitbrain.search.livelock.MOST_STATES", 1)
-    monkeypatch.setattr("splitbrain.table.search.livelock.MOST_STATES", 1)
-    assert "in any runs that never settle" in conditions(sb.check(Counting(), engine=engine))
+@pytest.mark.parametrize("error", [MemoryError(), Stopped(StopReason("time", 1))], ids=repr)
+def test_an_unfinished_analysis_is_no_pass(engine, error, monkeypatch):
+    def stop(*arguments):
+        raise error
+
+    monkeypatch.setattr("splitbrain.search.settling._Judgement.record", stop)
+    report = sb.check(Counting(then="resign"), engine=engine)
+    assert report.verdict == "undetermined"
+    assert "were not judged" in report.report.results[0].reason
+
+
+@pytest.mark.ci(readme=1)
+@pytest.mark.parametrize("suffix", [".trace", ".json"])
+@pytest.mark.parametrize("then", ["stay", "flap"])
+def test_the_run_to_a_limit_replays(command, tmp_path, suffix, then):
+    path = tmp_path / f"run{suffix}"
+    render(sb.check(Endless(then=then)).traces["at_most_one"], path)
+    assert command("replay", path, "--model", f"{__file__}:Endless") == 0
 
 
 @pytest.mark.ci(readme=1)
@@ -163,3 +244,25 @@ def test_a_deep_check_finds_it():
     model = variant(environment=sb.Environment())
     report = sb.deep_check(model(), crashes=0, pauses=0, drops=0, workers=1)
     assert report.grades["partitions"] == "bug"
+
+
+@pytest.mark.ci(readme=1)
+@pytest.mark.parametrize(
+    ("model", "then", "verdict"),
+    [
+        (Counting, "flap", "undetermined"),
+        (Endless, "stay", "undetermined"),
+        (Endless, "flap", "undetermined"),
+        (Endless, "resign", "passed"),
+    ],
+)
+def test_a_deep_check_passes_only_if_the_runs_of_a_partition_are_judged(model, then, verdict):
+    @sb.tolerates(bounds={"nodes": ()})
+    class Calm(model):
+        environment = sb.Environment()
+
+        def initial(self, id):
+            return Node(id)
+
+    report = sb.deep_check(Calm(then=then), crashes=0, pauses=0, drops=0, workers=1)
+    assert (report.grades["base"], report.verdict) == ("holds", verdict)

@@ -25,6 +25,7 @@ class Job:
 @frozen
 class Node:
     id: sb.Id
+    up: bool = True
     has_sent: bool = sb.durable(False)
     has_job: bool = False
     saved_job: bool = sb.durable(False)
@@ -94,8 +95,13 @@ def test_a_goal_that_needs_a_second_copy_is_violated(engine, goal):
     assert sb.check(Handover(), properties=[goal], engine=engine).verdict == "violated"
 
 
-def test_a_running_sender_still_repeats_its_message():
-    sb.check(Handover(), crashes={"n2": 1}).assert_holds()
+@pytest.mark.parametrize("links", ["auto", "reliable", "lossy"])
+@pytest.mark.parametrize("goal", GOALS)
+def test_a_running_sender_does_not_repeat_a_message_that_has_arrived(links, goal):
+    scope = {"crashes": {"n2": 1}, "properties": [goal]}
+    assert sb.check(Handover(), links=links, **scope).verdict == "violated"
+    if links != "lossy":
+        sb.check(Handover(saves_job=True), links=links, **scope).assert_holds()
 
 
 def test_a_property_of_the_messages_sees_all_that_was_sent():
@@ -247,13 +253,14 @@ def test_no_second_search_follows_if_a_copy_only_repeats_its_reply(second_search
     assert not second_searches
 
 
-def test_no_second_search_follows_if_the_sender_has_used_the_only_crash(second_searches):
-    sb.check(Handover(), crashes=1, properties=GOALS[:2]).assert_holds()
+def test_no_second_search_follows_if_no_receiver_can_restart(second_searches):
+    sb.check(Handover(), crashes=1, restarts=0, properties=GOALS[:2]).assert_holds()
     assert not second_searches
 
 
-def test_on_reliable_links_the_receiver_of_a_last_copy_may_use_the_only_crash():
-    report = sb.check(Handover(), crashes=1, links="reliable", properties=["ends_served"])
+@pytest.mark.parametrize("links", ["auto", "reliable"])
+def test_the_receiver_of_a_last_copy_may_use_the_only_crash(links):
+    report = sb.check(Handover(), crashes=1, links=links, properties=["ends_served"])
     assert report.verdict == "violated"
 
 
@@ -327,10 +334,10 @@ class Heard(Complaining):
         return sb.Outcome(evolve(s, saved_job=True))
 
 
-def test_a_new_reply_matters_if_reliable_links_have_last_copies_of_a_running_sender():
-    scope = {"crashes": {"n2": 1}, "restarts": 1, "properties": [sender_learns_of_the_loss]}
+def test_a_new_reply_matters_if_a_running_sender_has_last_copies():
+    scope = {"crashes": {"n2": 1}, "properties": [sender_learns_of_the_loss]}
     sb.check(Heard(), **scope).assert_holds()
-    assert sb.check(Heard(), links="reliable", **scope).verdict == "violated"
+    assert sb.check(Heard(), restarts=1, **scope).verdict == "violated"
 
 
 @frozen

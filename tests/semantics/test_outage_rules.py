@@ -148,7 +148,6 @@ def test_a_possible_loss_is_no_livelock(engine):
 
 
 def test_deferred_replies_do_not_decide_a_quiescent_state_after_a_loss(monkeypatch):
-    monkeypatch.setattr("splitbrain.checks.shortcuts.MIN_DEFERRED_STATES", 0)
     monkeypatch.setattr("splitbrain.search.deferred.explorer.TRIAL_STATES", 10**9)
 
     @sb.at_rest()

@@ -1,0 +1,149 @@
+"""A goal does not hold if only a crashed node meets it, and its view cannot show the crash."""
+
+import pytest
+from attrs import evolve, frozen
+
+import splitbrain as sb
+from splitbrain.checks import crashed_nodes
+from tests.support.clock import Clock
+from tests.support.counting import engines
+
+
+@frozen
+class Node:
+    id: sb.Id
+    leads: bool = False
+    is_ready: bool = False
+
+
+@frozen
+class ShownNode(Node):
+    up: bool = True
+
+
+def has_leader(nodes):
+    return any(node.leads for node in nodes)
+
+
+def standby(prop, *, fails_over=False, node=Node):
+    """n1 leads from the start, and so again in the state to which a crash resets it."""
+
+    @frozen
+    class Standby(sb.Protocol):
+        environment = sb.Environment(budget=sb.Budget(crashes=1))
+        properties = (prop,)
+
+        def initial(self, id):
+            return node(id, leads=id.number == 1)
+
+        @sb.poll(reply=lambda s: s.leads)
+        def look(self, s, replies):
+            leads = s.leads or (fails_over and not any(replies.values()))
+            return sb.Outcome(evolve(s, leads=leads, is_ready=True))
+
+    return Standby()
+
+
+KINDS = [
+    sb.at_rest,
+    sb.at_rest(holds="with-majority"),
+    sb.at_rest(fields=["leads"]),
+    sb.recoverable,
+    sb.eventually_always,
+    sb.infinitely_often,
+    sb.leads_to(lambda nodes: True),
+]
+
+
+@engines
+@pytest.mark.parametrize("kind", KINDS)
+def test_a_goal_of_any_kind_needs_a_running_node(engine, kind):
+    report = sb.check(standby(kind(has_leader)), engine=engine)
+    assert report.verdict == "undetermined"
+    assert "add the field `up: bool = True` to Node" in report.report.results[0].reason
+    sb.check(standby(kind(has_leader), fails_over=True), engine=engine).assert_holds()
+
+
+def test_a_witness_needs_a_running_node():
+    def is_reset(nodes):
+        return any(node.leads and not node.is_ready for node in nodes)
+
+    class Ready(type(standby(sb.reachable(is_reset)))):
+        def boot(self, id):
+            return Node(id, leads=True)
+
+        def initial(self, id):
+            return Node(id, is_ready=True)
+
+        @sb.timeout(when=lambda s: s.is_ready)
+        def note(self, s):
+            return sb.Outcome(evolve(s, leads=True))
+
+    assert sb.check(Ready()).verdict == "undetermined"
+
+
+def by_unpacking(nodes):
+    first, second, third = nodes
+    return first.leads or second.leads or third.leads
+
+
+def by_search(nodes):
+    return next(node for node in nodes if node.leads) is not None
+
+
+def despite_an_exemption(nodes, world):
+    return sum(node.id in world.down for node in nodes) > 1 or has_leader(nodes)
+
+
+@pytest.mark.parametrize("function", [by_unpacking, by_search, despite_an_exemption])
+def test_the_form_of_the_goal_hides_nothing(function):
+    assert sb.check(standby(sb.at_rest(function))).verdict == "undetermined"
+
+
+def skips_the_crashed(nodes, world):
+    return nodes[2].is_ready is not None or nodes[2].id in world.down
+
+
+def last_is_ready(nodes):
+    return nodes[2].is_ready
+
+
+def test_a_goal_that_does_not_depend_on_the_crashed_node_holds():
+    sb.check(standby(sb.at_rest(skips_the_crashed))).assert_holds()
+    sb.check(standby(sb.at_rest(last_is_ready)), crashes={"n1": 1}).assert_holds()
+
+
+def test_an_exempt_outage_needs_no_running_node():
+    sb.check(standby(sb.at_rest(holds="with-all-nodes")(has_leader))).assert_holds()
+
+
+def test_the_field_up_decides_it():
+    def has_running_leader(nodes):
+        return has_leader([node for node in nodes if node.up])
+
+    assert sb.check(standby(sb.at_rest(has_running_leader), node=ShownNode)).verdict == "violated"
+    # The author has chosen to count a crashed node, as for what its disk has.
+    sb.check(standby(sb.at_rest(has_leader), node=ShownNode)).assert_holds()
+
+
+def test_an_unfinished_second_search_is_no_pass(monkeypatch):
+    clock = Clock(monkeypatch)
+
+    def after_the_limit(*arguments):
+        clock.sleep(60)
+        return crashed_nodes.without_crashed_nodes(*arguments)
+
+    monkeypatch.setattr("splitbrain.checks.check.without_crashed_nodes", after_the_limit)
+    report = sb.check(standby(sb.at_rest(has_leader), fails_over=True), time_limit=30)
+    assert report.verdict == "undetermined"
+
+
+@frozen
+class Unfailing(type(standby(sb.at_rest(holds="with-majority")(has_leader)))):
+    environment = sb.Environment()
+
+
+@pytest.mark.ci(readme=1)
+def test_a_deep_check_does_not_pass():
+    report = sb.deep_check(Unfailing(), partitions=0, pauses=0, drops=0, workers=1)
+    assert (report.grades["base"], report.verdict) == ("holds", "undetermined")
