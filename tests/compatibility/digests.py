@@ -32,6 +32,7 @@ RELEASES = (
     "8e0d6be5",
     "1785a50b",
     "a75c0728",
+    "130c6fc9",
 )
 OUTPUT = ROOT / "models/released_digests.json"
 
