@@ -15,6 +15,7 @@ from splitbrain.traces.files import write_whole
 from splitbrain.traces.html import to_html
 from splitbrain.traces.mermaid import to_mermaid
 from splitbrain.traces.pinned import graph
+from splitbrain.traces.signatures import TEXT_FOOTER, signed_pdf, signed_png
 from splitbrain.traces.svg import to_svg
 from splitbrain.traces.text import trace_text
 from splitbrain.traces.trace import Trace
@@ -49,7 +50,7 @@ def render(trace: Trace, path: Path | str, *, all_fields: bool = False) -> None:
         steps = tuple(evolve(step, unseen=()) for step in trace.steps)
         trace = evolve(trace, steps=steps, auxiliary=(), unfolded=True)
     target = Path(path)
-    write_whole(target, _WRITERS[target.suffix.lower()](trace, target))
+    write_whole(target, _WRITERS[target.suffix.lower()](trace, target), is_named=True)
 
 
 def writable(path: Path | str) -> None:
@@ -95,11 +96,11 @@ _WRITERS: dict[str, Callable[[Trace, Path], bytes]] = {
     ".svg": lambda trace, _: to_svg(draw(trace)).encode(),
     ".html": lambda trace, _: to_html(trace).encode(),
     ".mmd": lambda trace, _: to_mermaid(trace).encode(),
-    ".png": _graphviz,
-    ".pdf": _graphviz,
+    ".png": lambda trace, target: signed_png(_graphviz(trace, target)),
+    ".pdf": lambda trace, target: signed_pdf(_graphviz(trace, target)),
     ".dot": lambda trace, _: to_dot(trace).encode(),
     ".gv": lambda trace, _: to_dot(trace).encode(),
-    ".txt": lambda trace, _: trace_text(trace).encode(errors="replace"),
+    ".txt": lambda trace, _: f"{trace_text(trace)}\n{TEXT_FOOTER}".encode(errors="replace"),
     ".trace": lambda trace, _: schedule.dump(trace).encode(),
     ".json": lambda trace, _: itf.dump(trace).encode(),
     jsonl.SUFFIX: jsonl.dump,

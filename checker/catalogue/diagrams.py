@@ -10,10 +10,9 @@ from attrs import field, frozen
 from splitbrain.catalogue.catalogue import Bug, Catalogue, Row
 from splitbrain.catalogue.regression import RowResult
 from splitbrain.traces.drawing import draw
-from splitbrain.traces.files import write_whole
-from splitbrain.traces.html import templates
+from splitbrain.traces.files import require_expendable, write_whole
+from splitbrain.traces.html import templates, to_html
 from splitbrain.traces.naming import without_folder
-from splitbrain.traces.render import render
 from splitbrain.traces.scope import counted
 from splitbrain.traces.svg import to_svg
 from splitbrain.traces.trace import Trace
@@ -56,6 +55,15 @@ class _System:
         return [entry for entry in (*self.bugs, *self.scopes) if entry.problems]
 
 
+def require_room(folder: Path, rows: Sequence[Row]) -> None:
+    """Raise TraceError if a file of the user has the name of the report or of a diagram."""
+    require_expendable(folder / INDEX)
+    for catalogue, row in rows:
+        if isinstance(row, Bug):
+            for suffix in (".svg", ".html"):
+                require_expendable(folder / f"{_stem(catalogue.full_name(row))}{suffix}")
+
+
 def write_diagrams(folder: Path, rows: Sequence[Row], results: Sequence[RowResult]) -> None:
     """The report lists every row, and links only to the files of this run. Raises TraceError.
 
@@ -87,11 +95,15 @@ def write_diagrams(folder: Path, rows: Sequence[Row], results: Sequence[RowResul
     write_whole(folder / INDEX, page.encode())
 
 
+def _stem(row_name: str) -> str:
+    return row_name.replace("/", ".")
+
+
 def _write_diagram(folder: Path, name: str, trace: Trace) -> _Diagram:
-    stem = name.replace("/", ".")
+    stem = _stem(name)
     picture = draw(trace)
     write_whole(folder / f"{stem}.svg", to_svg(picture).encode())
-    render(trace, folder / f"{stem}.html")
+    write_whole(folder / f"{stem}.html", to_html(trace).encode())
     return _Diagram(
         stem,
         width_pixels=round(picture.width * _PIXELS_PER_POINT),

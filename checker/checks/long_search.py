@@ -130,7 +130,13 @@ def _checkpoints(
         directory.mkdir(parents=True, exist_ok=True)
     except OSError as error:
         raise UsageError(f"{directory}: cannot create the directory: {error.strerror}") from error
-    return _protect_existing(policy) if checkpoint and policy.exists() else policy
+    if checkpoint and policy.exists():
+        policy = _protect_existing(policy)
+    if not policy.resume:
+        from splitbrain.table.search.checkpoint_files import require_room
+
+        require_room(directory)
+    return policy
 
 
 def _declares_fields(plan: Plan) -> bool:

@@ -1,9 +1,7 @@
 """The log that real code writes during a run, and the file beside a trace that holds it."""
 
-import os
 import sys
 from bisect import bisect_right
-from contextlib import suppress
 from pathlib import Path
 from weakref import WeakKeyDictionary
 
@@ -14,11 +12,10 @@ from splitbrain.search.runs import Run
 from splitbrain.semantics.system import System
 from splitbrain.traces.characters import printable
 from splitbrain.traces.errors import TraceError
-from splitbrain.traces.files import write_whole
+from splitbrain.traces.files import remove_own, write_whole
+from splitbrain.traces.signatures import LOG_HEADER
 from splitbrain.traces.trace import StepLog
 
-#: The first line of a saved log. Only a file that begins with it is replaced or removed.
-HEADER = "# splitbrain: the library's log of a run\n"
 #: The log covers this many steps of a recovery phase, which can have thousands.
 RECOVERY_STEPS = 200
 #: A report shows this many lines from the end of a log.
@@ -90,42 +87,22 @@ def save_log(report: Report, result: Result, trace_path: Path | str) -> Path | N
         remove_log(trace_path)
         return None
     path = log_path(trace_path)
-    if os.path.lexists(path) and not _is_saved_log(path):
-        _warn(f"{path} exists, and splitbrain did not write it")
-        return None
-    text = HEADER
+    text = LOG_HEADER
     for step in log:
         text += "\n".join(["", step.heading, *step.lines, ""])
     try:
         write_whole(path, text.encode())
     except TraceError as error:
-        _warn(str(error))
+        print(printable(f"warning: the library's log is not saved: {error}"), file=sys.stderr)
         return None
     return path
 
 
 def remove_log(trace_path: Path | str) -> None:
     """Remove the log that was saved for an earlier trace at this path."""
-    path = log_path(trace_path)
-    if _is_saved_log(path):
-        with suppress(OSError):
-            path.unlink()
+    remove_own(log_path(trace_path))
 
 
 def log_path(trace_path: Path | str) -> Path:
     """The path of the log that belongs to a trace."""
     return Path(trace_path).with_suffix(".log")
-
-
-def _is_saved_log(path: Path) -> bool:
-    try:
-        if path.is_symlink() or not path.is_file():
-            return False
-        with path.open(encoding="utf-8", errors="replace") as file:
-            return file.read(len(HEADER)) == HEADER
-    except OSError:
-        return False
-
-
-def _warn(problem: str) -> None:
-    print(printable(f"warning: the library's log is not saved: {problem}"), file=sys.stderr)

@@ -33,7 +33,7 @@ from splitbrain.spec.stored_values import is_stored_as
 from splitbrain.traces import jsonl
 from splitbrain.traces.characters import printable
 from splitbrain.traces.errors import TraceError
-from splitbrain.traces.files import read_text, write_whole
+from splitbrain.traces.files import read_text, require_expendable, write_whole
 from splitbrain.traces.matching import is_event
 from splitbrain.traces.render import render
 from splitbrain.traces.schedule import Schedule, dump, load
@@ -79,6 +79,7 @@ def save_unrepeated(report: Report, folder: Path, prefix: str = "") -> Report:
     for number, unrepeated in enumerate(report.exploration.hunt.unrepeated, 1):
         path = folder / f"{prefix}unrepeated-{number}{jsonl.SUFFIX}"
         try:
+            require_expendable(path)
             render(_inputs_only(report, unrepeated), path)
         except TraceError as error:
             notes.append(f"the run was not saved: {error}")
@@ -147,6 +148,11 @@ def _read_all(folder: Path, plan: Plan) -> tuple[SavedRun, ...]:
     # The first run of a finding is shortened further, and an earlier hunt may have begun that.
     others.sort(key=lambda saved: saved.length)
     return (*accepted, *others)
+
+
+def saved_traces(folder: Path) -> list[Path]:
+    """The files that a hunt with this folder reads. Raises UsageError."""
+    return [*_traces_in(folder / ACCEPTED), *_traces_in(folder)]
 
 
 def _traces_in(folder: Path) -> list[Path]:

@@ -2,7 +2,8 @@
 
 import os
 import re
-from collections.abc import Iterable, Sequence
+from collections.abc import Collection, Iterable, Sequence
+from contextlib import suppress
 from itertools import count
 
 from attrs import define, evolve, field
@@ -11,10 +12,14 @@ from splitbrain.audit.judgement import Judgement
 from splitbrain.configuration.discovery.walking import OUTPUT_MANIFEST, manifest_entry, read_lines
 from splitbrain.errors import UsageError
 from splitbrain.host.ospath import Path
-from splitbrain.traces.files import write_whole
+from splitbrain.traces.files import require_expendable, write_whole
 from splitbrain.traces.naming import rename
 from splitbrain.traces.render import render
 from splitbrain.traces.trace import Trace
+
+
+def _is_manifest(file: os.PathLike[str]) -> bool:
+    return all(re.match("[0-9a-f]{64} ", line) for line in read_lines(Path(file)))
 
 
 @define
@@ -34,14 +39,31 @@ class OutputFolder:
         except OSError as error:
             raise UsageError(f"{self.path}: cannot be created: {error.strerror}") from None
 
-    def clear(self) -> None:
-        """Remove the files of the previous audit that nobody has edited."""
+    def require_room(self, reports: Iterable[str], inputs: Sequence[Path | str]) -> None:
+        """Raise TraceError if `clear`, or a report of one of these names, would destroy a file."""
+        earlier = self._earlier_files()
+        for file in (*earlier, *(self.path / name for name in reports)):
+            # A shell leaves an empty file if stdout goes to the report's name.
+            require_expendable(file, inputs, is_own=lambda f: f in earlier or not f.stat().st_size)
+        require_expendable(self.path / OUTPUT_MANIFEST, inputs, is_own=_is_manifest)
+
+    def clear(self, reports: Collection[str]) -> None:
+        """Make room for the reports, and remove the previous audit. Raises TraceError or OSError."""
+        self.require_room(reports, ())
+        for file in (*self._earlier_files(), *(self.path / name for name in reports)):
+            file.unlink(missing_ok=True)
+        write_whole(self.path / OUTPUT_MANIFEST, b"", is_named=True)
+
+    def _earlier_files(self) -> list[Path]:
+        """The files of the previous audit that nobody has edited."""
         listed = set(read_lines(self.path / OUTPUT_MANIFEST))
-        names = {line.partition(" ")[2] for line in listed}
-        for file in self.path.iterdir():
-            if file.name in names and file.is_file() and manifest_entry(file) in listed:
-                file.unlink()
-        write_whole(self.path / OUTPUT_MANIFEST, b"")
+        files = []
+        for name in {line.partition(" ")[2] for line in listed}:
+            file = self.path / name
+            with suppress(OSError, ValueError):
+                if not file.is_symlink() and file.is_file() and manifest_entry(file) in listed:
+                    files.append(file)
+        return [file for file in files if file.parent == self.path]
 
     def write(self, name: str, text: str) -> None:
         """Write a report under its fixed name. Raises TraceError."""

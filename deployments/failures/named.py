@@ -27,6 +27,7 @@ from splitbrain.failures.preparation import (
 from splitbrain.failures.systems import installed_systems, shipped_system, system_of
 from splitbrain.loading.registry import Model
 from splitbrain.traces.characters import printable
+from splitbrain.traces.files import require_expendable
 
 
 def prepare_named(
@@ -35,10 +36,12 @@ def prepare_named(
     options: Sequence[tuple[str, str]],
     secrets: Secrets,
     time_limit: float | None = None,
+    outputs: Sequence[str] = (),
 ) -> Prepared:
     """Return at least one check. Raises ConfigurationError, or UsageError for a wrong option.
 
     secrets: receives those of the files.
+    outputs: the files that the command will write. TraceError is raised if the cluster uses one.
     """
     own = shipped_system(model)
     limits = ReadLimits.of(time_limit)
@@ -60,6 +63,8 @@ def prepare_named(
     ).read(names)
     nodes = inventory.nodes(system)
     cluster = cluster_of(system, nodes, name)
+    for output in outputs:
+        require_expendable(output, (*inventory.used, *cluster.files), is_named=True)
     unread = [problem for problem in inventory.skipped if problem.location.file in names]
     problems = [*inventory.found.problems, *unread] or _variants(cluster)
     if nodes and not problems:

@@ -312,7 +312,7 @@ def test_no_counterexample_of_an_earlier_run_stays_without_a_word(
     main, beside = tmp_path / "x.json", tmp_path / "x.one_leader.json"
     options = ("--out", main)
     assert command("check", ring, "--set", "keep=true", *options) == 12
-    beside.write_text("an earlier run with several broken properties")
+    beside.write_bytes(main.read_bytes())
     assert command("check", ring, *options, "--max-states", 2) == 20
     assert main.exists() and beside.exists()
     assert f"{main} is from an earlier run, and left unchanged" in command.err

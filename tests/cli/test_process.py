@@ -188,9 +188,11 @@ def test_a_result_that_cannot_be_written_is_told_and_does_not_hide_the_verdict(
     assert "fault" not in done.stderr
 
 
-def test_a_picture_for_which_the_disk_has_no_room_does_not_hide_the_verdict(tmp_path: Path) -> None:
+def test_a_picture_for_which_the_disk_has_no_room_does_not_hide_the_verdict(
+    command, tmp_path: Path
+) -> None:
     file = tmp_path / "x.json"
-    file.write_text("an earlier run")
+    assert command("check", write_model(tmp_path), "--set", "keep=true", "--out", file) == 12
     # Files may have 100 bytes: that fails as a full disk does.
     process = subprocess.run(
         [

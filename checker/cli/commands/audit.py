@@ -50,6 +50,7 @@ FAIL_ON = {
     "no-verdict": "no verdict",
     "never": "",
 }
+_REPORT_FILES = [name for name, _ in REPORTS.values()]
 
 
 @click.command(
@@ -145,6 +146,9 @@ def audit(
     _check_options(form, out, baseline, options)
     entries = read_baseline(baseline) if baseline else ()
     folder = OutputFolder(out) if out else None
+    if folder:
+        inputs = [*paths, *options["values"], *filter(None, [baseline])]
+        folder.require_room(_REPORT_FILES, inputs)
     secrets = Secrets(os.environ)
     mask_errors(secrets.redact)
     projects = _read(paths or ["."], options, unread_files(baseline or Path(), entries), secrets)
@@ -240,7 +244,7 @@ def _is_debugging() -> bool:
 def _write(folder: OutputFolder, result: Audit, code: int) -> tuple[Audit, int]:
     """Fill the output folder. A failure to write does not lose the verdicts."""
     try:
-        folder.clear()
+        folder.clear(_REPORT_FILES)
         result = evolve(result, judgements=folder.write_traces(result.judgements))
         for name, write in REPORTS.values():
             folder.write(name, write(code, result))

@@ -31,6 +31,7 @@ from splitbrain.cli.options.model_options import (
     model_options,
     single_plan,
     table_options,
+    writable_place,
 )
 from splitbrain.cli.options.search_options import SecondsType, leaves_search_open, search_options
 from splitbrain.cli.options.selection import Selection
@@ -38,7 +39,7 @@ from splitbrain.cli.output import json_option
 from splitbrain.cli.reports.answers import hosts, sweep_cases
 from splitbrain.cli.reports.check_output import CheckOutcome, print_outcome
 from splitbrain.cli.reports.long_check import LongCheck
-from splitbrain.cli.reports.pictures import write_pictures
+from splitbrain.cli.reports.pictures import beside, write_pictures
 from splitbrain.cli.reports.progress import Ticker
 from splitbrain.errors import ModelError, UsageError
 from splitbrain.loading.registry import find_with_settings
@@ -181,6 +182,7 @@ def _choose(arguments: CheckArguments) -> tuple[Selection, Search]:
             selected = selected._replace(controls=controls)
     _refuse_without_properties(selected.plan)
     _refuse_export(selected.plan, arguments.out)
+    _refuse_input_beside(selected.plan, arguments)
     with redirect_stdout(sys.stderr):
         plan = warn_of_met_goals(selected.plan)
     return selected._replace(plan=plan, named=arguments.named), search
@@ -228,6 +230,13 @@ def _refuse_export(plan: Plan, files: tuple[str, ...]) -> None:
             raise jsonl.without_inputs(name)
 
 
+def _refuse_input_beside(plan: Plan, arguments: CheckArguments) -> None:
+    """Raise TraceError before the search if the file for a further property is an input."""
+    for file in arguments.out:
+        for prop in plan.properties:
+            writable_place(str(beside(file, prop.name)), arguments.inputs)
+
+
 # -- a single search -----------------------------------------------------------------------
 
 
@@ -261,7 +270,12 @@ def _run(arguments: CheckArguments, selected: Selection, search: Search) -> Chec
             report.exploration.counts.phase = "writing"
             ticker.tick(report.exploration.counts)
         pictures = write_pictures(
-            report, arguments.out, arguments.with_traces, host_names, selected.controls
+            report,
+            arguments.out,
+            arguments.with_traces,
+            host_names,
+            selected.controls,
+            arguments.inputs,
         )
     decision = gate(report) if hunting.ci else None
     return CheckOutcome(plan, selected, report, sweep, decision, pictures, long_check)

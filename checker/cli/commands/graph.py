@@ -15,6 +15,7 @@ from splitbrain.cli.options.model_options import (
     GROUPS,
     choose,
     model_options,
+    named_inputs,
     single_plan,
     writable_place,
 )
@@ -84,7 +85,7 @@ def graph(
         raise UsageError(
             "--merge-by compares the fields of each node, and --symmetry renames the nodes: omit one"
         )
-    writable_place(out)
+    writable_place(out, named_inputs(options["model"], *options["config"]))
     plan = single_plan(choose(**options)).searched(symmetry=symmetry, limits=Limits(depth=depth))
     largest = max_states or (LARGEST_PICTURE if ending in PICTURES else LARGEST)
     _refuse_larger(
@@ -107,7 +108,7 @@ def graph(
             )
         counts["merged_states"] = len(made)
         size += f", merged into {counted(len(made), 'states')}"
-    write_whole(out, WRITERS[ending](made, ending))
+    write_whole(out, WRITERS[ending](made, ending), is_named=True)
     if as_json:
         print_json(0, {"command": "graph", **counts, "file": out})
         return 0

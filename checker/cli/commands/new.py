@@ -1,6 +1,7 @@
 """`splitbrain new`: write a small working model or adapter and its test, as a starting point."""
 
 import keyword
+import os
 import re
 import sys
 from collections.abc import Collection, Mapping
@@ -17,6 +18,7 @@ from splitbrain.cli.commands.projects import (
 )
 from splitbrain.cli.commands.starters import ADAPTERS, LOCKS, MODEL_STARTER, Starter
 from splitbrain.errors import UsageError
+from splitbrain.traces.files import require_expendable
 
 
 @click.command()
@@ -97,8 +99,10 @@ def _new_module(name: str, starter: Starter) -> None:
 def _write(texts: Mapping[Path, str], replaced: Collection[Path] = ()) -> None:
     """Write new files in place of the replaced ones. No other file is overwritten."""
     for path in texts:
-        if path.exists() and path not in replaced:
+        if os.path.lexists(path) and path not in replaced:
             raise UsageError(f"{path} already exists: choose another name")
+    for path in replaced:
+        require_expendable(path, is_own=replaced.__contains__)
     for path, text in texts.items():
         path.parent.mkdir(parents=True, exist_ok=True)
         path.write_text(text, encoding="utf-8")

@@ -17,6 +17,7 @@ from splitbrain.cli.options.model_options import (
     Times,
     given_knobs,
     given_rules,
+    named_inputs,
     writable_place,
 )
 from splitbrain.cli.options.search_options import SecondsType
@@ -27,7 +28,7 @@ from splitbrain.loading.registry import find_with_settings
 from splitbrain.proofs import Counterexample, ProofReport, Scope, Verdict, prove
 from splitbrain.proofs.api import select_property
 from splitbrain.traces.characters import printable
-from splitbrain.traces.files import write_whole
+from splitbrain.traces.files import require_expendable, write_whole
 from splitbrain.traces.scope import counted
 from splitbrain.traces.text import trace_text
 
@@ -107,7 +108,9 @@ def prove_command(
     if out is not None:
         if Path(out).suffix != ".proof":
             raise UsageError(f"--out {out}: the name of a proof file ends in .proof")
-        writable_place(out)
+        inputs = named_inputs(model, options["proof"])
+        writable_place(out, inputs)
+        require_expendable(Path(out).with_suffix(".smt2"), inputs)
     # Keep the model's own output out of the result.
     with redirect_stdout(sys.stderr), StatusLine() as status:
         found, remaining = find_with_settings(model, settings)
@@ -139,7 +142,7 @@ def _write(report: ProofReport, path: Path) -> list[str]:
     texts = {path: report.proof, path.with_suffix(".smt2"): report.smtlib}
     for file, text in texts.items():
         if text is not None:
-            write_whole(file, text.encode("utf-8"))
+            write_whole(file, text.encode("utf-8"), is_named=file == path)
     return [str(file) for file, text in texts.items() if text is not None]
 
 

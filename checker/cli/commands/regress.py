@@ -1,7 +1,7 @@
 """`splitbrain regress` and `bless`: the rows of the catalogue, run with their controls."""
 
 import os
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from pathlib import Path
 from typing import Any
@@ -20,7 +20,7 @@ from splitbrain.catalogue.catalogue import (
     read,
     rewrite,
 )
-from splitbrain.catalogue.diagrams import INDEX, write_diagrams
+from splitbrain.catalogue.diagrams import INDEX, require_room, write_diagrams
 from splitbrain.catalogue.junit import JunitCase, junit_xml
 from splitbrain.catalogue.regression import RowResult, run_all
 from splitbrain.cli.commands.bugs import catalogues, model_option
@@ -31,6 +31,7 @@ from splitbrain.errors import UsageError
 from splitbrain.host.processors import cores
 from splitbrain.loading.entry_points import find_entry_point
 from splitbrain.loading.registry import find_installed
+from splitbrain.search.sources import model_files
 from splitbrain.traces.console import open_console
 from splitbrain.traces.errors import TraceError
 from splitbrain.traces.files import read_text, write_whole
@@ -118,11 +119,12 @@ def regress(
     NAMES are rows, such as raft/two-terms, or models; without any, all rows that are not slow. Exit
     30 if a result differs from the catalogue.
     """
-    if junit:
-        writable_place(junit)
     rows = _selected(names, model, slow)
+    if junit:
+        writable_place(junit, _inputs(rows))
     if out:
         _make_folder(out)
+        require_room(out, rows)
     _outdate_reports(junit, out, rows)
     # With --json, the rows are progress.
     console = open_console(stderr=as_json)
@@ -138,7 +140,9 @@ def regress(
     finally:
         unfinished = rows[len(results) :]
         if junit:
-            unwritten = attempt(lambda: write_whole(junit, _junit(results, unfinished)))
+            unwritten = attempt(
+                lambda: write_whole(junit, _junit(results, unfinished), is_named=True)
+            )
         if out:
             unwritten = attempt(lambda: _draw(console, out, rows, results)) or unwritten
         if unfinished:
@@ -155,6 +159,16 @@ def regress(
     return code
 
 
+def _inputs(rows: Sequence[Row]) -> Iterator[Path | str]:
+    """The files on which these rows depend."""
+    for catalogue, row in rows:
+        yield catalogue.path
+        if isinstance(row, Bug):
+            yield catalogue.stored_trace(row)
+    for protocol in {catalogue.model.protocol for catalogue, _ in rows}:
+        yield from model_files(protocol).values()
+
+
 def _make_folder(folder: Path) -> None:
     try:
         folder.mkdir(parents=True, exist_ok=True)
@@ -168,7 +182,7 @@ def _outdate_reports(junit: str | None, out: Path | None, rows: Sequence[Row]) -
     # The final reports are written to the same files, and tell the user of any failure.
     if junit and os.path.isfile(junit):
         with suppress(TraceError):
-            write_whole(junit, _junit([], rows))
+            write_whole(junit, _junit([], rows), is_named=True)
     if out and os.path.isfile(out / INDEX):
         with suppress(TraceError):
             write_diagrams(out, rows, [])
@@ -270,16 +284,19 @@ def bless(names: tuple[str, ...], model: str | None, slow: bool, jobs: int) -> i
             console.print(f"[bold red]not blessed[/]  [bold]{name}[/]  {why}", soft_wrap=True)
             continue
         changed = {k: v for k, v in result.found.items() if getattr(row, k) != v}
-        if changed:
-            write_whole(catalogue.path, rewrite(catalogue, {row.name: changed}).encode())
         shown = [f"{key} {getattr(row, key)} -> {now}" for key, now in changed.items()]
         if isinstance(row, Bug) and (
             result.stale or _reworded(catalogue.stored_trace(row), result.trace)
         ):
             stored = catalogue.stored_trace(row).with_suffix(".trace")
             stored.parent.mkdir(exist_ok=True)
-            write_whole(stored, result.trace.encode())
+            # A row that records a counterexample has named this file, even if it is damaged now.
+            write_whole(stored, result.trace.encode(), is_named=bool(row.depth))
             shown.append(f"stored {stored.name}")
+        if changed:
+            # The catalogue is the file that the user has asked this command to edit.
+            text = rewrite(catalogue, {row.name: changed})
+            write_whole(catalogue.path, text.encode(), is_named=True)
         changes = ", ".join(shown) or "unchanged"
         console.print(f"[green]blessed[/]      [bold]{name}[/]  {changes}", soft_wrap=True)
     return UNEXPECTED if refused else 0

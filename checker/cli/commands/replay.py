@@ -15,7 +15,7 @@ from splitbrain.checks.plan import Plan
 from splitbrain.cli.failure import attempt
 from splitbrain.cli.options.compare import compare_option, named_control
 from splitbrain.cli.options.completion import complete_model
-from splitbrain.cli.options.model_options import writable_place
+from splitbrain.cli.options.model_options import named_inputs, writable_place
 from splitbrain.cli.output import json_option, print_json
 from splitbrain.errors import UsageError
 from splitbrain.loading.expressions import invariant_of
@@ -78,7 +78,7 @@ def replay(
     """
     for name in out:
         writable(name)
-        writable_place(name)
+        writable_place(name, named_inputs(model, trace))
     stored = read(trace)
     with redirect_stdout(sys.stderr):
         found = find(model) if model else find_named_by_trace(trace, stored.model)

@@ -24,6 +24,7 @@ from splitbrain.reproduce.staging import EXIT_CODES, Outcome, Record
 from splitbrain.runs.quiescent import racing_steps
 from splitbrain.traces.characters import printable
 from splitbrain.traces.console import open_console
+from splitbrain.traces.files import write_whole
 from splitbrain.traces.schedule import read
 
 
@@ -117,7 +118,7 @@ def _save(folder: Path, files: Mapping[str, bytes]) -> None:
     try:
         for name, content in files.items():
             (folder / name).parent.mkdir(parents=True, exist_ok=True)
-            (folder / name).write_bytes(content)
+            write_whole(folder / name, content)
     except OSError as error:
         raise UsageError(f"{folder}: cannot write the results: {error.strerror}") from error
 

@@ -16,6 +16,7 @@ from splitbrain.cli.options.model_options import (
     GROUPS,
     choose,
     model_options,
+    named_inputs,
     single_plan,
     writable_place,
 )
@@ -55,7 +56,7 @@ def simulate(seed: int, steps: int, out: tuple[str, ...], as_json: bool, **optio
     """
     for name in out:
         writable(name)
-        writable_place(name)
+        writable_place(name, named_inputs(options["model"], *options["config"]))
     # Keep the model's own output out of the result.
     with redirect_stdout(sys.stderr):
         simulation = Simulation.from_plan(single_plan(choose(**options)))

@@ -29,6 +29,7 @@ from splitbrain.cli.options.model_options import (
     Times,
     choose,
     model_options,
+    named_inputs,
     single_plan,
     writable_place,
 )
@@ -94,7 +95,7 @@ def sweep(over: tuple[str, ...], out: tuple[str, ...], as_json: bool, **options:
     for file in out:
         if Path(file).suffix.lower() not in _WRITERS:
             raise UsageError(f"{file}: the extension must be one of {', '.join(_WRITERS)}")
-        writable_place(file)
+        writable_place(file, named_inputs(options["model"], *options["config"]))
     request, named = take_request(options)
     if request.limits.seconds is None:
         request = evolve(request, limits=evolve(request.limits, seconds=SECONDS))
@@ -107,7 +108,8 @@ def sweep(over: tuple[str, ...], out: tuple[str, ...], as_json: bool, **options:
     else:
         _print(grid)
     texts = {Path(file): _WRITERS[Path(file).suffix.lower()](code, grid) for file in out}
-    failures = [attempt(partial(write_whole, path, text.encode())) for path, text in texts.items()]
+    write = partial(write_whole, is_named=True)
+    failures = [attempt(partial(write, path, text.encode())) for path, text in texts.items()]
     return code or max(failures, default=0)
 
 

@@ -12,7 +12,13 @@ from splitbrain.checks.link_caveats import untried_losses
 from splitbrain.checks.scope_words import scope_line
 from splitbrain.cli.click_extensions import Command
 from splitbrain.cli.failure import attempt
-from splitbrain.cli.options.model_options import GROUPS, choose, model_options, writable_place
+from splitbrain.cli.options.model_options import (
+    GROUPS,
+    choose,
+    model_options,
+    named_inputs,
+    writable_place,
+)
 from splitbrain.cli.options.search_options import SHARE, SecondsType, SizeType
 from splitbrain.cli.output import json_option, print_json
 from splitbrain.errors import INTERRUPTED, UsageError
@@ -77,7 +83,7 @@ def validate_command(
     """
     for name in out:
         writable(name)
-        writable_place(name)
+        writable_place(name, named_inputs(options["model"], *logs))
     limits = Limits(states, None, seconds, memory or resident() + int(obtainable() * SHARE))
     # Keep the model's own output out of the result.
     with redirect_stdout(sys.stderr):

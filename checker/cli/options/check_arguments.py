@@ -10,7 +10,7 @@ import click
 from splitbrain.checks.combinations import CHECKPOINT, CLUSTER, SPILL
 from splitbrain.checks.planner import options_of, refuse
 from splitbrain.cli.options.hunt_options import HuntOptions
-from splitbrain.cli.options.model_options import GROUPS, writable_place
+from splitbrain.cli.options.model_options import GROUPS, named_inputs, writable_place
 from splitbrain.cli.options.named_bug import refuse_other_parameters
 from splitbrain.cli.options.search_options import take_request
 from splitbrain.errors import UsageError
@@ -52,6 +52,8 @@ class CheckArguments:
     begun: float | None
     #: The `time.time` before the model is loaded.
     loaded_at: float
+    #: The files that the options name as inputs.
+    inputs: list[str]
 
     # These have the names of their options. `start` is --from.
     start: str | None
@@ -107,7 +109,8 @@ def parse_arguments(
 ) -> CheckArguments:
     """Group the values that Click has read. Raises UsageError or TraceError."""
     request, named = take_request(options)
-    _refuse_unwritable(out)
+    inputs = named_inputs(options["model"], start, *options["config"])
+    _refuse_unwritable(out, inputs, options["findings"])
     refuse_other_parameters(options["model"], options["config"], start)
     storage = StorageOptions(*map(options.pop, StorageOptions._fields))
     hunting = HuntOptions(*map(options.pop, HuntOptions._fields))
@@ -130,6 +133,7 @@ def parse_arguments(
         hunting=hunting,
         begun=click.get_current_context().obj,
         loaded_at=time(),
+        inputs=inputs,
         start=start,
         out=out,
         compare=compare,
@@ -142,13 +146,15 @@ def parse_arguments(
     )
 
 
-def _refuse_unwritable(files: tuple[str, ...]) -> None:
+def _refuse_unwritable(files: tuple[str, ...], inputs: list[str], findings: Path | None) -> None:
     """Reject unwritable output files before the search starts."""
     if not files:
         return
     # Imported lazily, because only --out needs it.
+    from splitbrain.runs.saved_findings import saved_traces
     from splitbrain.traces.render import writable
 
+    saved = saved_traces(findings) if findings else []
     for name in files:
         writable(name)
-        writable_place(name)
+        writable_place(name, [*inputs, *saved])

@@ -57,10 +57,13 @@ def prepare_files(
     secrets = Secrets(os.environ)
     mask_errors(secrets.redact)
     context = click.get_current_context(silent=True)
-    seconds = context.params.get("seconds") if context else None
+    options = context.params if context else {}
+    seconds = options.get("seconds")
+    out = options.get("out", ())
+    outputs = [out] if isinstance(out, str) else out
     with redirect_stdout(sys.stderr):
         return prepare_named(
-            model, config, [*size, *split_assignments(settings)], secrets, seconds
+            model, config, [*size, *split_assignments(settings)], secrets, seconds, outputs
         ), secrets
 
 

@@ -1,7 +1,7 @@
 """Shared options that select a model, its parameters and its fault model."""
 
 import os
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from itertools import islice
 from pathlib import Path
 from typing import Any, TypeVar
@@ -290,8 +290,18 @@ def given_knobs(
     return found
 
 
-def writable_place(file: str) -> None:
-    """Raise UsageError unless the file's directory exists and is writable."""
+def named_inputs(model: str | None, *others: str | None) -> list[str]:
+    """The files that a command line names as its inputs. `model` may be path/to/file.py:Class."""
+    names = (model, model and model.rpartition(":")[0], *others)
+    return [name for name in names if name]
+
+
+def writable_place(file: str, inputs: Iterable[Path | str] = ()) -> None:
+    """Raise UsageError or TraceError unless a result can be written to a file that the user named."""
+    # Most commands write no file.
+    from splitbrain.traces.files import require_expendable
+
+    require_expendable(file, inputs, is_named=True)
     place = Path(file).parent
     if not place.is_dir():
         raise UsageError(f"{file}: there is no directory {place}")

@@ -54,16 +54,19 @@ def write_pictures(
     inline: bool,
     names: Mapping[str, str],
     controls: "Controls | None" = None,
+    inputs: Sequence[str] = (),
 ) -> Pictures:
     """Write the first trace to the files in `out`, and add the property's name for the others.
 
-    inline: also return ITF documents. names: display names of processes. Errors are only recorded.
+    inline: also return ITF documents. names: display names of processes. inputs: the files that
+    the check has read. Errors are only recorded.
     """
     pictures = Pictures()
     if not out and not inline:
         return pictures
     # Imported lazily, because most checks write no trace.
     from splitbrain.runs.comparison import record_compared
+    from splitbrain.traces.files import require_expendable
     from splitbrain.traces.itf import dump
     from splitbrain.traces.naming import rename
     from splitbrain.traces.render import render
@@ -76,8 +79,9 @@ def write_pictures(
             if inline:
                 pictures.documents[name] = json.loads(dump(trace))
             for file in out:
-                path = Path(file) if result is runs[0] else _beside(file, name)
+                path = Path(file) if result is runs[0] else beside(file, name)
                 try:
+                    require_expendable(path, inputs, is_named=result is runs[0])
                     # Replayable formats keep the model's names.
                     render(
                         trace if path.suffix in (".json", ".trace") else rename(trace, names), path
@@ -93,7 +97,7 @@ def write_pictures(
         # Do not lose the search's result to an internal error or Ctrl-C while drawing.
         pictures.failures.append(failure_of(error))
     for file in out:
-        pictures.notes.extend(_notes(report, file, pictures))
+        pictures.notes.extend(_notes(report, file, pictures, inputs))
     goals = [r.property.name for r in report.results if r.property.kind == "reachable" and r.run]
     if out and goals and not runs:
         options = " or ".join(f"--property {name}" for name in goals)
@@ -115,13 +119,13 @@ def _shown(report: Report) -> list[Result]:
     return report.shown + ([report.endless] if report.endless else [])
 
 
-def _beside(file: str, name: str) -> Path:
+def beside(file: str, name: str) -> Path:
     """The path for the trace of a further property."""
     path = Path(file)
     return path.with_name(f"{path.stem}.{name}{path.suffix}")
 
 
-def _notes(report: Report, file: str, pictures: Pictures) -> list[str]:
+def _notes(report: Report, file: str, pictures: Pictures, inputs: Sequence[str]) -> list[str]:
     """Remove stale files that this check disproves, and return notes on unwritten files."""
     written = {path for paths in pictures.files.values() for path in paths}
     runs = _shown(report)
@@ -130,10 +134,10 @@ def _notes(report: Report, file: str, pictures: Pictures) -> list[str]:
     if not report.endless:
         sought = any(result.property.kind == "at_rest" for result in report.results)
         none = sought and report.exploration.complete and report.exploration.livelock is None
-        path = _beside(file, COMING_TO_REST.name)
+        path = beside(file, COMING_TO_REST.name)
         verdicts[path] = Verdict.HOLDS if none else Verdict.UNDETERMINED
     for result in report.results:
-        path = _beside(file, result.property.name)
+        path = beside(file, result.property.name)
         verdicts[path] = None if result in runs else result.verdict
     notes = []
     for path, verdict in verdicts.items():
@@ -141,22 +145,34 @@ def _notes(report: Report, file: str, pictures: Pictures) -> list[str]:
         if str(path) in written:
             continue
         if path.is_file():
-            removed = none and _removed(path)
-            what = "removed: there is no counterexample now" if removed else "left unchanged"
-            notes.append(f"{path} is from an earlier run, and {what}")
+            if none and _removed(path, inputs):
+                what = "removed: there is no counterexample now"
+                notes.append(f"{path} is from an earlier run, and {what}")
+            else:
+                notes.append(f"{path} is {unchanged_state(path)}")
         elif path == Path(file) and verdict is not None:
             why = "there is no counterexample" if none else "no counterexample was found"
             notes.append(f"{path} is not written: {why}")
     return notes
 
 
-def _removed(path: Path) -> bool:
-    """Try to remove a file with its log, and return whether that succeeded."""
-    from splitbrain.runs.library_log import remove_log
+def unchanged_state(path: Path) -> str:
+    """Describe a file that is at the place of a counterexample, and that the check does not touch."""
+    from splitbrain.traces.files import require_expendable
 
     try:
-        path.unlink()
-    except OSError:
+        require_expendable(path)
+    except TraceError:
+        return "not a result of this check, and left unchanged"
+    return "from an earlier run, and left unchanged"
+
+
+def _removed(path: Path, inputs: Sequence[str]) -> bool:
+    """Try to remove a file of ours with its log, and return whether that succeeded."""
+    from splitbrain.runs.library_log import remove_log
+    from splitbrain.traces.files import remove_own
+
+    if not remove_own(path, inputs):
         return False
     if path.suffix == ".trace":
         remove_log(path)

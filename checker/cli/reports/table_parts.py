@@ -10,8 +10,9 @@ from rich.text import Text
 
 from splitbrain.checks.grades import Grade, result_word
 from splitbrain.cli.failure import failure_of
-from splitbrain.cli.reports.pictures import Pictures
+from splitbrain.cli.reports.pictures import Pictures, unchanged_state
 from splitbrain.traces.errors import TraceError
+from splitbrain.traces.files import require_expendable
 from splitbrain.traces.render import render
 from splitbrain.traces.trace import Trace
 
@@ -37,11 +38,12 @@ def write_traces(traces: Sequence[NamedTrace], out: Sequence[str]) -> Pictures:
     pictures = Pictures()
     for file in map(Path, out):
         if not traces:
-            state = "from an earlier run, and left unchanged" if file.exists() else "not written"
+            state = unchanged_state(file) if file.exists() else "not written"
             pictures.notes.append(f"{file} is {state}: no bug was found")
         for number, (key, suffix, trace) in enumerate(traces):
             path = file.with_stem(f"{file.stem}.{suffix}") if number else file
             try:
+                require_expendable(path, is_named=number == 0)
                 render(trace, path)
             except TraceError as error:
                 pictures.failures.append(failure_of(error))

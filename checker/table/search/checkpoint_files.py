@@ -4,6 +4,7 @@ A file is a line of JSON, the arrays that it names in native byte order, and a S
 `after` is the digest of the previous file, so files of different searches cannot be mixed.
 """
 
+import errno
 import json
 import os
 import re
@@ -21,6 +22,8 @@ from splitbrain.host.files import locked, sync, sync_directory
 from splitbrain.host.processes import is_alive
 from splitbrain.search.checkpoint import CheckpointPolicy
 from splitbrain.table.native.buffer import WIDTHS, Block
+from splitbrain.traces.errors import TraceError
+from splitbrain.traces.files import has_signature, remove_own, require_expendable
 from splitbrain.traces.versions import version_problem
 
 VERSION = 1
@@ -96,6 +99,13 @@ class Chain:
     def append(self, meta: Mapping[str, Any], arrays: Mapping[str, Block]) -> None:
         """Write one more file. Raises OSError."""
         file = CheckpointPolicy.part(self._directory, self._count)
+        try:
+            if self._count:
+                require_expendable(file)
+            else:
+                require_room(self._directory)
+        except TraceError as error:
+            raise FileExistsError(errno.EEXIST, str(error)) from error
         aside = file.with_name(f"{file.name}.{os.getpid()}.part")
         shapes = {name: block.shape for name, block in arrays.items()}
         head = {"format": FORMAT, "order": sys.byteorder, "after": self._last, "arrays": shapes}
@@ -116,10 +126,17 @@ class Chain:
 
     def _remove_left_over(self) -> None:
         """Remove partial files left by dead processes."""
-        for file in self._directory.glob(f"{CheckpointPolicy.NAME}.*.part"):
+        for file in self._directory.glob(f"{CheckpointPolicy.NAME}.*.*.part"):
             process = file.name.split(".")[-2]
             if process.isdigit() and not is_alive(int(process)):
-                file.unlink(missing_ok=True)
+                # A process may have died before it wrote the first byte.
+                remove_own(file, is_own=lambda f: not f.stat().st_size or has_signature(f))
+
+
+def require_room(directory: Path) -> None:
+    """Raise TraceError if a file of the user has the name of a checkpoint's file."""
+    for number in numbers(directory):
+        require_expendable(CheckpointPolicy.part(directory, number))
 
 
 def numbers(directory: Path) -> list[int]:

@@ -148,6 +148,22 @@ def test_a_violation_that_does_not_repeat_is_saved_with_its_first_difference(hun
     assert lines[-1]["view"]["leads"]
 
 
+def test_that_violation_replaces_no_file_of_the_user(hunt):
+    notes = Path("run.unrepeated-1.jsonl")
+    notes.write_text('{"my": "notes"}\n')
+    assert hunt("twice random", "--out=run.trace", walks=12) == 14
+    assert "the run was not saved" in hunt.text
+    assert notes.read_text() == '{"my": "notes"}\n'
+
+
+def test_a_saved_run_is_no_output(hunt, command):
+    assert hunt("hasty", "--findings=found") == 12
+    (saved,) = Path("found").iterdir()
+    assert hunt("", "--findings=found", f"--out={saved}") == 2
+    assert "also an input" in command.err
+    assert saved.exists()
+
+
 def test_a_missing_temporary_folder_does_not_hide_that_violation(hunt, monkeypatch):
     monkeypatch.setattr("tempfile.tempdir", "absent")
     assert hunt("twice random", walks=12) == 14
