@@ -5,6 +5,7 @@ So callers use `submit_all`, `result_of` and `first_done`, which defer it.
 """
 
 import multiprocessing
+import multiprocessing.util
 import os
 import signal
 import threading
@@ -19,6 +20,7 @@ from splitbrain.checks import fallback
 from splitbrain.errors import UsageError
 from splitbrain.host.processors import MOST_WORKERS
 from splitbrain.host.signals import deferring_interrupt, deferring_termination
+from splitbrain.host.undo import restoring, set_attribute
 
 T = TypeVar("T")
 
@@ -33,8 +35,7 @@ def worker_pool(processes: int) -> Iterator[ProcessPoolExecutor]:
     """
     try:
         stop_reader, stop_writer = multiprocessing.Pipe(duplex=False)
-        shared = stop_reader, multiprocessing.Lock()
-        pool = ProcessPoolExecutor(min(processes, MOST_WORKERS), None, _start_worker, shared)
+        pool = _new_pool(processes, stop_reader)
     except (OSError, ImportError, NotImplementedError) as error:
         # A container without /dev/shm has no semaphores.
         raise UsageError(
@@ -53,10 +54,31 @@ def worker_pool(processes: int) -> Iterator[ProcessPoolExecutor]:
             raise
 
 
+@restoring
+def _new_pool(processes: int, stop: Connection) -> ProcessPoolExecutor:
+    # The first lock starts the resource tracker.
+    _start_with_safe_path()
+    shared = stop, multiprocessing.Lock()
+    return ProcessPoolExecutor(min(processes, MOST_WORKERS), None, _start_worker, shared)
+
+
+def _start_with_safe_path() -> None:
+    """Keep the working directory off the module path of the processes that multiprocessing starts.
+
+    It runs workers, the fork server and the resource tracker with `python -c`, and has no public way
+    to add `-P`. PYTHONSAFEPATH has no effect under `-E`, and would reach a user's driver.
+    """
+    flags = multiprocessing.util._args_from_interpreter_flags()  # type: ignore[attr-defined]
+    set_attribute(multiprocessing.util, "_args_from_interpreter_flags", lambda: [*flags, "-P"])
+
+
+@restoring
 def submit_all(
     pool: ProcessPoolExecutor, function: Callable[..., T], calls: Iterable[tuple[Any, ...]]
 ) -> list[Future[T]]:
     """Submit a function once for each tuple of arguments."""
+    # The pool starts its workers on demand.
+    _start_with_safe_path()
     with deferring_interrupt():
         return [pool.submit(_run_in_worker, function, arguments) for arguments in calls]
 

@@ -14,6 +14,13 @@ from typing import Any
 _GUARD = ("/bin/sh", "-c", "read line; kill -s KILL 0")
 
 
+def python_command() -> list[str]:
+    """Start this Python, without the working directory on its module path."""
+    # If this process ignores PYTHONPATH, an empty or relative entry must not reach its child either.
+    ignoring = ["-E"] if sys.flags.ignore_environment else []
+    return [sys.executable, "-P", *ignoring]
+
+
 @contextmanager
 def child(
     command: Sequence[str], folder: Path | None = None, **streams: Any

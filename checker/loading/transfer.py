@@ -26,8 +26,16 @@ class TransferError(Exception):
 
 
 def interpreter(code: str, hash_seed: int | None) -> tuple[list[str], dict[str, str]]:
-    """The command and environment of a process that runs this code with our module path."""
-    path = os.pathsep.join(map(os.path.abspath, sys.path))
+    """The command and environment of a process that runs this code with our module path.
+
+    If that has the working directory, as under pytest or IPython, the process adds it last and after
+    its start. The model can then import from there, but no file stands in for a module of Python.
+    """
+    here = os.path.realpath(os.curdir)
+    folders = [os.path.abspath(entry) for entry in sys.path]
+    working = [folder for folder in folders if os.path.realpath(folder) == here]
+    path = os.pathsep.join(folder for folder in folders if folder not in working)
+    code = f"import sys, splitbrain.loading.job_process; sys.path += {working!a}; {code}"
     variables = {"PYTHONPATH": path, MARK: "1", SKIP_BUILD_VARIABLE: "1"}
     if hash_seed is not None:
         variables["PYTHONHASHSEED"] = str(hash_seed)

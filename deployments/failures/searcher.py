@@ -163,18 +163,23 @@ class Searcher:
             call = self._next_call()
             self._record(call.job, _run_until(*call))
             return
+        try:
+            self._advance_in_pool()
+        except BrokenProcessPool as error:
+            # A pool that has lost a process takes no further jobs, so the next cluster gets a new one.
+            self._pool = None
+            raise SplitbrainError(
+                "a worker process has died, so this cluster has no verdict. If the system killed it"
+                " for lack of memory, use fewer processes: `audit --jobs 1` or `check --workers 1`"
+            ) from error
+
+    def _advance_in_pool(self) -> None:
         while self._waiting and len(self._running) < self.processes:
             call = self._next_call()
             self._running[self._submit(call)] = call.job
         for future in first_done(self._running, self.tick):
             job = self._running.pop(future)
-            try:
-                result = result_of(future)
-            except BrokenProcessPool:
-                result = JobResult.undetermined(
-                    job, "the search was killed: is there enough memory?"
-                )
-            self._record(job, result)
+            self._record(job, result_of(future))
 
     def _next_call(self) -> _Call:
         # No search may use up the time of those that wait behind it.
@@ -186,11 +191,8 @@ class Searcher:
         return _Call(job, evolve(self.request, workers=1, limits=limits), deadline, share)
 
     def _submit(self, call: _Call) -> Future[JobResult]:
-        if self._pool is not None:
-            # A pool that has lost a process takes no further jobs.
-            with suppress(BrokenProcessPool):
-                return submit_all(self._pool, _run_until, [call])[0]
-        self._pool = self._stack.enter_context(worker_pool(self.processes))
+        if self._pool is None:
+            self._pool = self._stack.enter_context(worker_pool(self.processes))
         return submit_all(self._pool, _run_until, [call])[0]
 
     def _record(self, job: Job, result: JobResult) -> None:

@@ -133,6 +133,16 @@ def imported_before(directory):
     assert services.get_node_ip_address() == "127.0.0.2"
 
 
+def working_directory(directory):
+    import ray
+
+    os.chdir(directory)
+    with ray_session("local", 1):
+        assert Path.cwd() == directory
+        module_path = ray.get(ray.remote(lambda: list(map(os.path.abspath, sys.path))).remote())
+    assert module_path and str(directory) not in module_path
+
+
 def out_of_memory(directory):
     # Ray's memory monitor now ends every worker.
     os.environ.update(RAY_memory_usage_threshold="0.001", RAY_memory_monitor_refresh_ms="10")

@@ -3,7 +3,6 @@
 A child process compiles while the search continues. Finished kernels survive if it is stopped early.
 """
 
-import sys
 from collections.abc import Collection
 from contextlib import ExitStack, suppress
 from functools import cache
@@ -103,7 +102,7 @@ class Compilation:
         from subprocess import DEVNULL
         from tempfile import TemporaryDirectory, TemporaryFile
 
-        from splitbrain.host.processes import child
+        from splitbrain.host.processes import child, python_command
 
         folder = kernel_cache.writable_folder()
         listed = _list()
@@ -117,7 +116,7 @@ class Compilation:
                 # A pipe would fill up, because nobody reads it before the end.
                 self._errors = stack.enter_context(TemporaryFile(dir=folder))
                 module = "splitbrain.table.native.compiler"
-                command = [sys.executable, "-m", module, str(folder), listed, search]
+                command = [*python_command(), "-m", module, str(folder), listed, search]
                 if draft:
                     command.append("draft")
                 self._process = stack.enter_context(

@@ -4,6 +4,7 @@ import logging
 import os
 import signal
 import socket
+import sysconfig
 from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
 from threading import current_thread, main_thread
@@ -47,6 +48,9 @@ def _connect(ray: Any, address: str, cpus: int) -> None:
     if current_thread() is main_thread():
         # Ray's handler would exit without a checkpoint or a report.
         on_exit(signal.signal, signal.SIGTERM, signal.getsignal(signal.SIGTERM))
+    # Ray puts the working directory first on the module path of its workers.
+    on_exit(os.chdir, os.getcwd())
+    os.chdir(sysconfig.get_path("stdlib"))
     try:
         host, _, port = address.rpartition(":")
         if host:

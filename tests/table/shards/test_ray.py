@@ -19,6 +19,7 @@ from tests.support.isolated_ray import PYTHON
         "rejected_clusters",
         "interrupted",
         "imported_before",
+        "working_directory",
         "out_of_memory",
     ],
 )
