@@ -53,7 +53,7 @@ def assert_refused(command, arguments, message):
     assert contents() == before
 
 
-@pytest.mark.parametrize("name", ["run.txt", "run.second.txt", "run.comes_to_rest.txt"])
+@pytest.mark.parametrize("name", ["run.txt", "run.second.txt", "run.coming-to-rest.txt"])
 def test_a_check_that_holds_removes_no_notes(name, command):
     notes = notes_at(name)
     assert command("check", "ring.py", "--out", "run.txt") == 0

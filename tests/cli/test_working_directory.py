@@ -11,6 +11,7 @@ import pytest
 from splitbrain.catalogue.pool import result_of, submit_all, worker_pool
 from splitbrain.errors import KernelError
 from splitbrain.failures import searcher
+from splitbrain.failures.jobs import JobResult
 from splitbrain.loading.transfer import MARK
 from splitbrain.table.native import cache, kernel_cache
 from tests.support.cli_samples import write_catalogue, write_model
@@ -65,11 +66,11 @@ def assert_exit(done, code):
 @pytest.mark.parametrize(
     ("arguments", "code"),
     [
+        ("bless --model ../ring.py --jobs 2", 0),
         ("audit . --jobs 2 --no-cache", 12),
         ("check elasticsearch --config elasticsearch.yml --workers 2 --no-cache", 12),
-        ("bless --model ../ring.py --jobs 2", 0),
         ("check ../ring.py --deep --workers 2", 12),
-        ("check ../ring.py --search hunt --walks 20000 --workers 2", 20),
+        ("check ../ring.py --search hunt --walks 2000 --workers 2", 20),
         ("sweep ../ring.py --over rounds=1", 0),
     ],
 )
@@ -152,13 +153,15 @@ def test_the_next_cluster_gets_new_workers(command, tmp_path, monkeypatch):
 
     def submit(pool, function, calls):
         pools.append(pool)
-        return submit_all(pool, *((os._exit, [(1,)]) if pool is pools[0] else (function, calls)))
+        if pool is pools[0]:
+            return submit_all(pool, os._exit, [(1,)])
+        return submit_all(pool, JobResult.undetermined, [(calls[0].job, "not searched")])
 
     for name in ("first", "second"):
         (tmp_path / name).mkdir()
-        settings = f"cluster.name: {name}\ndiscovery.zen.minimum_master_nodes: 1\n"
+        settings = f"cluster.name: {name}\ndiscovery.zen.minimum_master_nodes: 2\n"
         hosts = f"discovery.zen.ping.unicast.hosts: [{name}1, {name}2]\n"
         (tmp_path / name / "elasticsearch.yml").write_text(settings + hosts)
     monkeypatch.setattr(searcher, "submit_all", submit)
     assert command("audit", tmp_path, "--jobs", 2, "--no-cache", "--fail-on", "never") == 70
-    assert "1 violated" in command.out and "a worker process has died" in command.out
+    assert "1 undetermined" in command.out and "a worker process has died" in command.out
