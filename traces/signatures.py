@@ -42,7 +42,7 @@ _PATTERNS = {
     ),
     # The model, its parameters or a lock's times, the scope, and later the heading of the steps.
     "text": (
-        rb".+\n((\w+ =|lease|grace|takeover) .*\n(.+\n)*?)?\d+ \w+[;,( ].*\n(?>(.*\n)*?"
+        rb".+\n((\w+ =|lease|grace|takeover) .*\n(.+\n){0,50}?)?\d+ \w+[;,( ].*\n(?>(.*\n)*?"
         rb"( *0\. start| *step +action | *time +holders ).*\n)"
         rb"((?!" + _FOOTER + rb").*\n)*+(" + _FOOTER + rb")?\Z"
     ),

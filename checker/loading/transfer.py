@@ -3,6 +3,7 @@
 import os
 import sys
 from collections.abc import Mapping, Sequence
+from contextlib import suppress
 from functools import cache
 from importlib.machinery import ModuleSpec
 from importlib.util import spec_from_file_location
@@ -31,15 +32,21 @@ def interpreter(code: str, hash_seed: int | None) -> tuple[list[str], dict[str, 
     If that has the working directory, as under pytest or IPython, the process adds it last and after
     its start. The model can then import from there, but no file stands in for a module of Python.
     """
-    here = os.path.realpath(os.curdir)
     folders = [os.path.abspath(entry) for entry in sys.path]
-    working = [folder for folder in folders if os.path.realpath(folder) == here]
+    working = [*filter(_is_working_directory, folders)]
     path = os.pathsep.join(folder for folder in folders if folder not in working)
     code = f"import sys, splitbrain.loading.job_process; sys.path += {working!a}; {code}"
     variables = {"PYTHONPATH": path, MARK: "1", SKIP_BUILD_VARIABLE: "1"}
     if hash_seed is not None:
         variables["PYTHONHASHSEED"] = str(hash_seed)
     return [sys.executable, "-P", "-c", code], os.environ | variables
+
+
+def _is_working_directory(folder: str) -> bool:
+    # The module path has entries that do not exist.
+    with suppress(OSError):
+        return os.path.samefile(folder, os.curdir)
+    return False
 
 
 def pickled(job: object) -> bytes:

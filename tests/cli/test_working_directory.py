@@ -12,7 +12,7 @@ from splitbrain.catalogue.pool import result_of, submit_all, worker_pool
 from splitbrain.errors import KernelError
 from splitbrain.failures import searcher
 from splitbrain.failures.jobs import JobResult
-from splitbrain.loading.transfer import MARK
+from splitbrain.loading.transfer import MARK, interpreter
 from splitbrain.table.native import cache, kernel_cache
 from tests.support.cli_samples import write_catalogue, write_model
 from tests.support.places import ROOT
@@ -118,6 +118,15 @@ def test_a_program_whose_module_path_has_the_working_directory(repository, tmp_p
     done = python("../program.py")
     assert_exit(done, 0)
     assert done.stdout == "True\n"
+
+
+def test_a_working_directory_that_was_removed(tmp_path, monkeypatch):
+    monkeypatch.setattr(sys, "path", [*map(os.path.abspath, sys.path)])
+    monkeypatch.chdir(tmp_path)
+    tmp_path.rmdir()
+    command, environment = interpreter("sys.exit(3)", None)
+    assert subprocess.run(command, env=environment, timeout=HUNG).returncode == 3
+    assert python("-m", "splitbrain", "--version").returncode == 0
 
 
 def run_driver():

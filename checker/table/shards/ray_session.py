@@ -48,10 +48,10 @@ def _connect(ray: Any, address: str, cpus: int) -> None:
     if current_thread() is main_thread():
         # Ray's handler would exit without a checkpoint or a report.
         on_exit(signal.signal, signal.SIGTERM, signal.getsignal(signal.SIGTERM))
-    # Ray puts the working directory first on the module path of its workers.
-    on_exit(os.chdir, os.getcwd())
-    os.chdir(sysconfig.get_path("stdlib"))
     try:
+        # Ray puts the working directory first on the module path of its workers.
+        on_exit(os.chdir, os.getcwd())
+        os.chdir(sysconfig.get_path("stdlib"))
         host, _, port = address.rpartition(":")
         if host:
             socket.create_connection((host.strip("[]"), int(port)), CONNECT_TIMEOUT).close()
