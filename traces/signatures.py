@@ -42,8 +42,8 @@ _PATTERNS = {
     ),
     # The model, its parameters or a lock's times, the scope, and later the heading of the steps.
     "text": (
-        rb".+\n((\w+ =|lease|grace|takeover) .*\n(.+\n){0,50}?)?\d+ \w+[;,( ].*\n(?>(.*\n)*?"
-        rb"( *0\. start| *step +action | *time +holders ).*\n)"
+        rb".+\n((\w+ =|lease \d|the lock never expires).*\n(.+\n){0,50}?)?\d+ \w+[;,( ].*\n"
+        rb"(?>(.*\n)*?( *0\. start| *step +action | *time +holders ).*\n)"
         rb"((?!" + _FOOTER + rb").*\n)*+(" + _FOOTER + rb")?\Z"
     ),
     "PNG": rb"\x89PNG(?s:.{1,40})" + _PNG_TEXT,

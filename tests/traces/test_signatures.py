@@ -44,6 +44,12 @@ def test_a_run_is_ours_until_the_user_adds_to_it(arguments, command, tmp_path, m
         assert not is_signed(b"# my notes\n" + content), suffix
 
 
+@pytest.mark.parametrize("lease", ["lease 4 s (seen by the store)", "the lock never expires"])
+def test_the_text_of_a_lock_from_0_11_0_is_ours(lease):
+    head = f"job.py:Job\n{lease}, grace 4 s, takeover 8 s\n3 contenders over 26 s; no faults\n"
+    assert is_signed(f"{head}\ntime  holders  event\n 0 s  n1       holds the lock\n".encode())
+
+
 @needs_graphviz
 def test_the_pictures_of_graphviz_are_signed_and_stay_valid(command, ring, tmp_path):
     files = written(command, tmp_path, [".png", ".pdf"], "check", ring, "--set", "keep=true")
