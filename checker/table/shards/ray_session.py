@@ -4,6 +4,7 @@ import logging
 import os
 import signal
 import socket
+import sysconfig
 from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
 from threading import current_thread, main_thread
@@ -48,6 +49,9 @@ def _connect(ray: Any, address: str, cpus: int) -> None:
         # Ray's handler would exit without a checkpoint or a report.
         on_exit(signal.signal, signal.SIGTERM, signal.getsignal(signal.SIGTERM))
     try:
+        # Ray puts the working directory first on the module path of its workers.
+        on_exit(os.chdir, os.getcwd())
+        os.chdir(sysconfig.get_path("stdlib"))
         host, _, port = address.rpartition(":")
         if host:
             socket.create_connection((host.strip("[]"), int(port)), CONNECT_TIMEOUT).close()
