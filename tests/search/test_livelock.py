@@ -10,7 +10,7 @@ import pytest
 from attrs import evolve, frozen
 from hypothesis import strategies as st
 
-from splitbrain import Environment, Id, Outcome, Protocol, timeout, to, upon
+from splitbrain import Budget, Environment, Id, Outcome, Protocol, check, timeout, to, upon
 from splitbrain.search.api import Limits
 from splitbrain.search.livelock import Livelock
 from splitbrain.semantics.system import System
@@ -139,6 +139,49 @@ def compare(model: Any, environment: Any, workers: int, symmetry: bool) -> None:
 def test_both_engines_find_the_existing_livelocks(many: int) -> None:
     models = st.builds(Wander, seed=NUMBERS)
     drawn_from(many, compare, models, environments(), st.integers(1, 2), st.booleans())
+
+
+def expected_verdict(model, environment, is_true):
+    """By the components that no run leaves; None if the model has a bound or too many states."""
+    system = System(model, environment)
+    graph = nx.DiGraph()
+    waiting = list(system.initial_states())
+    seen = set(waiting)
+    for state in waiting:
+        graph.add_node(state)
+        if len(seen) > 600 or system.is_blocked_by_limit(state):
+            return None
+        for _, after in system.successors(state):
+            if after.world == state.world:
+                graph.add_edge(state, after)
+            if after not in seen:
+                seen.add(after)
+                waiting.append(after)
+    ends = [*nx.attracting_components(graph)]
+    values = [{is_true(state.locals) for state in end} for end in ends]
+    if {False} in values:
+        return "violated"
+    if all(len(end) > 1 for end in ends) or not graph.edges:
+        return "vacuous"
+    return "undetermined" if {False, True} in values else "holds"
+
+
+@pytest.mark.parametrize("engine", ["reference", "table"])
+def test_a_property_holds_only_if_it_is_true_wherever_a_run_can_end(engine) -> None:
+    def is_not_two(views):
+        return views[0].value != 2
+
+    class Judged(Wander):
+        properties = (at_rest(is_not_two),)
+
+    environment = Environment(budget=Budget(partitions=1))
+    verdicts = set()
+    for seed in range(0, 360, 3):
+        model = Judged(seed=seed)
+        if expected := expected_verdict(model, environment, is_not_two):
+            assert check(model, partitions=1, engine=engine).verdict == expected, seed
+            verdicts.add(expected)
+    assert verdicts == {"violated", "vacuous", "undetermined", "holds"}
 
 
 def test_a_bound_is_no_livelock() -> None:

@@ -130,7 +130,7 @@ class Constrained(Endless):
 def test_a_bound_hides_no_second_leader(engine, model, patience, then, verdict):
     report = sb.check(model(then=then, patience=patience), engine=engine)
     assert report.verdict == verdict
-    assert bool(report.traces) == (verdict == "undetermined")
+    assert bool(report.report.shown) == (verdict == "undetermined")
 
 
 @engines
@@ -217,8 +217,9 @@ def test_an_unfinished_analysis_is_no_pass(engine, error, monkeypatch):
 @pytest.mark.parametrize("then", ["stay", "flap"])
 def test_the_run_to_a_limit_replays(command, tmp_path, suffix, then):
     path = tmp_path / f"run{suffix}"
-    render(sb.check(Endless(then=then)).traces["at_most_one"], path)
-    assert command("replay", path, "--model", f"{__file__}:Endless") == 0
+    model = f"{__file__}:Endless"
+    assert command("check", model, "--set", f"then={then}", "--out", path) == 20
+    assert command("replay", path, "--model", model) == 0
 
 
 @pytest.mark.ci(readme=1)
