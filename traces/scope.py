@@ -112,7 +112,7 @@ def _rules(scope: Mapping[str, Any]) -> Iterator[Assumption]:
             value = short(scope[name])
             if text := _RULES.get(name, {}).get(value, f"{name} = {value}"):
                 yield Assumption("assumes" if (name, value) in _RESTRICTIONS else "scope", text)
-    if (scope.get("links"), scope.get("crash_mode")) == ("reliable", "fading"):
+    if scope.get("crash_mode") == "fading" and scope.get("links") in ("auto", "reliable"):
         yield Assumption("scope", "a message that has arrived need not arrive again")
 
 

@@ -11,6 +11,8 @@ from attrs import frozen
 #: The table "Where a pass is granted" of ARCHITECTURE.md. Without functions, the whole file counts.
 GRANTS = {
     "search/monitor.py": ("verdict",),
+    "search/settling.py": (),
+    "checks/crashed_nodes.py": (),
     "runs/continuation.py": ("_judged",),
     "checks/report.py": ("exit_code",),
     "api.py": ("assert_holds",),
@@ -22,9 +24,7 @@ GRANTS = {
     "locks/fault_table.py": ("verdict",),
     "proofs/trusted/obligations.py": ("verify",),
     "proofs/trusted/written.py": ("verify_written", "_obligations"),
-    "proofs/trusted/quiescence.py": ("verify_rest", "_cut_links", "_link_constraints"),
     "proofs/attempt.py": ("_conclude",),
-    "proofs/at_rest/attempt.py": ("_prove",),
     "failures/evaluation.py": ("_cell", "_severity"),
     "failures/cells.py": ("verdict_of",),
     "failures/sweeping.py": (),

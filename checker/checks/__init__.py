@@ -16,6 +16,8 @@ A `Plan` (`plan.py`) holds a model, its `Environment` (the fault model), the pro
 4. `confirmation/` tests what the search has assumed: that handlers are deterministic, that the model
    is symmetric, and that each counterexample replays.
 5. `verdicts.py` gives each property a result. It holds only after a complete, confirmed search.
+   A goal is searched again if it may rest on a second copy of a message (`dead_senders.py`) or on a
+   crashed node (`crashed_nodes.py`).
 6. The `Report` (`report.py`) merges the searches and has the exit code. `summary.py` puts its outcome
    into words. `assumptions.py` lists the conditions of that verdict as `Assumption` records, which the
    text, the JSON and the HTML all show.

@@ -25,6 +25,7 @@ EPOCH = "a model with Epoch"
 LIVENESS = "liveness"
 RECOVERABILITY = "recoverability"
 REACHABILITY = "reachability"
+QUIESCENCE = "an @at_rest property"
 RECOVERY_PHASE = "--property recovers"
 REFINEMENT = "refinement"
 ACTIONS = "a property that reads actions"
@@ -96,7 +97,8 @@ RULES = (
     Rule((LIVENESS,), ("--symmetry", DFS, ACTIONS), APART,
          "it needs a breadth-first search that labels each step with its node"),
     Rule((LIVENESS,), ("--depth",), AT_RISK, "it holds only if the depth cuts no run short"),
-    Rule((LIVENESS, RECOVERABILITY), (SPILL, CLUSTER), AT_RISK, "it needs all states in memory"),
+    Rule((LIVENESS, RECOVERABILITY, QUIESCENCE), (SPILL, CLUSTER), AT_RISK,
+         "it needs all states in memory"),
     Rule((RECOVERABILITY,), (EPOCH,), AT_RISK,
          "a run that never recovers cannot be shown if its epochs rise forever"),
 )  # fmt: skip

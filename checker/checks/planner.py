@@ -235,7 +235,7 @@ def _features(plan: Plan, options: Collection[str]) -> set[str]:
 def _kind(prop: Property) -> str:
     if isinstance(prop, Refinement):
         return c.REFINEMENT
-    kinds = {"recoverable": c.RECOVERABILITY, "reachable": c.REACHABILITY}
+    kinds = {"recoverable": c.RECOVERABILITY, "reachable": c.REACHABILITY, "at_rest": c.QUIESCENCE}
     return c.LIVENESS if prop.is_liveness else kinds.get(prop.kind, "")
 
 

@@ -10,7 +10,7 @@ for any number of nodes, from lemmas such as "a node votes only once". `attempt.
 3. It takes the lemmas from a file, or from `inference/`.
 4. `trusted/` verifies that the lemmas are an inductive invariant which implies the property.
 
-`at_rest/` proves a property of quiescent states for one size instead.
+`at_rest/` examines the quiescent states of one size instead, which gives no proof.
 
 Only `trusted/` decides whether the solver has shown a property, and it imports nothing from the rest of
 this package. "Proved" also rests on the `_validate` of each attempt, which makes the comparison of step

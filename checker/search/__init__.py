@@ -14,14 +14,14 @@ verdicts and traces for any number of workers. An exhaustive search has four par
 3. At a violation, `runs.py` follows the parents of a state back to an initial state. That run is the
    counterexample, and after a breadth-first search it is a shortest one.
 4. Some properties need the whole graph (`whole_graph.py`): recoverability (`recovery.py`), liveness
-   (`fair_cycles.py`) and the absence of livelocks (`livelock.py`).
+   (`fair_cycles.py`) and the runs that never become quiescent (`settling.py`).
 
 **Properties of the whole graph:**
 
 - Liveness is violated by a fair cycle in which the goal is never met. The search looks for such a cycle
   in the strongly connected components of the states without the goal.
 - Recoverability and livelocks are decided by backward reachability over the steps without a fault. An
-  `@at_rest` property that stays false in a livelock is violated.
+  `@at_rest` property holds only if it can become true for good from every state.
 - A set network would repeat a message forever, even if its sender is dead or the message has already
   arrived. A check of progress is therefore repeated with a step that removes the message
   (`checks/dead_senders.py`), and a fair cycle may then not deliver a dead node's message.

@@ -241,9 +241,8 @@ class Environment(_Fixed):
             suspects it. If the links are declared `"reliable"`, only a node that never returns
             loses what it has sent. `"auto"` is clean in a plain check, and abrupt in a deep check.
             `"fading"` is clean, but a set network repeats a dead node's message only finitely
-            often. On links that are declared `"reliable"`, it also need not repeat a message
-            after its receiver has restarted. A check of progress changes to it by itself if that
-            matters.
+            often. Unless the links are lossy, it also need not repeat a message after its receiver
+            has restarted. A check of progress changes to it by itself if that matters.
 
     Example:
         ```python

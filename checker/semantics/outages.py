@@ -21,8 +21,8 @@ runs in which one message of the channel is lost and another arrives later, as a
 set network would otherwise have a state for each subset of all that the node has ever sent.
 
 **A fading crash** loses nothing. In a set network, any delivery from a node that stays down may be that
-of the last copy. On reliable links, so may any delivery to a node that can still crash and restart,
-because no transport resends a message that has arrived.
+of the last copy. Unless the links are lossy, so may any delivery to a node that can still crash and
+restart, because no transport resends a message that has arrived.
 """
 
 from collections.abc import Collection, Iterable

@@ -61,8 +61,8 @@ def second_copies_can_matter(system: System, renamings: Sequence[Renaming]) -> b
     deliveries: dict[int, dict[int, list[_Delivery]]] = defaultdict(lambda: defaultdict(list))
     for delivery in _with_renamed(known, renamings):
         deliveries[id(delivery.envelope)][id(delivery.before)].append(delivery)
-    # Only a sender that stays down has last copies, unless the links are reliable. A state beyond a
-    # bound has no successor in which a reply to that sender has been sent.
+    # Only a sender that stays down has last copies, unless a receiver can restart. A state beyond
+    # a bound has no successor in which a reply to that sender has been sent.
     is_sender_deaf = not (system.environment.repeats_after_restarts or system.bounds)
 
     receivers: dict[tuple[int, frozenset[int]], set[int]] = defaultdict(set)

@@ -514,7 +514,7 @@ def at_rest(
     """Declare a property that must be true in every quiescent state.
 
     A state is quiescent if the cluster can take no step of its own. The function is written like an
-    `invariant`. It is also violated if a cluster that never becomes quiescent cannot make it true.
+    `invariant`. If a cluster never becomes quiescent, it must be able to make it true for good.
 
     Args:
         holds: When it is required: `"always"`, `"with-majority"` (while a majority of the voters is

@@ -133,6 +133,10 @@ def _run(command: list[str], place: Place, files: Mapping[str, str] | None = Non
         raise InputError(
             place, f"{command[0]} is not on the PATH", "Install it to use `audit --render`."
         )
+    if not os.path.isabs(program):
+        # Windows searches the working directory first, and so may a relative entry of the PATH.
+        problem = f"{program} is in the working directory, so it may belong to the audited files"
+        raise InputError(place, problem, "Run `audit --render` from another directory.")
     with TemporaryDirectory() as scratch:
         environment = {name: os.environ[name] for name in _INHERITED if name in os.environ}
         environment |= {"HELM_NO_PLUGINS": "1", "HELM_PLUGINS": scratch, "KUBECONFIG": os.devnull}
