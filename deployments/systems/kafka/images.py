@@ -66,7 +66,7 @@ _CLIENTS = "flink|spark|logstash|fluent|exporter|client|connect|consumer|produce
 
 def command_line(process: Process) -> CommandLine:
     """Parse `kafka-server-start [-daemon] FILE [--override NAME=VALUE]...`."""
-    start = _first_argument(process)
+    start = first_argument(process)
     words = (Setting("", "", process.workload.place), *process.argv[start:])
     files: list[Setting] = []
     settings = []
@@ -86,7 +86,7 @@ def command_line(process: Process) -> CommandLine:
     return CommandLine(tuple(files), tuple(settings))
 
 
-def _first_argument(process: Process) -> int | None:
+def first_argument(process: Process) -> int | None:
     """Return the position of Kafka's first argument, or None if the image's script starts it."""
     if process.program.startswith("server.properties"):
         return 0
@@ -98,7 +98,7 @@ def _first_argument(process: Process) -> int | None:
 
 def _variables(process: Process, prefix: str = "KAFKA_(?!CFG_)") -> Iterator[Setting]:
     """Yield the settings that the start script makes of variables, if it runs."""
-    if _first_argument(process) is not None:
+    if first_argument(process) is not None:
         return
     for name, variable in process.environment.items():
         if re.match(prefix, name) and property_name(name) != name and variable.value is not None:
@@ -115,10 +115,10 @@ def _built_in(process: Process, name: str, value: str) -> Setting:
     return Setting(name, value, process.workload.place, form="image")
 
 
-def _stock_topics(process: Process) -> list[Setting]:
-    """Kafka's stock server.properties lowers the defaults of the internal topics."""
+def _stock_topics(process: Process, provided: Document | None = None) -> list[Setting]:
+    """Unless it is replaced, the stock server.properties lowers the internal topics' defaults."""
     names = (*INTERNAL_FACTORS, "transaction.state.log.min.isr")
-    return [_built_in(process, name, "1") for name in names]
+    return [_built_in(process, name, "1") for name in names if provided is None]
 
 
 def _single_node(process: Process, port: int) -> list[Setting]:
@@ -154,10 +154,10 @@ def _stock_file(process: Process, arguments: Sequence[Setting]) -> Iterator[Sett
 def _apache(process: Process, provided: Document | None) -> Iterator[Setting]:
     _reject_edited_scripts(process)
     settings = list(_variables(process))
-    if provided and _first_argument(process) is None and not process.files.read(_APACHE_MOUNT):
+    if provided and first_argument(process) is None and not process.files.read(_APACHE_MOUNT):
         message = f"the start script replaces a server.properties that is not at {_APACHE_MOUNT}"
         raise UnknownValueError(process.workload.place, message, "Mount the file there.")
-    if not provided and (start := _first_argument(process)) is not None:
+    if not provided and (start := first_argument(process)) is not None:
         yield from _stock_file(process, process.argv[start:])
     elif not (settings or provided):
         yield from _single_node(process, 9093)
@@ -205,9 +205,8 @@ def _bitnami(process: Process, provided: Document | None) -> Iterator[Setting]:
 def _wurstmeister(process: Process, provided: Document | None) -> Iterator[Setting]:
     if script := process.variable("CUSTOM_INIT_SCRIPT"):
         raise UnknownValueError(script.place, "CUSTOM_INIT_SCRIPT may change any setting")
-    if provided is None:
-        yield from _stock_topics(process)
-    if _first_argument(process) is None:
+    yield from _stock_topics(process, provided)
+    if first_argument(process) is None:
         yield _built_in(process, LOG_DIRS, "/kafka/kafka-logs")
         yield _built_in(process, "broker.id", "-1")
         yield from _computed(process)
@@ -215,16 +214,14 @@ def _wurstmeister(process: Process, provided: Document | None) -> Iterator[Setti
 
 
 def _debezium(process: Process, provided: Document | None) -> Iterator[Setting]:
-
-    if _first_argument(process) is not None:
+    yield from _stock_topics(process, provided)
+    if first_argument(process) is not None:
         return
     own = {setting.name: setting for setting in _variables(process)}
     role = process.variable("NODE_ROLE")
     connect = process.variable("ZOOKEEPER_CONNECT")
     release = process.workload.release
     standalone = release >= (4,) and not (release == EVER and connect)
-    if provided is None:
-        yield from _stock_topics(process)
     if standalone and (voters := own.get(VOTERS) or own.get(BOOTSTRAP)) and "," in voters.text:
         message = "since Debezium 3.2, the image formats each controller as a quorum of its own"
         raise UnknownValueError(voters.place, message, "Use apache/kafka for a cluster.")
@@ -246,11 +243,10 @@ def _fabric(process: Process, provided: Document | None) -> Iterator[Setting]:
     words = [word.text for word in process.argv]
     scripted = ["/docker-entrypoint.sh"] if process.overrides_entrypoint else []
     stock = words == [*scripted, "/opt/kafka/bin/kafka-server-start.sh", _STOCK_FILES[0]]
-    if not stock and (start := _first_argument(process)) is not None and process.argv[start:]:
+    if not stock and (start := first_argument(process)) is not None and process.argv[start:]:
         message = "the image's start script either drops these arguments or ignores its variables"
         raise UnknownValueError(process.argv[start].place, message, "Remove the arguments.")
-    if provided is None:
-        yield from _stock_topics(process)
+    yield from _stock_topics(process, provided)
     yield _built_in(process, "broker.id", "-1")
     yield _built_in(process, "log.retention.ms", "-1")
     yield from _variables(evolve(process, argv=()))
@@ -267,8 +263,7 @@ def _fast_data_dev(process: Process, provided: Document | None) -> Iterator[Sett
 
 def _spotify(process: Process, provided: Document | None) -> Iterator[Setting]:
     """Kafka 0.10 caps the replicas of its internal topics at the number of brokers."""
-    if provided is None:
-        yield from _stock_topics(process)
+    yield from _stock_topics(process, provided)
     if hours := process.environment.get("LOG_RETENTION_HOURS"):
         yield evolve(hours, name="log.retention.hours")
 
@@ -374,7 +369,14 @@ IMAGES = (
         settings=_ubuntu,
     ),
     ImageSpec("(?:.*/)?k8skafka", _STOCK_FILES, complete=True, version=lambda tag: "0.10.2"),
-    ImageSpec("strimzi/kafka", _STOCK_FILES, complete=True, version=tags.kafka_version),
+    ImageSpec(
+        "strimzi/kafka",
+        _STOCK_FILES,
+        complete=True,
+        version=tags.kafka_version,
+        settings=_stock_topics,
+        entrypoint_only=True,
+    ),
     ImageSpec(
         rf"(?:.*/)?(?![^/]*(?:{_CLIENTS}))(?:[^/]*[-_.])?kafka(?:-broker|-server|-kraft)?",
         version=tags.private_version,

@@ -46,9 +46,7 @@ def _internal_topic_lacks_replicas(
     if cluster.releases.newest < since:
         return
     node = cluster.brokers[0]
-    # A command may name the image's stock file, which sets these.
-    defaults = cluster.complete and not (node.process and node.process.argv)
-    defaults = defaults and cluster.releases.newest >= (0, 11)
+    defaults = cluster.complete and cluster.releases.newest >= (0, 11)
     factor, text, place = _number(node, name, 3 if defaults else 0)
     minimum, isr_text, isr_place = _number(node, isr_name, isr_default if defaults else 0)
     # Before 0.11, the offsets topic is created with as many replicas as there are brokers.

@@ -20,6 +20,7 @@ from splitbrain.models.systems.kafka import listeners, pitfalls
 from splitbrain.models.systems.kafka.charts import CHART
 from splitbrain.models.systems.kafka.facts import KafkaFacts, is_adrift, read_facts
 from splitbrain.models.systems.kafka.fragments import STANDALONE
+from splitbrain.models.systems.kafka.images import first_argument
 from splitbrain.models.systems.kafka.settings import (
     ID,
     LOG_DIRS,
@@ -179,8 +180,12 @@ def _cluster_ids_differ(servers: Sequence[Node], name: str) -> Iterator[Diagnost
 def _node_generates_its_cluster_id(node: Node) -> Iterator[Diagnostic]:
     """Bitnami's image makes up an id for each node, and the others reject it."""
     process = node.process
-    stock = process and process.image and "bitnami" in process.image.text and not process.argv
-    if stock and process and process.environment.keys().isdisjoint(_CLUSTER_IDS):
+    if not (process and process.image and "bitnami" in process.image.text):
+        return
+    if first_argument(process) is not None or process.environment.keys() & _CLUSTER_IDS:
+        return
+    commands = process.restart(None) if process.restart else ()
+    if not any(command.program.startswith("kafka-storage") for command in commands):
         message = "without KAFKA_KRAFT_CLUSTER_ID, each node formats its storage with its own id"
         yield finding("identity/cluster-differs", node.place, message, "Give all nodes one id.")
 

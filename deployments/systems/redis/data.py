@@ -13,6 +13,7 @@ from splitbrain.configuration.settings import Setting, require_variables
 from splitbrain.configuration.system import Values
 from splitbrain.models.redis_common.data import persistence_mode
 from splitbrain.models.redis_common.per_node import joined
+from splitbrain.models.systems.redis.command import command_line
 from splitbrain.models.systems.redis.settings import SCHEMA, release
 
 #: Larger counts of nodes are taken for a mistake.
@@ -32,7 +33,7 @@ def effective(node: Node, name: str, given: Values) -> Value:
         return Value(given[parameter], Origin("option", "--set"))
     value = SCHEMA.value(node, name)
     if name == "save" and not value.place and release(node) < (6, 2):
-        if node.document.directives or (node.process and len(node.process.argv) > 1):
+        if node.document.directives or (node.process and command_line(node.process).files):
             rule = "before 6.2, a settings file or an option without save disables snapshots"
             return derived(False, rule, node.place)
     elif name == "min-replicas-to-write" and value.value:
