@@ -4,6 +4,8 @@ from splitbrain.configuration.diagnostics import Denial, Diagnostic, Place, Seve
 
 #: The one id that versions up to 0.2.0 gave to these causes. Baselines with it still match them.
 UNREACHABLE = "network/unreachable"
+#: Swarm refuses dnsrr for a service that publishes a port in the default mode, ingress.
+DNSRR = "Set endpoint_mode: dnsrr, which Swarm accepts only if each published port has mode: host."
 
 #: These run on every system that does not opt out in `SystemSpec.exempt`.
 SHARED = {

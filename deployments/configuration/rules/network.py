@@ -11,7 +11,7 @@ from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.diagnostics import Diagnostic
 from splitbrain.configuration.facts import Address, Facts
 from splitbrain.configuration.rules.assumptions import APART, NO_FAILOVER, ONLY_DELAYS
-from splitbrain.configuration.rules.causes import finding
+from splitbrain.configuration.rules.causes import DNSRR, finding
 from splitbrain.configuration.rules.inputs import require_address
 from splitbrain.configuration.rules.pitfalls import plain
 from splitbrain.configuration.rules.reachability import (
@@ -269,17 +269,13 @@ class PeerNetwork:
     def _swarm_drops_idle_connections(self, server: Facts) -> Iterator[Diagnostic]:
         """Nodes lose each other behind the virtual IP of a Swarm service."""
         for peer in server.peers:
-            named = self._named.get(peer.host, ())
-            if any(
-                s.node.workload.virtual_ip and s.node.workload.name.lower() == peer.host
-                for s in named
-            ):
+            workloads = (named.node.workload for named in self._named.get(peer.host, ()))
+            if any(w.virtual_ip and w.name.lower() == peer.host for w in workloads):
                 message = (
                     "in a Swarm, the service names lead to a virtual IP, which silently drops"
                     " connections that are idle for 15 minutes, so nodes lose each other"
                 )
-                fix = "Set endpoint_mode: dnsrr."
-                yield finding("network/idle-connections", peer.place, message, fix, "warning")
+                yield finding("network/idle-connections", peer.place, message, DNSRR, "warning")
 
     @rule(APART)
     def _service_balances_over_peers(self, server: Facts) -> Iterator[Diagnostic]:
@@ -294,7 +290,7 @@ class PeerNetwork:
                     f"the Service {peer.host} sends each connection to any of its pods, so a node may"
                     " reach the wrong one, or itself"
                 )
-                fix = "Use a headless Service (clusterIP: None)."
+                fix = "List a new headless Service (clusterIP: None); clusterIP cannot be edited."
                 # A seed host is tried again until it leads to another node.
                 denies = ONLY_DELAYS if server.seeds else APART
                 yield finding("network/virtual-ip", peer.place, message, fix, "warning", denies)

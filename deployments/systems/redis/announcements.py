@@ -10,7 +10,7 @@ from splitbrain.configuration.facts import Address
 from splitbrain.configuration.rules.assumptions import (
     APART,
 )
-from splitbrain.configuration.rules.causes import finding
+from splitbrain.configuration.rules.causes import DNSRR, finding
 from splitbrain.configuration.rules.inputs import (
     require_address,
 )
@@ -190,13 +190,8 @@ def _container_announces_inner_address(
             "this container reaches its master through port mapping, so the sentinels discover it"
             " at an address that does not lead back to it"
         )
-        yield finding(
-            "network/container-address",
-            node.place,
-            message,
-            f"Set {option}, or use host networking.",
-            "warning",
-        )
+        fix = f"Set {option}, or use host networking."
+        yield finding("network/container-address", node.place, message, fix, "warning")
 
 
 @rule(APART)
@@ -209,7 +204,7 @@ def _replica_hidden_by_virtual_ip(node: Node, servers: Sequence[Node]) -> Iterat
             "in a Swarm, the master sees this replica at the load balancer's address, so the"
             " sentinels cannot reach or promote it"
         )
-        fix = "Set replica-announce-ip to the container's address, or use endpoint_mode: dnsrr."
+        fix = f"{DNSRR} Or set replica-announce-ip to the container's address."
         yield finding("network/source-address", node.place, message, fix, "warning")
 
 
@@ -262,11 +257,6 @@ def _created_nodes_never_meet(
                 "the nodes meet at the host's address, but their cluster bus ports (the port plus"
                 " 10000) are not published, so they wait forever to join"
             )
-            yield finding(
-                "network/unpublished-port",
-                bus.node.place,
-                message,
-                f"Publish port {bus.port}.",
-                severity,
-            )
+            fix = f"Publish port {bus.port}."
+            yield finding("network/unpublished-port", bus.node.place, message, fix, severity)
     require_address(command, line)

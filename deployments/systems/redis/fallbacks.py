@@ -89,7 +89,10 @@ def instances_start_as_masters(
     if policy := node.workload.unordered:
         place = policy.place
         cause = f"with podManagementPolicy: {policy.text}, the pods start together"
-        fix = "Set podManagementPolicy: OrderedReady, and run a sentinel in each pod."
+        fix = (
+            "Set podManagementPolicy: OrderedReady, and run a sentinel in each pod. Kubernetes"
+            " accepts that only after `kubectl delete statefulset NAME --cascade=orphan`."
+        )
     message = (
         f"{cause}, and if no sentinel answers, each can fall back to the role of master, so several"
         " masters accept writes"

@@ -189,13 +189,8 @@ def _peers_keep_container_addresses(
             "the nodes meet at their hosts' addresses, but without cluster-announce-ip they tell"
             " each other and their clients the containers' addresses"
         )
-        yield finding(
-            "network/container-address",
-            node.place,
-            message,
-            "Set it, or use host networking.",
-            "warning",
-        )
+        fix = "Set it, or use host networking."
+        yield finding("network/container-address", node.place, message, fix, "warning")
     elif data.storage(node).kind == "persistent" and not any(
         map(is_remote_ip, node.workload.aliases)
     ):
@@ -203,7 +198,10 @@ def _peers_keep_container_addresses(
             "nodes.conf records the containers' IP addresses, which Docker assigns anew; if all"
             " restart together, the nodes may not find each other again"
         )
-        fix = "Give each container a fixed ipv4_address."
+        fix = (
+            "Give each container a fixed ipv4_address, on a network that declares its subnet."
+            " In a Swarm, which has no fixed addresses, use the network host."
+        )
         yield Diagnostic(
             "redis/state-file", "warning", node.place, message, fix, denies=NO_RECOVERY
         )

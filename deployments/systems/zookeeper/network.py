@@ -181,13 +181,8 @@ def _server_cannot_bind_its_address(server: ZooServer) -> Iterator[Diagnostic]:
             "a server's own line has an address that its container does not have and cannot bind"
         )
         severity: Severity = "error" if is_machine(own.host, ()) else "warning"
-        yield finding(
-            "startup/foreign-address",
-            own.place,
-            message,
-            "Set quorumListenOnAllIPs=true.",
-            severity,
-        )
+        fix = "Set quorumListenOnAllIPs=true."
+        yield finding("startup/foreign-address", own.place, message, fix, severity)
     elif own and not bound and is_foreign_name(own.host, server.node) and not lists_services:
         message = (
             f"a server's own line has {own.host}, which is no name of its container, so it cannot"
@@ -199,13 +194,8 @@ def _server_cannot_bind_its_address(server: ZooServer) -> Iterator[Diagnostic]:
         own and workload.virtual_ip and own.host == workload.name != workload.hostname and not bound
     ):
         message = "a server's own line names its Swarm service, whose address it cannot bind"
-        yield finding(
-            "startup/foreign-address",
-            own.place,
-            message,
-            "Set hostname to the same name.",
-            "warning",
-        )
+        fix = "Set hostname to the same name."
+        yield finding("startup/foreign-address", own.place, message, fix, "warning")
 
 
 @rule(APART)

@@ -227,7 +227,9 @@ def test_a_sentinel_that_asks_only_itself_falls_back_in_every_restart(tmp_path, 
     ],
 )
 def test_pods_that_start_together_need_one_fallback_master(tmp_path, init, policy, row):
-    assert first_row(warnings(tmp_path, pods(init, policy))) == row
+    found = warnings(tmp_path, pods(init, policy))
+    assert first_row(found) == row
+    assert any("--cascade=orphan" in warning.fix for warning in found) == (row == "startup")
 
 
 @pytest.mark.ci(readme=2)
