@@ -22,6 +22,8 @@ on:
         required: true
 
 permissions:
+  # In a private repository, upload-sarif reads the workflow's run.
+  actions: read
   contents: read
   security-events: write
 
@@ -30,8 +32,8 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 30
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-python@v5
+      - uses: actions/checkout@v6
+      - uses: actions/setup-python@v6
         with:
           python-version: "3.13"
       - name: Install
@@ -51,11 +53,11 @@ jobs:
           cat "$RUNNER_TEMP/audit/audit.md" >> "$GITHUB_STEP_SUMMARY"
           exit $code
       # At the lines of the pull request.
-      - uses: github/codeql-action/upload-sarif@v3
+      - uses: github/codeql-action/upload-sarif@v4
         if: always()
         with:
           sarif_file: ${{ runner.temp }}/audit/audit.sarif
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         if: always()
         with:
           name: audit

@@ -25,8 +25,8 @@ _LEVELS = {"undetermined": "warning", NO_VERDICT: "note"}
 
 
 def to_sarif(audit: Audit, version: str) -> dict[str, Any]:
-    """Return the log, with a result for each finding. `version` is that of splitbrain."""
-    found = [(j, diagnostic) for j in audit.judgements for diagnostic in _diagnostics(j)]
+    """Return the log, with a result for each open finding. `version` is that of splitbrain."""
+    found = [(j, d) for j in audit.judgements for d in _diagnostics(j) if not _is_accepted(j, d)]
     descriptions = dict(RULES)
     for table in (table for judgement in audit.judgements for table in judgement.tables):
         descriptions |= table.check.target.system.rules
@@ -44,7 +44,10 @@ def to_sarif(audit: Audit, version: str) -> dict[str, Any]:
     driver = {"name": "splitbrain", "semanticVersion": version, "rules": rules}
     results = [_result(j, diagnostic, ids.index(diagnostic.rule)) for j, diagnostic in found]
     run = {"tool": {"driver": driver}, "columnKind": "unicodeCodePoints", "results": results}
-    remarks = (f"{j.place}: {remark}" for j in audit.judgements for remark in j.remarks)
+    remarks = [f"{j.place}: {remark}" for j in audit.judgements for remark in j.remarks]
+    for j in audit.judgements:
+        if reason := j.accepted or j.accepted_errors:
+            remarks.append(f"{j.place}: {j.title or j.verdict}: accepted: {reason}")
     if notes := [
         {"level": "note", "message": _message(t)}
         for t in (*audit.omissions(), *remarks, *audit.limits)
@@ -87,12 +90,13 @@ def _result(judgement: Judgement, diagnostic: Diagnostic, index: int) -> dict[st
     }
     if diagnostic.related:
         result["relatedLocations"] = [*map(_location, dict.fromkeys(diagnostic.related))]
-    accepted = judgement.accepted
-    if diagnostic.severity == "error" and diagnostic.rule != "cluster/undetermined":
-        accepted = accepted or judgement.accepted_errors
-    if accepted:
-        result["suppressions"] = [{"kind": "external", "justification": accepted}]
     return result
+
+
+def _is_accepted(judgement: Judgement, diagnostic: Diagnostic) -> bool:
+    """GitHub ignores `suppressions` and opens an alert at any level, so these have no result."""
+    is_error = diagnostic.severity == "error" and diagnostic.rule != "cluster/undetermined"
+    return bool(judgement.accepted or (is_error and judgement.accepted_errors))
 
 
 def _message(text: str) -> dict[str, str]:

@@ -52,7 +52,7 @@ def test_an_accepted_error_does_not_accept_a_search_without_a_result(accepted):
     assert _exit_code([judgement], "no-verdict") == 20
     assert _exit_code([judgement], "violated") == 0
     results = to_sarif(Audit([judgement]), "1")["runs"][0]["results"]
-    assert [r["ruleId"] for r in results if "suppressions" not in r] == ["cluster/undetermined"]
+    assert [r["ruleId"] for r in results] == ["cluster/undetermined"]
 
 
 def test_accepting_an_error_does_not_accept_a_warning_on_the_same_cells():

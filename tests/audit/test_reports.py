@@ -14,6 +14,7 @@ from splitbrain.audit.judgement import Audit, Judgement, unread, worst
 from splitbrain.audit.junit import to_junit
 from splitbrain.audit.markdown import LONGEST, to_markdown
 from splitbrain.audit.sarif import to_sarif
+from splitbrain.cli.reports.audit_report import REPORTS
 from splitbrain.configuration.diagnostics import Diagnostic, Place, unknown
 from splitbrain.errors import UsageError
 
@@ -92,9 +93,13 @@ SARIF = record(
                     locations=array(LOCATION),
                     relatedLocations=array(LOCATION),
                     partialFingerprints={"type": "object", "additionalProperties": TEXT},
-                    suppressions=array(
-                        record("kind", kind={"enum": ["inSource", "external"]}, justification=TEXT)
-                    ),
+                )
+            ),
+            invocations=array(
+                record(
+                    "executionSuccessful",
+                    executionSuccessful={"type": "boolean"},
+                    toolExecutionNotifications=array(record("message", message=MESSAGE, level=LEVEL)),
                 )
             ),
         )
@@ -114,7 +119,6 @@ def test_sarif_points_at_the_line_and_is_as_the_standard_says() -> None:
         ("cluster/split-brain", "error"),
         ("cluster/undetermined", "warning"),
         ("input/unknown", "note"),
-        ("cluster/split-brain", "error"),
     ]
     assert all(rules[result["ruleIndex"]] == result["ruleId"] for result in run["results"])
     former = [rule["deprecatedIds"] for rule in run["tool"]["driver"]["rules"]]
@@ -122,7 +126,8 @@ def test_sarif_points_at_the_line_and_is_as_the_standard_says() -> None:
     where = run["results"][0]["locations"][0]["physicalLocation"]
     assert where["artifactLocation"]["uri"] == "infra/my%20stack.yml"
     assert where["region"] == {"startLine": 6, "startColumn": 3}
-    assert run["results"][3]["suppressions"][0]["justification"] == "it goes in May"
+    (note,) = run["invocations"][0]["toolExecutionNotifications"]
+    assert note["message"]["text"].endswith("Elasticsearch old: accepted: it goes in May")
 
 
 def test_a_result_keeps_its_fingerprint_when_lines_move() -> None:
@@ -144,6 +149,22 @@ def test_junit_has_a_case_for_each() -> None:
         [],
     ]
     assert suite[0][0].get("message") == "violated: x_y is [1] | @all <b>."
+
+
+@pytest.mark.parametrize(
+    ("judgements", "code", "failures"),
+    [
+        ([], 10, ["no cluster was found"]),
+        ([], 0, []),
+        ([UNREAD], 10, ["no cluster was found"]),
+        ([SAFE, UNREAD], 10, ["not every input has a verdict"]),
+        ([OPEN], 20, ["undetermined: say --nodes."]),
+    ],
+)
+def test_an_audit_that_fails_has_a_failure_in_junit(judgements, code, failures) -> None:
+    _, write = REPORTS["junit"]
+    report = ElementTree.fromstring(write(code, Audit(judgements)))
+    assert [failure.get("message") for failure in report.iter("failure")] == failures
 
 
 def test_markdown_is_a_table_in_which_no_text_is_a_mark() -> None:

@@ -154,6 +154,14 @@ def test_the_workflow_fails_and_leaves_its_reports(folder: Path) -> None:
     assert (folder / "temp/audit/audit.sarif").exists()
 
 
+def test_the_workflow_and_its_caller_in_the_manual_may_upload_sarif() -> None:
+    workflow = yaml.safe_load((ROOT / ".github/workflows/audit.yml").read_text())
+    manual = (ROOT / "docs/operators/check-my-cluster.md").read_text(encoding="utf-8")
+    caller = yaml.safe_load(manual[manual.index("jobs:\n  audit:") :].partition("```")[0])
+    needed = {"actions": "read", "contents": "read", "security-events": "write"}
+    assert workflow["permissions"] == caller["jobs"]["audit"]["permissions"] == needed
+
+
 #: Three of its names begin like settings of Elasticsearch.
 BALANCER = "bootstrap.servers=a\nnetwork.inbound=1\ncluster.file=b\n" + "".join(
     f"goal.{letter}=1\n" for letter in "abcdefghijklmnop"

@@ -39,7 +39,7 @@ REPORTS: dict[str, tuple[str, Callable[[int, Audit], str]]] = {
         "audit.json",
         lambda code, audit: json_text(code, {"command": "audit", **to_plain(audit)}),
     ),
-    "junit": ("audit.xml", lambda _, audit: to_junit(audit)),
+    "junit": ("audit.xml", lambda code, audit: to_junit(audit, code)),
     "sarif": (
         "audit.sarif",
         lambda _, audit: dumps(to_sarif(audit, version("splitbrain")), indent=2) + "\n",
