@@ -62,9 +62,10 @@ FAIL_ON = {
     },
     common="--list --exclude --render --set --format --out --fail-on --verbose",
 )
-@click.argument("paths", nargs=-1, metavar="[PATH]...")
+@click.argument("paths", nargs=-1, type=click.Path(readable=False), metavar="[PATH]...")
 @click.option(
     "--exclude",
+    type=click.Path(readable=False),
     multiple=True,
     metavar="PATTERN",
     help="Skip paths that match, as in .gitignore (repeatable).",

@@ -16,6 +16,7 @@ from splitbrain.catalogue.catalogue import KINDS, Bug, Catalogue, find_row, mode
 from splitbrain.cli.click_extensions import LazyGroup
 from splitbrain.cli.commands.bug_search import BugAnswer, BugQuery, models_of
 from splitbrain.cli.commands.guides import installed_guides
+from splitbrain.cli.options.completion import complete_model
 from splitbrain.cli.output import json_option, print_json
 from splitbrain.errors import UsageError, did_you_mean
 from splitbrain.host import files
@@ -25,7 +26,10 @@ from splitbrain.traces.console import open_console
 from splitbrain.traces.scope import counted
 
 model_option = click.option(
-    "--model", metavar="MODEL", help="Use only this model (a name or path/to/file.py:Class)."
+    "--model",
+    metavar="MODEL",
+    shell_complete=complete_model,
+    help="Use only this model (a name or path/to/file.py:Class).",
 )
 
 

@@ -20,7 +20,7 @@ from splitbrain.errors import UsageError
 
 
 @click.command()
-@click.argument("name")
+@click.argument("name", type=click.Path())
 @click.option(
     "--adapter",
     type=click.Choice([*PROJECTS, *ADAPTERS]),

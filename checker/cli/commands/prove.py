@@ -79,12 +79,18 @@ def _budget_options(function: F) -> F:
     type=click.Choice(["write-through", "write-back"]),
     help="The storage that the proof covers.  [default: the model's]",
 )
-@click.option("--proof", metavar="FILE", help="Check this proof file instead of inferring lemmas.")
+@click.option(
+    "--proof",
+    type=click.Path(),
+    metavar="FILE",
+    help="Check this proof file instead of inferring lemmas.",
+)
 @click.option("--infer", is_flag=True, help="Infer lemmas even if a shipped proof fits.")
 @click.option("--seed", type=int, default=0, metavar="N", help="Seed of the random runs.")
 @click.option("--time-limit", "seconds", type=SecondsType(), help="Stop after this time.")
 @click.option(
     "--out",
+    type=click.Path(),
     metavar="FILE.proof",
     help="Write the proof to this file, and its obligations to FILE.smt2.",
 )

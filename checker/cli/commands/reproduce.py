@@ -28,7 +28,7 @@ from splitbrain.traces.schedule import read
 
 
 @click.command()
-@click.argument("trace")
+@click.argument("trace", type=click.Path())
 @click.option(
     "--set",
     "settings",

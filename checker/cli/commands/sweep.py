@@ -82,7 +82,11 @@ _WRITERS: dict[str, Callable[[int, Grid], str]] = {
 @model_options
 @search_options
 @click.option(
-    "--out", multiple=True, metavar="FILE", help="Write the grid: .csv, .json, .svg (repeatable)."
+    "--out",
+    type=click.Path(),
+    multiple=True,
+    metavar="FILE",
+    help="Write the grid: .csv, .json, .svg (repeatable).",
 )
 @json_option
 def sweep(over: tuple[str, ...], out: tuple[str, ...], as_json: bool, **options: Any) -> int:
