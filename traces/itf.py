@@ -10,11 +10,12 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import Any, get_args
 
-from attrs import asdict
+from attrs import asdict, evolve
 
 from splitbrain.traces.errors import TraceError
 from splitbrain.traces.files import LARGEST, read_text, too_large
 from splitbrain.traces.itf_reader import ItfNode, read_harness, read_trap
+from splitbrain.traces.itf_values import decoded, encoded
 from splitbrain.traces.plain import plain
 from splitbrain.traces.trace import (
     Action,
@@ -28,15 +29,17 @@ from splitbrain.traces.trace import (
 )
 
 #: The version of `#meta.splitbrain` and of the variables. A file without one has version 1.
-VERSION = 1
+VERSION = 2
 _FORMAT = "https://apalache-mc.org/docs/adr/015adr-trace.html"
-#: How deep values may be nested; states of real models reach some 15 levels.
+#: The levels of lists and objects in a file; states of real models reach some 15 levels.
 DEEPEST = 100
 _VARIABLES = ("processes", "network", "down", "paused", "blocked", "leads", "extra")
 
 
 def dump(trace: Trace) -> str:
     """The text of an ITF file; equal traces give equal text."""
+    plain_states = [_state(index, step) for index, step in enumerate(trace.steps)]
+    states, names = encoded(plain_states, levels=DEEPEST - 1)
     document: dict[str, Any] = {
         "#meta": {
             "format": "ITF",
@@ -54,11 +57,12 @@ def dump(trace: Trace) -> str:
                 "reason": trace.reason,
                 "culprits": list(trace.culprits),
                 "lanes": list(trace.lanes),
+                "names": names,
                 **_optional_metadata(trace),
             },
         },
         "vars": list(_VARIABLES),
-        "states": [_state(index, step) for index, step in enumerate(trace.steps)],
+        "states": states,
     }
     if trace.trap is not None and trace.trap.loop is not None:
         # The loop begins in this state, and ends in the last one, which is equal to it.
@@ -212,9 +216,12 @@ def _trace(document: ItfNode) -> Trace:
     lanes = meta.at("lanes").strings()
     if not lanes or len(set(lanes)) < len(lanes):
         raise meta.at("lanes").wrong("must name every process once")
-    states = document.at("states").items()
+    table = meta.maybe("names")
+    names = {name: table.at(name).string() for name in table.record()} if table else {}
+    written = document.at("states")
+    states = evolve(written, value=decoded(written.value, names)).items()
     if not states:
-        raise document.at("states").wrong("must hold at least the initial state")
+        raise written.wrong("must hold at least the initial state")
     ending = meta.maybe("ending")
     expression = meta.maybe("expression")
     operations = meta.maybe("operations")

@@ -5,6 +5,7 @@ from typing import Any, Generic, Protocol, TypeVar
 
 from attrs import frozen
 
+from splitbrain.traces.itf_values import is_nested, nested
 from splitbrain.traces.plain import is_record, short
 from splitbrain.traces.trace import Action, Claim, Envelope, State, Trace
 
@@ -200,6 +201,8 @@ def _agree(stored: Any, now: Any) -> bool:
     """Whether plain values are equal, comparing records by the fields that both have."""
     if stored == now:
         return True
+    if is_nested(stored):
+        return bool(stored == nested(now))
     if is_record(stored) and is_record(now):
         return all(_agree(stored[name], now[name]) for name in _shared(stored, now))
     if isinstance(stored, list) and isinstance(now, list):
