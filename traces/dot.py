@@ -10,6 +10,7 @@ import graphviz
 from splitbrain.traces import summary
 from splitbrain.traces.characters import printable
 from splitbrain.traces.comparison_text import condition, heading
+from splitbrain.traces.errors import TraceError
 from splitbrain.traces.events import Edge, LaneEvent, event_graph
 from splitbrain.traces.lines import broken
 from splitbrain.traces.naming import with_roles
@@ -34,6 +35,8 @@ _FONT = "Helvetica"
 #: Characters in a line.
 _EVENT_WIDTH = 40
 _HEADER_WIDTH = 90
+#: Graphviz 2.43 reads at most 16,384 bytes of a string in one piece, and a character has up to four.
+_LONGEST_PIECE = 4000
 _EDGE_STYLES = {
     "process": {"color": GREY},
     "message": {"color": BLUE},
@@ -73,7 +76,29 @@ def to_dot(trace: Trace) -> str:
 
 def quoted(text: str) -> str:
     """A text that Graphviz draws as it stands: it reads escapes, and entities as HTML has them."""
-    return str(graphviz.escape(text.replace("&", "&amp;")))
+    return _escaped(text.replace("&", "&amp;"))
+
+
+def image(graph: graphviz.Digraph, ending: str, name: object) -> bytes:
+    """Let Graphviz draw a graph. Raises TraceError with this name, or ExecutableNotFound."""
+    try:
+        drawn: bytes = graph.pipe(format=ending.lower().removeprefix("."), quiet=True)
+    except graphviz.CalledProcessError as error:
+        message = (error.stderr or b"").decode(errors="replace").strip()
+        raise TraceError(
+            f"{name}: Graphviz failed with status {error.returncode}: {message}"
+        ) from error
+    except OSError as error:
+        # It ended before it had read what was piped to it.
+        raise TraceError(f"{name}: Graphviz failed: {error}") from error
+    return drawn
+
+
+def _escaped(text: str) -> str:
+    """A string that is not taken for HTML. A long one continues on further lines of the source."""
+    pieces = (text[at : at + _LONGEST_PIECE] for at in range(0, len(text), _LONGEST_PIECE))
+    escaped: str = graphviz.nohtml("\\\n".join(map(graphviz.escape, pieces)))
+    return escaped
 
 
 def _event_attributes(event: LaneEvent) -> dict[str, str]:
@@ -152,6 +177,5 @@ def _label(paragraphs: Iterable[str], width: int) -> str:
 
 
 def _value(text: str) -> str:
-    """A text in an attribute that is not drawn, which must not be taken for HTML."""
-    value: str = graphviz.escape(printable(text))
-    return value
+    """A text in an attribute that is not drawn."""
+    return _escaped(printable(text))

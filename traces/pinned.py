@@ -88,7 +88,7 @@ def _label(page: graphviz.Digraph, name: str, label: Label, picture: Picture) ->
     middle = (label.x + label.width / 2, label.y + label.height / 2)
     page.node(
         name,
-        label=quoted(label.text) + ("" if label.centred else "\\l"),
+        label=quoted(label.text) if label.centred else f"{quoted(label.text)}\\l",
         pos=_place(middle, picture) + "!",
         shape="plaintext",
         fontname=font + look,

@@ -7,6 +7,7 @@ alone: it knows no model and no engine. `short` writes plain data for the eyes o
 import json
 import re
 from collections.abc import Iterable, Mapping
+from decimal import Decimal
 from enum import Enum
 from typing import Any
 
@@ -55,7 +56,8 @@ def plain(value: Any) -> Any:
     if isinstance(value, str):
         return str(value)
     if isinstance(value, int):
-        return int(value) if abs(value) <= LARGEST_NUMBER else {"#bigint": str(int(value))}
+        # `str` refuses an integer of more than 4,300 digits.
+        return int(value) if abs(value) <= LARGEST_NUMBER else {"#bigint": str(Decimal(value))}
     if getattr(value, "is_id", False) is True:
         return str(value)
     if getattr(value, "is_epoch", False) is True:
@@ -119,14 +121,12 @@ def without_names(data: Any) -> Any:
     return data
 
 
-def order(data: Any) -> tuple[list[str | int], str]:
+def order(data: Any) -> tuple[list[str | Decimal], str]:
     """A sort key for plain data that puts n2 before n10 and never depends on hashing."""
     text = json.dumps(data, sort_keys=True)
     # The split alternates text and digits, so that lists compare text with text.
-    parts: list[str | int] = [
-        int(part) if index % 2 else part for index, part in enumerate(re.split("([0-9]+)", text))
-    ]
-    return parts, text
+    parts = re.split("([0-9]+)", text)
+    return [Decimal(part) if index % 2 else part for index, part in enumerate(parts)], text
 
 
 def short(data: Any) -> str:

@@ -8,7 +8,7 @@ import graphviz
 from attrs import evolve
 
 from splitbrain.traces import itf, jsonl, schedule
-from splitbrain.traces.dot import to_dot
+from splitbrain.traces.dot import image, to_dot
 from splitbrain.traces.drawing import draw
 from splitbrain.traces.errors import TraceError
 from splitbrain.traces.files import write_whole
@@ -68,20 +68,10 @@ def writable(path: Path | str) -> None:
 
 
 def _graphviz(trace: Trace, target: Path) -> bytes:
-    kind = target.suffix.lower().removeprefix(".")
     try:
-        image: bytes = graph(draw(trace)).pipe(format=kind, quiet=True)
+        return image(graph(draw(trace)), target.suffix, target)
     except graphviz.ExecutableNotFound:
         raise _without_graphviz(target) from None
-    except graphviz.CalledProcessError as error:
-        message = (error.stderr or b"").decode(errors="replace").strip()
-        raise TraceError(
-            f"{target}: Graphviz failed with status {error.returncode}: {message}"
-        ) from error
-    except OSError as error:
-        # It ended before it had read what was piped to it.
-        raise TraceError(f"{target}: Graphviz failed: {error}") from error
-    return image
 
 
 def _without_graphviz(target: Path) -> TraceError:

@@ -13,7 +13,7 @@ from splitbrain.errors import UsageError
 from splitbrain.runs.state_graph import Graph
 from splitbrain.traces.actions import envelope_text
 from splitbrain.traces.characters import printable
-from splitbrain.traces.dot import quoted
+from splitbrain.traces.dot import image, quoted
 from splitbrain.traces.lines import broken
 from splitbrain.traces.partitions import label as cut_label
 from splitbrain.traces.picture import AMBER, CODE, FAINT, INK, RED, SLATE, WHITE
@@ -34,6 +34,8 @@ _BREAK = '<BR ALIGN="LEFT"/>'
 #: Characters in a line of a box.
 _WIDEST = 64
 _WIDEST_COMPACT = 30
+#: Characters of a value or a label that are drawn; a tooltip has all. Graphviz cannot place huge boxes.
+_LONGEST = 1000
 #: In a larger graph a box shows only the step that first reaches it, and the changes of that step.
 MOST_DETAILED = 30
 
@@ -79,13 +81,12 @@ def _dot(graph: Graph, _: str) -> bytes:
 
 def _image(graph: Graph, ending: str) -> bytes:
     try:
-        image: bytes = _drawing(graph).pipe(format=ending.removeprefix("."), quiet=True)
+        return image(_drawing(graph), ending, f"the {ending} diagram")
     except graphviz.ExecutableNotFound:
         raise UsageError(
             f"{ending} needs Graphviz, and its program `dot` is not on the PATH: install Graphviz, or"
             " write .dot"
         ) from None
-    return image
 
 
 def _drawing(graph: Graph) -> graphviz.Digraph:
@@ -152,7 +153,7 @@ def _add_arrows(drawing: graphviz.Digraph, graph: Graph, entries: Entries) -> No
     for source, target, key, attributes in graph.edges(keys=True, data=True):
         is_minor = bool(entries) and entries.get(target) != (source, target, key)
         broken = [f"violates {name}" for name in attributes["violates"]]
-        label = quoted(printable("; ".join([attributes["label"], *broken])))
+        label = printable("; ".join([attributes["label"], *broken]))
         if attributes["on_counterexample"] or broken:
             color = RED
         else:
@@ -161,8 +162,8 @@ def _add_arrows(drawing: graphviz.Digraph, graph: Graph, entries: Entries) -> No
             str(source),
             str(target),
             # Pad the label, because Graphviz leaves no margin around it.
-            f"  {label}  " if broken or not entries else "",
-            tooltip=label,
+            f"  {quoted(_clipped(label))}  " if broken or not entries else "",
+            tooltip=quoted(label),
             style="dashed" if is_minor else "solid",
             weight="1" if is_minor else "20",
             color=color,
@@ -244,21 +245,25 @@ def _facts(node: Attributes, lanes: tuple[str, ...]) -> Facts:
 def _box(title: str, node: Attributes, facts: Facts, width: int) -> str:
     """The label of a state, with a line for each process or other subject."""
     marks = [f"violates {name}" for name in node["violates"]]
-    leaders = node.get("leads", {})
+    leaders = {lane: _clipped(term) for lane, term in node.get("leads", {}).items()}
     marks += [f"{lane} leads{f' ({term})' if term else ''}" for lane, term in leaders.items()]
     if "states" in node and "leads" in node and not leaders:
         marks.append("no leader")
     lines: dict[str, list[str]] = {}
     for (about, name), fact in facts.items():
-        lines.setdefault(about, []).append(f"{name} {fact}".strip())
+        lines.setdefault(about, []).append(f"{name} {_clipped(fact)}".strip())
     marks += [f"{about}: {', '.join(words)}" for about, words in lines.items()]
     if not node["expanded"]:
         marks.append("...")
     # A line has one style, because SVG viewers disagree on the space between two spans.
-    texts = [f"<B>{_html(printable(title))}</B>"]
+    texts = [f"<B>{_html(_clipped(printable(title)))}</B>"]
     for text in map(printable, marks):
         texts += map(_html, broken(text, max([width, *map(len, text.split())])))
     return f"<{''.join(f'{text}{_BREAK}' for text in texts)}>"
+
+
+def _clipped(text: str) -> str:
+    return text if len(text) <= _LONGEST else f"{text[:_LONGEST]}..."
 
 
 def _html(text: str) -> str:

@@ -40,7 +40,7 @@ from splitbrain.traces.actions import envelope_text
 from splitbrain.traces.changes import STILL_ON_DISK
 from splitbrain.traces.faults import NETWORK_STEPS
 from splitbrain.traces.matching import IN_FLIGHT
-from splitbrain.traces.plain import MODEL_ERROR, NOTHING, plain
+from splitbrain.traces.plain import MODEL_ERROR, NOTHING, plain, short
 from splitbrain.traces.replay import Replay, replay, same_action, same_event
 from splitbrain.traces.schedule import choices, differences, event_line
 from splitbrain.traces.titles import titled
@@ -460,7 +460,9 @@ class Recorder:
             # A crashed process is not a leader, even if its disk says so.
             if getattr(view, "leads", False) and id not in state.world.down:
                 term = getattr(view, "term", None)
-                leads[str(id)] = "" if term is None else f"term {term}"
+                # `str` refuses a huge integer.
+                number = short(plain(term)) if type(term) is int else term
+                leads[str(id)] = "" if term is None else f"term {number}"
         world = state.world
         extra = {f"budget.{name}": left for name, left in world.budget.plain().items()}
         for name, index in self._folds:

@@ -125,7 +125,11 @@ def raised(
         # The call failed on its arguments, before entering the function.
         return misused(function, f"cannot be called: {error}", name)
     last = own[-1]
-    shown = ", ".join(str(a) for a in args if not isinstance(a, Protocol))
+    try:
+        shown = ", ".join(str(a) for a in args if not isinstance(a, Protocol))
+    except ValueError as refusal:
+        # Python prints no integer of more than 4,300 digits.
+        shown = f"arguments that cannot be printed: {refusal}"
     return CallError(
         f"{last.filename}:{last.lineno}",
         f"{name or function.__qualname__} raised {type(error).__name__}: {str(error) or last.line}"

@@ -462,6 +462,11 @@ def rename(value: Any, names: Renaming) -> Any:
     return build(renamed) if changed else value
 
 
+#: The levels of a value. Comparing, copying and printing recurse, and need some four frames for each.
+DEEPEST = 200
+_TOO_DEEP = f"it is nested more than {DEEPEST} levels deep: store a long chain as one flat tuple"
+
+
 class Interned(Generic[T]):
     """A table of values, each held once and numbered in order of arrival.
 
@@ -477,6 +482,8 @@ class Interned(Generic[T]):
         self._coders = _Coders(self._known)
         self._numbers: dict[int, int] = {}
         self._values: list[T] = []
+        #: The levels of each pinned value, by its code.
+        self._depths: dict[int, int] = {}
 
     def number(self, value: T) -> int:
         """The number of a value. Two values share a number only if they are the `same`."""
@@ -490,6 +497,8 @@ class Interned(Generic[T]):
             if problems := sorted({*_field_problems(value)}):
                 raise ModelError("; ".join(problems)) from error
             raise
+        except RecursionError:
+            raise ModelError(_TOO_DEEP) from None
         if code not in self._numbers:
             _require_hashable(value)
             self._pin(value, code)
@@ -499,12 +508,18 @@ class Interned(Generic[T]):
 
     def _pin(self, value: Any, code: int = 0) -> None:
         parts = value_type(value.__class__).parts
+        depth = 0
         if parts:
             for part in parts(value):
                 if id(part) not in self._known:
                     self._pin(part)
+                depth = max(depth, self._depths[self._known[id(part)]] + 1)
+        if depth > DEEPEST:
+            raise ModelError(_TOO_DEEP)
+        code = code or self._coders[type(value)](value)
         self._pinned.append(value)
-        self._known[id(value)] = code or self._coders[type(value)](value)
+        self._known[id(value)] = code
+        self._depths[code] = depth
 
     @property
     def classes(self) -> Collection[type]:
