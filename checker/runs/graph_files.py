@@ -41,7 +41,7 @@ MOST_DETAILED = 30
 
 
 def _json(graph: Graph, _: str) -> bytes:
-    """Nodes and edges as networkx writes them, one a line; values are encoded as in a trace."""
+    """Nodes and edges as networkx writes them, one a line; the values are plain data."""
     parts = []
     for name, value in nx.node_link_data(graph, edges="edges").items():
         # Without an indentation json is ten times faster.
