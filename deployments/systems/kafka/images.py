@@ -15,6 +15,7 @@ from splitbrain.configuration.settings import Document, Setting, require_variabl
 from splitbrain.configuration.shell.filesystem import FileSystem
 from splitbrain.configuration.system import CommandLine
 from splitbrain.configuration.versions import EVER
+from splitbrain.host.ospath import Path
 from splitbrain.models.systems.kafka import tags
 from splitbrain.models.systems.kafka.distribution import in_opt
 from splitbrain.models.systems.kafka.settings import (
@@ -93,6 +94,16 @@ def first_argument(process: Process) -> int | None:
     program = re.compile(r"(?:.*/)?kafka-server-start[.\w]*|kafka\.Kafka")
     return next(
         (at for at, word in enumerate(process.argv, 1) if program.fullmatch(word.text)), None
+    )
+
+
+def removes_lost_and_found(process: Process) -> bool:
+    """Whether a command does. A new volume counts as empty, so `[ -d ... ]` may hide a removal."""
+    if not isinstance(files := process.files, FileSystem):
+        return False
+    scripts = (files.provided.workspace.text(Path(word.place.file)) for word in process.argv)
+    return any(
+        re.search(r"(?m)^(?!\s*#).*lost\+found", text) for text in (*files.changes, *scripts)
     )
 
 

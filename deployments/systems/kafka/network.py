@@ -155,12 +155,8 @@ def _pods_advertise_one_address(brokers: Sequence[Node]) -> Iterator[Diagnostic]
         return
     if any(parse_address(entry)[0] for entry in setting.text.split(",")):
         message = "every broker advertises the same address, so only the first one registers"
-        yield finding(
-            "network/duplicate-address",
-            setting.place,
-            message,
-            "Use externalAccess, or $(MY_POD_NAME).",
-        )
+        fix = "Use externalAccess, or $(MY_POD_NAME)."
+        yield finding("network/duplicate-address", setting.place, message, fix)
 
 
 @rule(APART)

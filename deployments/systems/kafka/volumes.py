@@ -1,6 +1,5 @@
 """Findings about the place where servers keep their logs."""
 
-import re
 from collections.abc import Iterator
 from posixpath import dirname
 
@@ -10,11 +9,9 @@ from splitbrain.configuration.facts import Directory
 from splitbrain.configuration.rules.assumptions import APART, FORGETS, NO_REJOIN
 from splitbrain.configuration.rules.runner import rule
 from splitbrain.configuration.settings import Setting
-from splitbrain.configuration.shell.filesystem import FileSystem
-from splitbrain.host.ospath import Path
 from splitbrain.models.systems.kafka.facts import KafkaFacts, directories
 from splitbrain.models.systems.kafka.fragments import OUTPUT
-from splitbrain.models.systems.kafka.images import DATA_VOLUME
+from splitbrain.models.systems.kafka.images import DATA_VOLUME, removes_lost_and_found
 from splitbrain.models.systems.kafka.settings import (
     ID,
     LOG_DIR,
@@ -25,7 +22,6 @@ from splitbrain.models.systems.kafka.settings import (
 )
 
 #: Where the common images and tutorials keep the logs.
-_LOST_AND_FOUND = re.compile(r"(?m)^(?!\s*#).*lost\+found")
 _USUAL = (
     *(DATA_VOLUME, "/bitnami/kafka/data", "/kafka/kafka-logs", "/data", "/opt/kafka/data"),
     *("/tmp/kafka-logs", "/tmp/kraft-combined-logs", "/opt/kafka/kafka-logs"),
@@ -52,13 +48,10 @@ def data_directories(node: Node) -> Iterator[Directory]:
 
 
 def claim_roots(cluster: KafkaFacts) -> Iterator[Diagnostic]:
-    """Report the pods that do not remove lost+found, which no start script of an image does."""
+    """Report the pods that leave lost+found in place."""
     for node in cluster.servers:
-        if node.process and node.workload.kind and isinstance(files := node.files, FileSystem):
-            # A new volume is taken as empty, so a removal after `[ -d ... ]` changes no file.
-            script = (files.provided.workspace.text(Path(w.place.file)) for w in node.process.argv)
-            if not any(map(_LOST_AND_FOUND.search, (*files.changes, *script))):
-                yield from _log_directory_has_lost_and_found(node)
+        if node.process and node.workload.kind and not removes_lost_and_found(node.process):
+            yield from _log_directory_has_lost_and_found(node)
 
 
 @rule(APART)

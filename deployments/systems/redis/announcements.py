@@ -150,12 +150,8 @@ def _announced_address_misses_node(
             )
     elif host in names and are_apart(servers) and node.workload.private_network:
         message = f"{listener.host_line.name} is {host}, which is the address of another container"
-        yield finding(
-            "network/wrong-advertised",
-            listener.host_line.place,
-            message,
-            "Announce this node's own address.",
-        )
+        fix = "Announce this node's own address."
+        yield finding("network/wrong-advertised", listener.host_line.place, message, fix)
     elif _is_docker_host(host, names) and node.workload.published and port not in listener.outer:
         message = (
             f"{node.workload.name} announces {host}:{port}, but its port {listener.port} is not"
