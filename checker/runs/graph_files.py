@@ -34,8 +34,9 @@ _BREAK = '<BR ALIGN="LEFT"/>'
 #: Characters in a line of a box.
 _WIDEST = 64
 _WIDEST_COMPACT = 30
-#: Characters of a value or a label that are drawn; a tooltip has all. Graphviz cannot place huge boxes.
-_LONGEST = 1000
+#: Characters that are drawn of a value, and of a text that stays on one line. A tooltip has them all.
+_LONGEST_VALUE = 1000
+_LONGEST_LABEL = 200
 #: In a larger graph a box shows only the step that first reaches it, and the changes of that step.
 MOST_DETAILED = 30
 
@@ -251,7 +252,7 @@ def _box(title: str, node: Attributes, facts: Facts, width: int) -> str:
         marks.append("no leader")
     lines: dict[str, list[str]] = {}
     for (about, name), fact in facts.items():
-        lines.setdefault(about, []).append(f"{name} {_clipped(fact)}".strip())
+        lines.setdefault(about, []).append(f"{name} {_clipped(fact, _LONGEST_VALUE)}".strip())
     marks += [f"{about}: {', '.join(words)}" for about, words in lines.items()]
     if not node["expanded"]:
         marks.append("...")
@@ -262,8 +263,8 @@ def _box(title: str, node: Attributes, facts: Facts, width: int) -> str:
     return f"<{''.join(f'{text}{_BREAK}' for text in texts)}>"
 
 
-def _clipped(text: str) -> str:
-    return text if len(text) <= _LONGEST else f"{text[:_LONGEST]}..."
+def _clipped(text: str, longest: int = _LONGEST_LABEL) -> str:
+    return text if len(text) <= longest else f"{text[:longest]}..."
 
 
 def _html(text: str) -> str:
