@@ -63,9 +63,10 @@ _REPORT_FILES = [name for name, _ in REPORTS.values()]
     },
     common="--list --exclude --render --set --format --out --fail-on --verbose",
 )
-@click.argument("paths", nargs=-1, metavar="[PATH]...")
+@click.argument("paths", nargs=-1, type=click.Path(readable=False), metavar="[PATH]...")
 @click.option(
     "--exclude",
+    type=click.Path(readable=False),
     multiple=True,
     metavar="PATTERN",
     help="Skip paths that match, as in .gitignore (repeatable).",

@@ -22,7 +22,7 @@ from splitbrain.traces.files import require_expendable
 
 
 @click.command()
-@click.argument("name")
+@click.argument("name", type=click.Path())
 @click.option(
     "--adapter",
     type=click.Choice([*PROJECTS, *ADAPTERS]),

@@ -11,7 +11,7 @@ from splitbrain.configuration.rules.runner import rule
 from splitbrain.configuration.settings import Setting
 from splitbrain.models.systems.kafka.facts import KafkaFacts, directories
 from splitbrain.models.systems.kafka.fragments import OUTPUT
-from splitbrain.models.systems.kafka.images import DATA_VOLUME
+from splitbrain.models.systems.kafka.images import DATA_VOLUME, removes_lost_and_found
 from splitbrain.models.systems.kafka.settings import (
     ID,
     LOG_DIR,
@@ -48,9 +48,9 @@ def data_directories(node: Node) -> Iterator[Directory]:
 
 
 def claim_roots(cluster: KafkaFacts) -> Iterator[Diagnostic]:
-    """A start command may remove lost+found, so only the image's own is reported."""
+    """Report the pods that leave lost+found in place."""
     for node in cluster.servers:
-        if node.process and not node.process.argv and node.workload.kind:
+        if node.process and node.workload.kind and not removes_lost_and_found(node.process):
             yield from _log_directory_has_lost_and_found(node)
 
 
