@@ -114,6 +114,17 @@ def test_helm_gets_no_variables_schemas_or_links_out_of_the_tree(tmp_path, fake,
         rendered(tmp_path, PROJECTS["kustomize"])
 
 
+def test_a_tool_among_the_audited_files_is_not_run(tmp_path, monkeypatch):
+    tool = tmp_path / "kustomize"
+    tool.write_text(f"#!/bin/sh\n: > {tmp_path}/ran\n")
+    tool.chmod(0o755)
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setenv("PATH", ".")
+    with pytest.raises(InputError, match="is in the working directory"):
+        rendered(tmp_path, PROJECTS["kustomize"])
+    assert not (tmp_path / "ran").exists()
+
+
 def test_overlays_and_the_remaining_files(tmp_path):
     files = {f"base/{name}": text for name, text in PROJECTS["kustomize"].items()}
     sources = write(tmp_path, files | {"prod/kustomization.yaml": "bases: [../base]", "a.yaml": ""})
