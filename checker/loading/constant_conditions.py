@@ -95,7 +95,7 @@ class ConstantConditions:
                     yield from self._condition(operand, allowed=[False])
             case ast.BinOp(left, ast.BitOr() | ast.BitAnd(), right):
                 # In `n.flags & 2`, the constant is a mask.
-                if _is_test(left) or _is_test(right):
+                if is_test(left) or is_test(right):
                     yield from self._condition(left)
                     yield from self._condition(right)
             case ast.IfExp(_, body, orelse):
@@ -120,9 +120,7 @@ class ConstantConditions:
         neutral = isinstance(node.op, ast.And)
         if _truth(last) is neutral or (is_choice and neutral):
             return
-        if (_is_test(previous) or _truth(last) is not None) and (
-            problem := self._fixed_truth(last)
-        ):
+        if (is_test(previous) or _truth(last) is not None) and (problem := self._fixed_truth(last)):
             yield problem
 
     def _items(self, items: ast.expr, *, is_all: bool) -> Iterator[str]:
@@ -209,7 +207,7 @@ def _truth(node: ast.expr) -> bool | None:
     return node.value if isinstance(node, ast.Constant) and isinstance(node.value, bool) else None
 
 
-def _is_test(node: ast.expr) -> bool:
+def is_test(node: ast.expr) -> bool:
     """Whether its form shows that it is meant to be True or False."""
     match node:
         case ast.Compare() | ast.UnaryOp(ast.Not()):
@@ -217,7 +215,7 @@ def _is_test(node: ast.expr) -> bool:
         case ast.Call(ast.Name(function)):
             return function in _TESTS
         case ast.BoolOp(values=[*_, last]):
-            return _is_test(last)
+            return is_test(last)
     return False
 
 

@@ -1,15 +1,20 @@
-"""Finds the explanations that a property takes for true, as in `all(ok or "reason" for ...)`.
+"""Finds the explanations and other constants that keep a condition of a property from being false.
 
-A property fails by returning a string. Inside `all`, `if` or `and`, that string is only a true value.
+A property fails by returning a string. Inside `all`, `if` or `and`, that string is only a true value,
+as in `all(ok or "reason" for ...)`. So is the constant in `n.term == 1 or 2`, wherever it stands.
 """
 
 import ast
 import inspect
 import sys
 from collections.abc import Iterator
+from contextlib import suppress
+from enum import Enum
+from itertools import pairwise
 from types import FunctionType
 from typing import Any
 
+from splitbrain.loading.constant_conditions import is_test
 from splitbrain.loading.findings import LintFinding, finding_at
 from splitbrain.loading.source import closure_of, own_nodes, reachable, returned, tree_of, value_of
 from splitbrain.spec.ownership import BY_LOCATION, Owner, ownership_of
@@ -19,18 +24,21 @@ from splitbrain.spec.protocol import Protocol
 #: How many variables and calls are followed from one condition.
 _MAX_DEPTH = 4
 _BUILT_INS = (dict, list, set, str, tuple)
+#: The classes of values that cannot change, apart from text.
+_CONSTANTS = (int, float, Enum, tuple, frozenset)
 #: The contexts in which a true value usually means a problem.
 _FINDS_PROBLEMS = ("inside any()", "after `if`")
 
 
 def lost_explanations(model: type[Protocol], prop: Property) -> Iterator[LintFinding]:
     """The conditions in a property, and in the functions that it calls, that cannot be false."""
-    start = inspect.unwrap(prop.function)
-    if not isinstance(start, FunctionType) or not _is_examined(start):
-        return
-    for function, tree in reachable(model, start):
-        if not _is_examined(function):
-            continue
+    for function, tree in functions_of(model, prop):
+        for constant in _true_alternatives(model, function, tree):
+            text = (
+                f"`or {ast.unparse(constant)}` is always true, so this condition of {prop.name} cannot"
+                " fail: write a whole comparison, as in `x == a or x == b` or `x in (a, b)`"
+            )
+            yield finding_at(function, constant, "property", text)
         for condition, context in _conditions(tree):
             if _is_explained(list(_results(model, function, condition)), context):
                 text = (
@@ -38,6 +46,54 @@ def lost_explanations(model: type[Protocol], prop: Property) -> Iterator[LintFin
                     ' cannot fail: write `all(...) or "reason"`, or return the explanation directly'
                 )
                 yield finding_at(function, condition, "property", text)
+
+
+def functions_of(model: type[Protocol], prop: Property) -> Iterator[tuple[Any, ast.AST]]:
+    """A property's function, its helpers and the methods of views that they use, with their trees."""
+    start = inspect.unwrap(prop.function)
+    if not isinstance(start, FunctionType) or not _is_examined(start):
+        return
+    members = [
+        _member(model, function, node)
+        for function, tree in reachable(model, start)
+        if _is_examined(function)
+        for node in ast.walk(tree)
+        if isinstance(node, ast.Attribute)
+    ]
+    members = [each.fget if isinstance(each, property) else each for each in members]
+    for function, tree in reachable(model, start, *filter(inspect.isfunction, members)):
+        if _is_examined(function):
+            yield function, tree
+
+
+def _true_alternatives(model: type[Protocol], function: Any, tree: ast.AST) -> Iterator[ast.expr]:
+    """The true constants that `or` joins to a test. After a value, a constant is a default."""
+    variables = {each.arg for each in ast.walk(tree) if isinstance(each, ast.arg)}
+    names = [each for each in ast.walk(tree) if isinstance(each, ast.Name)]
+    variables |= {each.id for each in names if isinstance(each.ctx, ast.Store)}
+
+    def constant(node: ast.AST) -> Any:
+        if any(isinstance(each, ast.Name) and each.id in variables for each in ast.walk(node)):
+            return None
+        with suppress(ValueError, TypeError):
+            return ast.literal_eval(ast.unparse(node))
+        value = value_of(model, function, node)
+        # A named truth value is a switch, which turns a condition off on purpose.
+        return None if isinstance(value, bool) else value
+
+    for node in ast.walk(tree):
+        if not (isinstance(node, ast.BoolOp) and isinstance(node.op, ast.Or)):
+            continue
+        for test, operand in pairwise(node.values):
+            value = constant(operand) if is_test(test) else None
+            if not (isinstance(value, _CONSTANTS) and value):
+                continue
+            # A member of a StrEnum may be an explanation, unless the test names another member.
+            compared = (
+                constant(each) for each in ast.walk(test) if isinstance(each, ast.Attribute)
+            )
+            if not isinstance(value, str) or type(value) in map(type, compared):
+                yield operand
 
 
 def _is_examined(definition: Any) -> bool:
