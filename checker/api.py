@@ -329,7 +329,7 @@ def check_model(
     folders = _directory("checkpoint", checkpoint), _directory("resume", resume)
     plan = with_storage(plan, _directory("spill", spill), cluster, *folders)
     controls = None if compare is None else _control(plan, compare)
-    plan = warn_of_met_goals(plan)
+    warn_of_met_goals(plan)
     with deferring_termination():
         if folder := _directory("findings", findings):
             report = hunt_with_findings(plan, folder=folder)

@@ -99,8 +99,6 @@ def caveats(report: Report) -> Iterator[Assumption]:
             yield Assumption("scope", text)
     if report.limits:
         yield beyond_limits(report.limits)
-    if report.notes and report.verdict is Verdict.HOLDS:
-        yield Assumption("assumes", "what the notes above say")
 
 
 def outside_bound(report: Report, result: Result) -> str:

@@ -11,7 +11,7 @@ from splitbrain.checks.diagnosis.unchanged_fields import unchanged_field_remarks
 from splitbrain.checks.diagnosis.unrun_lines import unrun_lines
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.report import Report, Result
-from splitbrain.checks.vacuity import NO_STEP, why_infallible
+from splitbrain.checks.vacuity import MET_AT_START, NO_STEP, why_infallible
 from splitbrain.search.monitor import Verdict
 from splitbrain.search.request import SYMMETRY
 from splitbrain.search.sources import is_shipped
@@ -62,7 +62,7 @@ def _outcome(report: Report, *, is_brief: bool) -> str:
     if report.verdict is Verdict.VACUOUS:
         if any(result.reason == NO_STEP for result in worst):
             return "No handler of the model ever took a step, so nothing is shown."
-        if faulty := [each for each in worst if why_infallible(report.plan, each.property)]:
+        if faulty := [each for each in worst if _is_infallible(report, each)]:
             text = subject(faulty, "has", "have")
             return f"{text} a condition that cannot fail, so nothing is shown."
         text = subject(
@@ -76,6 +76,11 @@ def _outcome(report: Report, *, is_brief: bool) -> str:
     # The table of properties has each reason too.
     why = "" if is_brief else f" ({'; '.join(dict.fromkeys(each.reason for each in worst))})"
     return f"No violation was found, but {subject(worst, 'is', 'are')} undetermined{why}."
+
+
+def _is_infallible(report: Report, result: Result) -> bool:
+    system = result.system or report.system
+    return result.reason == MET_AT_START or bool(why_infallible(system, result.property))
 
 
 def _subject(results: Sequence[Result], singular: str, plural: str, *, is_brief: bool) -> str:

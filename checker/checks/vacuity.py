@@ -1,13 +1,20 @@
 """The reasons why a search that found no violation has still shown nothing."""
 
+from itertools import chain
+
 from splitbrain.checks.plan import Plan
 from splitbrain.search.api import Exploration
+from splitbrain.search.monitor import Monitor
 from splitbrain.semantics.event_names import handler_label
 from splitbrain.semantics.storage import FLUSH
 from splitbrain.semantics.system import System
-from splitbrain.spec.properties import Property
+from splitbrain.spec.properties import Property, folds_of
 
 NO_STEP = "no handler of the model ever took a step"
+MET_AT_START = (
+    "its goal is true in every initial state, which satisfies @eventually. To require the goal at the"
+    " end of each run, use @eventually_always; to require it after some event, use @leads_to(cause)"
+)
 
 
 def is_idle(plan: Plan, system: System, exploration: Exploration) -> bool:
@@ -25,13 +32,23 @@ def is_idle(plan: Plan, system: System, exploration: Exploration) -> bool:
     return True
 
 
-def why_infallible(plan: Plan, prop: Property) -> str:
+def why_infallible(system: System, prop: Property) -> str:
     """Names a condition of the property that cannot be false; "" if none is found."""
     if prop.is_shipped:
         return ""
     # Imported late, because shipped models need no parser.
+    from splitbrain.loading.id_comparisons import missed_ids
     from splitbrain.loading.lost_explanations import lost_explanations
 
-    for finding in lost_explanations(type(plan.protocol), prop):
+    for finding in chain(lost_explanations(type(system.protocol), prop), missed_ids(system, prop)):
         return f"{finding.file}:{finding.line}: {finding.text}"
-    return ""
+    mistyped = system.subject.form_evidence.mistyped_keys
+    names = [prop.name, *(fold.name for fold in folds_of([prop]))]
+    return next((mistyped[name] for name in names if name in mistyped), "")
+
+
+def is_met_at_start(system: System, monitor: Monitor, prop: Property) -> bool:
+    """Whether an `@eventually` goal is true in every initial state, so that no run can violate it."""
+    if prop.kind != "eventually":
+        return False
+    return all(monitor.value(prop, state) is True for state in system.initial_states())

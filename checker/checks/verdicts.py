@@ -5,7 +5,13 @@ from typing import cast
 from splitbrain.checks.confirmation.confirm import Confirmed
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.report import Result
-from splitbrain.checks.vacuity import NO_STEP, is_idle, why_infallible
+from splitbrain.checks.vacuity import (
+    MET_AT_START,
+    NO_STEP,
+    is_idle,
+    is_met_at_start,
+    why_infallible,
+)
 from splitbrain.search.api import Exploration
 from splitbrain.search.failure import NO_FAILURE
 from splitbrain.search.fair_lassos import starved_message
@@ -49,11 +55,13 @@ def results_of(
         results = [_with_omitted_steps(result, reason) for result in results]
     if system.outages.are_noticed and exploration.complete and reacts_forever(system.model_cache):
         results = [_with_omitted_steps(result, ENDLESS_REPORTS) for result in results]
+    if confirmed.doubt:
+        results = [_with_omitted_steps(result, confirmed.doubt) for result in results]
     results = [_if_judged(result, exploration, monitor) for result in results]
     coverage = exploration.counts.coverage
     if system.environment.heal != "any" and coverage.get("cut") and not coverage.get("heal"):
         results = [_without_healing(result, system.environment.heal) for result in results]
-    results = [_without_evidence(plan, system, exploration, result) for result in results]
+    results = [_without_evidence(plan, system, monitor, exploration, result) for result in results]
     if exploration.failure is not None:
         message = exploration.failure.message
         run = exploration.failure.run
@@ -83,14 +91,16 @@ def _if_judged(result: Result, exploration: Exploration, monitor: Monitor) -> Re
 
 
 def _without_evidence(
-    plan: Plan, system: System, exploration: Exploration, result: Result
+    plan: Plan, system: System, monitor: Monitor, exploration: Exploration, result: Result
 ) -> Result:
     """Withdraw "holds" if the model has not run, the property cannot fail, or a fact is missing."""
     if result.verdict is not Verdict.HOLDS:
         return result
     if is_idle(plan, system, exploration):
         return Result(result.property, Verdict.VACUOUS, NO_STEP, None)
-    if reason := why_infallible(plan, result.property):
+    if not plan.request.may_be_idle and is_met_at_start(system, monitor, result.property):
+        return Result(result.property, Verdict.VACUOUS, MET_AT_START, None)
+    if reason := why_infallible(system, result.property):
         return Result(result.property, Verdict.VACUOUS, reason, None)
     if reason := system.subject.open_question(result.property):
         return Result(result.property, Verdict.UNDETERMINED, reason, None)
@@ -98,7 +108,7 @@ def _without_evidence(
 
 
 def _with_omitted_steps(result: Result, reason: str) -> Result:
-    """Withdraw "holds", because the search has omitted some effects of a fault."""
+    """Withdraw "holds", because the search may have omitted some steps."""
     if result.verdict is not Verdict.HOLDS or result.property.kind == "reachable":
         return result
     return Result(result.property, Verdict.UNDETERMINED, reason, None)

@@ -3,7 +3,7 @@
 from difflib import get_close_matches
 
 from splitbrain.locks.model import LockModel, late_starts_of
-from splitbrain.locks.polling import MAX_ATTEMPTS
+from splitbrain.locks.polling import MAX_ATTEMPTS, MAX_FAILED_ATTEMPTS
 from splitbrain.locks.units import seconds_text
 from splitbrain.traces.scope import amount, listed
 
@@ -70,7 +70,8 @@ def notes(model: LockModel) -> tuple[str, ...]:
         )
     if calibration.habits.polling_paths and model.repeats == 1:
         found.append(
-            f"waiters skip some equal polls, which assumes no limit above {MAX_ATTEMPTS:,} attempts"
+            f"waiters skip some equal polls, which assumes no limit above {MAX_ATTEMPTS:,} attempts, or"
+            f" {MAX_FAILED_ATTEMPTS} in an outage. If the code has one, lower it for the check"
         )
     if calibration.habits.is_session_lock:
         found.append(SESSIONS_END_WITH_MAIN)

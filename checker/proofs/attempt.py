@@ -41,6 +41,10 @@ _WITHOUT_ASSUMPTIONS = (
     " `splitbrain check`"
 )
 _UNEXERCISED = "the property was never exercised in sampling, so it may hold vacuously"
+_VACUOUS = (
+    "neither an ordinary check nor a random run has reached its precondition, so a proof may show"
+    " nothing: correct `about=` or the model, or choose parameters with which a check reaches it"
+)
 
 
 class Attempt(BaseAttempt):
@@ -198,6 +202,8 @@ class Attempt(BaseAttempt):
             return attrs.evolve(self._rejected(encoding, lemmas, source, verification), **origin)
         if not self._is_exercised and source != "inferred":
             self._sample(encoding, SAMPLE_STEPS, Random(0))
+        if self._property.about and self._is_vacuous_in_check and not self._is_exercised:
+            return self._not_proved(_VACUOUS)
         covered = scope.describe_scope(self._model, encoding, self._write_back)
         problems = [(_title(each, name), query) for each, query in verification.queries]
         report = ProofReport(

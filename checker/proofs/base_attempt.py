@@ -49,6 +49,7 @@ class BaseAttempt:
         self._status = ""
         self._validated_steps = 0
         self._notes = Notes()
+        self._is_vacuous_in_check = False
 
     def _finished(self, prove: Callable[[], ProofReport]) -> ProofReport:
         """Return the report of a function, or of whatever ends it early."""
@@ -79,7 +80,8 @@ class BaseAttempt:
         if checked.report.exploration.interrupted:
             # Ctrl-C has stopped only the check.
             raise KeyboardInterrupt
-        if reason := why_infallible(checked.report.plan, self._property):
+        self._is_vacuous_in_check |= checked.verdicts[name] == "vacuous"
+        if reason := why_infallible(checked.report.system, self._property):
             raise FinishedError(self._not_proved(reason))
         return checked.report.plan
 

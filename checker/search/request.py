@@ -59,7 +59,8 @@ class SearchRequest:
     trusts_catalogue: bool = True
     #: The `REDUCTIONS` with which a breadth-first search begins again once it proves large.
     reduce_when_large: frozenset[str] = frozenset()
-    #: Whether "holds" needs no step of a handler, as for a cluster that does not notice a fault.
+    #: Whether "holds" needs no step of a handler, as for a cluster that does not notice a fault, or
+    #: for an `@eventually` goal that is true at the end of the run from which a search starts.
     may_be_idle: bool = False
     #: Whether a hunt that has not exercised the code may exceed `Limits.walks`, to pass a build.
     seeks_evidence: bool = False

@@ -333,21 +333,21 @@ def test_a_run_without_an_outage_names_none(draft, command):
 def test_a_goal_that_is_met_at_the_start_is_named_before_the_search(draft, command):
     printing = {"s: Sender):": "s: Sender):\n        print('searching')"}
     draft.write("eventually", {GUARD: GUARDED, "heard > 0": "heard == 0", **printing})
-    assert draft.check("--json") == 0
+    assert draft.check("--json") == 21
     assert command.err.startswith("warning: goal checks nothing")
-    (note,) = json.loads(command.out)["notes"]
-    assert "use @eventually_always" in note
+    (result,) = json.loads(command.out)["properties"]
+    assert "use @eventually_always" in result["reason"]
     draft.edit({"@eventually": "@eventually_always"})
     assert draft.check() == 13
     assert "checks nothing" not in command.err
 
 
 @pytest.mark.parametrize(("starts", "is_named"), [((1, 2), True), ((1, 0), False)])
-def test_the_goal_must_be_met_in_every_initial_state(draft, capsys, starts, is_named):
+def test_the_goal_must_be_met_in_every_initial_state(draft, command, starts, is_named):
     choice = f"else [Receiver(id, heard) for heard in {starts}]"
     draft.write("eventually", {GUARD: GUARDED, "else Receiver(id)": choice})
-    draft.assert_holds()
-    assert ("goal checks nothing" in capsys.readouterr().err) == is_named
+    assert draft.check() == (21 if is_named else 0)
+    assert ("goal checks nothing" in command.err) == is_named
 
 
 @pytest.mark.release(ci=1)
@@ -356,7 +356,7 @@ def test_the_goal_must_be_met_in_every_initial_state(draft, capsys, starts, is_n
     [
         ({GUARD: GUARDED}, "Goals during an outage"),
         ({GUARD: LIMITED}, GUARDED),
-        ({GUARD: GUARDED, **ALWAYS_TRUE}, "goal checks nothing"),
+        ({GUARD: GUARDED, **ALWAYS_TRUE}, "use @eventually_always"),
     ],
 )
 def test_a_deep_check_gives_the_same_advice(draft, command, edits, advice):

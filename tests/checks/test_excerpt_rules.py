@@ -69,13 +69,13 @@ COPIED = {
         f"{ARBITRARY} if IS_ARBITRARY else 1",
         "global IS_ARBITRARY\nIS_ARBITRARY = True\nMODEL\ncheck(Model())",
     ),
-}
-#: The source alone would give a copy that has the same results, and no dependence on the order.
-NOT_COPIED = {
     "patched constant": (
         f"{ARBITRARY} if IS_ARBITRARY else 1",
         "MODEL\nglobals()['IS_ARBITRARY'] = True\ncheck(Model())",
     ),
+}
+#: The source alone would give a copy that has the same results, and no dependence on the order.
+NOT_COPIED = {
     "patched method": (
         "1",
         f"MODEL\nsetattr(Model, 'pick', lambda _: {ARBITRARY})\ncheck(Model())",

@@ -276,17 +276,17 @@ def test_a_constant_built_from_a_set_is_fine_otherwise(choosing):
     check(choosing("max(PEERS)", "PEERS = []\nfor p in ALL: PEERS.append(p)")).assert_holds()
 
 
-def test_a_module_that_was_changed_after_its_import_gets_a_warning(choosing, capsys):
+def test_a_module_that_was_changed_after_its_import_is_undetermined(choosing):
     model = choosing("CHOICE", "CHOICE = Id('n', 1)")
     sys.modules["choosing"].CHOICE = Id("n", 2)
-    check(model).assert_holds()
-    assert "was not checked for a dependence on the order" in capsys.readouterr().err
+    with pytest.raises(AssertionError, match=r"undetermined: .* order of a set.* after the import"):
+        check(model).assert_holds()
 
 
-def test_a_model_that_cannot_be_copied_gets_a_warning(choosing, capsys):
+def test_a_model_that_cannot_be_copied_is_undetermined(choosing):
     model = choosing("LOCK and s.id", "import threading\nLOCK = threading.Lock()", source=False)
-    check(model).assert_holds()
-    assert "cannot be sent to a new process" in capsys.readouterr().err
+    with pytest.raises(AssertionError, match=r"undetermined: .*cannot be sent to a new process"):
+        check(model).assert_holds()
 
 
 def test_the_main_script_is_copied_and_not_run_again(tmp_path):

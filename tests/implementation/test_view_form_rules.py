@@ -1,7 +1,6 @@
 """A property that is written for the views of 0.7.0 never gets weaker in silence."""
 
 import warnings
-from contextlib import nullcontext
 from textwrap import dedent, indent
 
 import pytest
@@ -175,14 +174,17 @@ def test_the_pairs_have_the_keys_that_the_adapter_gave(write, command, tmp_path)
         ("int", "1", 'v.data.get("1") or v.data.get(1)', False),
     ],
 )
-def test_a_key_of_the_other_type_gets_a_warning(write, tmp_path, declared, key, value, is_missed):
+def test_a_key_of_the_other_type_is_vacuous(write, tmp_path, declared, key, value, is_missed):
     model = write(invariant(f"len({{{value} for v in views}} - {{None}}) < 2"))
     path = tmp_path / "mine.py"
     text = path.read_text().replace("data: dict[str, str]", f"data: dict[{declared}, str]")
     path.write_text(text.replace('"db"', key))
     report = check(find(model).build({"nodes": 2}))
-    outcome = nullcontext() if is_missed else pytest.raises(AssertionError)
-    with warnings.catch_warnings(record=True, action="error") as shown, outcome:
+    assert report.verdict == ("vacuous" if is_missed else "violated")
+    with (
+        warnings.catch_warnings(record=True, action="error") as shown,
+        pytest.raises(AssertionError),
+    ):
         report.assert_holds()
     assert any("misses a key of View.data" in str(each.message) for each in shown) == is_missed
 

@@ -114,8 +114,7 @@ def test_the_scope_has_the_line_of_an_assumption(build, part, code):
     assert line_of(module, part) in str(scope_of(module).excludes)
 
 
-@pytest.mark.parametrize("about", [None, "elected"])
-@pytest.mark.parametrize("leads", [False, True])
+@pytest.mark.parametrize(("about", "leads"), [(None, False), (None, True), ("elected", True)])
 def test_a_proof_says_if_the_property_was_never_exercised(build, about, leads):
     check = "return all(node.term != 0 for node in nodes if node.leads)"
     report = prove(build(about=about, leads=f"{leads} and s.term > 0", check=check).Subject())

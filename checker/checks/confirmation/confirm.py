@@ -11,7 +11,7 @@ from splitbrain.checks.plan import Plan
 from splitbrain.checks.planner import kind_of
 from splitbrain.checks.task import Task
 from splitbrain.errors import SplitbrainError
-from splitbrain.loading.transfer import MARK
+from splitbrain.loading.transfer import MARK, TransferError
 from splitbrain.search.api import VERIFYING, Counts, Exploration
 from splitbrain.search.determinism import ask_again, walk_again
 from splitbrain.search.fair_lassos import lasso_objection
@@ -29,6 +29,11 @@ from splitbrain.semantics.watchdog import Stopped
 from splitbrain.spec.properties import Property
 from splitbrain.spec.views import check_fields
 
+_UNTESTED_ORDER = (
+    "the model may depend on the order of a set, which could not be tested ({error}): define the model"
+    " in a file, and vary it by parameters or a subclass instead of a patch"
+)
+
 
 @attrs.define
 class Confirmed:
@@ -40,6 +45,8 @@ class Confirmed:
     symmetry_checked: float = 1.0
     rests_on_catalogue: bool = False
     notes: tuple[str, ...] = ()
+    #: Why the search may have omitted steps, so that no property of all runs holds.
+    doubt: str = ""
 
 
 def confirm(plan: Plan, task: Task, found: SearchResult) -> Confirmed:
@@ -55,7 +62,7 @@ def confirm(plan: Plan, task: Task, found: SearchResult) -> Confirmed:
         # A halted search reports only its runs, so its other calls need no check.
         if not (exploration.halted or _is_known_deterministic(task)):
             ask_again(task.system, found.monitor)
-            confirmed.notes = _verify_set_order(task, found.monitor)
+            _verify_set_order(task, found.monitor, confirmed)
         if exploration.complete:
             check_fields(plan.properties, task.system.model_cache.views_seen())
         for prop in plan.properties:
@@ -142,7 +149,7 @@ def _report_verification(task: Task, counts: Counts, verified_calls: int, known_
         task.progress(counts)
 
 
-def _verify_set_order(task: Task, monitor: Monitor) -> tuple[str, ...]:
+def _verify_set_order(task: Task, monitor: Monitor, confirmed: Confirmed) -> None:
     model = task.system.protocol
     # Skip shipped code, which the slow tests check, and save these imports.
     if (
@@ -150,7 +157,7 @@ def _verify_set_order(task: Task, monitor: Monitor) -> tuple[str, ...]:
         or not task.system.subject.is_pure
         or is_shipped_check(model, task.properties)
     ):
-        return ()
+        return
     from splitbrain.checks.confirmation.set_order.in_process import verify_in_process
     from splitbrain.checks.confirmation.set_order.libraries import NotCopyable
 
@@ -158,9 +165,13 @@ def _verify_set_order(task: Task, monitor: Monitor) -> tuple[str, ...]:
         verify_in_process(task.system, monitor)
     except NotCopyable:
         from splitbrain.checks.confirmation.set_order.hash_seeds import verify_with_seeds
+        from splitbrain.checks.confirmation.set_order.model_source import may_have_sets
 
-        return (verify_with_seeds(task.system, monitor, task.watchdog),)
-    return ()
+        try:
+            confirmed.notes = (verify_with_seeds(task.system, monitor, task.watchdog),)
+        except (TransferError, OSError) as error:
+            if may_have_sets(model):
+                confirmed.doubt = _UNTESTED_ORDER.format(error=error)
 
 
 def confirm_subject(system: System, found: SearchResult, confirmed: Confirmed) -> tuple[str, ...]:

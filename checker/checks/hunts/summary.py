@@ -147,7 +147,7 @@ class HuntSummary:
         for prop in properties:
             if prop.is_progress:
                 yield f"a hunt cannot check {prop.name}"
-            if reason := why_infallible(self.plan, prop):
+            if reason := why_infallible(self.system, prop):
                 yield reason
         if 2 * statistics.tallies[UNCHECKED] > statistics.walks:
             yield "most histories were too long for the linearizability test"

@@ -182,8 +182,8 @@ def _choose(arguments: CheckArguments) -> tuple[Selection, Search]:
     _refuse_without_properties(selected.plan)
     _refuse_export(selected.plan, arguments.out)
     with redirect_stdout(sys.stderr):
-        plan = warn_of_met_goals(selected.plan)
-    return selected._replace(plan=plan, named=arguments.named), search
+        warn_of_met_goals(selected.plan)
+    return selected._replace(named=arguments.named), search
 
 
 def _continued(

@@ -76,7 +76,6 @@ def check_deeply(arguments: CheckArguments, selected: Selection) -> int:
             for finding in table.findings
             if not finding.limit or arguments.out or arguments.with_traces
         }
-    table.notes += selected.plan.notes
     pictures = _write(table, traces, arguments.out)
     code = pictures.exit_code(table.exit_code)
     if arguments.prints_json:

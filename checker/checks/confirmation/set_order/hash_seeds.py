@@ -33,20 +33,21 @@ POLL_SECONDS = 0.1
 
 
 def verify_with_seeds(system: System, monitor: Monitor, watchdog: Watchdog) -> str:
-    """Raise ModelError if a call has another result under another seed. Returns a note on the gaps."""
+    """Raise ModelError if a call has another result under another seed. Returns a note on the gaps.
+
+    Raises TransferError or OSError if no new process can repeat the calls.
+    """
     model = type(system.protocol)
-    try:
-        _verify(system, monitor, watchdog)
-    except (TransferError, OSError) as error:
-        note = f"{model.__name__} was not checked for a dependence on the order of sets"
-        print(f"warning: {note}: {error}", file=sys.stderr)
-        return note
+    _verify(system, monitor, watchdog)
     gaps = "sets of integers"
     # A class that cannot be imported is sent with its constants, which are not computed again.
     is_exported = getattr(sys.modules.get(model.__module__), model.__name__, None) is model
     if not is_exported or model.__module__ == "__main__":
         gaps += ", or constants and defaults that were built from a set"
-    return f"the order of sets was checked only with other hash seeds, which do not affect {gaps}"
+    return (
+        f"the order of sets was checked only with other hash seeds, which do not affect {gaps}. The"
+        " search has one order of each: if another order matters, return one outcome for each choice"
+    )
 
 
 def _verify(system: System, monitor: Monitor, watchdog: Watchdog) -> None:

@@ -1,5 +1,6 @@
 """The source from which a model is copied: whole modules, and excerpts of the code that runs it."""
 
+import ast
 import re
 from collections.abc import Iterable, Mapping, Sequence
 from pathlib import Path
@@ -10,9 +11,10 @@ from splitbrain.checks.confirmation.set_order.excerpts import Excerpt, excerpts_
 from splitbrain.checks.confirmation.set_order.libraries import NotCopyable
 from splitbrain.loading.fingerprint import reachable_functions
 from splitbrain.loading.local_classes import LOCALS, scalars_around
-from splitbrain.loading.source import closure_of
+from splitbrain.loading.source import closure_of, module_tree
 from splitbrain.loading.transfer import received_files
 from splitbrain.search.sources import SCRIPT_MODULES, model_files
+from splitbrain.spec.ownership import Owner, ownership_of
 from splitbrain.spec.properties import Property
 from splitbrain.spec.protocol import Protocol
 
@@ -47,6 +49,35 @@ def source_of(protocol: Protocol, properties: Iterable[Property]) -> ModelSource
     # A script would run its `main` again.
     files = {name: files[name] for name in files if name in parts or name not in SCRIPT_MODULES}
     return ModelSource(files, parts)
+
+
+def may_have_sets(protocol: Protocol) -> bool:
+    """False only if the source of all its functions is known, and has no way to make a set."""
+    try:
+        functions = reachable_functions(protocol)
+    except Exception:
+        # One of the model's objects refuses to be examined.
+        return True
+    ownership = ownership_of(type(protocol))
+    modules = {function.__globals__.get("__name__", "") for function in functions}
+    modules |= {cls.__module__ for cls in type(protocol).__mro__}
+    for module in modules:
+        if ownership.owner(module) in (Owner.STANDARD, Owner.ENGINE):
+            continue
+        tree = module_tree(module)
+        if tree is None or any(map(_makes_set, ast.walk(tree))):
+            return True
+    return False
+
+
+def _makes_set(node: ast.AST) -> bool:
+    match node:
+        case ast.Set() | ast.SetComp() | ast.Name("set" | "frozenset"):
+            return True
+        case ast.Attribute(attr="keys" | "items"):
+            # As in `votes.keys() - peers`.
+            return True
+    return False
 
 
 def _is_beside_its_check(cls: type) -> bool:

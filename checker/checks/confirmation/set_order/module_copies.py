@@ -94,6 +94,8 @@ class ModuleCopies(Copies):
                 self._run_excerpts(module)
             else:
                 self._run(Path(file).read_bytes(), file, vars(module))
+                original = getattr(sys.modules.get(name), "__dict__", {})
+                vars(module).update(_changed_constants(original, vars(module)))
         return self._modules[name]
 
     def _run_excerpts(self, module: ModuleType) -> None:
@@ -105,8 +107,7 @@ class ModuleCopies(Copies):
             for name in excerpt.given & values.keys():
                 variables[name] = self(values[name])
             self._run(excerpt.source, f"<excerpt of {module.__file__}>", variables)
-            if _has_changed_constant(values, variables):
-                raise NotCopyable
+            variables.update(_changed_constants(values, variables))
             self._scopes[module.__name__, excerpt.scope] = variables
 
     def _run(self, source: bytes, file: str, variables: dict[str, Any]) -> None:
@@ -173,12 +174,13 @@ class ModuleCopies(Copies):
         return value if cls is kind else cls(value)
 
 
-def _has_changed_constant(original: Mapping[str, Any], copy: Mapping[str, Any]) -> bool:
-    """Whether a constant differs from its source, as after a patch, and not by the order of a set."""
+def _changed_constants(original: Mapping[str, Any], copy: Mapping[str, Any]) -> dict[str, Any]:
+    """The constants that differ from their source, as after a patch, and not by the order of a set."""
     if getattr(SET_ORDER.get(), "was_used", False):
-        return False
+        return {}
     names = [name for name in original.keys() & copy.keys() if not name.startswith("__")]
-    return any(type(original[name]) in SCALARS and original[name] != copy[name] for name in names)
+    scalars = {name: original[name] for name in names if type(original[name]) in SCALARS}
+    return {name: value for name, value in scalars.items() if value != copy[name]}
 
 
 def _package_of(module: str, file: str) -> str | None:

@@ -1,0 +1,101 @@
+"""A property that cannot fail as it is written is vacuous, and its correct form gets a verdict."""
+
+import pytest
+
+from splitbrain import check
+from splitbrain.loading.registry import find
+from tests.support.claims import line_with, write_model
+
+
+def result_of(path, **options):
+    (result,) = check(find(str(path)).protocol(), engine="reference", **options).report.results
+    return result
+
+
+@pytest.mark.parametrize(
+    ("condition", "constant"),
+    [
+        ("all(n.role == Role.FOLLOWER or Role.CANDIDATE for n in nodes)", "Role.CANDIDATE"),
+        ("all(n.phase == Phase.IDLE or Phase.BUSY for n in nodes)", "Phase.BUSY"),
+        ("all(n.term == 1 or 2 for n in nodes)", "2"),
+        ("all(n.term == 1 or -1 or n.vote is None for n in nodes)", "-1"),
+        ("all(n.label and n.term == 1 or LAST_TERM for n in nodes)", "LAST_TERM"),
+        ("len([n for n in nodes if n.label if n.term == 1 or 2]) == 2", "2"),
+        ("all(n.is_modest() for n in nodes)", "Role.CANDIDATE"),
+    ],
+)
+def test_a_comparison_or_a_true_constant_is_vacuous(tmp_path, condition, constant):
+    path = write_model(tmp_path, condition)
+    result = result_of(path)
+    assert result.verdict == "vacuous"
+    line = line_with(path, "or Role.CANDIDATE" if "is_modest" in condition else condition)
+    assert f"{line}: `or {constant}` is always true" in result.reason
+
+
+@pytest.mark.parametrize(
+    "condition",
+    [
+        "all((n.vote or 0) != 5 for n in nodes)",
+        "all((n.term or LAST_TERM) > 0 for n in nodes)",
+        "all((n.vote or Role.LEADER) != 5 for n in nodes)",
+        "all(n.term > 0 or 0 for n in nodes)",
+        "all(n.term == 1 or IS_LENIENT for n in nodes)",
+        "all(n.term > 0 or LAST_TERM for n in nodes for LAST_TERM in [n.vote])",
+        "all(n.term > 0 for n in nodes) or Problem.TOO_HIGH",
+    ],
+)
+def test_a_default_a_switch_a_variable_and_an_explanation_hold(tmp_path, condition):
+    assert result_of(write_model(tmp_path, condition)).verdict == "holds"
+
+
+@pytest.mark.parametrize(
+    ("condition", "field"),
+    [
+        ('not any(n.id == "n2" and n.term > 1 for n in nodes)', "n.id"),
+        ('all(n.vote not in ("n1", "n2") for n in nodes)', "n.vote"),
+    ],
+)
+def test_an_id_that_is_compared_with_its_name_is_vacuous(tmp_path, condition, field):
+    path = write_model(tmp_path, condition)
+    result = result_of(path)
+    assert result.verdict == "vacuous"
+    assert f"{line_with(path, condition)}: an id does not match" in result.reason
+    assert result.reason.endswith(f"write `str({field})`")
+
+
+@pytest.mark.parametrize(
+    ("condition", "verdict"),
+    [
+        ('all(n.label == "n1" for n in nodes)', "holds"),
+        ('all(str(n.id) != "n2" or n.term == 1 for n in nodes)', "violated"),
+    ],
+)
+def test_text_may_be_compared_with_a_name(tmp_path, condition, verdict):
+    assert result_of(write_model(tmp_path, condition)).verdict == verdict
+
+
+def test_a_view_may_have_its_id_as_text(tmp_path):
+    view = "def view(self, s): return evolve(s, id=str(s.id))"
+    path = write_model(tmp_path, 'any(n.id == "n2" for n in nodes)', members=view)
+    assert result_of(path).verdict == "holds"
+
+
+@pytest.mark.parametrize(
+    ("decorator", "term", "verdict"),
+    [
+        ("eventually", 1, "vacuous"),
+        ("eventually", 3, "holds"),
+        ("eventually_always", 1, "violated"),
+    ],
+)
+def test_a_goal_that_is_met_at_the_start_is_vacuous(tmp_path, decorator, term, verdict):
+    path = write_model(tmp_path, f"all(n.term == {term} for n in nodes)", decorator=decorator)
+    assert result_of(path).verdict == verdict
+
+
+@pytest.mark.ci
+def test_a_hunt_and_lint_do_not_pass_such_a_constant(tmp_path, command):
+    path = write_model(tmp_path, "all(n.term == 1 or 2 for n in nodes)")
+    assert command("check", path, "--search=hunt", "--ci", "--workers=1", "--walks=5") == 21
+    assert command("lint", path) == 1
+    assert "`or 2` is always true" in command.out
