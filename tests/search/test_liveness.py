@@ -108,10 +108,10 @@ def test_a_violation_survives_a_join_with_a_path_through_the_goal(decide, edges)
     assert 9 not in places(found)
 
 
-def test_a_goal_that_is_true_at_once_holds(decide):
+def test_a_goal_that_is_true_at_once_is_not_violated(decide):
     """TLC 1037, 604"""
     model = graph(step=("weak", "01"))
-    assert decide(model, sb.eventually()(at(0))).verdict == "holds"
+    assert decide(model, sb.eventually()(at(0))).verdict == "vacuous"
     assert decide(model, sb.leads_to(at(1))(at(1))).verdict == "holds"
     assert decide(model, sb.infinitely_often()(at(0))).verdict == "violated"
 
