@@ -15,6 +15,12 @@ MET_AT_START = (
     "its goal is true in every initial state, which satisfies @eventually. To require the goal at the"
     " end of each run, use @eventually_always; to require it after some event, use @leads_to(cause)"
 )
+#: The shipped properties that ignore a view without a term, although their precondition does not.
+_NEED_TERMS = ("one_leader_per_term", "terms_never_fall")
+_NO_TERM = (
+    "a leader reports no term, so a property of terms cannot fail: set `term` in the view. Without"
+    " terms, check one_leader if two leaders must never overlap"
+)
 
 
 def is_idle(plan: Plan, system: System, exploration: Exploration) -> bool:
@@ -35,7 +41,7 @@ def is_idle(plan: Plan, system: System, exploration: Exploration) -> bool:
 def why_infallible(system: System, prop: Property) -> str:
     """Names a condition of the property that cannot be false; "" if none is found."""
     if prop.is_shipped:
-        return ""
+        return _NO_TERM if prop.name in _NEED_TERMS and _lacks_terms(system) else ""
     # Imported late, because shipped models need no parser.
     from splitbrain.loading.id_comparisons import missed_ids
     from splitbrain.loading.lost_explanations import lost_explanations
@@ -45,6 +51,13 @@ def why_infallible(system: System, prop: Property) -> str:
     mistyped = system.subject.form_evidence.mistyped_keys
     names = [prop.name, *(fold.name for fold in folds_of([prop]))]
     return next((mistyped[name] for name in names if name in mistyped), "")
+
+
+def _lacks_terms(system: System) -> bool:
+    """Whether the search has seen a leader, but no term."""
+    views = system.model_cache.views_seen()
+    has_term = any(getattr(view, "term", None) is not None for view in views)
+    return not has_term and any(getattr(view, "leads", False) for view in views)
 
 
 def is_met_at_start(system: System, monitor: Monitor, prop: Property) -> bool:

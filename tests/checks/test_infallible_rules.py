@@ -1,9 +1,12 @@
 """A property that cannot fail as it is written is vacuous, and its correct form gets a verdict."""
 
 import pytest
+from attrs import evolve, frozen
 
-from splitbrain import check
+from splitbrain import Id, Outcome, Protocol, check, timeout
 from splitbrain.loading.registry import find
+from splitbrain.properties import election
+from splitbrain.properties.views.leaders import LeaderView
 from tests.support.claims import line_with, write_model
 
 
@@ -99,3 +102,29 @@ def test_a_hunt_and_lint_do_not_pass_such_a_constant(tmp_path, command):
     assert command("check", path, "--search=hunt", "--ci", "--workers=1", "--walks=5") == 21
     assert command("lint", path) == 1
     assert "`or 2` is always true" in command.out
+
+
+@frozen
+class Claimant:
+    id: Id
+    leads: bool = False
+
+
+@pytest.mark.parametrize(
+    ("term", "verdicts"), [(None, ["vacuous", "vacuous"]), (1, ["violated", "holds"])]
+)
+def test_a_property_of_terms_needs_a_term(term, verdicts):
+    class Claims(Protocol):
+        properties = (election.one_leader_per_term, election.terms_never_fall)
+
+        def initial(self, id):
+            return Claimant(id)
+
+        @timeout(when=lambda s: not s.leads)
+        def claim(self, s):
+            return Outcome(evolve(s, leads=True))
+
+        def view(self, s):
+            return LeaderView(id=s.id, leads=s.leads, term=term)
+
+    assert [*check(Claims(), engine="reference", go_on=True).verdicts.values()] == verdicts
