@@ -184,8 +184,8 @@ def _choose(arguments: CheckArguments) -> tuple[Selection, Search]:
     _refuse_export(selected.plan, arguments.out)
     _refuse_input_beside(selected.plan, arguments)
     with redirect_stdout(sys.stderr):
-        plan = warn_of_met_goals(selected.plan)
-    return selected._replace(plan=plan, named=arguments.named), search
+        warn_of_met_goals(selected.plan)
+    return selected._replace(named=arguments.named), search
 
 
 def _continued(
