@@ -5,13 +5,15 @@ violation never rests on that form.
 """
 
 from collections.abc import Callable
+from typing import Any
 
 import attrs
 
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.report import Report, Result
 from splitbrain.search.monitor import Verdict
-from splitbrain.semantics.running_nodes import by_running_nodes, hides_crash
+from splitbrain.semantics.process_views import marked_down
+from splitbrain.semantics.running_nodes import by_running_nodes, has_fields, hides_crash
 from splitbrain.spec.majority import asks_for_progress
 
 
@@ -21,18 +23,15 @@ def without_crashed_nodes(plan: Plan, report: Report, search: Callable[[Plan], R
     goals = [each.property for each in report.results if _may_need_crashed_node(each)]
     if not (goals and (budget.has_crashes or budget.rollouts)):
         return report
-    classes = _views_that_hide_crashes(report)
-    if not classes:
+    views = _views_that_hide_crashes(report)
+    if not views:
         return report
     forms = tuple(by_running_nodes(prop, plan.protocol) for prop in goals)
     # The checkpoint and the cached tables belong to the first search.
     options = {"until": "decided", "checkpoints": None, "cache": False}
     again = search(attrs.evolve(plan, properties=forms).searched(**options))
     report.tally.add(again.tally)
-    reason = (
-        "it is true only because of a crashed node, whose view cannot show that it is down: add the"
-        f" field `up: bool = True` to {classes[0]}, and test `up` wherever a node must be running"
-    )
+    reason = _reason(views[0])
     exploration = report.exploration
     stopped = again.exploration.stopped
     if again.exploration.interrupted:
@@ -57,15 +56,25 @@ def _may_need_crashed_node(result: Result) -> bool:
         return False
     if prop.kind == "reachable":
         return bool(result.run and result.run[-1][1].world.down)
-    # What is true of each node or pair is true of fewer.
-    return asks_for_progress(prop) and prop.declared.over == "cluster"
+    # A crashed node cannot meet the goal of another node.
+    return asks_for_progress(prop) and prop.declared.over != "process"
 
 
-def _views_that_hide_crashes(report: Report) -> list[str]:
-    """The names of their classes."""
+def _views_that_hide_crashes(report: Report) -> list[Any]:
     model = report.system.model_cache
     seen = model.views_by_process()
     # A search with stored tables may have computed no view.
     views = [model.view(local) for local in model.beginnings.locals()]
     views += [view for id in model.ids for view in seen.get(id, ())]
-    return [*dict.fromkeys(type(view).__name__ for view in views if hides_crash(view))]
+    by_class = {type(view): view for view in views}
+    return [view for view in by_class.values() if hides_crash(marked_down(view))]
+
+
+def _reason(view: Any) -> str:
+    fix = "let `view` return a record with the field `up: bool = True`"
+    if has_fields(view):
+        fix = f"add the field `up: bool = True` to {type(view).__name__}"
+    return (
+        "it may be true only because of a crashed node, whose view cannot show that it is down:"
+        f" {fix}, and test `up` wherever a node must be running"
+    )

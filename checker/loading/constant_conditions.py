@@ -11,6 +11,12 @@ an invariant with it may be unable to fail. A constant is legitimate as a *value
 
 import ast
 from collections.abc import Collection, Iterator
+from enum import Enum, Flag
+from typing import Any
+
+import attrs
+
+from splitbrain.spec.values import Id, is_record
 
 Comprehension = ast.ListComp | ast.SetComp | ast.DictComp | ast.GeneratorExp
 
@@ -23,17 +29,25 @@ _ITERATORS = ("enumerate", "filter", "iter", "map", "reversed", "zip")
 class ConstantConditions:
     """Examines one expression. Each of its methods for a part yields that part's problems, as text."""
 
-    def __init__(self, nodes: str, variables: Collection[str], views: Collection[str]) -> None:
+    def __init__(
+        self,
+        nodes: str,
+        variables: Collection[str],
+        views: Collection[str],
+        true_paths: Collection[str],
+    ) -> None:
         """Name the variables whose values may depend on the state.
 
         Args:
             nodes: The variable that has the views.
             variables: The variables that the expression binds.
             views: Those of the variables that always hold a view.
+            true_paths: The attributes of a view that are true in every state; see `always_true`.
         """
         self._nodes = nodes
         self._variables = {nodes, *variables}
         self._views = views
+        self._true_paths = true_paths
 
     def problems(self, tree: ast.expr) -> Iterator[str]:
         """The problems of an invariant, each with its fix."""
@@ -53,6 +67,7 @@ class ConstantConditions:
                 case ast.Call(ast.Name("all" | "any" as function), [items]):
                     yield from self._items(items, is_all=function == "all")
                 case ast.BoolOp(values=[*_, last]):
+                    yield from self._tautology(node)
                     yield from self._leading(node)
                     if last not in returned:
                         yield from self._last(node, is_choice=node in choices)
@@ -103,6 +118,24 @@ class ConstantConditions:
                 yield from self._condition(orelse, allowed={True, False} - {_truth(body)})
             case ast.NamedExpr(_, value):
                 yield from self._condition(value)
+
+    def _tautology(self, node: ast.BoolOp) -> Iterator[str]:
+        """Every value differs from one of two constants, as in `x != 1 or x != 2`."""
+        constants: dict[str, str] = {}
+        for operand in _alternatives(node) and node.values:
+            match operand:
+                case ast.Compare(left, [ast.NotEq() | ast.IsNot()], [right]):
+                    subject = ast.unparse(left)
+                    constant = ast.unparse(right)
+                    if (
+                        self._is_constant(right)
+                        and constants.setdefault(subject, constant) != constant
+                    ):
+                        yield f"`{ast.unparse(node)}` is always true: write `{subject} not in (...)`"
+
+    def _is_constant(self, node: ast.expr) -> bool:
+        names = {each.id for each in ast.walk(node) if isinstance(each, ast.Name)}
+        return names.isdisjoint(self._variables)
 
     def _leading(self, node: ast.BoolOp) -> Iterator[str]:
         """All operands but the last, even where the value of the whole is counted or compared."""
@@ -165,14 +198,34 @@ class ConstantConditions:
                     )
             case ast.Name(name) if name == self._nodes or name in self._views:
                 return f"`{name}` is always true, so it tests nothing: test a field of a view"
-        names = {each.id for each in ast.walk(node) if isinstance(each, ast.Name)}
-        return _constant_text(node) if names.isdisjoint(self._variables) else ""
+            case ast.Attribute():
+                owner, _, path = ast.unparse(node).partition(".")
+                is_view = owner in self._views or owner.startswith(f"{self._nodes}[")
+                if is_view and path in self._true_paths:
+                    return f"`{ast.unparse(node)}` is always true, so it tests nothing: compare it"
+        return _constant_text(node) if self._is_constant(node) else ""
 
     def _has_all_nodes(self, node: Comprehension) -> bool:
         """Whether a comprehension has an item for each node, so that it is never empty."""
         return all(
             ast.unparse(loop.iter) == self._nodes and not loop.ifs for loop in node.generators
         )
+
+
+def always_true(view: Any) -> set[str]:
+    """The paths to ids and enum members, such as `role.LEADER`, where the field cannot be None."""
+    paths = set()
+    for field in attrs.fields(type(view)) if is_record(type(view)) else ():
+        value = getattr(view, field.name)
+        kind = type(value)
+        # With postponed evaluation, an annotation is a string.
+        if field.type not in (kind, kind.__name__):
+            continue
+        if kind is Id:
+            paths.add(field.name)
+        elif isinstance(value, Enum) and not isinstance(value, Flag) and all(kind):
+            paths |= {field.name, *(f"{field.name}.{each}" for each in ("name", *kind.__members__))}
+    return paths
 
 
 def _constant_text(node: ast.expr) -> str:

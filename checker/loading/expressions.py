@@ -15,7 +15,7 @@ from typing import Any
 import attrs
 
 from splitbrain.errors import UsageError, did_you_mean
-from splitbrain.loading.constant_conditions import ConstantConditions
+from splitbrain.loading.constant_conditions import ConstantConditions, always_true
 from splitbrain.loading.expression_guards import GuardInserter, guard_variables
 from splitbrain.loading.text_comparisons import TextCheck, compared_literals, names_beside_text
 from splitbrain.spec.properties import Property, make_property
@@ -110,7 +110,8 @@ def check_names(prop: Property, model: Protocol, views: Sequence[Any]) -> None:
         if not any(hasattr(view, read.attr) for view in views):
             meant = did_you_mean(read.attr, fields)
             raise _error(prop.expression, f"no view has `{read.attr}`{meant}: {listing}")
-    conditions = ConstantConditions(NODES, [*_bound_names(tree)], _view_names(tree))
+    true_paths = set.intersection(*map(always_true, views)) if views else set()
+    conditions = ConstantConditions(NODES, [*_bound_names(tree)], _view_names(tree), true_paths)
     if problem := next(conditions.problems(tree), ""):
         raise _error(prop.expression, problem)
 

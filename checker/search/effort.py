@@ -17,8 +17,8 @@ WITHIN_BOUNDS_SHARE = 18
 #: distinct states beyond the bounds, and needs fewer calls to the model.
 FIXED_CHOICE_WALKS = 8
 #: An `@at_rest` property that stays true for this many steps of a walk is taken to be true for good.
-STEADY_STEPS = 150
+STEADY_STEPS = 400
 #: The maximum length of such a walk.
-MAX_SETTLING_STEPS = 400
+MAX_SETTLING_STEPS = 1000
 #: The most states from which such walks only look for a property that fails again and again.
 MAX_SAMPLED_FAILURES = 32

@@ -230,8 +230,8 @@ class BeyondBounds:
                 moves = self._arrivals(state) if prefers_delivery else []
                 moves = moves or self._fault_free_steps(state, limited=False)
             except CallError:
-                # The model was not written for this state, so its run ends here.
-                moves = []
+                # The model was not written for this state, so nothing is known of what follows.
+                return False
             if not moves or steady_steps == STEADY_STEPS:
                 return steady_steps > 0
             state = moves[draws.below(len(moves))][1]

@@ -2,21 +2,32 @@
 
 A crash resets a node to its initial state. If the node leads in that state and its view has no field
 `up`, "some node leads" stays true without any failover. Hiding such nodes from a goal would hide their
-wrong decisions too, so this form needs the goal to be true both with and without them.
+wrong decisions too, so this form needs the goal to be true as written, and in two edited clusters:
+
+1. **The crashed nodes claim nothing by their reset.** A field that has its initial value becomes
+   *neutral*: False instead of True, and otherwise the value with which most nodes of the role begin.
+   This finds "whom a node follows, leads". What a node has written to its disk stays.
+2. **The crashed nodes are absent.** This also finds a leader whose office is durable. A goal such as
+   `a, b, c = nodes` needs all places, and gets views with only neutral fields in those of the crashed.
 """
 
+from collections import Counter
 from collections.abc import Mapping
 from contextlib import suppress
-from functools import update_wrapper
+from functools import cached_property, update_wrapper
 from types import SimpleNamespace
 from typing import Any
 
 import attrs
 
-from splitbrain.semantics.conflicts import with_id
 from splitbrain.semantics.excuses import observation, taking_world
+from splitbrain.semantics.handlers import ModelCache
 from splitbrain.spec.properties import Observation, Property
 from splitbrain.spec.protocol import Protocol
+from splitbrain.spec.values import Id, is_record
+
+#: The name of the only field of a view that is no record, such as a string.
+_WHOLE = ""
 
 
 def by_running_nodes(prop: Property, protocol: Protocol) -> Property:
@@ -26,8 +37,13 @@ def by_running_nodes(prop: Property, protocol: Protocol) -> Property:
 
 
 def hides_crash(view: Any) -> bool:
-    """Whether a view cannot show that its process is down."""
-    return not hasattr(view, "up")
+    """Whether the view of a crashed process does not show that it is down."""
+    return getattr(view, "up", None) is not False
+
+
+def has_fields(view: Any) -> bool:
+    """Whether a view is a record or a named tuple."""
+    return _WHOLE not in _fields(view)
 
 
 class MetByRunningNodes:
@@ -36,6 +52,7 @@ class MetByRunningNodes:
     def __init__(self, prop: Property, protocol: Protocol) -> None:
         update_wrapper(self, prop.function, updated=())
         self._prop = prop
+        self._protocol = protocol
         self._ids = tuple(protocol.processes())
 
     def __call__(self, views: tuple[Any, ...], *others: Any) -> bool | str:
@@ -48,30 +65,60 @@ class MetByRunningNodes:
             if id in seen.world.down and hides_crash(views[at])
         }
         # An exemption may be what makes the form true.
-        if value is not True or not crashed or not self._is_true(seen, views):
+        if value is not True or not crashed or not self._is_true(seen, {}):
             return value
-        running = tuple(view for at, view in enumerate(views) if at not in crashed)
-        # A goal such as `nodes[2].done` needs all places, and shows here that it reads no crashed node.
-        only_ids = {at: SimpleNamespace(id=id) for at, id in crashed.items()}
-        if self._is_true(seen, running) or self._is_true(seen, _replaced(views, only_ids)):
-            return True
-        if "world" not in self._prop.declared.words:
-            return False
-        if len(crashed) == len(self._ids) > 1:
-            # Nothing can stand in for them, and the states with fewer crashes have tested the goal.
-            return True
-        # A goal that skips `world.down` itself is true whatever the views of those nodes are.
-        roles = {type(views[at]) for at in crashed}
-        peers = [view for view in running if {type(view)} == roles]
-        clusters = ({at: with_id(peer, id) for at, id in crashed.items()} for peer in peers)
-        return bool(peers) and all(self._is_true(seen, _replaced(views, each)) for each in clusters)
+        modest = {at: self._neutral(id, views[at], keeps_disk=True) for at, id in crashed.items()}
+        return bool(self._is_true(seen, modest)) and self._is_true_without(seen, crashed)
 
-    def _is_true(self, seen: Observation, views: tuple[Any, ...]) -> bool:
-        # The goal need not be written for views that no run has.
+    def _is_true_without(self, seen: Observation, crashed: Mapping[int, Id]) -> bool:
+        views = seen.views
+        running = tuple(view for at, view in enumerate(views) if at not in crashed)
+        is_true = self._is_true(seen._replace(views=running), {})
+        if is_true:
+            return True
+        # A goal that skips `world.down` itself may still count all places for a majority.
+        if is_true is None or "world" in self._prop.declared.words:
+            blank = {
+                at: self._neutral(id, views[at], keeps_disk=False) for at, id in crashed.items()
+            }
+            return bool(self._is_true(seen, blank))
+        # The places have moved. A goal such as `nodes[1].done` may read no crashed node at all.
+        unreadable = {at: SimpleNamespace(id=id) for at, id in crashed.items()}
+        return all(map(has_fields, views)) and bool(self._is_true(seen, unreadable))
+
+    def _is_true(self, seen: Observation, replaced: Mapping[int, Any]) -> bool | None:
+        """None if the goal was not written for these views, which no run has."""
+        views = tuple(replaced.get(at, view) for at, view in enumerate(seen.views))
         with suppress(Exception):
             return seen._replace(views=views).value_of(self._prop.declared) is True
-        return False
+        return None
+
+    def _neutral(self, id: Id, view: Any, *, keeps_disk: bool) -> Any:
+        initial = self._initial_fields.get(id, {})
+        peers = [fields for peer, fields in self._initial_fields.items() if peer.kind == id.kind]
+        changes = {}
+        for name, value in _fields(view).items():
+            if name not in initial or (keeps_disk and value != initial[name]):
+                continue
+            counts = Counter(fields[name] for fields in peers if name in fields)
+            usual = max([initial[name], *counts], key=counts.__getitem__)
+            changes[name] = False if usual is True or value is True else usual
+        if not has_fields(view):
+            return changes.get(_WHOLE, view)
+        return attrs.evolve(view, **changes) if is_record(type(view)) else view._replace(**changes)
+
+    @cached_property
+    def _initial_fields(self) -> dict[Id, dict[str, Any]]:
+        """Those of the view of each process, in the state to which a crash resets it."""
+        model = ModelCache(self._protocol)
+        return {id: _fields(model.view(model.beginnings.boot(id)[0])) for id in self._ids}
 
 
-def _replaced(views: tuple[Any, ...], others: Mapping[int, Any]) -> tuple[Any, ...]:
-    return tuple(others.get(at, view) for at, view in enumerate(views))
+def _fields(view: Any) -> dict[str, Any]:
+    """The values of a view, by the names of the arguments that set them."""
+    if isinstance(view, Id):
+        return {_WHOLE: view}
+    if is_record(type(view)):
+        fields = [field for field in attrs.fields(type(view)) if field.init]
+        return {field.alias or field.name: getattr(view, field.name) for field in fields}
+    return dict(view._asdict()) if hasattr(view, "_fields") else {_WHOLE: view}

@@ -95,9 +95,72 @@ def despite_an_exemption(nodes, world):
     return sum(node.id in world.down for node in nodes) > 1 or has_leader(nodes)
 
 
-@pytest.mark.parametrize("function", [by_unpacking, by_search, despite_an_exemption])
+def by_counting_followers(nodes):
+    return sum(not node.leads for node in nodes) < 3
+
+
+def if_it_is_there(nodes):
+    return all(node.leads for node in nodes if node.id.number == 1)
+
+
+@pytest.mark.parametrize(
+    "function",
+    [by_unpacking, by_search, despite_an_exemption, by_counting_followers, if_it_is_there],
+)
 def test_the_form_of_the_goal_hides_nothing(function):
     assert sb.check(standby(sb.at_rest(function))).verdict == "undetermined"
+
+
+@frozen
+class Unmarked:
+    leads: bool
+    up = True
+
+
+@pytest.mark.parametrize(
+    ("view", "goal"),
+    [
+        (lambda s: s.leads, any),
+        (lambda s: s.id if s.leads else None, lambda nodes: any(n is not None for n in nodes)),
+        (lambda s: "primary" if s.leads else "standby", lambda nodes: nodes[0] == "primary"),
+        (lambda s: Unmarked(s.leads), lambda nodes: any(n.leads and n.up for n in nodes)),
+    ],
+)
+def test_the_form_of_the_view_hides_nothing(view, goal):
+    def is_met(nodes):
+        return goal(nodes)
+
+    class Viewed(type(standby(sb.at_rest(is_met)))):
+        def view(self, s):
+            return view(s)
+
+    report = sb.check(Viewed())
+    assert report.verdict == "undetermined"
+    assert "the field `up: bool = True`" in report.report.results[0].reason
+
+
+@frozen
+class Elected:
+    id: sb.Id
+    leads: bool = sb.durable(False)
+
+
+@pytest.mark.parametrize("function", [has_leader, by_unpacking])
+def test_a_durable_office_meets_no_goal_either(function):
+    def leads_after_a_crash(nodes, world):
+        return bool(world.down) and function(nodes)
+
+    class Durable(sb.Protocol):
+        properties = (sb.reachable(leads_after_a_crash),)
+
+        def initial(self, id):
+            return Elected(id)
+
+        @sb.timeout(when=lambda s: s.id.number == 1)
+        def lead(self, s):
+            return sb.Outcome(evolve(s, leads=True))
+
+    assert sb.check(Durable(), crashes={"n1": 1}).verdict == "undetermined"
 
 
 def skips_the_crashed(nodes, world):
@@ -111,6 +174,7 @@ def last_is_ready(nodes):
 def test_a_goal_that_does_not_depend_on_the_crashed_node_holds():
     sb.check(standby(sb.at_rest(skips_the_crashed))).assert_holds()
     sb.check(standby(sb.at_rest(last_is_ready)), crashes={"n1": 1}).assert_holds()
+    sb.check(standby(sb.at_rest(by_unpacking), fails_over=True)).assert_holds()
 
 
 def test_an_exempt_outage_needs_no_running_node():

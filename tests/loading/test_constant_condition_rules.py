@@ -159,3 +159,29 @@ def test_the_command_names_the_constant_and_the_fix(command):
     assert command("check", "raft", "--invariant", "all(n.term == 1 or 2 for n in nodes)") == 2
     assert "`2` is used as a condition" in command.err
     assert "x in (a, b)" in " ".join(command.err.split())
+
+
+@pytest.mark.parametrize(
+    "condition",
+    [
+        "n.role",
+        "n.role.A",
+        "n.leads or n.id",
+        "n.leads or n.role.name",
+        "nodes[0].role",
+        "n.role != Role.A or n.role != Role.B",
+    ],
+)
+def test_an_id_a_member_or_two_inequalities_are_always_true(condition):
+    with pytest.raises(UsageError, match="is always true"):
+        check_names(
+            invariant_of(f"all({condition} for n in nodes)", "invariant", Model), Model(), NODES
+        )
+
+
+@pytest.mark.parametrize(
+    "condition", ["n.voted", "(n.voted or n.id) == n.id", "n.term != 1 or n.term != len(nodes)"]
+)
+def test_an_optional_id_or_a_changing_bound_is_a_condition(condition):
+    prop = invariant_of(f"all({condition} for n in nodes)", "invariant", Model)
+    assert check_names(prop, Model(), NODES) is None

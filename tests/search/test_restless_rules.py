@@ -147,6 +147,17 @@ def test_each_state_in_which_it_is_never_true_needs_a_witness(engine, monkeypatc
     assert sb.check(Endless(), engine=engine).verdict == "undetermined"
 
 
+@engines
+def test_an_exception_beyond_a_limit_does_not_end_a_run_well(engine):
+    class Raising(Endless):
+        @sb.timeout(when=lambda s: s.missed == 4, limit=lambda s: False)
+        def overflow(self, s):
+            raise IndexError
+
+    assert sb.check(Raising(then="flap"), engine=engine).verdict == "undetermined"
+    assert sb.check(Raising(then="flap", patience=2), engine=engine).verdict == "undetermined"
+
+
 @frozen
 class AlsoLimited(Counting):
     @sb.timeout(when=lambda s: s.missed == 1, limit=lambda s: False)

@@ -32,8 +32,7 @@ def ways_to_decide(report: Report) -> Iterator[str]:
 
 def _is_cut_short(result: Result) -> bool:
     if result.property.kind == "at_rest":
-        is_endless = result.verdict is Verdict.VACUOUS and "quiescent" in result.reason
-        return is_endless or bool(result.bounds)
+        return result.verdict is Verdict.VACUOUS and "quiescent" in result.reason
     is_open = result.property.is_liveness and result.verdict is Verdict.UNDETERMINED
     return is_open and result.reason.startswith(str(StopReason("held")))
 
