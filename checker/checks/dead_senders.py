@@ -14,6 +14,10 @@ message only until it has arrived.
 Fading crashes add the states without the message. A check begins without them, so that it has the
 counts, the traces and the checkpoints of earlier releases wherever its verdict was right. It omits them
 if its first search shows that no second copy can have an effect (`semantics/second_copies.py`).
+
+Each subset of the last copies has its own state, so that search can be huge. If only a restart makes a
+second copy matter, the check first tries lossy links, on which only the node that is down loses
+messages. A goal that survives any such loss also survives that of the messages which have arrived.
 """
 
 from collections.abc import Callable
@@ -26,9 +30,10 @@ from splitbrain.checks.report import Report, Result, merged
 from splitbrain.checks.task import Task
 from splitbrain.search.monitor import Verdict
 from splitbrain.search.request import EPOCH_SHIFT, REDUCTIONS
-from splitbrain.semantics.outages import is_delivery_from, lasting_crashes
+from splitbrain.semantics.outages import has_detector, is_delivery_from, lasting_crashes
 from splitbrain.semantics.reductions import Observes, observed_by
 from splitbrain.semantics.second_copies import can_examine_second_copies, second_copies_can_matter
+from splitbrain.semantics.system import System
 
 
 def settle_dead_senders(plan: Plan, report: Report, search: Callable[[Plan], Report]) -> Report:
@@ -57,16 +62,24 @@ def settle_dead_senders(plan: Plan, report: Report, search: Callable[[Plan], Rep
     # The user has chosen these limits for the states that the report counts. Those were finite, so
     # the further ones are too.
     limits = attrs.evolve(plan.request.limits, states=None, depth=None)
-    again = search(_reduced(attrs.evolve(fading, properties=goals).searched(limits=limits)))
-    report.tally.add(again.tally)
-    if again.exploration.complete and again.verdict is Verdict.HOLDS:
-        return attrs.evolve(report, seconds=report.seconds + again.seconds)
+    fading = attrs.evolve(fading, properties=goals).searched(limits=limits)
+    attempts = [fading]
+    if {goal.name for goal in goals} <= report.tally.need_no_dead_copy:
+        lossy = change_environment(environment, {"links": "lossy"})
+        attempts.insert(0, attrs.evolve(fading, environment=lossy))
+    for attempt in attempts:
+        again = search(_reduced(attempt))
+        report.tally.add(again.tally)
+        if again.exploration.complete and again.verdict is Verdict.HOLDS:
+            return attrs.evolve(report, seconds=report.seconds + again.seconds)
+        if again.exploration.interrupted:
+            break
     both = merged(fading, [report, again], report.dropped, {})
     return attrs.evolve(both, tally=report.tally)
 
 
 def _reduced(plan: Plan) -> Plan:
-    """Each subset of the last copies has its own state, so an unreduced search may be huge."""
+    """The report has the counts of the first search, so this one is free to use reductions."""
     reduced = plan.searched(reduce_when_large=frozenset(REDUCTIONS))
     return reduced if is_allowed(reduced) and not plan.continues_a_run else plan
 
@@ -89,8 +102,29 @@ def examine_second_copies(task: Task) -> None:
     if system.second_copies_can_matter is None:
         renamings = task.symmetry.renamings if task.symmetry else ()
         system.second_copies_can_matter = second_copies_can_matter(system, renamings)
+        if system.second_copies_can_matter and _losses_cover_restarts(system):
+            matter = second_copies_can_matter(system, renamings, only_from_dead=True)
+            system.dead_copies_can_matter = matter
+    if not system.dead_copies_can_matter:
+        task.tally.need_no_dead_copy |= {prop.name for prop in task.properties}
     if not system.second_copies_can_matter:
         task.tally.need_no_second_copy |= {prop.name for prop in task.properties}
+
+
+def _losses_cover_restarts(system: System) -> bool:
+    """Whether lossy links have each run in which a restarted node gets no second copy.
+
+    That run keeps the message until its receiver is down, and loses it then.
+    """
+    environment = system.environment
+    budget = environment.budget
+    if environment.links != "auto" or not environment.repeats_after_restarts:
+        return False
+    # After a second outage, a copy from a dead node could replace a message that the first has lost.
+    has_one_outage = budget.crashes == 1 and not (budget.failed_disks or budget.rollouts)
+    # A message that is kept would hold back a timer or a healing, and a loss waits for the detector.
+    waits = environment.timing == "synchronous" or environment.heals_at_rest
+    return has_one_outage and not (waits or has_detector(environment, system.model_cache.table))
 
 
 def _repeats_dead_message(result: Result) -> bool:

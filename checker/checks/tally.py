@@ -27,6 +27,8 @@ class Tally:
     changed_fields: set[str] = attrs.field(factory=set)
     #: The properties whose search has shown that fading crashes would change nothing.
     need_no_second_copy: set[str] = attrs.field(factory=set)
+    #: The properties for which it has shown that of the copies from dead nodes.
+    need_no_dead_copy: set[str] = attrs.field(factory=set)
     #: If there is a limit on work: that of all passes before the current one, and that of this one.
     earlier_work: int = 0
     current_work: int = 0

@@ -50,20 +50,25 @@ def can_examine_second_copies(system: System) -> bool:
     return system.subject.is_pure
 
 
-def second_copies_can_matter(system: System, renamings: Sequence[Renaming]) -> bool:
+def second_copies_can_matter(
+    system: System, renamings: Sequence[Renaming], *, only_from_dead: bool = False
+) -> bool:
     """Whether some message may have an effect again after a delivery that has had one.
 
     Args:
         renamings: The generators of the symmetry group, if the search has used one.
+        only_from_dead: Leave out the last copies of a sender that is running.
     """
     known = [*_known_deliveries(system)]
-    successors = _successors(system, renamings)
+    has_running_senders = system.environment.repeats_after_restarts and not only_from_dead
+    restarts = has_running_senders or _can_receiver_restart(system.environment)
+    successors = _successors(system, renamings, follows_restarts=restarts)
     deliveries: dict[int, dict[int, list[_Delivery]]] = defaultdict(lambda: defaultdict(list))
     for delivery in _with_renamed(known, renamings):
         deliveries[id(delivery.envelope)][id(delivery.before)].append(delivery)
     # Only a sender that stays down has last copies, unless a receiver can restart. A state beyond
     # a bound has no successor in which a reply to that sender has been sent.
-    is_sender_deaf = not (system.environment.repeats_after_restarts or system.bounds)
+    is_sender_deaf = not (has_running_senders or system.bounds)
 
     receivers: dict[tuple[int, frozenset[int]], set[int]] = defaultdict(set)
     for first in known:
@@ -118,7 +123,9 @@ def _with_renamed(known: Iterable[_Delivery], renamings: Sequence[Renaming]) -> 
             )
 
 
-def _successors(system: System, renamings: Sequence[Renaming]) -> dict[int, set[int]]:
+def _successors(
+    system: System, renamings: Sequence[Renaming], *, follows_restarts: bool
+) -> dict[int, set[int]]:
     """The steps that a receiver can take after a last copy, by the `id()` of its local states."""
     model = system.model_cache
     waiting: list[tuple[Any, Any]] = []
@@ -127,7 +134,7 @@ def _successors(system: System, renamings: Sequence[Renaming]) -> dict[int, set[
             if are_effects(effects):
                 for effect in effects:
                     waiting += transitions(call.handler, args, effect)
-    if _can_receiver_restart(system.environment):
+    if follows_restarts:
         waiting += [(before, after) for _, before, after in model.harms_seen.values()]
     successors: dict[int, set[int]] = defaultdict(set)
     for before, after in waiting:
@@ -138,11 +145,11 @@ def _successors(system: System, renamings: Sequence[Renaming]) -> dict[int, set[
 
 
 def _can_receiver_restart(environment: Environment) -> bool:
-    """Whether a node can go down and return after it has received a last copy."""
+    """Whether a node can go down and return after the last copy of a dead node's message."""
     budget = environment.budget
-    if budget.rollouts or environment.repeats_after_restarts:
+    if budget.rollouts:
         return True
-    # Otherwise the sender has crashed, which may have been the only crash.
+    # The sender has crashed, which may have been the only crash.
     has_further_crash = budget.crashes != 1 or bool(budget.failed_disks)
     return bool(budget.restarts) and has_further_crash
 

@@ -82,6 +82,8 @@ class System:
         self.dead_messages: DeadMessages | None = None
         #: See `second_copies.py`; None until a complete search or the table cache has told.
         self.second_copies_can_matter: bool | None = None
+        #: The same for the copies from dead nodes alone, if that was examined.
+        self.dead_copies_can_matter = True
         #: The lanes: those of processes, then those of shared components.
         self.ids = (*self.model_cache.ids, *self.model_cache.components)
         #: The state constraints. A state that violates one is not expanded.

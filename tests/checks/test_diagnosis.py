@@ -374,12 +374,10 @@ def test_a_smaller_bound_comes_before_a_dropped_fault(command):
     assert "misses any bug that needs ballots above 1:" in table_of(command.out)
 
 
-def test_the_advice_for_the_whole_scope_precedes_a_smaller_one(command):
+def test_an_unfinished_search_offers_a_hunt_and_a_smaller_scope_with_its_fault(command):
     options = "--nodes=5", "--set=minimum_master_nodes=3", "--depth=1"
     assert command("check", "elasticsearch", *options) == 20
-    assert next_step(command.out).startswith("splitbrain prove elasticsearch")
-    assert "--search hunt" in command.out and "to check a smaller scope" not in command.out
-    assert command("check", "elasticsearch", *options, "--verbose") == 20
+    assert "--search hunt" in command.out and "splitbrain prove" not in command.out
     assert "to check a smaller scope" in command.out
     assert "--partitions 0" not in command.out
 

@@ -38,7 +38,7 @@ def test_a_property_that_needs_it_gets_a_second_search(command):
     first, second = found["searches"]
     assert found["reductions"] == first["reductions"] == EVERYTHING and found["complete"]
     assert (second["properties"], second["reductions"]) == (["learners_agree"], EVERYTHING[:2])
-    assert (first["distinct"], second["distinct"], found["distinct"]) == (99, 931, 1_030)
+    assert (first["distinct"], second["distinct"], found["distinct"]) == (89, 931, 1_020)
     assert command("check", "paxos", "--reduce", "--no-symmetry", "--property", "agreement") == 0
     assert "reductions: dead-messages, deferred-replies" in command.out
 

@@ -1,4 +1,4 @@
-"""A deep check passes on the warning that a quiescent property misses some runs."""
+"""A deep check does not pass if a property fails again and again in a run that never settles."""
 
 import shlex
 
@@ -43,10 +43,11 @@ def check_deeply(command, tmp_path, model):
 def test_a_livelock_is_named_in_its_row_and_in_the_verdict(command, tmp_path):
     result = check_deeply(command, tmp_path, MODEL)
     details = {row["name"]: row["detail"] for row in result["rows"]}
-    assert "some runs never settle" in details["restarts"]
+    assert result["verdict"] == "undetermined"
+    assert "never settles" in details["restarts"]
     assert "never settle" not in details["crashes"]
-    assert "in the runs that never settle" in result["conclusion"]
-    (note,) = [note for note in result["notes"] if "livelock" in note]
+    assert "in a run that never settles" in result["conclusion"]
+    (note,) = [note for note in result["notes"] if "calm is undetermined" in note]
     command(*shlex.split(note.partition("splitbrain ")[2]))
     assert "possible livelock" in command.out
 

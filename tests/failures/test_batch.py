@@ -6,6 +6,7 @@ import sys
 
 import pytest
 
+from splitbrain.errors import SplitbrainError
 from splitbrain.failures import searcher
 from splitbrain.failures.jobs import Job, JobResult, run_job
 from splitbrain.search.api import Limits
@@ -94,11 +95,12 @@ def test_a_cluster_does_not_inherit_the_queue_of_a_failed_one(monkeypatch):
     multiprocessing.get_all_start_methods()[0] != "fork",
     reason="not on this machine: workers do not inherit a patch",
 )
-def test_a_killed_search_is_undetermined_and_later_ones_still_run(monkeypatch):
+def test_a_killed_search_is_an_error_and_later_ones_still_run(monkeypatch):
     def killed_if_large(job, request):
         return os._exit(1) if job == LARGE else JobResult(final=True)
 
     monkeypatch.setattr(searcher, "run_job", killed_if_large)
     with searcher.Searcher(UNCACHED, processes=2) as queue:
-        assert "killed" in queue.run([LARGE])[LARGE].properties["p"].reason
+        with pytest.raises(SplitbrainError, match="a worker process has died"):
+            queue.run([LARGE])
         assert queue.run([SMALL])[SMALL].final

@@ -5,3 +5,11 @@ import pytest
 def endless_reports_are_allowed(monkeypatch):
     """The oracle specifies the search. That such reports withdraw "holds" is decided afterwards."""
     monkeypatch.setattr("splitbrain.checks.verdicts.reacts_forever", lambda model: False)
+
+
+@pytest.fixture(autouse=True)
+def crashed_nodes_count(monkeypatch):
+    """The oracle specifies one search, and not its repetition without the crashed nodes."""
+    monkeypatch.setattr(
+        "splitbrain.checks.check.without_crashed_nodes", lambda plan, report, search: report
+    )

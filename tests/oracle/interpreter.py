@@ -119,6 +119,10 @@ class State(NamedTuple):
         return [peer for peer in heard if link == "incoming" or (id, peer) not in self.cut]
 
 
+#: The verdict on a claim that is false where only a bound ends the runs. What lies beyond decides it.
+BEYOND_BOUNDS = "beyond the bounds"
+
+
 class TooLargeError(Exception):
     pass
 
@@ -420,30 +424,57 @@ class Interpreter:
         quantifier = any if claim.kind == "reachable" else all
         return quantifier(claim.function(*case, *map(known.get, claim.takes)) for case in cases)
 
-    def stays_false(self, claim, start):
-        """Whether the cluster's own steps never make it true, and no bound or pause holds one back."""
+    def is_held(self, state):
+        """Whether a bound holds a step back."""
+        timers = [rule for kind in ("timeout", "poll", "meet") for rule in self.rules(kind)]
+        nodes = [state.nodes[id] for id in state.running()]
+        if any(r.when(s) and not r.limit(self.model, s) for r, s in product(timers, nodes)):
+            return True
+        return hasattr(self.model, "within") and not self.model.within(state.letters)
+
+    def future(self, start):
+        """The states to which the cluster's own steps lead, or None if one of them is paused."""
         states = [start]
         known = {self.key(start)}
         for state in states:
-            timers = [rule for kind in ("timeout", "poll", "meet") for rule in self.rules(kind)]
-            nodes = [state.nodes[id] for id in state.running()]
-            if any(r.when(s) and not r.limit(self.model, s) for r, s in product(timers, nodes)):
-                return False
+            if state.paused or state.rolling[:1] == ("stop",):
+                return None
             within = not hasattr(self.model, "within") or self.model.within(state.letters)
-            if state.paused or state.rolling[:1] == ("stop",) or not within:
-                return False
-            if self.value(claim, state):
-                return False
-            for action, after in self.steps(state):
+            for action, after in self.steps(state) if within else ():
                 if action.rule and after.gone == state.gone and self.key(after) not in known:
                     known.add(self.key(after))
                     states.append(after)
-        return True
+        return states
+
+    def stays_false(self, claim, start):
+        """Whether the cluster's own steps never make it true, and no bound or pause holds one back."""
+        states = not self.value(claim, start) and self.future(start)
+        return states and not any(self.is_held(s) or self.value(claim, s) for s in states)
+
+    def unsettled_verdict(self, claim, states, *, rests):
+        """That of a claim which no run violates, but which may be false in runs that never settle."""
+        futures = {self.key(s): self.future(s) for s in states if not self.value(claim, s)}
+        futures = {key: future for key, future in futures.items() if future}
+        endless = [
+            future
+            for future in futures.values()
+            if not any(self.quiescent(s) and not self.is_held(s) for s in future)
+        ]
+        for future in endless if rests else ():
+            later = (self.future(state) for state in future)
+            if not any(map(self.is_held, future)) and all(
+                any(self.key(state) in futures for state in each) for each in later
+            ):
+                return "undetermined"
+        if any(self.is_held(state) for future in endless for state in future):
+            return BEYOND_BOUNDS
+        return None
 
     def check(self, claims, most):
         """Map each claim to its verdict and the length of its shortest trace, if it has one.
 
-        A run that never settles is measured up to the state from which its claim stays false.
+        A run that never settles is measured up to the state from which its claim stays false. A claim
+        that such runs leave open has the verdict of its quiescent states instead of a length.
         """
         level, depth, decided, rests = [self.initial()], 0, {}, False
         visited = {self.key(level[0])}
@@ -479,6 +510,10 @@ class Interpreter:
                 if any(self.stays_false(claim, state) for state in level):
                     decided[claim.name] = "violated", depth
                     break
+            else:
+                states = [state for level in levels for state in level]
+                if verdict := self.unsettled_verdict(claim, states, rests=rests):
+                    decided[claim.name] = verdict, "holds" if rests else "vacuous"
         vacuous = {"reachable"} if rests else {"reachable", "at_rest"}
         return {
             c.name: ("vacuous" if c.kind in vacuous else "holds", None) for c in claims

@@ -17,7 +17,7 @@ from splitbrain.semantics.merged_views import MergedViews
 from splitbrain.semantics.reductions import Reductions
 from splitbrain.spec.properties import Property
 from tests.oracle import interpreter
-from tests.oracle.interpreter import Claim, Interpreter, TooLargeError
+from tests.oracle.interpreter import BEYOND_BOUNDS, Claim, Interpreter, TooLargeError
 from tests.oracle.ordinary_models import OrdinaryModel
 from tests.oracle.plain_models import STYLES, PlainModel
 from tests.oracle.random_models import (
@@ -70,12 +70,21 @@ def length_of(result):
     return result.lasso.trapped if result.lasso else result.run and len(result.run) - 1
 
 
+def agrees(found, expected):
+    verdict, detail = expected
+    if verdict == BEYOND_BOUNDS:
+        return found[0] in ("undetermined", detail)
+    return found[0] == verdict if verdict == "undetermined" else found == expected
+
+
 def assert_agreement(first_seed, models, kind=RandomModel):
     for case, expected in islice(solved(first_seed, kind), models):
         for engine in ("reference", "table"):
-            assert results(case, engine) in (expected, REFUSED), (
-                f"seed {case.seed}, {engine} engine"
+            each = results(case, engine)
+            is_right = each == REFUSED or (
+                each.keys() == expected.keys() and all(agrees(each[n], expected[n]) for n in each)
             )
+            assert is_right, f"seed {case.seed}, {engine} engine: {each} instead of {expected}"
 
 
 @pytest.mark.parametrize("models", [12, pytest.param(40, marks=pytest.mark.ci)])

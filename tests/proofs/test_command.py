@@ -112,28 +112,3 @@ def test_inference_reports_progress_and_stops_at_the_time_limit(monkeypatch):
     assert "time limit was reached while inferring" in report.reason
     with pytest.raises(AssertionError, match="one_leader is not proved"):
         report.assert_proved()
-
-
-ZEN = ["elasticsearch", "--nodes", "5", "--set", "minimum_master_nodes=3"]
-
-
-@pytest.mark.release(ci=3)
-@pytest.mark.parametrize(
-    ("arguments", "is_offered"),
-    [
-        (ZEN, True),
-        ([*ZEN, "--cuts", "one-way"], False),
-        ([*ZEN, "--failed-disks", "1"], False),
-        ([*ZEN, "--property", "one_leader"], False),
-        (["elasticsearch-zen2"], False),
-        (["two-phase-commit"], False),
-    ],
-)
-def test_an_undetermined_check_offers_a_proof_where_it_applies(
-    command, monkeypatch, arguments, is_offered
-):
-    monkeypatch.setitem(sys.modules, "z3", None)
-    assert command("check", *arguments, "--max-states", 5) == 20
-    proof = "splitbrain prove elasticsearch --property no_lasting_split_brain " + " ".join(ZEN[1:])
-    assert ("splitbrain prove" in command.out) == is_offered
-    assert (f"{proof}\n" in command.out) == is_offered

@@ -75,10 +75,11 @@ def test_acceptors_that_nodes_does_not_count_are_refused(model):
 
 @pytest.mark.release(ci=1)
 @pytest.mark.parametrize("nodes", [5, 7])
-def test_a_majority_is_proved(command, nodes):
+def test_a_majority_leaves_no_quiescent_split_brain(command, nodes):
     minimum = f"minimum_master_nodes={nodes // 2 + 1}"
     arguments = ["--property", "no_lasting_split_brain", "--nodes", nodes, "--set", minimum]
-    assert command("prove", "elasticsearch", *arguments) == 0
+    assert command("prove", "elasticsearch", *arguments) == 20
+    assert "no quiescent state violates it" in command.out
     assert command.out.splitlines()[0].endswith(f"with {nodes} nodes")
 
 

@@ -264,6 +264,29 @@ def test_the_receiver_of_a_last_copy_may_use_the_only_crash(links):
     assert report.verdict == "violated"
 
 
+def test_a_goal_that_survives_lossy_links_needs_no_fading_crashes(second_searches):
+    class Resending(Handover):
+        @sb.timeout(when=lambda s: s.id == N1)
+        def hand_over(self, s):
+            return sb.Outcome(evolve(s, has_sent=True), [sb.Send(N2, Job())])
+
+    scope = {"crashes": 1, "properties": ["ends_served"]}
+    lossy_states = sb.check(Resending(), links="lossy", **scope).distinct
+    second_searches.clear()
+    sb.check(Resending(), **scope).assert_holds()
+    assert second_searches == [lossy_states]
+
+
+def test_lossy_links_do_not_stand_in_if_a_loss_waits_for_the_detector():
+    class Watching(Handover):
+        @sb.upon(sb.Suspect)
+        def suspect(self, s, peer):
+            return sb.Outcome(evolve(s, has_sent=False)) if s.has_sent else ()
+
+    scope = {"crashes": 1, "detector": "perfect", "properties": ["ends_served"]}
+    assert sb.check(Watching(), **scope).verdict == "violated"
+
+
 def test_a_second_search_follows_if_an_outage_can_lose_a_reply(second_searches):
     model = Forgetful(remedy="needless")
     sb.check(model, restarts=1, links="lossy").assert_holds()
@@ -337,7 +360,7 @@ class Heard(Complaining):
 def test_a_new_reply_matters_if_a_running_sender_has_last_copies():
     scope = {"crashes": {"n2": 1}, "properties": [sender_learns_of_the_loss]}
     sb.check(Heard(), **scope).assert_holds()
-    assert sb.check(Heard(), restarts=1, **scope).verdict == "violated"
+    assert sb.check(Heard(), restarts=1, links="reliable", **scope).verdict == "violated"
 
 
 @frozen
