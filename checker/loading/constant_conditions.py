@@ -223,7 +223,7 @@ def always_true(view: Any) -> set[str]:
             continue
         if kind is Id:
             paths.add(field.name)
-        elif isinstance(value, Enum) and not isinstance(value, Flag) and all(kind):
+        elif isinstance(value, Enum) and not isinstance(value, Flag) and all(type(value)):
             paths |= {field.name, *(f"{field.name}.{each}" for each in ("name", *kind.__members__))}
     return paths
 

@@ -168,7 +168,7 @@ class _Judgement:
             monitor.recoveries[name] = ProgressResult(stopped=StopReason("recurring"))
             run = graph.path(min(endless & failing))
             lasso = close_through(self._goal.system, run, self._is_false)
-            return lasso and Livelock(len(endless), lasso)
+            return Livelock(len(endless), lasso) if lasso else None
         if found := self._true_only_briefly(failing, unsteady):
             monitor.recoveries[name] = found
         else:

@@ -37,7 +37,7 @@ def test_auto_continues_with_one_warning(tmp_path, monkeypatch, broken):
 
 def test_the_workers_of_a_pool_warn_once_together(tmp_path, monkeypatch):
     broken = "the system refuses executable memory"
-    rows = "two-phase-commit/presumed-abort", "two-phase-commit/presumed-commit"
+    rows = "two-phase-commit/no-crash", "two-phase-backup/both-fail"
     done = run(tmp_path, monkeypatch, broken, "regress", *rows, "--jobs", "2")
     assert (done.returncode, done.stderr.count("slower reference engine")) == (0, 1)
 
