@@ -61,7 +61,7 @@ class Task(NamedTuple):
             return "liveness"
         if self.request.search == "dfs" and self.request.livelocks:
             return "dfs-livelocks"
-        recovers = any(prop.kind == "recoverable" for prop in self.properties)
+        recovers = any(prop.kind in ("recoverable", "at_rest") for prop in self.properties)
         return "recovery" if recovers and self.request.has_levels else self.request.search
 
     def limited(self, limits: Limits) -> "Task":

@@ -24,10 +24,10 @@ those with one are not reported.
 """
 
 from collections import defaultdict
-from collections.abc import Callable, Collection, Iterable, Sequence
-from functools import cache
+from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
+from functools import cache, partial
 from itertools import chain, islice, zip_longest
-from typing import NamedTuple
+from typing import NamedTuple, TypeVar
 
 from splitbrain.search.effort import MAX_SAMPLED_FAILURES
 from splitbrain.search.graphs import leading_to
@@ -43,8 +43,12 @@ from splitbrain.semantics.watchdog import Stopped
 from splitbrain.semantics.world import World
 from splitbrain.spec.properties import Property
 
+T = TypeVar("T")
+
 #: The sample is chosen among this many evenly spaced states.
 _SAMPLED_STATES = 2_000
+#: Each round seeks this many times the witnesses of all rounds before it.
+_GROWTH = 3
 
 
 class Unsettled(NamedTuple):
@@ -63,6 +67,8 @@ class Unsettled(NamedTuple):
     path: Callable[[int], Run]
     #: Raises Stopped at a resource limit.
     look: Callable[[], None]
+    #: Those of these states from which `BeyondBounds.reaches` finds no run to a goal, in order.
+    lost: Callable[[Goal, Sequence[int]], Iterable[int]]
 
 
 def find_unsettled(
@@ -102,27 +108,46 @@ def find_unsettled(
     def failing(prop: Property, is_false: Callable[[ClusterState], bool]) -> set[int]:
         return {at for at in numbers if is_false(states[at])}
 
+    def lost(goal: Goal, starts: Sequence[int]) -> Iterator[int]:
+        beyond = BeyondBounds(goal)
+        for at in starts:
+            look()
+            if not beyond.reaches(states[at]):
+                yield at
+
     state_at = states.__getitem__
-    return Unsettled(numbers, held & numbers, leading, failing, state_at, state_at, path, look)
+    return Unsettled(
+        numbers, held & numbers, leading, failing, state_at, state_at, path, look, lost
+    )
 
 
-def judge_unsettled(
-    system: System, monitor: Monitor, find: Callable[[], Unsettled]
-) -> Livelock | Unsought | None:
-    """Give the monitor the result for each `@at_rest` property. Returns the livelock to report."""
+def within_limits(analysis: Callable[[], T]) -> T | Unsought:
+    """The result of a part of the analysis, or the resource limit that has ended it."""
     try:
-        graph = find()
-        restless = graph.numbers - graph.leading_to(graph.held)
-        livelocks = [
-            _Judgement(Goal(system, monitor, prop), graph, restless).record()
-            for prop in monitor.properties
-            if prop.kind == "at_rest" and prop.name not in monitor.decided
-        ]
-        return next(filter(None, livelocks), None) or _connected_livelock(system, graph, restless)
+        return analysis()
     except Stopped as stopped:
         return Unsought(stopped.reason)
     except MemoryError:
         return Unsought(StopReason("memory"))
+
+
+def judge_unsettled(
+    system: System, monitor: Monitor, graph: Unsettled | Unsought
+) -> Livelock | Unsought | None:
+    """Give the monitor the result for each `@at_rest` property. Returns the livelock to report."""
+    if isinstance(graph, Unsought):
+        return graph
+    return within_limits(partial(_judge, system, monitor, graph))
+
+
+def _judge(system: System, monitor: Monitor, graph: Unsettled) -> Livelock | Unsought | None:
+    restless = graph.numbers - graph.leading_to(graph.held)
+    livelocks = [
+        _Judgement(Goal(system, monitor, prop), graph, restless).record()
+        for prop in monitor.properties
+        if prop.kind == "at_rest" and prop.name not in monitor.decided
+    ]
+    return next(filter(None, livelocks), None) or _connected_livelock(system, graph, restless)
 
 
 def _connected_livelock(
@@ -189,40 +214,40 @@ class _Judgement:
             return ProgressResult(True, True, len(trapped), close(system, run))
         if never_true and not self._goal.monitor.seeks_suspects:
             return ProgressResult(stopped=StopReason("held"))
-        return self._first_suspect(never_true & graph.held, self._comes_true)
-
-    def _comes_true(self, state: ClusterState) -> bool:
-        # The second kind of run costs more, and a stored suspect is replayed with it.
-        return self._beyond.reaches(state) or self._beyond.settles(state)
+        return self._first_suspect(never_true & graph.held, partial(graph.lost, self._goal))
 
     def _true_only_briefly(self, failing: set[int], unsteady: set[int]) -> ProgressResult | None:
         graph = self._graph
         # The rest lead to a witness of `_never_true`.
         can_be_true = graph.leading_to(graph.numbers - failing)
         cycling = unsteady - graph.leading_to(graph.numbers - can_be_true)
-        found = self._first_suspect(cycling & graph.held, self._beyond.settles)
-        if found:
-            return found
-        for at in self._sample(failing - self._restless):
-            graph.look()
-            if not self._beyond.settles(graph.state(at)):
-                return self._suspect(at)
-        return None
+        found = self._first_suspect(cycling & graph.held, iter)
+        return found or self._first_unsteady(self._sample(failing - self._restless))
 
     def _first_suspect(
-        self, numbers: set[int], has_witness: Callable[[ClusterState], bool]
+        self, numbers: set[int], doubtful_among: Callable[[Sequence[int]], Iterable[int]]
     ) -> ProgressResult | None:
-        """The first of these states that has no witness, and leads to no state with one."""
-        graph = self._graph
+        """The first of these states that has no witness, and leads to no state with one.
+
+        Args:
+            doubtful_among: Leaves out the states for which a cheaper witness suffices.
+        """
         witnessed: list[int] = []
         while numbers:
             # Most steps lead to a later state. Each round costs a pass over the graph, so they grow.
-            for at in sorted(numbers, reverse=True)[: len(witnessed) + 1]:
-                graph.look()
-                if not has_witness(graph.state(at)):
-                    return self._suspect(at)
-                witnessed.append(at)
-            numbers = numbers - graph.leading_to(witnessed)
+            batch = sorted(numbers, reverse=True)[: _GROWTH * len(witnessed) + 1]
+            if found := self._first_unsteady(doubtful_among(batch)):
+                return found
+            witnessed += batch
+            numbers = numbers - self._graph.leading_to(witnessed)
+        return None
+
+    def _first_unsteady(self, numbers: Iterable[int]) -> ProgressResult | None:
+        """The first of these states from which no run is found that makes it true for good."""
+        for at in numbers:
+            self._graph.look()
+            if not self._beyond.settles(self._graph.state(at)):
+                return self._suspect(at)
         return None
 
     def _suspect(self, at: int) -> ProgressResult:

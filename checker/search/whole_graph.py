@@ -12,7 +12,7 @@ from splitbrain.search.lasso import ProgressResult
 from splitbrain.search.livelock import Livelock, Unsought
 from splitbrain.search.monitor import Monitor
 from splitbrain.search.recovery import Explored, is_bounded, judge
-from splitbrain.search.settling import find_unsettled, judge_unsettled
+from splitbrain.search.settling import find_unsettled, judge_unsettled, within_limits
 from splitbrain.search.unspent import unspent_budgets
 from splitbrain.search.visited import VisitedStates
 from splitbrain.semantics.stop_reason import StopReason
@@ -46,7 +46,7 @@ def seek_livelock(
             raise Stopped(stopped)
 
     find = partial(find_unsettled, cluster, visited.states, visited.index_of, visited.run_to, look)
-    return judge_unsettled(cluster, monitor, find)
+    return judge_unsettled(cluster, monitor, within_limits(find))
 
 
 def judge_progress(

@@ -102,6 +102,30 @@ class TableExplorer:
         if self._file and self._tables:
             self._file.save(self._tables)
 
+    def _analyse(
+        self, search: TableSearch, stopped: StopReason | None
+    ) -> Livelock | Unsought | None:
+        """Decide the properties that need the whole graph. Returns the livelock to report."""
+        request = self._context.request
+        system = self._context.system
+        graph = None
+        settles = request.livelocks and not request.takes_walks and stopped is None
+        # Only the last pass is judged at rest. But the test of a pass changes which messages are dead,
+        # and `judge_tables` could then not trace its runs back.
+        if settles and (self.monitor.recoverable or not system.has_removed_wrongly()):
+            from splitbrain.table.search.livelock import unsettled_states
+
+            graph = unsettled_states(search)
+        if self.monitor.recoverable and request.has_levels:
+            from splitbrain.table.search.progress import judge_tables
+
+            judge_tables(search, stopped)
+        if graph is None or system.has_removed_wrongly():
+            return None
+        from splitbrain.search.settling import judge_unsettled
+
+        return judge_unsettled(system, self.monitor, graph)
+
     def explore(self) -> Exploration:
         """Search until completion, a limit or an interrupt. Partial results are kept."""
         request = self._context.request
@@ -121,19 +145,7 @@ class TableExplorer:
                 self.counts.bounded = search.workspace.count_bounded()
                 worlds = search.workspace.distinct_worlds()
                 self.counts.unspent = unspent_budgets(self._context.system, worlds)
-            seeks_livelock = request.livelocks and not request.takes_walks and stopped is None
-            # Only the livelock of the last pass is reported. But the test of a pass changes which
-            # messages are dead, and `judge_tables` could then not trace its runs back.
-            if seeks_livelock and not self.monitor.recoverable:
-                seeks_livelock = not self._context.system.has_removed_wrongly()
-            if seeks_livelock:
-                from splitbrain.table.search.livelock import find_livelock
-
-                livelock = find_livelock(search)
-            if self.monitor.recoverable and request.has_levels:
-                from splitbrain.table.search.progress import judge_tables
-
-                judge_tables(search, stopped)
+            livelock = self._analyse(search, stopped)
             if self._file:
                 self._file.finish(search.workspace)
             return stopped

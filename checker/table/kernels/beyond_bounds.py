@@ -33,6 +33,7 @@ class Attempts(Record):
     outcomes: Int8_1D
     unseen: Int64_2D  # rows whose properties are not evaluated yet; found[0] counts them
     here: Int64_2D  # (1, words): the current state
+    wanted: int  # the value that the goal's bit has where the goal is met
 
 
 @device
@@ -107,7 +108,7 @@ def seek_goal(
                     to.unseen[found[0], x] = here[0, x]
                 found[0] += 1
                 return OPEN
-            if word & bit:
+            if word & bit == to.wanted:
                 return REACHED
             chance, draws = randbelow(draws, SHARE_DENOMINATOR)
             arrived = expand_deliveries(tables, scratch, here, 0)

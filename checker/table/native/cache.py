@@ -18,13 +18,14 @@ from splitbrain.table.native.link import load
 
 _BREADTH_FIRST = "bfs", "recovery", "liveness", "dfs-livelocks"
 _PROGRESS = "recovery", "liveness"
+_BEYOND_BOUNDS = (*_PROGRESS, "dfs-livelocks")
 #: The searches that need each module's kernels; all searches need the unlisted modules. "recovery" and
 #: "liveness" are breadth-first searches followed by that analysis, and
 #: "dfs-livelocks" is a depth-first one.
 _NEEDED_BY = {
     "bfs": _BREADTH_FIRST, "evaluate": _BREADTH_FIRST, "escapes": _BREADTH_FIRST,
     "screening": _BREADTH_FIRST,
-    "recovery": _PROGRESS, "beyond_bounds": _PROGRESS, "fault_free": _PROGRESS,
+    "recovery": _PROGRESS, "beyond_bounds": _BEYOND_BOUNDS, "fault_free": _BEYOND_BOUNDS,
     "fair_cycles": ("liveness",),
     "dfs": ("dfs", "dfs-livelocks"), "shards": (), "deltas": (),
     "random_walks": ("random",),

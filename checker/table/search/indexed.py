@@ -15,6 +15,7 @@ from splitbrain.table.kernels import recovery as r
 from splitbrain.table.kernels.records import Keys
 from splitbrain.table.kernels.worklists import FULL
 from splitbrain.table.native.buffer import Block
+from splitbrain.table.search.base import Workspace
 from splitbrain.table.search.bfs import TableBreadthFirst
 from splitbrain.table.search.buffers import WorkerBuffers
 from splitbrain.table.search.workers import split
@@ -26,6 +27,28 @@ PLACES = 20
 STATES = 13
 #: The bits of an entry of the index that the number of a state and its tag share.
 ENTRY_BITS = 31
+
+
+def look(workspace: Workspace) -> None:
+    """Raise `Stopped` if a limit is exceeded."""
+    if stopped := workspace.clock.stop_reason():
+        raise Stopped(stopped)
+
+
+def resolve_misses(workspace: Workspace) -> bool:
+    """Resolve the workers' misses and overflows. Returns whether there were any."""
+    full = False
+    needs = []
+    for worker in workspace.workers:
+        if worker.status.flat[FULL] == r.LOST:
+            raise SplitbrainError("internal error: a successor is missing from the visited set")
+        if worker.status.flat[FULL]:
+            worker.grow()
+            full = True
+        needs += worker.take_misses()
+    if needs:
+        workspace.misses.resolve_all(needs)
+    return full or bool(needs)
 
 
 class IndexedStates:
@@ -68,9 +91,7 @@ class IndexedStates:
         )
 
     def _look(self) -> None:
-        """Raise `Stopped` if a limit is exceeded."""
-        if stopped := self._workspace.clock.stop_reason():
-            raise Stopped(stopped)
+        look(self._workspace)
 
     def _excused_among(self, prop: Property, numbers: Iterable[int]) -> Iterator[int]:
         """Those of these states in which a property may fail, because no majority works."""
@@ -110,25 +131,10 @@ class IndexedStates:
         return Keys(rows=rows, hashes=Block("int64", len(worker.successors)))
 
     def _is_missing(self) -> bool:
-        """`_resolve`, which also keeps the index valid."""
-        missing = self._resolve()
+        """`resolve_misses`, which also keeps the index valid."""
+        missing = resolve_misses(self._workspace)
         self._fit()
         return missing
-
-    def _resolve(self) -> bool:
-        """Resolve the workers' misses and overflows. Returns whether there were any."""
-        full = False
-        needs = []
-        for worker in self._workspace.workers:
-            if worker.status.flat[FULL] == r.LOST:
-                raise SplitbrainError("internal error: a successor is missing from the visited set")
-            if worker.status.flat[FULL]:
-                worker.grow()
-                full = True
-            needs += worker.take_misses()
-        if needs:
-            self._workspace.misses.resolve_all(needs)
-        return full or bool(needs)
 
     def _fit(self) -> None:
         """Rebuild the index if the layout has changed."""

@@ -9,29 +9,29 @@ from functools import partial
 from itertools import compress
 
 from splitbrain.errors import ModelError
-from splitbrain.search.livelock import Livelock, Unsought
-from splitbrain.search.settling import Unsettled, find_unsettled, judge_unsettled
+from splitbrain.search.livelock import Unsought
+from splitbrain.search.settling import Unsettled, find_unsettled, within_limits
 from splitbrain.semantics.state import ClusterState
-from splitbrain.semantics.watchdog import Stopped
 from splitbrain.spec.properties import Property
 from splitbrain.table.kernels import escapes
 from splitbrain.table.native.buffer import Block
 from splitbrain.table.search.base import TableSearch, Workspace
+from splitbrain.table.search.beyond_bounds import lost_states
 from splitbrain.table.search.bfs import TableBreadthFirst
 from splitbrain.table.search.expansion import ChunkExpansion
+from splitbrain.table.search.indexed import look
 
 #: The number of a link has 31 bits.
 _MOST_LINKS = 1 << 31
 
 
-def find_livelock(search: TableSearch) -> Livelock | Unsought | None:
-    """After a complete search, find the unsettled states, and judge them."""
+def unsettled_states(search: TableSearch) -> Unsettled | Unsought:
+    """Those of a complete search, which must still have its visited set."""
     workspace = search.workspace
-    find = partial(_find_compiled, search)
     if not workspace.system.environment.budget.is_finite:
         # The kernel recognises a fault by the budget that it spends.
-        find = partial(_find_in_python, workspace)
-    return judge_unsettled(workspace.system, workspace.monitor, find)
+        return within_limits(partial(_find_in_python, workspace))
+    return within_limits(partial(_find_compiled, search))
 
 
 def _find_compiled(search: TableSearch) -> Unsettled:
@@ -47,7 +47,8 @@ def _find_compiled(search: TableSearch) -> Unsettled:
         partial(_state, workspace),
         alike,
         workspace.run_finder.run_to,
-        partial(_look, workspace),
+        partial(look, workspace),
+        lambda goal, numbers: lost_states(workspace, goal, Block.from_values("int32", numbers)),
     )
 
 
@@ -75,7 +76,7 @@ def _escapes(search: TableSearch) -> escapes.Escapes:
                 workspace.tables.storage.arrays, part.worker.scratch.fields, store.rows, part.states(),
                 expansion.buffers.successors, expansion.buffers.keys, store.shards()[0], marks, size,
             )  # fmt: skip
-            _look(workspace)
+            look(workspace)
         return size
 
     # The first pass frees most states, and counts more links than the second can need for the rest.
@@ -94,11 +95,6 @@ def _expansion_of(search: TableSearch) -> ChunkExpansion:
     expansion = ChunkExpansion(search.workspace)
     search.workspace.misses.row_holders.append(expansion)
     return expansion
-
-
-def _look(workspace: Workspace) -> None:
-    if stopped := workspace.clock.stop_reason():
-        raise Stopped(stopped)
 
 
 def _marked(marks: Block, mark: int) -> set[int]:
@@ -143,7 +139,7 @@ def _leading_to(marks: escapes.Escapes, numbers: set[int], targets: Iterable[int
 
 
 def _state(workspace: Workspace, at: int) -> ClusterState:
-    _look(workspace)
+    look(workspace)
     return workspace.tables.decode(workspace.store.rows.row(at))
 
 
@@ -170,9 +166,12 @@ def _find_in_python(workspace: Workspace) -> Unsettled:
     runs = workspace.run_finder
     states = [_state(workspace, at) for at in range(workspace.store.size)]
     numbers = {runs.key(state): at for at, state in enumerate(states)}
-    look = partial(_look, workspace)
     return find_unsettled(
-        workspace.system, states, lambda state: numbers[runs.key(state)], runs.run_to, look
+        workspace.system,
+        states,
+        lambda state: numbers[runs.key(state)],
+        runs.run_to,
+        partial(look, workspace),
     )
 
 

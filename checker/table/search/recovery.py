@@ -3,15 +3,15 @@
 import attrs
 
 from splitbrain.errors import CallError
-from splitbrain.search.effort import MAX_WALKS
 from splitbrain.search.lasso import ProgressResult, close
-from splitbrain.search.recovery import BeyondBounds, Goal, walks_beyond_bounds
+from splitbrain.search.recovery import BeyondBounds, Goal
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.table.kernels import beyond_bounds as b
 from splitbrain.table.kernels import evaluate as look
 from splitbrain.table.kernels import recovery as r
 from splitbrain.table.kernels.worklists import FULL
 from splitbrain.table.native.buffer import Block
+from splitbrain.table.search.beyond_bounds import lost_states
 from splitbrain.table.search.buffers import WorkerBuffers
 from splitbrain.table.search.indexed import SPAN, IndexedStates
 
@@ -27,12 +27,6 @@ SHARE = 4
 FIRST = 1
 GROWTH = 4
 MOST = 1 << 14
-#: A walk that fails meets new states at each step, and so needs a round of the kernel for each. If
-#: Python would repeat it anyway, it takes over the few that are still open after some rounds.
-KERNEL_ROUNDS = 6
-FEW_WALKS = 16
-#: The number of unevaluated states that a worker can report at once.
-UNSEEN = 256
 
 
 def _without(marks: Block, bit: int) -> bytes:
@@ -216,7 +210,7 @@ class RecoverySearch(IndexedStates):
         many = FIRST
         while begin < len(states):
             end = min(begin + many, len(states))
-            lost = self._first_lost(goal, states.part(begin, end))
+            lost = next(lost_states(workspace, goal, states.part(begin, end)), None)
             if lost is not None:
                 state = workspace.tables.decode(workspace.store.rows.row(lost))
                 bounds = BeyondBounds(goal).bounds(state)
@@ -225,69 +219,3 @@ class RecoverySearch(IndexedStates):
             begin = end
             many = min(GROWTH * many, MOST)
         return known
-
-    def _first_lost(self, goal: Goal, states: Block) -> int | None:
-        """The first of these states from which no walk beyond the bounds leads to the goal."""
-        workspace = self._workspace
-        workers = self._workspace.workers
-        bit = workspace.evaluation.bit_of(goal.prop)
-        outcomes = Block("int8", len(states))
-        rounds = 0
-        while open_count := bytes(outcomes.flat).count(b.OPEN):
-            rounds += 1
-            if rounds > KERNEL_ROUNDS and open_count <= FEW_WALKS and _needs_python_walks(goal):
-                break
-            words = workspace.tables.layout.words
-            attempts = [
-                b.Attempts(
-                    states=states, outcomes=outcomes, unseen=Block("int64", UNSEEN, words),
-                    here=Block("int64", 1, words),
-                )
-                for _ in workers
-            ]  # fmt: skip
-            rows = workspace.store.rows
-            taken = Block("int64", 1)
-            calls = [
-                (self._tables, worker.scratch, rows, attempt, bit, self._met.restarts, taken)
-                for worker, attempt in zip(workers, attempts, strict=True)
-            ]
-            workspace.pool.run(b.seek_goals, calls)
-            self._look()
-            try:
-                workspace.evaluation.fill_scattered(
-                    (attempt.unseen, at)
-                    for worker, attempt in zip(workers, attempts, strict=True)
-                    for at in range(worker.found.flat[0])
-                )
-                self._resolve()
-            except CallError:
-                # A model error beyond the bounds ends one walk, but another may reach the goal.
-                for worker in workers:
-                    worker.clear()
-                self._walk_in_python(goal, states, outcomes, b.OPEN, (b.FAILED, b.REACHED))
-        for at, outcome in zip(states.flat, outcomes.flat, strict=True):
-            if outcome == b.REACHED:
-                continue
-            if not (_needs_python_walks(goal) and self._reaches_in_python(goal, at)):
-                return int(at)
-        return None
-
-    def _reaches_in_python(self, goal: Goal, at: int) -> bool:
-        workspace = self._workspace
-        return BeyondBounds(goal).reaches(workspace.tables.decode(workspace.store.rows.row(at)))
-
-    def _walk_in_python(
-        self, goal: Goal, states: Block, outcomes: Block, open_: int, ends: tuple[int, int]
-    ) -> None:
-        """Run the undecided attempts on the reference engine."""
-        workspace = self._workspace
-        beyond = BeyondBounds(goal)
-        for x, at in enumerate(states.flat):
-            if outcomes.flat[x] == open_:
-                state = workspace.tables.decode(workspace.store.rows.row(at))
-                outcomes.flat[x] = ends[beyond.reaches(state)]
-
-
-def _needs_python_walks(goal: Goal) -> bool:
-    """The kernel takes the usual number of walks, and they seek no excused state."""
-    return goal.prop.excuse is not None or walks_beyond_bounds(goal.prop) != MAX_WALKS
