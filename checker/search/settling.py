@@ -24,7 +24,7 @@ those with one are not reported.
 """
 
 from collections import defaultdict
-from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from functools import cache, partial
 from itertools import chain, islice, zip_longest
 from typing import NamedTuple, TypeVar
@@ -36,6 +36,7 @@ from splitbrain.search.livelock import Livelock, Unsought, is_held
 from splitbrain.search.monitor import Monitor
 from splitbrain.search.recovery import BeyondBounds, Goal
 from splitbrain.search.runs import Run
+from splitbrain.search.state_sets import StateSet
 from splitbrain.semantics.state import ClusterState
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.system import System
@@ -45,21 +46,21 @@ from splitbrain.spec.properties import Property
 
 T = TypeVar("T")
 
-#: The sample is chosen among this many evenly spaced states.
+#: The sample is chosen among all states up to this number, and among a share of any more.
 _SAMPLED_STATES = 2_000
-#: Each round seeks this many times the witnesses of all rounds before it.
-_GROWTH = 3
+#: Each round seeks this many times the witnesses of the round before it.
+_GROWTH = 4
 
 
 class Unsettled(NamedTuple):
     """The unsettled states of a complete search, by their numbers. No fault-free step leaves them."""
 
-    numbers: set[int]
-    held: set[int]
+    numbers: StateSet
+    held: StateSet
     #: Those of them that can reach one of some others, including these.
-    leading_to: Callable[[Iterable[int]], set[int]]
+    leading_to: Callable[[StateSet], StateSet]
     #: Those of them in which a property is required and false, as this function says of a state.
-    failing: Callable[[Property, Callable[[ClusterState], bool]], set[int]]
+    failing: Callable[[Property, Callable[[ClusterState], bool]], StateSet]
     state: Callable[[int], ClusterState]
     #: A state that no property can tell from the one with this number.
     alike: Callable[[int], ClusterState]
@@ -100,13 +101,13 @@ def find_unsettled(
             held.add(at)
         elif not moves:
             settled.append(at)
-    numbers = before.keys() - leading_to(settled, before)
+    numbers = StateSet.of(before.keys() - leading_to(settled, before))
 
-    def leading(targets: Iterable[int]) -> set[int]:
-        return numbers & leading_to(targets, before)
+    def leading(targets: StateSet) -> StateSet:
+        return numbers & StateSet.of(leading_to(targets, before))
 
-    def failing(prop: Property, is_false: Callable[[ClusterState], bool]) -> set[int]:
-        return {at for at in numbers if is_false(states[at])}
+    def failing(prop: Property, is_false: Callable[[ClusterState], bool]) -> StateSet:
+        return StateSet.of(at for at in numbers if is_false(states[at]))
 
     def lost(goal: Goal, starts: Sequence[int]) -> Iterator[int]:
         beyond = BeyondBounds(goal)
@@ -117,7 +118,7 @@ def find_unsettled(
 
     state_at = states.__getitem__
     return Unsettled(
-        numbers, held & numbers, leading, failing, state_at, state_at, path, look, lost
+        numbers, StateSet.of(held) & numbers, leading, failing, state_at, state_at, path, look, lost
     )
 
 
@@ -151,12 +152,12 @@ def _judge(system: System, monitor: Monitor, graph: Unsettled) -> Livelock | Uns
 
 
 def _connected_livelock(
-    system: System, graph: Unsettled, restless: set[int]
+    system: System, graph: Unsettled, restless: StateSet
 ) -> Livelock | Unsought | None:
-    connected = {at for at in restless if system.undisturbed(graph.alike(at))}
+    connected = StateSet.of(at for at in restless if system.undisturbed(graph.alike(at)))
     if not connected:
         return None
-    run = graph.path(min(connected))
+    run = graph.path(connected.first())
     if not can_close(system, run[-1][1]):
         return Unsought(StopReason("epochs"))
     return Livelock(len(connected), close(system, run))
@@ -165,7 +166,7 @@ def _connected_livelock(
 class _Judgement:
     """That of one property."""
 
-    def __init__(self, goal: Goal, graph: Unsettled, restless: set[int]) -> None:
+    def __init__(self, goal: Goal, graph: Unsettled, restless: StateSet) -> None:
         self._goal = goal
         self._graph = graph
         self._restless = restless
@@ -191,7 +192,7 @@ class _Judgement:
         unsteady = graph.numbers - graph.leading_to(true_for_good)
         if endless := unsteady & self._restless:
             monitor.recoveries[name] = ProgressResult(stopped=StopReason("recurring"))
-            run = graph.path(min(endless & failing))
+            run = graph.path((endless & failing).first())
             lasso = close_through(self._goal.system, run, self._is_false)
             return Livelock(len(endless), lasso) if lasso else None
         if found := self._true_only_briefly(failing, unsteady):
@@ -203,12 +204,12 @@ class _Judgement:
     def _fails_in(self, state: ClusterState) -> bool:
         return self._goal.is_asked(state.world) and not self._goal.is_met_or_excused(state)
 
-    def _never_true(self, failing: set[int]) -> ProgressResult | None:
+    def _never_true(self, failing: StateSet) -> ProgressResult | None:
         graph = self._graph
         system = self._goal.system
         never_true = graph.numbers - graph.leading_to(graph.numbers - failing)
         if trapped := never_true & self._restless:
-            run = graph.path(min(trapped))
+            run = graph.path(trapped.first())
             if not can_close(system, run[-1][1]):
                 return ProgressResult(True, True, len(trapped), stopped=StopReason("epochs"))
             return ProgressResult(True, True, len(trapped), close(system, run))
@@ -216,7 +217,7 @@ class _Judgement:
             return ProgressResult(stopped=StopReason("held"))
         return self._first_suspect(never_true & graph.held, partial(graph.lost, self._goal))
 
-    def _true_only_briefly(self, failing: set[int], unsteady: set[int]) -> ProgressResult | None:
+    def _true_only_briefly(self, failing: StateSet, unsteady: StateSet) -> ProgressResult | None:
         graph = self._graph
         # The rest lead to a witness of `_never_true`.
         can_be_true = graph.leading_to(graph.numbers - failing)
@@ -225,21 +226,21 @@ class _Judgement:
         return found or self._first_unsteady(self._sample(failing - self._restless))
 
     def _first_suspect(
-        self, numbers: set[int], doubtful_among: Callable[[Sequence[int]], Iterable[int]]
+        self, numbers: StateSet, doubtful_among: Callable[[Sequence[int]], Iterable[int]]
     ) -> ProgressResult | None:
         """The first of these states that has no witness, and leads to no state with one.
 
         Args:
             doubtful_among: Leaves out the states for which a cheaper witness suffices.
         """
-        witnessed: list[int] = []
+        batch_size = 1
         while numbers:
             # Most steps lead to a later state. Each round costs a pass over the graph, so they grow.
-            batch = sorted(numbers, reverse=True)[: _GROWTH * len(witnessed) + 1]
+            batch = [*islice(numbers, batch_size)]
             if found := self._first_unsteady(doubtful_among(batch)):
                 return found
-            witnessed += batch
-            numbers = numbers - self._graph.leading_to(witnessed)
+            numbers -= self._graph.leading_to(StateSet.of(batch))
+            batch_size *= _GROWTH
         return None
 
     def _first_unsteady(self, numbers: Iterable[int]) -> ProgressResult | None:
@@ -258,10 +259,10 @@ class _Judgement:
             return ProgressResult(stopped=StopReason("bounds"))
         return ProgressResult(True, True, suspect=run, bounds=bounds)
 
-    def _sample(self, numbers: Collection[int]) -> Iterable[int]:
+    def _sample(self, numbers: StateSet) -> Iterable[int]:
         """The latest states that a property can tell apart, from each fault state in turn."""
         by_world: dict[World, dict[tuple[object, ...], int]] = defaultdict(dict)
-        for at in sorted(numbers, reverse=True)[:: len(numbers) // _SAMPLED_STATES + 1]:
+        for at in numbers.spaced(len(numbers) // _SAMPLED_STATES + 1):
             state = self._graph.alike(at)
             by_world[state.world].setdefault(state.locals, at)
         turns = zip_longest(*(each.values() for each in by_world.values()))

@@ -3,14 +3,14 @@
 States are expanded again. This takes 10 bytes per state and 8 per stored edge.
 """
 
-from collections.abc import Callable, Iterable
+from collections.abc import Callable
 from contextlib import suppress
 from functools import partial
-from itertools import compress
 
 from splitbrain.errors import ModelError
 from splitbrain.search.livelock import Unsought
 from splitbrain.search.settling import Unsettled, find_unsettled, within_limits
+from splitbrain.search.state_sets import StateSet
 from splitbrain.semantics.state import ClusterState
 from splitbrain.spec.properties import Property
 from splitbrain.table.kernels import escapes
@@ -37,11 +37,11 @@ def unsettled_states(search: TableSearch) -> Unsettled | Unsought:
 def _find_compiled(search: TableSearch) -> Unsettled:
     workspace = search.workspace
     marks = _escapes(search)
-    numbers = _marked(marks.free, 0)
+    numbers = StateSet.marked(bytes(marks.free.flat), 0)
     alike = _representatives(workspace)
     return Unsettled(
         numbers,
-        numbers and numbers & _marked(marks.held, 1),
+        numbers & StateSet.marked(bytes(marks.held.flat)),
         partial(_leading_to, marks, numbers),
         partial(_failing, workspace, marks.free, alike),
         partial(_state, workspace),
@@ -97,45 +97,36 @@ def _expansion_of(search: TableSearch) -> ChunkExpansion:
     return expansion
 
 
-def _marked(marks: Block, mark: int) -> set[int]:
-    """The numbers of the states with this mark."""
-    found = bytes(marks.flat)
-    if mark not in found:
-        return set()
-    is_marked = found.translate(bytes(each == mark for each in range(256)))
-    return set(compress(range(len(found)), is_marked))
-
-
 def _failing(
     workspace: Workspace,
     free: Block,
     alike: Callable[[int], ClusterState],
     prop: Property,
     is_false: Callable[[ClusterState], bool],
-) -> set[int]:
+) -> StateSet:
     """See `Unsettled`."""
     marks = Block("int8", len(free))
     escapes.mark_failing(
         workspace.tables.storage.arrays, workspace.workers[0].scratch, workspace.store.rows, free,
         workspace.evaluation.bit_of(prop), int(prop.healed), marks,
     )  # fmt: skip
-    false = _marked(marks, escapes.FALSE)
-    unknown = _marked(marks, escapes.UNKNOWN)
+    false = StateSet.marked(bytes(marks.flat), escapes.FALSE)
+    unknown = StateSet.marked(bytes(marks.flat), escapes.UNKNOWN)
     if prop.excuse and workspace.system.environment.budget.failed_disks:
         # The tables lack the exemptions for failed disks.
-        false, unknown = set(), false | unknown
-    return false | {at for at in unknown if is_false(alike(at))}
+        false, unknown = StateSet(), false | unknown
+    return false | StateSet.of(at for at in unknown if is_false(alike(at)))
 
 
-def _leading_to(marks: escapes.Escapes, numbers: set[int], targets: Iterable[int]) -> set[int]:
+def _leading_to(marks: escapes.Escapes, numbers: StateSet, targets: StateSet) -> StateSet:
     """See `Unsettled`. The links include every step between unsettled states."""
+    if not targets:
+        return targets
     size = len(marks.free)
-    free = Block("int8", size)
-    marks.free.copy_to(free)
-    for at in targets:
-        free.flat[at] = 1
-    escapes.spread_escapes(marks.replace(free=free), Block("int32", size))
-    return numbers - _marked(free, 0)
+    reached = Block("int8", size)
+    reached.flat.cast("B")[:] = targets.marks(size)
+    escapes.spread_escapes(marks.replace(free=reached), Block("int32", size))
+    return numbers & StateSet.marked(bytes(reached.flat))
 
 
 def _state(workspace: Workspace, at: int) -> ClusterState:
