@@ -18,7 +18,7 @@ from splitbrain.table.kernels import evaluate as look
 from splitbrain.table.kernels import fair_cycles as k
 from splitbrain.table.native.buffer import Block
 from splitbrain.table.search.bfs import TableBreadthFirst
-from splitbrain.table.search.indexed import SPAN, IndexedStates
+from splitbrain.table.search.indexed import SPAN, IndexedStates, resolve_misses
 
 #: Edges are numbered in 32 bits.
 MOST_EDGES = 2**31 - 1
@@ -177,7 +177,7 @@ class CycleSearch(IndexedStates):
             if answer == k.CROWDED and not self._grow():
                 return False
             try:
-                self._resolve()
+                resolve_misses(self._workspace)
             except CallError:
                 # The model fails beyond a limit, or in a state that the search did not expand.
                 worker.clear()
