@@ -27,7 +27,7 @@ ROUNDS = 3
 SYSTEMS = (
     "bully --nodes 5",
     "paxos --nodes 5",
-    "multi-paxos --nodes 5",
+    "multi-paxos --nodes 5 --property agreement",
     "raft --nodes 5",
     "two-phase-commit --nodes 5",
     "zab --nodes 5",
