@@ -8,7 +8,7 @@ from splitbrain.loading.transfer import MARK
 from tests.support.cli_samples import write_model
 
 #: Only `leads` changes. No evaluation needs to read `voted`.
-QUESTION = "all(n.leads or n.term == 1 or n.voted for n in nodes if n.id and not n.follows)"
+QUESTION = "all(n.leads or n.term == 1 or n.voted for n in nodes if n.id.number and not n.follows)"
 COMPLETE = "read by invariant, but never changed in this scope: "
 PARTIAL = "read by invariant, but never changed in the part of this scope that was searched: "
 OWN_VIEW = (

@@ -43,6 +43,14 @@ def always_deferring(monkeypatch):
     monkeypatch.setattr("splitbrain.search.deferred.explorer.TRIAL_STATES", 10**9)
 
 
+@pytest.fixture(autouse=True)
+def walks_in_python(monkeypatch):
+    """A compiled walk beyond the limits evaluates all properties, which would record its states."""
+    monkeypatch.setattr(
+        "splitbrain.table.search.livelock.lost_states", lambda workspace, goal, states: states.flat
+    )
+
+
 class Outcome(NamedTuple):
     verdicts: dict
     livelock: bool
