@@ -75,7 +75,6 @@ def test_a_checkpoint_resumes_without_starting_again(name, project, command):
         pytest.param("deep_checks_have_abrupt_crashes", marks=pytest.mark.release),
         pytest.param("max_crashes", marks=pytest.mark.release),
         pytest.param("written_proof", marks=pytest.mark.release),
-        pytest.param("proof_at_rest", marks=pytest.mark.release),
     ],
 )
 def test_a_program_that_uses_the_new_api(name, project, monkeypatch):

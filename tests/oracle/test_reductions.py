@@ -15,6 +15,7 @@ from splitbrain.checks.check import check
 from splitbrain.checks.plan import Plan, change_environment
 from splitbrain.loading.registry import Model
 from splitbrain.search.api import Limits
+from splitbrain.search.recovery import BeyondBounds
 from splitbrain.search.request import REDUCTIONS, SearchRequest
 from tests.oracle.quorum_models import QuorumModel
 from tests.oracle.random_models import (
@@ -46,9 +47,15 @@ def always_deferring(monkeypatch):
 @pytest.fixture(autouse=True)
 def walks_in_python(monkeypatch):
     """A compiled walk beyond the limits evaluates all properties, which would record its states."""
-    monkeypatch.setattr(
-        "splitbrain.table.search.livelock.lost_states", lambda workspace, goal, states: states.flat
-    )
+
+    def lost_states(workspace, goal, states):
+        beyond = BeyondBounds(goal)
+        rows = workspace.store.rows
+        return (
+            at for at in states.flat if not beyond.reaches(workspace.tables.decode(rows.row(at)))
+        )
+
+    monkeypatch.setattr("splitbrain.table.search.livelock.lost_states", lost_states)
 
 
 class Outcome(NamedTuple):
