@@ -80,6 +80,12 @@ def test_command(release, old, project, command, monkeypatch, request):
         # A corrected result: two contenders did not show that the job deletes its successor's lock.
         pause = next(row for row in json.loads(command.out)["faults"] if row["fault"] == "pause")
         assert (exit_code, pause["cells"]["exclusive"]["grade"]) == (12, "bug")
+    elif old["command"].startswith("check progress.py:NeedsMajority --deep"):
+        # A corrected result: the goals declare no `holds=`, so they are required without a majority.
+        assert exit_code == 12
+    elif "--proof ends_ready.proof" in old["command"]:
+        # A corrected result: the file opens, but it shows nothing of the runs that never settle.
+        assert (exit_code, json.loads(output)["obligations"]) == (20, 1)
     elif "--findings" in words:
         assert exit_code in (0, 12, 13), output
         folder = words[words.index("--findings") + 1]
