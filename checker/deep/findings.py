@@ -4,7 +4,7 @@ import attrs
 
 from splitbrain.checks.report import Report, Result
 from splitbrain.deep.faults import FAULTS, total
-from splitbrain.deep.space import BUDGETS, Changes, Space, TrialScope
+from splitbrain.deep.space import BUDGETS, Space, TrialScope
 from splitbrain.deep.trials import Trial
 from splitbrain.deep.variations import is_lowered
 from splitbrain.search.failure import NO_FAILURE
@@ -92,14 +92,6 @@ class DeepFinding:
         """A sort key. Failures precede doubts and known limits, and safety precedes progress."""
         prop = self.result.property
         return bool(self.limit), bool(self.doubt), asks_for_progress(prop), prop.is_progress
-
-    def needed_bounds(self, space: Space) -> Changes:
-        """The parameters of the scope, except for the bounds that only make the search smaller."""
-        return tuple(
-            (name, value)
-            for name, value in self.scope.parameters
-            if self.needs_lower_bounds or not is_lowered(space, name, value)
-        )
 
     def recurs_in(self, space: Space, scope: TrialScope) -> bool:
         """Whether a scope has the sizes of this finding's scope, and at least its faults and rules."""

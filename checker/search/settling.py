@@ -182,7 +182,8 @@ class _Judgement:
         if not failing:
             monitor.judged.add(name)
             return None
-        if found := self._never_true(failing):
+        never_true = graph.numbers - graph.leading_to(graph.numbers - failing)
+        if found := self._never_true(never_true):
             monitor.recoveries[name] = found
             return None
         if name not in monitor.non_vacuous:
@@ -195,7 +196,9 @@ class _Judgement:
             run = graph.path((endless & failing).first())
             lasso = close_through(self._goal.system, run, self._is_false)
             return Livelock(len(endless), lasso) if lasso else None
-        if found := self._true_only_briefly(failing, unsteady):
+        # The rest lead to a witness of `_never_true`.
+        cycling = unsteady - graph.leading_to(never_true)
+        if found := self._true_only_briefly(failing, cycling):
             monitor.recoveries[name] = found
         else:
             monitor.judged.add(name)
@@ -204,10 +207,9 @@ class _Judgement:
     def _fails_in(self, state: ClusterState) -> bool:
         return self._goal.is_asked(state.world) and not self._goal.is_met_or_excused(state)
 
-    def _never_true(self, failing: StateSet) -> ProgressResult | None:
+    def _never_true(self, never_true: StateSet) -> ProgressResult | None:
         graph = self._graph
         system = self._goal.system
-        never_true = graph.numbers - graph.leading_to(graph.numbers - failing)
         if trapped := never_true & self._restless:
             run = graph.path(trapped.first())
             if not can_close(system, run[-1][1]):
@@ -217,12 +219,8 @@ class _Judgement:
             return ProgressResult(stopped=StopReason("held"))
         return self._first_suspect(never_true & graph.held, partial(graph.lost, self._goal))
 
-    def _true_only_briefly(self, failing: StateSet, unsteady: StateSet) -> ProgressResult | None:
-        graph = self._graph
-        # The rest lead to a witness of `_never_true`.
-        can_be_true = graph.leading_to(graph.numbers - failing)
-        cycling = unsteady - graph.leading_to(graph.numbers - can_be_true)
-        found = self._first_suspect(cycling & graph.held, iter)
+    def _true_only_briefly(self, failing: StateSet, cycling: StateSet) -> ProgressResult | None:
+        found = self._first_suspect(cycling & self._graph.held, iter)
         return found or self._first_unsteady(self._sample(failing - self._restless))
 
     def _first_suspect(
