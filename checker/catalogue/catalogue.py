@@ -17,7 +17,7 @@ from splitbrain.checks.planner import named_reductions
 from splitbrain.errors import SplitbrainError, UsageError, did_you_mean
 from splitbrain.loading.entry_points import kebab
 from splitbrain.loading.registry import Model
-from splitbrain.search.request import SearchRequest
+from splitbrain.search.request import DEAD_MESSAGES, DEFERRED_REPLIES, SYMMETRY, SearchRequest
 from splitbrain.traces.versions import version_problem
 
 #: The format version. A catalogue without a `version` key has version 1.
@@ -29,6 +29,8 @@ KINDS = {
     "documented-limit": "behaviour that the design accepts or excludes by assumption",
     "textbook-mutation": "a rule broken on purpose, with no known incident",
 }
+#: Those of a scope with `reduce`, on which its stored counts depend.
+_COUNTED_REDUCTIONS = frozenset({SYMMETRY, DEAD_MESSAGES, DEFERRED_REPLIES})
 #: Ids in shipped catalogues that mean nothing outside this project.
 _INTERNAL_ID = re.compile(r"(2PC|BUL|E|ES|K|MPX|PAX|RAFT|RC|RS)-\d.*|[a-z0-9-]+")
 
@@ -291,7 +293,8 @@ def plan_of_scope(model: Model, scope: Scope) -> Plan:
         SearchRequest(
             symmetry=scope.symmetry,
             until="explored",
-            reduce=named_reductions(scope.reduce),
+            reduce=_COUNTED_REDUCTIONS if scope.reduce else frozenset(),
+            finds_symmetry=False,
             trusts_catalogue=False,
         ),
     )

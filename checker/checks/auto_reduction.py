@@ -6,13 +6,15 @@ whereas the number of calls to the model also depends on the table cache. A fixe
 shows what removing dead messages would gain.
 """
 
-from collections.abc import Mapping, Sequence
-from functools import cache
+from collections.abc import Callable, Mapping, Sequence
+from functools import cache, partial
 from math import factorial, inf, prod
+from typing import NamedTuple
 
 import attrs
 
 from splitbrain.checks.gain import dead_message_gain
+from splitbrain.checks.likeness import Groups, candidate_groups
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.planner import PlannedSearch, plan_searches
 from splitbrain.checks.tally import Tally
@@ -51,35 +53,51 @@ def with_reductions(plan: Plan) -> Plan:
     return plan.searched(reduce=plan.request.reduce_when_large, reduce_when_large=frozenset())
 
 
+class _Prospect(NamedTuple):
+    """What beginning again with reductions would bring."""
+
+    #: The states from which that is worth it; infinite if some property gets no further reduction.
+    min_states: float
+    can_reduce: bool
+    removes_messages: bool
+    #: Those of a symmetry that would apply to all properties.
+    renamings: int
+    needs_only_symmetry: bool
+
+
 class SizeTest:
     """Tests the size of one plain search."""
 
     def __init__(
-        self, plan: Plan, search: PlannedSearch, unusable: Mapping[str, str], tally: Tally
+        self,
+        plan: Plan,
+        search: PlannedSearch,
+        unusable: Mapping[str, str],
+        tally: Tally,
+        find_groups: Callable[[], Groups],
     ) -> None:
-        """unusable: the reductions that the check has given up."""
+        """
+        Args:
+            unusable: The reductions that the check has given up.
+            find_groups: It takes time, so it is called only once its result can matter.
+        """
         self._tally = tally
         self._deep_work = plan.request.limits.work if plan.request.is_deep else None
         self._parts = cache(tally.count_parts)
         reduced = attrs.evolve(with_reductions(plan), properties=search.properties)
-        try:
-            searches = plan_searches(reduced, unusable=unusable).searches
-            renamings = prod(factorial(len(group)) for group in plan.protocol.symmetric())
-        except Exception:
-            # The planner refuses real code, and a plain check does not need a valid `symmetric()`.
-            searches = [search]
-            renamings = 1
-        further = [each.reductions - search.reductions for each in searches]
-        # The least reduced search determines the duration of the check.
-        self._min_states = max(_min_states(reductions, renamings) for reductions in further)
-        #: Whether beginning again would apply a further reduction to some property.
-        self.can_reduce = any(further)
-        self._removes_messages = all(DEAD_MESSAGES in reductions for reductions in further)
-        self._renamings = renamings if all(SYMMETRY in reductions for reductions in further) else 1
+        prospect = partial(_prospect, reduced, search, unusable)
+        self._best_prospect = prospect(candidate_groups(plan))
+        self._prospect = cache(lambda: prospect(find_groups()))
         self._sampling_system = cache(search.narrow(plan).system)
         self._sampled_at_states = 0
+        self._gain = 1.0
         #: Whether the search should memoise all its calls, because another will soon repeat them.
-        self.expects_reuse = further == [{SYMMETRY}] and renamings >= MANY_RENAMINGS
+        self.expects_reuse = prospect(()).needs_only_symmetry
+
+    @property
+    def can_reduce(self) -> bool:
+        """Whether beginning again would apply a further reduction to some property."""
+        return self._prospect().can_reduce
 
     def is_large(self, totals: Sequence[int]) -> bool:
         """Whether to end the search.
@@ -87,15 +105,23 @@ class SizeTest:
         Args:
             totals: Its number of states after each level.
         """
+        if is_near_end(totals):
+            return False
+        return self._is_worth(self._best_prospect, totals) and self._is_worth(
+            self._prospect(), totals
+        )
+
+    def _is_worth(self, prospect: _Prospect, totals: Sequence[int]) -> bool:
         states = totals[-1]
-        if self._min_states == inf or is_in_tail(totals) or projected(totals) < MIN_GROWTH * states:
+        min_states = prospect.min_states
+        if min_states == inf:
             return False
         if self._would_be_cut_off(states):
             return True
         counted = max((count for count in COUNTED_STATES if count <= states), default=0)
-        if states >= self._min_states or PART_COST * self._parts(counted) >= self._min_states:
+        if states >= min_states or PART_COST * self._parts(counted) >= min_states:
             return True
-        return projected(totals) >= STATES_WORTH_PASSES and self._has_large_gain(states)
+        return projected(totals) >= STATES_WORTH_PASSES and self._has_large_gain(prospect, states)
 
     def _would_be_cut_off(self, states: int) -> bool:
         """Whether the states, which reductions can shrink, are using up the work of a deep check."""
@@ -104,19 +130,47 @@ class SizeTest:
             return False
         return states / STATES_PER_UNIT >= STATES_SHARE * spent
 
-    def _has_large_gain(self, states: int) -> bool:
+    def _has_large_gain(self, prospect: _Prospect, states: int) -> bool:
         """Whether dead messages make the reductions as strong as the symmetry of many nodes."""
         state_at = self._tally.counts.state_at
-        is_due = states >= max(STATES_BEFORE_SAMPLE, 2 * self._sampled_at_states)
-        if not (is_due and self._removes_messages and state_at):
+        if states < STATES_BEFORE_SAMPLE or not (prospect.removes_messages and state_at):
             return False
-        self._sampled_at_states = states
-        try:
-            gain = dead_message_gain(self._sampling_system(), state_at, states)
-        except ModelError:
-            # If a run has that call, the search reports it with a trace.
-            return False
-        return gain * self._renamings >= MANY_RENAMINGS
+        if states >= 2 * self._sampled_at_states:
+            self._sampled_at_states = states
+            try:
+                self._gain = dead_message_gain(self._sampling_system(), state_at, states)
+            except ModelError:
+                # If a run has that call, the search reports it with a trace.
+                self._gain = 0.0
+        is_fresh = states == self._sampled_at_states
+        return is_fresh and self._gain * prospect.renamings >= MANY_RENAMINGS
+
+
+def is_near_end(totals: Sequence[int]) -> bool:
+    """Whether a search with these totals after its levels should go on as it is."""
+    return is_in_tail(totals) or projected(totals) < MIN_GROWTH * totals[-1]
+
+
+def _prospect(
+    reduced: Plan, search: PlannedSearch, unusable: Mapping[str, str], found_groups: Groups
+) -> _Prospect:
+    reduced = attrs.evolve(reduced, found_groups=found_groups)
+    try:
+        searches = plan_searches(reduced, unusable=unusable).searches
+        renamings = prod(factorial(len(group)) for group in reduced.groups)
+    except Exception:
+        # The planner refuses real code, and a plain check does not need a valid `symmetric()`.
+        searches = [search]
+        renamings = 1
+    further = [each.reductions - search.reductions for each in searches]
+    return _Prospect(
+        # The least reduced search determines the duration of the check.
+        min_states=max(_min_states(reductions, renamings) for reductions in further),
+        can_reduce=any(further),
+        removes_messages=all(DEAD_MESSAGES in reductions for reductions in further),
+        renamings=renamings if all(SYMMETRY in reductions for reductions in further) else 1,
+        needs_only_symmetry=further == [{SYMMETRY}] and renamings >= MANY_RENAMINGS,
+    )
 
 
 def _min_states(reductions: frozenset[str], renamings: int) -> float:

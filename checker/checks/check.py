@@ -1,10 +1,11 @@
 """Runs the searches of a check, and gives a verdict for each property."""
 
 import gc
-from collections.abc import Set
+from collections.abc import Callable, Mapping, Sequence, Set
 from contextlib import ExitStack
-from functools import partial
+from functools import cache, partial
 from time import monotonic
+from typing import NamedTuple
 
 import attrs
 
@@ -22,8 +23,9 @@ from splitbrain.checks.engines import SearchResult
 from splitbrain.checks.field_inference import FieldInference, review_guess
 from splitbrain.checks.field_watch import record_unchanged_fields
 from splitbrain.checks.hunts.unevaluated import unevaluated
+from splitbrain.checks.likeness import GroupTest, find_groups, find_groups_in_time
 from splitbrain.checks.plan import Plan
-from splitbrain.checks.planner import PlannedSearch, SearchSchedule, kind_of, plan_searches
+from splitbrain.checks.planner import PlannedSearch, kind_of, may_try_set_network, plan_searches
 from splitbrain.checks.refining import with_refinements
 from splitbrain.checks.report import (
     EXIT,
@@ -38,6 +40,7 @@ from splitbrain.checks.report import (
 from splitbrain.checks.shortcuts import Shortcuts
 from splitbrain.checks.tally import Tally
 from splitbrain.checks.task import Task
+from splitbrain.checks.turns import Turns
 from splitbrain.checks.verdicts import results_of
 from splitbrain.errors import NotApplicableError, SplitbrainError, UnsoundError
 from splitbrain.host.undo import restoring
@@ -46,7 +49,7 @@ from splitbrain.search.determinism import ask_again
 from splitbrain.search.hunt.modes import EPISODES_ONLY, HUNT_IN_MODEL, Mode
 from splitbrain.search.monitor import Verdict
 from splitbrain.search.portfolio import Scouts
-from splitbrain.search.request import EPOCH_SHIFT, SYMMETRY
+from splitbrain.search.request import EPOCH_SHIFT, SET_NETWORK, SYMMETRY
 from splitbrain.search.scout import Helpers, Scout
 from splitbrain.search.shift_symmetry import verify_shifts
 from splitbrain.search.symmetry import Symmetry
@@ -80,12 +83,16 @@ def check(plan: Plan, progress: Progress | None = None, begun: float | None = No
 
 
 def _run_searches(plan: Plan, progress: Progress | None, begun: float | None = None) -> Report:
-    schedule = plan_searches(plan)
+    # The planner refuses options before anything is built.
+    plan_searches(plan)
     begun = monotonic() if begun is None else begun
     # A build does not count against the time limit.
     begun += plan.subject.prepare(since=begun)
+    if plan.request.symmetry or SYMMETRY in plan.request.reduce:
+        plan = attrs.evolve(plan, found_groups=find_groups_in_time(plan, begun))
     with ExitStack() as stack:
-        return _Searches(plan, schedule, _scouts(stack, plan), progress, begun).run()
+        context = _Context(_scouts(stack, plan), Tally(), progress, begun)
+        return _Searches(plan, context).run()
 
 
 def _scouts(stack: ExitStack, plan: Plan) -> Scouts:
@@ -110,22 +117,40 @@ def _start_helpers(stack: ExitStack, plan: Plan, mode: Mode) -> Helpers:
     return ScoutWorkers(stack, plan, mode)
 
 
+class _Context(NamedTuple):
+    """What the searches of a check share."""
+
+    scouts: Scouts | None
+    tally: Tally
+    progress: Progress | None
+    begun: float
+
+
 class _Searches:
     """Runs the searches of a check, and plans the rest again if one must change its reductions."""
 
     def __init__(
         self,
         plan: Plan,
-        schedule: SearchSchedule,
-        scouts: Scouts,
-        progress: Progress | None,
-        begun: float,
+        context: _Context,
+        unusable: Mapping[str, str] | None = None,
+        is_over: Callable[[Sequence[int]], bool] | None = None,
     ) -> None:
+        """
+        Args:
+            unusable: The reductions that the check has given up.
+            is_over: For an attempt on a set network; see `Turns.ends_attempt`.
+        """
         self._plan = plan
-        self._scouts = scouts
-        self._tally = Tally()
-        self._progress = progress
-        self._begun = begun
+        self._context = context
+        self._tally = context.tally
+        self._is_over = is_over
+        #: None once an attempt on a set network has ended by itself.
+        self._turns: Turns | None = Turns(self._tally)
+        self._find_groups = cache(lambda: plan.found_groups or find_groups(plan))
+        #: Those of the searches whose results were discarded.
+        self._lost_seconds = Seconds()
+        schedule = plan_searches(plan, unusable=unusable)
         self._waiting = schedule.searches
         self._dropped = schedule.dropped
         self._undecidable = schedule.undecidable
@@ -157,6 +182,9 @@ class _Searches:
                 self._incomplete_fields |= error.incomplete
                 continue
             except Exception as error:
+                if self._plan.found_groups and _may_refute_symmetry(search, error):
+                    self._drop_found_groups()
+                    continue
                 blamed = self._blamed_reductions(search, error)
                 if not blamed:
                     raise
@@ -164,9 +192,15 @@ class _Searches:
                 self._replan()
                 continue
             self._tally.has_lacked_memory |= _lacks_memory(report)
-            if report.exploration.stopped == StopReason("large"):
+            is_large = report.exploration.stopped == StopReason("large")
+            if is_large and size_test:
                 self._begin_reducing(search, report)
-            elif size_test and size_test.can_reduce and _needs_more_memory(report):
+            elif is_large and not self._is_over:
+                self._lost_seconds += report.seconds
+                # Its system holds the memoised calls, which count against the memory limit.
+                del report
+                self._try_set_network()
+            elif size_test and _needs_more_memory(report) and size_test.can_reduce:
                 # The memoised calls of its system may be what has filled the memory.
                 report = attrs.evolve(report, system=report.plan.system())
                 self._begin_reducing(search, report)
@@ -180,26 +214,81 @@ class _Searches:
                 again = tuple(prop for prop in planned.properties if prop in left_open)
                 self._schedule([planned._replace(properties=again), *later])
         report = merged(self._plan, self._reports, self._dropped, self._undecidable)
-        report = attrs.evolve(report, tally=self._tally)
+        report = attrs.evolve(
+            report, tally=self._tally, seconds=report.seconds + self._lost_seconds
+        )
         return report.after_plain_search(self._outgrown) if self._outgrown else report
 
     def _size_test(self, search: PlannedSearch) -> SizeTest | None:
         if self._plan.request.reduce_when_large and search.properties:
-            return SizeTest(self._plan, search, self._dropped, self._tally)
+            return SizeTest(self._plan, search, self._dropped, self._tally, self._find_groups)
         return None
+
+    def _may_take_turns(self, search: PlannedSearch) -> bool:
+        request = self._plan.request
+        # A limit on work is meant for one search.
+        is_wanted = SET_NETWORK in request.reduce and request.limits.work is None
+        return is_wanted and may_try_set_network(self._plan, search)
+
+    def _try_set_network(self) -> None:
+        """Give an attempt its turn. The properties that it leaves open return to their own search."""
+        # Imported late, because only a large search needs it.
+        from splitbrain.checks.set_attempt import SetAttempt
+
+        assert self._turns
+        own = attrs.evolve(self._plan, properties=self._waiting[0].properties)
+        own = own.searched(reduce=own.request.reduce - {SET_NETWORK})
+        attempt = SetAttempt(own)
+        gc.collect()
+        try:
+            report = _Searches(
+                attempt.plan, self._context, self._dropped, self._turns.ends_attempt
+            ).run()
+            # A hunt looks for no precondition.
+            context = self._context._replace(scouts=None)
+            kept = attempt.conclude(
+                report, lambda plan: _Searches(plan, context, self._dropped).run()
+            )
+        except SplitbrainError:
+            # It has called the model with duplicates. A real error recurs without them.
+            self._turns = None
+            return
+        if report.exploration.stopped != StopReason("large"):
+            self._turns = None
+        if kept:
+            self._reports.append(kept)
+            self._schedule(self._waiting)
+        else:
+            self._lost_seconds += report.seconds
+        del report
+        gc.collect()
+
+    def _drop_found_groups(self) -> None:
+        """Go on without a symmetry that the model has not declared. That is no error."""
+        self._plan = attrs.evolve(self._plan, found_groups=()).searched(
+            symmetry=False, finds_symmetry=False
+        )
+        self._find_groups = tuple
+        self._outgrown = self._outgrown and attrs.evolve(self._outgrown, system=self._plan.system())
+        self._replan()
 
     def _run_search(self, search: PlannedSearch, size_test: SizeTest | None) -> Report:
         plan = search.narrow(self._plan)
         self._tally.begin_pass()
-        task = _task(plan, self._system_for(plan, search), search, self._tally, self._begun)
+        task = _task(plan, self._system_for(plan, search), search, self._tally, self._context.begun)
         task = task._replace(
-            scouts=self._scouts,
-            progress=self._progress and self._report_progress,
+            scouts=self._context.scouts,
+            progress=self._context.progress and self._report_progress,
+            is_large=self._is_over,
             may_drop_symmetry=not self._plan.request.symmetry,
         )
         if size_test:
             task.system.model_cache.keeps_calls = size_test.expects_reuse
             task = task._replace(is_large=size_test.is_large)
+        elif self._turns and self._may_take_turns(search):
+            task = task._replace(is_large=partial(self._turns.ends_ordinary, task.symmetry))
+        if plan.found_groups and plan.request.symmetry:
+            task = task._replace(test_groups=GroupTest(plan, self._tally))
         task = prepare_second_copies(plan, task)
         merged_views = task.system.merged_views
         merged_views.incomplete.update(self._incomplete_fields)
@@ -216,10 +305,10 @@ class _Searches:
             task.system.assume_fields({})
 
     def _report_progress(self, counts: Counts) -> None:
-        assert self._progress
+        assert self._context.progress
         counts.earlier = self._tally.earlier_states
         counts.violated |= any(report.verdict is Verdict.VIOLATED for report in self._reports)
-        self._progress(counts)
+        self._context.progress(counts)
 
     def _system_for(self, plan: Plan, search: PlannedSearch) -> System:
         """A new system, or that of the plain search with its memoised calls."""
@@ -245,7 +334,7 @@ class _Searches:
     def _begin_reducing(self, search: PlannedSearch, report: Report) -> None:
         self._outgrown = report
         self._automatic = self._plan.request.reduce_when_large - search.reductions
-        self._plan = with_reductions(self._plan)
+        self._plan = attrs.evolve(with_reductions(self._plan), found_groups=self._find_groups())
         if report.verdict is Verdict.VIOLATED:
             # A reduced search might find only longer counterexamples, or none within the limits.
             self._reports.append(report.only_violations())
@@ -263,6 +352,12 @@ class _Searches:
         for search in searches:
             if rest := tuple(prop for prop in search.properties if prop not in done):
                 self._waiting.append(search._replace(properties=rest))
+
+
+def _may_refute_symmetry(search: PlannedSearch, error: Exception) -> bool:
+    """An asymmetric model can cause any error. One with another cause recurs without the symmetry."""
+    is_another = isinstance(error, NotApplicableError) and error.reduction != SYMMETRY
+    return SYMMETRY in search.reductions and not is_another
 
 
 def _lacks_memory(report: Report) -> bool:
@@ -283,8 +378,8 @@ def _ends_check(report: Report) -> bool:
     """Whether the remaining searches are skipped."""
     violated = report.plan.request.until == "violated" and report.verdict is Verdict.VIOLATED
     exploration = report.exploration
-    is_paused = exploration.stopped == StopReason("paused")
-    return violated or is_paused or exploration.halted or exploration.failure is not None
+    gives_way = exploration.stopped in (StopReason("paused"), StopReason("large"))
+    return violated or gives_way or exploration.halted or exploration.failure is not None
 
 
 def _task(plan: Plan, system: System, search: PlannedSearch, tally: Tally, begun: float) -> Task:
@@ -297,6 +392,9 @@ def _task(plan: Plan, system: System, search: PlannedSearch, tally: Tally, begun
     if plan.continues_a_run:
         # That run may have left a partition or a pause, which episodes do not know.
         request = attrs.evolve(request, episodes="never")
+    symmetry = None
+    if request.symmetry or spread:
+        symmetry = Symmetry(system, request.symmetry, plan.found_groups)
     return Task(
         system,
         plan.properties,
@@ -304,7 +402,7 @@ def _task(plan: Plan, system: System, search: PlannedSearch, tally: Tally, begun
         Watchdog(request.limits.seconds, request.limits.memory, begun),
         tally,
         reductions=search.reductions,
-        symmetry=Symmetry(system, request.symmetry) if request.symmetry or spread else None,
+        symmetry=symmetry,
         coverage=(*system.event_names.of_handlers.values(), *allowed_faults(system)),
         unsaved=[] if request.cache and request.loaded_at is not None else None,
     )

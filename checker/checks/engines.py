@@ -129,12 +129,18 @@ def after_level(task: Task, companion: Companion | None, state_cost: int = 1) ->
     work_test = task.work_test(state_cost)
 
     def find_end(distinct: int) -> StopReason | None:
-        totals.append(distinct)
+        totals.append(state_cost * distinct)
         spent = work_test(distinct) if work_test else None
         if companion and (stopped := companion.find_end(distinct)):
             return stopped
+        if task.test_groups:
+            task.test_groups(distinct)
         if not spent and task.is_large and task.is_large(totals):
             return None if companion and companion.needs_more_levels() else StopReason("large")
+        # A finding of the hunt will soon end the search.
+        is_ending = spent or (companion and companion.has_enough)
+        if not is_ending and task.is_refuted and task.is_refuted(distinct):
+            return StopReason("refuted")
         if companion and (stopped := companion.search_by_episodes()):
             return stopped
         return spent

@@ -1,46 +1,62 @@
-"""Estimates from a sample how many stored states differ only in dead messages.
+"""Estimates from a sample how many stored states differ only in their messages.
 
-The estimate only decides when reductions begin, so no verdict depends on it.
+The estimates only choose among searches, so no verdict depends on them.
 """
 
 from collections import Counter
-from collections.abc import Callable
+from collections.abc import Callable, Hashable
+from functools import partial
 from math import comb, isqrt
 from random import Random
-from typing import Any
 
+import attrs
+
+from splitbrain.search.symmetry import Symmetry
 from splitbrain.semantics.state import ClusterState
 from splitbrain.semantics.system import System
 
 #: The sample has about this many pairs for each stored state. A gain of 25 then gives 24 equal pairs.
 PAIRS_PER_STATE = 1
+#: See `Counts.state_at`.
+StateAt = Callable[[float], ClusterState]
 
 
-def dead_message_gain(
-    system: System, state_at: Callable[[float], ClusterState], states: int
-) -> float:
-    """The mean number of states that become one with a stored state, including itself.
-
-    A message counts as dead if its receiver ignores it now. If each state has `gain - 1` equivalent
-    ones, a random pair is equivalent with the probability `(gain - 1) / (states - 1)`.
+def dead_message_gain(system: System, state_at: StateAt, states: int) -> float:
+    """The gain from removing the messages that their receivers ignore now.
 
     Args:
         system: Not that of the search, whose calls are verified.
-        state_at: See `Counts.state_at`.
-        states: The number of stored states.
+    """
+    return _gain(partial(_without_ignored, system), state_at, states)
+
+
+def message_gain(symmetry: Symmetry | None, state_at: StateAt, states: int) -> float:
+    """The gain from removing all messages, in a search with this symmetry."""
+
+    def key(state: ClusterState) -> Hashable:
+        vector = attrs.evolve(state, flight=())
+        return symmetry.key(vector) if symmetry else vector
+
+    return _gain(key, state_at, states)
+
+
+def _gain(key: Callable[[ClusterState], Hashable], state_at: StateAt, states: int) -> float:
+    """The mean number of states that have the key of a stored state, including itself.
+
+    If each state has `gain - 1` equivalent ones, a random pair is equivalent with the probability
+    `(gain - 1) / (states - 1)`.
     """
     size = min(states, isqrt(2 * PAIRS_PER_STATE * states))
     if size < 2:
         return 1.0
     # In ascending order, because cached tables recreate their objects in that order.
     indices = sorted(Random(0).sample(range(states), size))
-    sample = (state_at((index + 0.5) / states) for index in indices)
-    classes = Counter(_without_ignored(system, state) for state in sample)
+    classes = Counter(key(state_at((index + 0.5) / states)) for index in indices)
     equivalent_pairs = sum(comb(count, 2) for count in classes.values())
     return 1 + (states - 1) * equivalent_pairs / comb(size, 2)
 
 
-def _without_ignored(system: System, state: ClusterState) -> tuple[Any, ...]:
+def _without_ignored(system: System, state: ClusterState) -> Hashable:
     model = system.model_cache
     receivers = dict(zip(system.ids, map(model.value, state.locals), strict=True))
     live = [

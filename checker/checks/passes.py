@@ -8,15 +8,19 @@ from typing import NamedTuple
 import attrs
 
 from splitbrain.checks.engines import SearchResult, after_level, search
+from splitbrain.checks.pass_schedule import PassSchedule
 from splitbrain.checks.task import Task
-from splitbrain.errors import NotApplicableError, SplitbrainError
+from splitbrain.errors import ModelError, NotApplicableError, SplitbrainError
 from splitbrain.search.api import Exploration
 from splitbrain.search.deferred.explorer import RELATIVE_STATE_COST, DeferringExplorer
+from splitbrain.search.failure import NO_FAILURE, Failure, find_failure
 from splitbrain.search.fair_lassos import lasso_objection
 from splitbrain.search.lifting import lift, lift_lasso
 from splitbrain.search.livelock import Livelock
-from splitbrain.search.request import DEAD_MESSAGES, DEFERRED_REPLIES
+from splitbrain.search.monitor import Monitor
+from splitbrain.search.request import DEAD_MESSAGES, DEFERRED_REPLIES, ECHOES
 from splitbrain.search.runs import Run
+from splitbrain.search.shortening import Shortener, Symptom
 from splitbrain.semantics.dead_epochs import DeadEpochs
 from splitbrain.semantics.dead_messages import DeadMessages
 from splitbrain.semantics.stop_reason import StopReason
@@ -43,9 +47,15 @@ def search_in_passes(task: Task) -> SearchResult:
     system = task.system
     reduce = task.reductions
     renamings = task.symmetry.renamings if task.symmetry else ()
+    schedule = None
     if DEAD_MESSAGES in reduce:
         removal = DeadMessages if system.spread is None else DeadEpochs
-        system.remove(removal(system.model_cache, system.environment, system.observed, renamings))
+        dead = removal(system.model_cache, system.environment, system.observed, renamings)
+        system.remove(dead, takes_echoes=ECHOES in reduce)
+        # Walks know no shifts of epochs, and a pass with deferred replies has its own test.
+        if system.spread is None and DEFERRED_REPLIES not in reduce:
+            schedule = PassSchedule(system, dead)
+            task = task._replace(is_refuted=schedule.is_refuted)
     explorer = None
     kept: dict[str, _Decision] = {}
     seconds = compiling = 0.0
@@ -61,6 +71,8 @@ def search_in_passes(task: Task) -> SearchResult:
         )
         try:
             result = _concluded(task, found, explorer, kept)
+            if schedule and not result:
+                schedule.prepare_pass(exploration, task.watchdog)
         except Stopped as stopped:
             result = _undecided(task, found, stopped.reason)
         except MemoryError:
@@ -75,10 +87,7 @@ def _one_pass(
     task: Task, explorer: DeferringExplorer | None
 ) -> tuple[SearchResult, DeferringExplorer | None]:
     if DEFERRED_REPLIES not in task.reductions:
-        found = search(task)
-        if found.exploration.failure and DEAD_MESSAGES in task.reductions:
-            raise NotApplicableError(DEAD_MESSAGES, "the model fails")
-        return found, None
+        return search(task), None
     if explorer:
         explorer.begin_next_pass()
     else:
@@ -87,7 +96,7 @@ def _one_pass(
     explorer.counts.coverage.update(dict.fromkeys(task.coverage, 0))
     companion = task.companion(monitor, RELATIVE_STATE_COST)
     task.tally.counts = explorer.counts
-    enough = after_level(task._replace(is_large=None), companion, RELATIVE_STATE_COST)
+    enough = after_level(task, companion, RELATIVE_STATE_COST)
     exploration = explorer.explore(task.watchdog, task.progress_of(monitor), enough)
     return SearchResult(
         companion.complete(exploration) if companion else exploration, monitor, "reference"
@@ -122,20 +131,39 @@ def _concluded(
     routes = _routes(task, found, explorer)
     # After a limit, another pass would get no further.
     is_limited = exploration.stopped and exploration.stopped.kind in ("states", "large", "paused")
-    last = exploration.halted or is_limited or exploration.walked
+    is_cut_short = exploration.stopped == StopReason("refuted")
+    last = exploration.halted or is_limited or (exploration.walked and not is_cut_short)
     refuted = exploration.halted or any([dead and dead.refine(), explorer and explorer.refine()])
-    if refuted and not last:
+    if refuted and not (last or exploration.failure):
         if found.monitor.violated:
             kept |= _real_decisions(task, found, routes)
         if not _are_enough(task, kept):
             return None
         # The pass may have ended with its last state, but has not shown that anything holds.
-        return _undecided(task, found, exploration.stopped or StopReason("violated"))
+        reason = None if is_cut_short else exploration.stopped
+        return _undecided(task, found, reason or StopReason("violated"))
     _unreduce(task)
+    if exploration.failure and NO_FAILURE.name not in exploration.systems:
+        failure = _lifted_failure(task, found.monitor, exploration.failure)
+        found = found._replace(exploration=attrs.evolve(exploration, failure=failure))
     if refuted:
         return found._replace(exploration=_unconfirmed(task, found, routes))
     lifted = _lifted(task, found, routes, had_dead_messages=bool(dead))
     return found._replace(exploration=lifted)
+
+
+def _lifted_failure(task: Task, monitor: Monitor, failure: Failure) -> Failure:
+    """The same error at the end of a short run of the unreduced model. Raises NotApplicableError."""
+    system = task.system
+    real = None
+    # The run may need a removed message, or the model may fail on one.
+    with suppress(NotApplicableError, ModelError):
+        real = find_failure(system, monitor, lift(system, failure.run[:-1]))
+    if real is None:
+        raise NotApplicableError(DEAD_MESSAGES, "the model fails")
+    undecided = monitor.sharing(p for p in task.properties if p.name not in monitor.decided)
+    run = Shortener(system, real.run, Symptom(undecided, real)).prune(task.watchdog.is_aborted)
+    return find_failure(system, monitor, run[:-1]) or real
 
 
 def _real_decisions(task: Task, found: SearchResult, routes: Routes) -> dict[str, _Decision]:
@@ -154,7 +182,7 @@ def _real_decisions(task: Task, found: SearchResult, routes: Routes) -> dict[str
         with suppress(NotApplicableError, SplitbrainError):
             real_run = lift(system, run) if run else routes[prop.name]()
             decisions[prop.name] = _Decision(real_run, found.monitor.decided[prop.name])
-    system.remove(dead)
+    system.remove(dead, takes_echoes=ECHOES in task.reductions)
     system.spread = spread
     return decisions
 

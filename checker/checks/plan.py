@@ -30,6 +30,7 @@ from splitbrain.spec.protocol import Protocol, handlers
 from splitbrain.spec.shorthands import name_of
 from splitbrain.spec.stored_values import stored_value
 from splitbrain.spec.subject import Subject, subject_of
+from splitbrain.spec.values import Id
 from splitbrain.spec.view_forms import ViewForm
 from splitbrain.spec.views import check_views
 
@@ -54,6 +55,8 @@ class Plan:
     saved_runs: tuple[SavedRun, ...] = ()
     #: If it is set, a hunt with one worker reports a violation only in a run that it accepts.
     is_claimed: RunFilter | None = None
+    #: The processes that seem interchangeable, if the model declares none; see `likeness.py`.
+    found_groups: tuple[tuple[Id, ...], ...] = ()
 
     def searched(self, **changes: Any) -> "Plan":
         """Return the plan with other options of the search, by their names in `SearchRequest`."""
@@ -62,6 +65,11 @@ class Plan:
     def system(self) -> System:
         """The transition system, with the histories that the properties need."""
         return System.checking(self.protocol, self.environment, self.properties)
+
+    @property
+    def groups(self) -> tuple[tuple[Id, ...], ...]:
+        """The groups of processes that symmetry reduction renames, and verifies."""
+        return self.found_groups or self.protocol.symmetric()
 
     @property
     def declared_properties(self) -> tuple[Property, ...]:

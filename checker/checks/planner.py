@@ -22,13 +22,16 @@ from splitbrain.loading.registry import Model
 from splitbrain.search import api
 from splitbrain.search.request import (
     DEAD_MESSAGES,
+    DEFERRED_REPLIES,
+    ECHOES,
     EPOCH_SHIFT,
     REDUCTIONS,
+    SET_NETWORK,
     SYMMETRY,
     SearchRequest,
 )
 from splitbrain.semantics.environment import Environment
-from splitbrain.semantics.reductions import Observes, observed_by
+from splitbrain.semantics.reductions import Observes, Reductions, observed_by
 from splitbrain.spec.components import components
 from splitbrain.spec.epochs import spread_of
 from splitbrain.spec.properties import Property, bounds_of, constraints_of
@@ -124,7 +127,7 @@ def plan_searches(
     dropped = dict(unusable or {})
     refuse(present)
     asked = request.reduce | ({EPOCH_SHIFT, DEAD_MESSAGES} if c.EPOCH in present else set())
-    wanted = asked - dropped.keys()
+    wanted = asked - dropped.keys() - {ECHOES, SET_NETWORK}
     undecidable = dict[str, str]()
     is_stored = not present.isdisjoint(c.STORED)
     groups = dict[tuple[frozenset[str], bool], list[Property]]()
@@ -152,9 +155,45 @@ def plan_searches(
         PlannedSearch(tuple(groups[names, is_apart]), "bfs" if is_apart else request.search, names)
         for names, is_apart in sorted(groups, key=lambda key: (-len(key[0] & asked), key[1]))
     ] or [PlannedSearch((), request.search, frozenset([SYMMETRY] if request.symmetry else []))]
+    if ECHOES in asked - dropped.keys():
+        searches = [_with_echoes(plan, search) for search in searches]
     schedule = SearchSchedule(searches, {}, undecidable)
     return schedule._replace(
         dropped={n: dropped[n] for n in sorted(dropped.keys() - schedule.applied)}
+    )
+
+
+def _with_echoes(plan: Plan, search: PlannedSearch) -> PlannedSearch:
+    """Echoes divide no search, because its other properties would need all the states anyway."""
+    is_compiled = DEAD_MESSAGES in search.reductions and DEFERRED_REPLIES not in search.reductions
+    if is_compiled and plan.environment.network == "set" and _is_monotone(plan, search):
+        return search._replace(reductions=search.reductions | {ECHOES})
+    return search
+
+
+def _is_monotone(plan: Plan, search: PlannedSearch) -> bool:
+    """Whether further messages in a set network would disable no step, and change no property."""
+    environment = plan.environment
+    observed = observed_by((*search.properties, *constraints_of(plan.protocol)))
+    # The spread of epochs is a bound that reads the messages.
+    sees_messages = environment.heals_at_rest or spread_of(plan.protocol)
+    return Reductions(environment, observed).hides_delays and not sees_messages
+
+
+def may_try_set_network(plan: Plan, search: PlannedSearch) -> bool:
+    """Whether a set network has every run of the model's own, as the properties of a search see it."""
+    environment = plan.environment
+    # That budget also loses the replies to a poll, which a set network never does.
+    loses_replies = environment.budget.drops and any(
+        handler.kind == "poll" for handler in handlers(type(plan.protocol))
+    )
+    return (
+        environment.network != "set"
+        and DEAD_MESSAGES in search.reductions
+        and _is_monotone(plan, search)
+        and not loses_replies
+        # Its vacuity has no single run as a witness.
+        and not any(isinstance(prop, Refinement) for prop in search.properties)
     )
 
 
@@ -248,7 +287,7 @@ def _reason(effect: c.RuleEffect, subject: str, present: set[str]) -> str:
 def _is_applicable(reduction: str, plan: Plan, prop: Property) -> bool:
     """Whether a reduction has something to reduce in the model, and the property cannot see it."""
     if reduction == SYMMETRY:
-        return any(len(group) > 1 for group in plan.protocol.symmetric())
+        return any(len(group) > 1 for group in plan.groups)
     if reduction == EPOCH_SHIFT:
         return True
     has_messages = any(h.kind == "deliver" for h in handlers(type(plan.protocol)))

@@ -110,7 +110,9 @@ def coverage(report: Report) -> Iterator[str]:
         f"covered: all runs of up to {amount(min(steps.values()), 'steps')}; none violates {which}"
     )
     if any(steps[name] > exact[name] for name in steps):
-        text += ", if the declared symmetry is true"
+        text += (
+            f", if the {'apparent' if report.plan.found_groups else 'declared'} symmetry is true"
+        )
     yield text
 
 

@@ -43,8 +43,12 @@ class Task(NamedTuple):
     unsaved: list[Callable[[], None]] | None = None
     #: They hunt beside a breadth-first search.
     scouts: Scouts | None = None
-    #: Given the number of states after each level, whether reductions should take over.
+    #: Given the number of states after each level, whether another search should take over.
     is_large: Callable[[Sequence[int]], bool] | None = None
+    #: Given the latest of those numbers, whether another pass should.
+    is_refuted: Callable[[int], bool] | None = None
+    #: Given that number, raises NotApplicableError if a found symmetry proves wrong.
+    test_groups: Callable[[int], None] | None = None
     #: Those of the previous pass.
     earlier_tables: "SystemTables | None" = None
     #: Whether a complete search must tell if second copies can matter; see `dead_senders.py`.

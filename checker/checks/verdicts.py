@@ -134,9 +134,10 @@ def _result(prop: Property, confirmed: Confirmed, monitor: Monitor) -> Result:
     system = exploration.systems.get(prop.name)
     match verdict:
         case Verdict.VIOLATED:
-            reason = _reason(Monitor(system, (), system.folds) if system else monitor, prop, run)
+            own_monitor = Monitor(system, (), system.folds) if system else monitor
+            reason = violation_reason(own_monitor, prop, run)
         case Verdict.VACUOUS:
-            reason = _silence(prop)
+            reason = silence(prop)
         case Verdict.UNDETERMINED:
             reason = str(exploration.stopped)
     return Result(prop, verdict, reason, run, confirmed.lengths.get(prop.name), system=system)
@@ -191,7 +192,7 @@ def _recovery_result(
     return Result(prop, verdict, "", None)
 
 
-def _reason(monitor: Monitor, prop: Property, run: Run | None) -> str:
+def violation_reason(monitor: Monitor, prop: Property, run: Run | None) -> str:
     """The property's explanation of the violation at the end of this run."""
     assert run is not None
     if prop.kind == "recovery":
@@ -206,7 +207,8 @@ def _reason(monitor: Monitor, prop: Property, run: Run | None) -> str:
     return word if isinstance(word, str) else ""
 
 
-def _silence(prop: Property) -> str:
+def silence(prop: Property) -> str:
+    """Why a property is vacuous after a complete search."""
     if isinstance(prop, Refinement):
         return "no step changes the mapped state"
     if prop.kind == "at_rest" and prop.about is None:

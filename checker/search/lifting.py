@@ -1,10 +1,11 @@
 """Turns a run of a search without dead messages into a run of the model itself.
 
 Each step is taken again. A dead message that blocks it, at the head of a FIFO channel or under
-synchronous timing, is delivered first. Before a loss in an outage, it is lost too.
+synchronous timing, is delivered first. Before a loss in an outage, it is lost too. Echoes that were
+taken at once are taken one by one.
 """
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from itertools import pairwise
 
 import attrs
@@ -13,13 +14,14 @@ from splitbrain.errors import NotApplicableError
 from splitbrain.search.lasso import Lasso
 from splitbrain.search.request import DEAD_MESSAGES
 from splitbrain.search.runs import Run
+from splitbrain.semantics.echoes import differ_only_in_messages
 from splitbrain.semantics.outages import MESSAGE_LOST
 from splitbrain.semantics.state import Action, ClusterState, Move
 from splitbrain.semantics.system import System
-from splitbrain.spec.values import same_items
 
 #: How often a cycle may be repeated until the dead messages repeat too.
 MAX_CYCLE_REPETITIONS = 3
+_NEEDS_MESSAGE = "a run needs a message that was removed"
 
 
 def lift(system: System, run: Run, *, settled: bool = False) -> Run:
@@ -57,6 +59,9 @@ def _continued(system: System, run: Run, reduced: Run) -> Run:
     """The run with the steps of a reduced one that begins where it ends."""
     moves = list(run)
     for at, (action, after) in enumerate(reduced[1:]):
+        if _only_sends(system, reduced[at][1], after):
+            moves += _echoes(system, moves[-1][1], after)
+            continue
         is_last = action.is_last_copy
         while True:
             state = moves[-1][1]
@@ -76,10 +81,27 @@ def _continued(system: System, run: Run, reduced: Run) -> Run:
             channel = action.envelope and action.envelope.channel
             idle.sort(key=lambda m: (m[0].envelope and m[0].envelope.channel) != channel)
             if not idle:
-                raise NotApplicableError(DEAD_MESSAGES, "a run needs a message that was removed")
+                raise NotApplicableError(DEAD_MESSAGES, _NEEDS_MESSAGE)
             moves.append(idle[0])
         moves.append(move)
     return tuple(moves)
+
+
+def _only_sends(system: System, before: ClusterState, after: ClusterState) -> bool:
+    """Whether a step may stand for several echoes."""
+    has_echoes = system.network.kind == "set" and system.reductions.hides_delays
+    return has_echoes and differ_only_in_messages(before, after)
+
+
+def _echoes(system: System, state: ClusterState, reduced: ClusterState) -> Iterator[Move]:
+    """The echoes that send the messages of the reduced state, which the other state lacks."""
+    while missing := {*reduced.flight}.difference(state.flight):
+        moves = (m for m in system.successors(state, ()) if not missing.isdisjoint(m[0].sends))
+        echo = next((move for move in moves if differ_only_in_messages(state, move[1])), None)
+        if echo is None:
+            raise NotApplicableError(DEAD_MESSAGES, _NEEDS_MESSAGE)
+        yield echo
+        state = echo[1]
 
 
 def _loss_ahead(steps: Iterable[Move], loss: Action) -> Move | None:
@@ -117,8 +139,6 @@ def _idle(system: System, state: ClusterState, reduced: ClusterState) -> list[Mo
 def _extends(state: ClusterState, reduced: ClusterState) -> bool:
     """Whether a state is the reduced one with further messages."""
     return (
-        state.world == reduced.world
-        and same_items(state.locals, reduced.locals)
-        and same_items(state.history, reduced.history)
+        differ_only_in_messages(state, reduced)
         and tuple([e for e in state.flight if e in reduced.flight]) == reduced.flight
     )

@@ -122,6 +122,11 @@ class Companion:
         self._enough = 0
         self._due: _Allowance | None = None
 
+    @property
+    def has_enough(self) -> bool:
+        """Whether its findings will end the search."""
+        return bool(self._enough)
+
     def find_end(self, distinct: int) -> StopReason | None:
         """Return why the search may end after a level, with this many states visited."""
         self._catch_up()
@@ -231,7 +236,7 @@ class Companion:
         if stopped := run_until_stopped(self._catch_up):
             exploration = attrs.evolve(exploration, stopped=stopped)
         found = {
-            name: scout.finding(name, self._monitor.properties)
+            name: scout.finding(name, self._monitor)
             for name, scout in self._findings.items()
             if name not in self._monitor.decided
         }

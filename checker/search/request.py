@@ -20,8 +20,8 @@ Until = Literal["violated", "decided", "explored"]
 Episodes = Literal["also", "never", "only"]
 
 #: The reductions of `--reduce`: see docs/authors/reductions.md.
-REDUCTIONS = SYMMETRY, DEAD_MESSAGES, DEFERRED_REPLIES = (
-    "symmetry", "dead-messages", "deferred-replies",
+REDUCTIONS = SYMMETRY, DEAD_MESSAGES, DEFERRED_REPLIES, ECHOES, SET_NETWORK = (
+    "symmetry", "dead-messages", "deferred-replies", "echoes", "set-network",
 )  # fmt: skip
 #: A model that declares `epoch_spread` always gets this one, and dead-message removal with it.
 EPOCH_SHIFT = "epoch-shift"
@@ -59,6 +59,8 @@ class SearchRequest:
     trusts_catalogue: bool = True
     #: The `REDUCTIONS` with which a breadth-first search begins again once it proves large.
     reduce_when_large: frozenset[str] = frozenset()
+    #: Whether symmetry reduction may use groups that the model does not declare.
+    finds_symmetry: bool = True
     #: Whether "holds" needs no step of a handler, as for a cluster that does not notice a fault, or
     #: for an `@eventually` goal that is true at the end of the run from which a search starts.
     may_be_idle: bool = False

@@ -8,11 +8,12 @@ from collections.abc import Callable, Sequence
 from functools import cached_property
 from math import ceil
 from time import monotonic
-from typing import TYPE_CHECKING, NamedTuple, Protocol
+from typing import TYPE_CHECKING, NamedTuple, Protocol, cast
 
 from splitbrain.search.determinism import walk_again
 from splitbrain.search.failure import NO_FAILURE
 from splitbrain.search.hunt.modes import Mode
+from splitbrain.search.monitor import Monitor
 from splitbrain.semantics.system import System
 from splitbrain.semantics.watchdog import Watchdog
 from splitbrain.spec.properties import Property
@@ -138,10 +139,11 @@ class Scout:
         _, finding, _ = self._findings[name]
         return len(finding.run) - 1
 
-    def finding(self, name: str, properties: tuple[Property, ...]) -> "Finding":
-        """A finding, for a search of these properties."""
+    def finding(self, name: str, monitor: Monitor) -> "Finding":
+        """A finding, for the search that has this monitor."""
         _, finding, system = self._findings[name]
-        if properties == self.properties:
+        searched = cast(System, monitor.system)
+        if monitor.properties == self.properties and searched.network.kind == system.network.kind:
             return finding
         # That search may have other histories and steps, so it cannot confirm the run.
         if not finding.failure:

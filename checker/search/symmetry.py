@@ -18,6 +18,7 @@ from splitbrain.semantics.invoke import NOTHING, Effect, place
 from splitbrain.semantics.memoised_call import MemoisedCall
 from splitbrain.semantics.state import ClusterState
 from splitbrain.semantics.system import System
+from splitbrain.spec.majority import declared_voters
 from splitbrain.spec.properties import Property
 from splitbrain.spec.protocol import Cluster, Envelope
 from splitbrain.spec.values import PLAIN, Id, Renaming, rename, same, value_type
@@ -73,6 +74,13 @@ class Symmetry:
         # A process with a fault budget of its own is not interchangeable with any other.
         fixed = system.environment.budget.singles_out
         groups = tuple(tuple(id for id in group if not fixed(id)) for group in groups)
+        # Neither is a voter with a process that does not vote, because a majority excuses properties.
+        voters = declared_voters(system.protocol) or ()
+        groups = tuple(
+            tuple(id for id in group if (id.kind in voters or str(id) in voters) == votes)
+            for group in groups
+            for votes in (True, False)
+        )
         self.system = system
         self.groups = tuple(group for group in groups if len(group) > 1)
         self.orbits = Orbits(system, self.groups)

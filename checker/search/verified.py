@@ -14,6 +14,7 @@ from types import FunctionType
 import attrs
 
 from splitbrain.search.code_digest import code_digest, text_digest
+from splitbrain.search.request import ECHOES
 from splitbrain.search.sources import is_shipped_check
 from splitbrain.semantics.system import System
 from splitbrain.spec.ownership import BY_LOCATION, Owner
@@ -67,9 +68,10 @@ def _is_foreign(member: object) -> bool:
 def digest(system: System, properties: Sequence[Property], reductions: Set[str]) -> str:
     """Identifies the code of a shipped model, and the calls that a complete search makes to it."""
     model = type(system.protocol)
+    # Echoes skip states, but add no call.
     facts = (
         model.__qualname__, attrs.asdict(system.protocol, recurse=False), system.environment,
-        sorted(prop.name for prop in properties), sorted(reductions),
+        sorted(prop.name for prop in properties), sorted(reductions - {ECHOES}),
     )  # fmt: skip
     return text_digest(repr(facts).encode() + _source(model.__module__))[:16]
 

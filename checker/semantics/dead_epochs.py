@@ -17,6 +17,13 @@ Pair = tuple[Any, Envelope]
 class DeadEpochs(DeadMessages):
     """Like `DeadMessages`, but a transition stands for all its shifts."""
 
+    def _stay_dead(self) -> bool:
+        # A transition may concern a message under any shift.
+        return not self._untested
+
+    def _suspect(self, wrong: list[Envelope]) -> None:
+        """Look ahead for no message, because the answer would differ between its shifts."""
+
     def _is_dead(self, local: Any, envelope: Envelope) -> bool:
         start = self._lowered(local, envelope)
         known = self._dead[id(start[1])]

@@ -1,8 +1,8 @@
 """Dead-message removal: a message leaves the network once its receiver will ignore it forever.
 
 A message is dead in a local state if every local state that can follow ignores it. Which states can
-follow is assumed from the local transitions known so far, so a search is only a *pass*: `refine` then
-adds the transitions that it found and tests each assumption. The argument is in
+follow is assumed from the local transitions known so far, so a search is only a *pass*: `is_refuted`
+adds the transitions that it has found and tests each assumption. The argument is in
 docs/development/reductions.md.
 """
 
@@ -11,6 +11,7 @@ from collections.abc import Callable, Iterator, Sequence
 from itertools import islice
 from typing import Any
 
+from splitbrain.semantics.early_messages import EarlyMessages
 from splitbrain.semantics.environment import Environment
 from splitbrain.semantics.handlers import ModelCache
 from splitbrain.semantics.invoke import Effect, are_effects
@@ -40,14 +41,19 @@ class DeadMessages:
         self._sees_progress = Observes.PROGRESS in observed
         self._place = {id: at for at, id in enumerate(model.ids)}
         self._successors: dict[int, dict[int, Any]] = defaultdict(dict)
-        self._transition_count = 0
+        #: The transitions that were added since the last test.
+        self._untested: dict[int, list[Any]] = defaultdict(list)
         #: How many results of each function are in `_successors`.
         self._read: dict[MemoisedCall, int] = defaultdict(int)
         #: The classes of the messages that are never removed.
         self._pinned_classes: set[type] = set()
         #: By envelope, then by local state.
         self._dead: dict[int, dict[int, bool]] = defaultdict(dict)
+        self._envelopes: dict[int, Envelope] = {}
         self._assumed: dict[tuple[int, int], tuple[Any, Envelope]] = {}
+        self._early = EarlyMessages(model)
+        #: The answers of `_early`, which must not change within a pass.
+        self._kept: dict[tuple[int, int], bool] = {}
         self._is_refuted = False
         #: Called after the renamings of each transition are added. It may raise to end the search.
         self.after_renaming: Callable[[], None] = lambda: None
@@ -58,30 +64,48 @@ class DeadMessages:
 
     def is_dead(self, local: Any, envelope: Envelope) -> bool:
         """Whether this pass removes the message when its receiver is in this local state."""
-        dead = self._is_dead(local, envelope)
-        if dead:
-            self._assumed[id(local), id(envelope)] = local, envelope
-        return dead
+        if not self._is_dead(local, envelope):
+            return False
+        key = id(local), id(envelope)
+        if key not in self._kept:
+            self._kept[key] = self._early.is_early(local, envelope)
+            if not self._kept[key]:
+                self._assumed[key] = local, envelope
+        return not self._kept[key]
 
     def refine(self) -> bool:
         """End a pass and learn from it. Returns whether one of its assumptions was wrong."""
         is_refuted = self.is_refuted()
         self._assumed = {}
+        self._kept = {}
         self._is_refuted = False
         return is_refuted
 
     def is_refuted(self) -> bool:
         """Learn from the pass so far. If that refutes nothing, all earlier answers stay the same."""
-        known = self._transition_count, len(self._pinned_classes)
+        pinned = len(self._pinned_classes)
         for before, after in self._new_transitions():
             self._add(before, after)
             self.after_renaming()
-        if known != (self._transition_count, len(self._pinned_classes)):
+        if pinned < len(self._pinned_classes) or not self._stay_dead():
             self._dead.clear()
-            self._is_refuted = self._is_refuted or not all(
-                self._is_dead(local, envelope) for local, envelope in self._assumed.values()
-            )
+            wrong = [pair[1] for pair in self._assumed.values() if not self._is_dead(*pair)]
+            self._suspect(wrong)
+            self._is_refuted = self._is_refuted or bool(wrong)
+        self._untested.clear()
         return self._is_refuted
+
+    def _stay_dead(self) -> bool:
+        """Whether each message that is known to be dead is still dead after each new transition."""
+        for key, known in self._dead.items():
+            for before in [at for at in known.keys() & self._untested.keys() if known[at]]:
+                envelope = self._envelopes[key]
+                if not all(self._is_dead(after, envelope) for after in self._untested[before]):
+                    return False
+        return True
+
+    def _suspect(self, wrong: list[Envelope]) -> None:
+        self._early.suspects |= {type(envelope.message) for envelope in wrong}
 
     def _is_dead(self, local: Any, envelope: Envelope) -> bool:
         known = self._dead[id(envelope)]
@@ -89,6 +113,7 @@ class DeadMessages:
             return dead
         if type(envelope.message) in self._pinned_classes:
             return False
+        self._envelopes[id(envelope)] = envelope
         parents: dict[int, int | None] = {id(local): None}
         waiting = [local]
         for state in waiting:
@@ -113,8 +138,15 @@ class DeadMessages:
         for old, new in waiting:
             if old is not new and id(new) not in self._successors[id(old)]:
                 self._successors[id(old)][id(new)] = new
-                self._transition_count += 1
+                self._untested[id(old)].append(new)
                 waiting += [(rename(old), rename(new)) for rename in self._renamings]
+
+    def _add_messages(self, sent: Sequence[Envelope]) -> None:
+        """Note messages under every renaming."""
+        waiting = [*sent]
+        for envelope in waiting:
+            if self._early.add(envelope):
+                waiting += [rename(envelope) for rename in self._renamings]
 
     def _new_transitions(self) -> Iterator[tuple[Any, Any]]:
         for call in self._model.all_calls():
@@ -124,6 +156,7 @@ class DeadMessages:
                 if are_effects(effects):
                     for effect in effects:
                         yield from transitions(call.handler, args, effect)
+                        self._add_messages(effect.sends)
                         if self._would_vanish(call, args, effect):
                             self._pinned_classes |= {type(e.message) for e in effect.sends}
         # A process that cannot restart receives nothing after a crash.

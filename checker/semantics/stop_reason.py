@@ -8,7 +8,8 @@ import attrs
 #: others are undecided. decided: all are decided. failed: an error in the model. interrupted: a signal.
 #: disk: a write failed. cluster: a host was lost. Three kinds only prevent a verdict. bounds: a state
 #: constraint was exceeded. sharded: the whole graph is unavailable. held: a limit or bound truncates a
-#: run that liveness depends on. large: a reduced search takes over, so no report has this kind.
+#: run that liveness depends on. No report has the next two kinds. large: another search takes
+#: over. refuted: another pass does.
 #: recurring: a property fails again and again in a run that never settles.
 #: paused: a deep check tries other scopes first.
 #: epochs: a run that never settles has no cycle, because its epochs keep growing.
@@ -28,6 +29,7 @@ Kind = Literal[
     "sharded",
     "held",
     "large",
+    "refuted",
     "recurring",
     "paused",
     "epochs",
@@ -79,6 +81,8 @@ class StopReason:
                 return "no fair cycle was found, but a limit or bound cuts a run short"
             case "large":
                 return "the search is large enough for reductions"
+            case "refuted":
+                return "the pass has removed a message that is not dead"
             case "epochs":
                 return "a run never settles, and keeps raising its epochs"
             case "recurring":

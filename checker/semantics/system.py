@@ -11,6 +11,7 @@ from typing import Any
 
 from splitbrain.errors import CallError, ModelError
 from splitbrain.semantics.dead_messages import DeadMessages
+from splitbrain.semantics.echoes import merged_echoes
 from splitbrain.semantics.environment import Environment
 from splitbrain.semantics.event_names import EventNames
 from splitbrain.semantics.handlers import ModelCache
@@ -80,6 +81,8 @@ class System:
         )
         #: Selects the dead messages, while a search removes them.
         self.dead_messages: DeadMessages | None = None
+        #: Whether such a search also takes echoes at once.
+        self.takes_echoes = False
         #: See `second_copies.py`; None until a complete search or the table cache has told.
         self.second_copies_can_matter: bool | None = None
         #: The same for the copies from dead nodes alone, if that was examined.
@@ -156,8 +159,9 @@ class System:
         """The bounds and assumptions, which are evaluated, verified and tabulated alike."""
         return (*self.bounds, *self.assumptions)
 
-    def remove(self, dead_messages: DeadMessages | None) -> None:
+    def remove(self, dead_messages: DeadMessages | None, *, takes_echoes: bool = False) -> None:
         """Start or stop removing dead messages from the states that are made from now on."""
+        self.takes_echoes = takes_echoes
         self.dead_messages = self._steps.dead_messages = dead_messages
 
     def has_removed_wrongly(self) -> bool:
@@ -252,6 +256,8 @@ class System:
             moves += _leaving(state, others)
         else:
             moves = [*self._steps.deliveries(state), *others]
+        if self.takes_echoes and (echoes := merged_echoes(self.network, state, moves)):
+            return echoes
         world = state.world
         changes = self._world_moves(state)
         if not world.budget.partitions:

@@ -108,6 +108,8 @@ class TableExplorer:
         """Decide the properties that need the whole graph. Returns the livelock to report."""
         request = self._context.request
         system = self._context.system
+        if stopped == StopReason("refuted"):
+            return None
         graph = None
         settles = request.livelocks and not request.takes_walks and stopped is None
         # Only the last pass is judged at rest. But the test of a pass changes which messages are dead,

@@ -9,8 +9,8 @@ from itertools import count
 import pytest
 
 import splitbrain
+from splitbrain.checks.cheap_walks import finish
 from splitbrain.checks.diagnosis.likeness import find_likeness
-from splitbrain.checks.diagnosis.walks import finish
 from splitbrain.checks.plan import Plan
 from splitbrain.loading.registry import Model, find_all
 from tests.checks.voting import Election

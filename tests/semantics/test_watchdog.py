@@ -86,7 +86,7 @@ def stays_below_three(views: Any) -> bool:
 def clock(monkeypatch: pytest.MonkeyPatch, patience: None) -> Clock:
     monkeypatch.setattr(watchdog, "TICK", 0.05)
     monkeypatch.setattr(watchdog, "GRACE", 0.1)
-    monkeypatch.setattr("splitbrain.checks.diagnosis.walks._SECONDS", 1.0)
+    monkeypatch.setattr("splitbrain.checks.cheap_walks._SECONDS", 1.0)
     return Clock(monkeypatch)
 
 

@@ -5,19 +5,17 @@ from contextlib import suppress
 from random import Random
 from time import monotonic
 
+from splitbrain.checks.cheap_walks import STYLE_COUNT
 from splitbrain.checks.diagnosis.growth import Growth, find_growth
-from splitbrain.checks.diagnosis.likeness import find_likeness
 from splitbrain.checks.diagnosis.set_network import (
     reaches_all_goals,
     suits_set_network,
     would_defer_replies,
 )
 from splitbrain.checks.diagnosis.variety import Variety
-from splitbrain.checks.diagnosis.walks import STYLE_COUNT
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.reduction_hint import LARGE_STATES
 from splitbrain.search.api import Counts
-from splitbrain.search.sources import is_shipped
 
 #: The share of the check's time that the diagnosis may take.
 TIME_SHARE = 0.025
@@ -54,7 +52,6 @@ class Advisor:
         self.variety = Variety(plan)
         #: None until the walks have ended.
         self.growth: list[Growth] | None = None
-        self._likeness = ""
         self._suits_set_network = False
         #: Whether a search with deferred replies on a set network can replace this search.
         self.can_defer_replies = False
@@ -64,9 +61,8 @@ class Advisor:
 
     @property
     def advice(self) -> list[str]:
-        """The results other than `growth`. One that keeps the scope comes first."""
-        variety = self._variety_text() if self.variety.states == SAMPLED_STATES else ""
-        return [text for text in (self._likeness, variety) if text]
+        """The results other than `growth`."""
+        return [self._variety_text()] if self.variety.states == SAMPLED_STATES else []
 
     def tick(self, counts: Counts) -> None:
         """Work until the diagnosis has had its share of the time so far."""
@@ -80,7 +76,7 @@ class Advisor:
             self._tell_variety()
 
     def _tell_variety(self) -> None:
-        """The walks come first, because a missing bound or symmetry has the better remedy."""
+        """The walks come first, because a missing bound has the better remedy."""
         is_known = self._has_walked and self.variety.states == SAMPLED_STATES
         if is_known and not self.is_large:
             self.is_large = True
@@ -109,11 +105,7 @@ class Advisor:
             self.growth = yield from find_growth(system, self._plan.properties, _WALK_COUNT)
             for growth in self.growth:
                 self._tell(growth.text)
-            if not is_shipped(type(self._plan.protocol)):
-                self._likeness = yield from find_likeness(self._plan)
             self._suits_set_network = yield from suits_set_network(system)
             if would_defer_replies(self._plan):
                 self.can_defer_replies = yield from reaches_all_goals(system, self._plan.properties)
-        if self._likeness:
-            self._tell(self._likeness)
         self._has_walked = True

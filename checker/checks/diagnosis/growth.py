@@ -6,10 +6,10 @@ from enum import Enum
 from itertools import islice
 from typing import Any, NamedTuple
 
+from splitbrain.checks.cheap_walks import STYLE_COUNT, finish, walk
 from splitbrain.checks.diagnosis.parts import StatePart, fields_of, parts_of
 from splitbrain.checks.diagnosis.remedies import Remedies
 from splitbrain.checks.diagnosis.set_network import SET_NETWORK, suits_set_network
-from splitbrain.checks.diagnosis.walks import STYLE_COUNT, finish, walk
 from splitbrain.semantics.state import Action, ClusterState, Move
 from splitbrain.semantics.system import System
 from splitbrain.spec.default_properties import default_properties

@@ -7,7 +7,7 @@ import sys
 from collections.abc import Generator, Sequence
 from contextlib import suppress
 
-from splitbrain.checks.diagnosis.walks import finish
+from splitbrain.checks.cheap_walks import finish
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.vacuity import MET_AT_START, is_met_at_start
 from splitbrain.search.monitor import Monitor

@@ -6,7 +6,7 @@ exemption also removes runs that the report has not seen.
 
 from collections.abc import Generator, Iterable
 
-from splitbrain.checks.diagnosis.walks import finish
+from splitbrain.checks.cheap_walks import finish
 from splitbrain.checks.report import Report, Result
 from splitbrain.search.graphs import breadth_first
 from splitbrain.search.monitor import Monitor, Verdict

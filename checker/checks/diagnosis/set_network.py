@@ -5,7 +5,7 @@ from itertools import islice
 
 import attrs
 
-from splitbrain.checks.diagnosis.walks import SHORT_WALK_STEPS, STYLE_COUNT, monitored_walks, walk
+from splitbrain.checks.cheap_walks import SHORT_WALK_STEPS, STYLE_COUNT, monitored_walks, walk
 from splitbrain.checks.plan import Plan, change_environment
 from splitbrain.checks.planner import plan_searches
 from splitbrain.errors import CallError

@@ -8,9 +8,9 @@ from typing import Any, NamedTuple
 
 import click
 
+from splitbrain.checks.cheap_walks import STYLE_COUNT, finish, monitored_walks
 from splitbrain.checks.diagnosis.growth import Growth
 from splitbrain.checks.diagnosis.variety import smaller_budget
-from splitbrain.checks.diagnosis.walks import STYLE_COUNT, finish, monitored_walks
 from splitbrain.checks.plan import Plan, change_environment
 from splitbrain.checks.report import Report
 from splitbrain.checks.scope_words import bounding_knobs, is_maximum

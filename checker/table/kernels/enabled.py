@@ -29,6 +29,7 @@ from splitbrain.table.encoding.schema import (
     Tables,
     bit_of,
 )
+from splitbrain.table.kernels.echoes import merge_echoes
 from splitbrain.table.kernels.fields import any_differs, field, unpack
 from splitbrain.table.kernels.joint_events import effects_of_joining
 from splitbrain.table.kernels.local_steps import write_listed_steps, write_straight
@@ -448,7 +449,10 @@ def expand(
     """Write all successors of rows[at]. Arguments and result are those of `write_enabled`."""
     healing = tables.healing[field(tables, rows, at, tables.n)]
     heals = healing >= 0 and is_quiescent(tables, scratch, rows, at, successors, k)
+    begin = k
     k = write_enabled(tables, scratch, rows, at, successors, k, 0, asleep, idle)
+    if tables.echoes:
+        k = merge_echoes(tables, scratch, rows, at, successors, begin, k)
     if heals:
         add_event(scratch, tables.lists[healing], 0, tables.lists[healing + 1])
         k = write_successors(tables, scratch, rows, at, successors, k)

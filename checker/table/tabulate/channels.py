@@ -84,6 +84,15 @@ class ChannelTables:
                 a.MEMO_PRUNING, local_id * n * n + c, q, self._contents[c](tuple(live))
             )
 
+    def fill_union(self, c: int, q: int, other: int) -> None:
+        """Tabulate the content of a set network's channel that has the messages of two contents."""
+        place = q * self._interners.n**2 + c
+        combinations = self._storage.combinations
+        if combinations.get(a.MEMO_UNION, place, other) < 0:
+            contents = self._contents[c]
+            union = self._sorted(c, {*contents.items[q], *contents.items[other]})
+            combinations.put(a.MEMO_UNION, place, other, contents(union))
+
     def renamed_content(self, c: int, q: int, to: int, named: Callable[[Any], Any]) -> int:
         """The number of a channel's content once its messages are renamed, in channel `to`."""
         items = self._messages[c].items

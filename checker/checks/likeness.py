@@ -1,0 +1,130 @@
+"""Finds the processes that a model treats alike, although it has no `symmetric()`.
+
+The groups are only a guess. A search verifies them as it verifies a declaration, and the check goes on
+without them if that fails. The tests of this module only make a wrong guess cheap. They have systems of
+their own, because the calls of a search decide its other reductions.
+"""
+
+from contextlib import suppress
+from itertools import islice
+
+import attrs
+
+from splitbrain.checks.cheap_walks import STYLE_COUNT, monitored_walks
+from splitbrain.checks.plan import Plan
+from splitbrain.checks.tally import Tally
+from splitbrain.errors import ModelError, NotApplicableError, UnsoundError
+from splitbrain.host.undo import restoring
+from splitbrain.search.monitor import Monitor
+from splitbrain.search.request import SYMMETRY
+from splitbrain.search.sources import is_shipped
+from splitbrain.search.symmetry import Symmetry
+from splitbrain.semantics.system import System
+from splitbrain.semantics.watchdog import Stopped, Watchdog
+from splitbrain.spec.protocol import Protocol
+from splitbrain.spec.values import Id
+
+Groups = tuple[tuple[Id, ...], ...]
+
+_WALK_COUNT = 2 * STYLE_COUNT
+#: A search tests its groups at this number of states, and again whenever it has grown by the factor.
+MIN_STATES = 1 << 12
+GROWTH = 4
+#: Each test takes the steps of this many states, from the newer half of the search.
+SAMPLED_STATES = 8
+
+
+def candidate_groups(plan: Plan) -> Groups:
+    """The processes of each kind, if the check may look for a symmetry among them."""
+    model = type(plan.protocol)
+    request = plan.request
+    if not request.finds_symmetry or model.symmetric is not Protocol.symmetric:
+        return ()
+    if SYMMETRY not in request.reduce | request.reduce_when_large and not request.symmetry:
+        return ()
+    # A shipped model declares each symmetry that is worth its verification.
+    if is_shipped(model) and not request.symmetry:
+        return ()
+    # A stored search could not go on without a symmetry that fails.
+    if request.checkpoints or request.sharding or not plan.subject.has_plain_states:
+        return ()
+    roles: dict[str, list[Id]] = {}
+    for id in plan.protocol.processes():
+        roles.setdefault(id.kind, []).append(id)
+    return tuple(tuple(role) for role in roles.values() if len(role) > 1)
+
+
+def find_groups(plan: Plan) -> Groups:
+    """The part of each of the `candidate_groups` that the model treats alike in some walks."""
+    roles = candidate_groups(plan)
+    if not roles:
+        return ()
+    system = plan.system()
+    monitor = Monitor(system, plan.properties, system.folds)
+    try:
+        for _ in monitored_walks(system, monitor, _WALK_COUNT):
+            pass
+    except ModelError:
+        # The search reports that with a trace.
+        return ()
+    groups: list[tuple[Id, ...]] = []
+    for role in roles:
+        # The first or the last process is often special, as the first leader is.
+        trials = (role, role[1:], role[:-1])
+        groups += islice((each for each in trials if _are_alike(system, monitor, (each,))), 1)
+    return tuple(groups)
+
+
+@restoring
+def find_groups_in_time(plan: Plan, begun: float) -> Groups:
+    """`find_groups` outside a search. There are none at a resource limit, which the search reports."""
+    limits = plan.request.limits
+    groups: Groups = ()
+    with suppress(Stopped), Watchdog(limits.seconds, limits.memory, begun) as watchdog:
+        groups = find_groups(plan)
+    if watchdog.interrupted:
+        raise KeyboardInterrupt
+    return groups
+
+
+def _are_alike(system: System, monitor: Monitor, groups: Groups) -> bool:
+    try:
+        symmetry = Symmetry(system, proposed=groups)
+        symmetry.verify(monitor, exhaustive=False)
+    except (ModelError, UnsoundError):
+        return False
+    return symmetry.groups == groups
+
+
+class GroupTest:
+    """Tests found groups while a search grows, because a model may be symmetric only at first."""
+
+    def __init__(self, plan: Plan, tally: Tally) -> None:
+        self._plan = plan
+        self._tally = tally
+        self._due_states = MIN_STATES
+
+    def __call__(self, states: int) -> None:
+        """Call this after each level. Raises NotApplicableError if the groups are wrong."""
+        state_at = self._tally.counts.state_at
+        if states < self._due_states or state_at is None:
+            return
+        self._due_states = GROWTH * states
+        system = self._plan.system()
+        monitor = Monitor(system, self._plan.properties, system.folds)
+        value = system.model_cache.value
+        try:
+            for number in range(SAMPLED_STATES, 2 * SAMPLED_STATES):
+                stored = state_at(number / (2 * SAMPLED_STATES))
+                state = attrs.evolve(
+                    stored,
+                    locals=tuple(map(value, stored.locals)),
+                    flight=tuple(map(value, stored.flight)),
+                )
+                monitor.on_state(state)
+                system.successors(state, ())
+        except ModelError:
+            # The search has not expanded that state yet, and will report the error.
+            return
+        if not _are_alike(system, monitor, self._plan.found_groups):
+            raise NotApplicableError(SYMMETRY, "the model does not treat those processes alike")
