@@ -43,10 +43,10 @@ class PassSchedule:
 
     def is_refuted(self, states: int) -> bool:
         """Whether to end the pass after the level at which it has this many states."""
-        if states < self._min_states or states <= self._tested_states:
+        if states <= self._tested_states:
             return False
         self._tested_states = states
-        return self._dead.is_refuted()
+        return self._dead.is_refuted() and states >= self._min_states
 
     def prepare_pass(self, refuted: Exploration, watchdog: Watchdog) -> None:
         """Learn the local transitions that lie beyond a pass which has ended early. Raises Stopped."""
@@ -73,6 +73,6 @@ class PassSchedule:
             print(
                 "refuted at",
                 refuted_states,
-                [c.__name__ for c in self._dead._early.suspects],
+                [c.__name__+':'+r[0] for c, r in self._dead._early._suspects],
                 file=__import__("sys").stderr,
             )

@@ -8,10 +8,8 @@ are.
 
 from typing import Any
 
-from splitbrain.semantics.dead_messages import DeadMessages
+from splitbrain.semantics.dead_messages import DeadMessages, Pair
 from splitbrain.spec.protocol import Envelope
-
-Pair = tuple[Any, Envelope]
 
 
 class DeadEpochs(DeadMessages):
@@ -21,7 +19,7 @@ class DeadEpochs(DeadMessages):
         # A transition may concern a message under any shift.
         return not self._untested
 
-    def _suspect(self, wrong: list[Envelope]) -> None:
+    def _suspect(self, wrong: list[Pair]) -> None:
         """Look ahead for no message, because the answer would differ between its shifts."""
 
     def _is_dead(self, local: Any, envelope: Envelope) -> bool:

@@ -20,6 +20,8 @@ from splitbrain.semantics.network import Flight
 from splitbrain.semantics.reductions import Observes
 from splitbrain.spec.protocol import Envelope, Handler
 
+#: A local state, and a message to its process.
+Pair = tuple[Any, Envelope]
 #: Kinds of local events that need no budget, and so decide whether a state is quiescent.
 _SPONTANEOUS = ("timeout", "poll", "meet", "suspect", "trust", "expire")
 
@@ -50,10 +52,10 @@ class DeadMessages:
         #: By envelope, then by local state.
         self._dead: dict[int, dict[int, bool]] = defaultdict(dict)
         self._envelopes: dict[int, Envelope] = {}
-        self._assumed: dict[tuple[int, int], tuple[Any, Envelope]] = {}
+        self._assumed: dict[tuple[int, int], Pair] = {}
         self._early = EarlyMessages(model)
-        #: The answers of `_early`, which must not change within a pass.
-        self._kept: dict[tuple[int, int], bool] = {}
+        #: The pairs that seemed early. Like the assumed ones, they keep their answer within a pass.
+        self._kept: set[tuple[int, int]] = set()
         self._is_refuted = False
         #: Called after the renamings of each transition are added. It may raise to end the search.
         self.after_renaming: Callable[[], None] = lambda: None
@@ -64,32 +66,34 @@ class DeadMessages:
 
     def is_dead(self, local: Any, envelope: Envelope) -> bool:
         """Whether this pass removes the message when its receiver is in this local state."""
-        if not self._is_dead(local, envelope):
-            return False
         key = id(local), id(envelope)
-        if key not in self._kept:
-            self._kept[key] = self._early.is_early(local, envelope)
-            if not self._kept[key]:
-                self._assumed[key] = local, envelope
-        return not self._kept[key]
+        if key in self._assumed:
+            return True
+        if not self._is_dead(local, envelope) or key in self._kept:
+            return False
+        if self._early.is_early(local, envelope):
+            self._kept.add(key)
+            return False
+        self._assumed[key] = local, envelope
+        return True
 
     def refine(self) -> bool:
         """End a pass and learn from it. Returns whether one of its assumptions was wrong."""
         is_refuted = self.is_refuted()
         self._assumed = {}
-        self._kept = {}
+        self._kept = set()
         self._is_refuted = False
         return is_refuted
 
     def is_refuted(self) -> bool:
-        """Learn from the pass so far. If that refutes nothing, all earlier answers stay the same."""
+        """Learn from the pass so far, and test its removals."""
         pinned = len(self._pinned_classes)
         for before, after in self._new_transitions():
             self._add(before, after)
             self.after_renaming()
         if pinned < len(self._pinned_classes) or not self._stay_dead():
             self._dead.clear()
-            wrong = [pair[1] for pair in self._assumed.values() if not self._is_dead(*pair)]
+            wrong = [pair for pair in self._assumed.values() if not self._is_dead(*pair)]
             self._suspect(wrong)
             self._is_refuted = self._is_refuted or bool(wrong)
         self._untested.clear()
@@ -104,8 +108,9 @@ class DeadMessages:
                     return False
         return True
 
-    def _suspect(self, wrong: list[Envelope]) -> None:
-        self._early.suspects |= {type(envelope.message) for envelope in wrong}
+    def _suspect(self, wrong: list[Pair]) -> None:
+        for local, envelope in wrong:
+            self._early.suspect(local, envelope)
 
     def _is_dead(self, local: Any, envelope: Envelope) -> bool:
         known = self._dead[id(envelope)]

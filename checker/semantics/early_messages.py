@@ -6,29 +6,32 @@ on these answers, and their calls to the model need no verification.
 """
 
 from collections import defaultdict
-from collections.abc import Iterable
-from typing import Any
+from collections.abc import Iterator
+from typing import Any, Literal
 
 from splitbrain.semantics.handlers import ModelCache
+from splitbrain.semantics.invoke import Effect
 from splitbrain.spec.protocol import Envelope
 from splitbrain.spec.values import Id
 
 #: The look ahead takes no further step once it has reached this many local states.
 MAX_STATES_AHEAD = 50
 
+#: What a handler does with a message.
+Reaction = Literal["acts", "ignores", "refuses"]
+
 
 class EarlyMessages:
-    """Local states and envelopes are interned, and keyed by `id()`.
-
-    Attributes:
-        suspects: The classes of which a message has been removed wrongly. No others are examined.
-    """
+    """Local states and envelopes are interned, and keyed by `id()`."""
 
     def __init__(self, model: ModelCache) -> None:
         self._model = model
-        self.suspects: set[type] = set()
+        #: The class of each message that was wrongly removed, with the reaction at that time.
+        self._suspects: set[tuple[type, Reaction]] = set()
+        self._suspect_classes: set[type] = set()
         self._channels: dict[tuple[Id, Id], dict[int, Envelope]] = defaultdict(dict)
-        self._trials: dict[tuple[int, int], tuple[tuple[Any, ...], bool]] = {}
+        self._after_timeouts: dict[int, list[Any]] = {}
+        self._trials: dict[tuple[int, int], tuple[Effect, ...]] = {}
 
     def add(self, envelope: Envelope) -> bool:
         """Note that a message is sent. Returns whether it is new."""
@@ -37,36 +40,54 @@ class EarlyMessages:
         sent[id(envelope)] = envelope
         return is_new
 
-    def is_early(self, local: Any, envelope: Envelope) -> bool:
-        """Whether other messages of the same sender can make the receiver act on this one.
+    def suspect(self, local: Any, envelope: Envelope) -> None:
+        """Look ahead for the messages of this class that get the same reaction."""
+        self._suspect_classes.add(type(envelope.message))
+        self._suspects.add((type(envelope.message), self._reaction(local, envelope)))
 
-        A message that the handler refuses is left out, because that would keep most stale ones.
-        """
-        if type(envelope.message) not in self.suspects or not self._trial(local, envelope)[0]:
+    def is_early(self, local: Any, envelope: Envelope) -> bool:
+        """Whether timeouts and other messages of the same sender can make the receiver act on it."""
+        if type(envelope.message) not in self._suspect_classes:
             return False
-        others = self._channels[envelope.channel].values()
+        reaction = self._reaction(local, envelope)
+        if (type(envelope.message), reaction) not in self._suspects:
+            return False
+        others = self._channels[envelope.channel]
+        if id(envelope) not in others:
+            # The messages that were sent with it are not known yet either.
+            return True
         reached = {id(local)}
-        level: Iterable[Any] = [local]
-        # Whole levels are taken, because the order of the messages depends on the workers.
+        level = [local]
+        # The limit applies between levels, because the order of the messages depends on the workers.
         while level and len(reached) < MAX_STATES_AHEAD:
-            following = {
-                id(after): after
-                for state in level
-                for other in others
-                for after in self._trial(state, other)[0]
-                if id(after) not in reached
-            }
-            level = following.values()
-            if any(self._trial(state, envelope)[1] for state in level):
-                return True
-            reached.update(following)
+            following = []
+            for after in (after for state in level for after in self._next_states(state, envelope)):
+                if id(after) not in reached:
+                    reached.add(id(after))
+                    later = self._reaction(after, envelope)
+                    if later == "acts":
+                        return True
+                    if later == reaction:
+                        following.append(after)
+            level = following
         return False
 
-    def _trial(self, local: Any, envelope: Envelope) -> tuple[tuple[Any, ...], bool]:
-        """The local states after a delivery, and whether it has an effect."""
+    def _next_states(self, local: Any, envelope: Envelope) -> Iterator[Any]:
+        for other in self._channels[envelope.channel].values():
+            yield from (effect.local for effect in self._trial(local, other))
+        if id(local) not in self._after_timeouts:
+            effects = self._model.try_timeouts(local)
+            self._after_timeouts[id(local)] = [effect.local for effect in effects]
+        yield from self._after_timeouts[id(local)]
+
+    def _reaction(self, local: Any, envelope: Envelope) -> Reaction:
+        effects = self._trial(local, envelope)
+        if any(effect.changes(local) for effect in effects):
+            return "acts"
+        return "ignores" if effects else "refuses"
+
+    def _trial(self, local: Any, envelope: Envelope) -> tuple[Effect, ...]:
         key = id(local), id(envelope)
         if key not in self._trials:
-            effects = self._model.try_delivery(local, envelope) or ()
-            acts = any(effect.changes(local) for effect in effects)
-            self._trials[key] = tuple(effect.local for effect in effects), acts
+            self._trials[key] = self._model.try_delivery(local, envelope) or ()
         return self._trials[key]
