@@ -48,7 +48,7 @@ WORKERS = "workers"
     "--before",
     type=click.Path(exists=True, dir_okay=False, path_type=Path),
     metavar="PYTHON",
-    help="Run also the version of splitbrain that is installed for this Python.",
+    help="Run also the version of splitbrain that is installed for this Python: 0.6.0 or later.",
 )
 @click.option("--write", is_flag=True, help="Write the results to docs/development/benchmarks.md.")
 def main(

@@ -101,8 +101,10 @@ def liveness() -> Lines:
     plain = []
     fair = []
     for _ in range(ROUNDS):
-        plain.append(_check(size.model, *size.options))
-        fair.append(_check(f"{MODELS / 'fair_two_phase.py'}:FairTwoPhase", "--nodes=8"))
+        plain.append(_check(size.model, *size.options, "--no-reduce"))
+        fair.append(
+            _check(f"{MODELS / 'fair_two_phase.py'}:FairTwoPhase", "--nodes=8", "--no-reduce")
+        )
     yield "CPU time / plain", "further bytes per state"
     cost = ratio([ran.cpu for ran in fair], [ran.cpu for ran in plain])
     yield str(cost), f"{(fair[-1].peak - plain[-1].peak) / size.distinct:.0f}"

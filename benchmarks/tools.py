@@ -100,7 +100,7 @@ class Splitbrain:
     def prepare(self, size: Size, place: Path) -> list[str]:
         """Kernels are compiled beforehand. Tables are not cached: every run is a first check."""
         command = [str(self.before or sys.executable), "-c", COMMAND, "check", size.model]
-        command += [*size.options, "--engine", self.engine, "--json"]
+        command += [*size.options, "--engine", self.engine, "--no-reduce", "--json"]
         if self.progress:
             command += ["--property", size.recoverable]
         if self.symmetry:

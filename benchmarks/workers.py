@@ -10,7 +10,10 @@ from benchmarks.running import Ran, run
 from benchmarks.tools import COMMAND, ROOT, ToolError
 
 #: Searches that take one worker more than ten seconds.
-LONG = ("raft --nodes 5 --max-states 20000000", "raft --nodes 5 --symmetry --max-states 4000000")
+LONG = (
+    "raft --nodes 5 --no-reduce --max-states 20000000",
+    "raft --nodes 5 --no-reduce --symmetry --max-states 4000000",
+)
 PROJECTED_CORES = 8
 
 

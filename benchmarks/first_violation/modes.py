@@ -51,7 +51,7 @@ class PlainCheck:
         return True
 
     def prepare(self, problem: Problem, seed: int, place: Path) -> list[str]:
-        """Kernels are compiled beforehand. `--json` would turn the automatic reductions off."""
+        """Kernels are compiled beforehand."""
         program = [str(self.before or sys.executable), "-c", COMMAND]
         run([*program, "warmup"], place)
         command = [*program, "check", *problem.splitbrain_arguments(), "--workers=1"]
