@@ -9,18 +9,12 @@ from typing import Any, get_args
 import attrs
 
 from splitbrain.checks.check import Report, Result, check
+from splitbrain.checks.default_reductions import with_default_reductions
 from splitbrain.checks.diagnosis.met_goals import warn_of_met_goals
 from splitbrain.checks.gate import gate
 from splitbrain.checks.long_search import with_storage
 from splitbrain.checks.plan import Plan
-from splitbrain.checks.planner import (
-    is_allowed,
-    named_reductions,
-    options_of,
-    refuse,
-    requested_plan,
-)
-from splitbrain.checks.reduction_hint import ReductionHint
+from splitbrain.checks.planner import named_reductions, options_of, refuse, requested_plan
 from splitbrain.checks.vacuity import NO_STEP
 from splitbrain.errors import UsageError
 from splitbrain.host.signals import deferring_termination
@@ -276,10 +270,12 @@ def check_model(
             `"HOST:PORT"`. This needs the `cluster` extra.
         checkpoint: A directory in which to save the search, periodically and when it stops early.
         resume: A directory with a checkpoint from which to continue.
-        reduce: The reductions, which skip equivalent states. `True` applies every sound one.
-            `"auto"` starts without them, and begins again with them once the search proves large.
-            You can also list some of `"symmetry"`, `"dead-messages"` and `"deferred-replies"`.
-            By default there are none, and a large search suggests them unless you pass `False`.
+        reduce: The reductions, which skip equivalent states. `"auto"` starts without them, and
+            begins again with them once the search proves large. That is the default of a
+            breadth-first search without `spill`, `cluster`, `checkpoint` or `resume`. Other
+            searches refuse `"auto"`, and have no reductions by default. `True` applies every sound
+            reduction from the start. `False` applies none, for plain state counts. You can also
+            list some of `"symmetry"`, `"dead-messages"` and `"deferred-replies"`.
         findings: A directory in which a hunt saves its findings. The hunt first replays those that
             are already there, and does not report those in the subdirectory `accepted`.
         compare: The model with a presumed fix. Each counterexample then marks the steps in which
@@ -328,6 +324,8 @@ def check_model(
     plan = requested_plan(found, model, request, world, properties, all_properties)
     folders = _directory("checkpoint", checkpoint), _directory("resume", resume)
     plan = with_storage(plan, _directory("spill", spill), cluster, *folders)
+    if reduce is None:
+        plan = with_default_reductions(plan)
     controls = None if compare is None else _control(plan, compare)
     warn_of_met_goals(plan)
     with deferring_termination():
@@ -337,17 +335,7 @@ def check_model(
             if has_findings(report):
                 advice = advice_for_call(plan, model, folder, world, properties, all_properties)
             return CheckReport(report, controls, advice)
-        if reduce is not None or request.takes_walks:
-            return CheckReport(check(plan), controls)
-        hint = ReductionHint(plan, 'reduce="auto"' if _can_change(plan) else "reduce=True")
-        report = check(plan, hint.tick)
-        hint.conclude(report)
-        return CheckReport(report, controls)
-
-
-def _can_change(plan: Plan) -> bool:
-    """Whether the search could begin again with reductions."""
-    return is_allowed(plan, ["--auto-reduce"])
+        return CheckReport(check(plan), controls)
 
 
 def _control(plan: Plan, fixed: Protocol) -> Controls:

@@ -314,7 +314,7 @@ def test_killed_at_any_moment_it_goes_on(
         names = ("verdict", "complete", "distinct", "transitions", "depth", "coverage")
         return {name: found[name] for name in names}
 
-    run(["check", *model, "--engine", "table"])
+    run(["check", *model, "--engine", "table", "--no-reduce"])
     whole = outcome()
     for number in range(count):
         directory = tmp_path / str(number)

@@ -71,6 +71,7 @@ class BaseAttempt:
             max_states=states,
             engine="reference",
             time_limit=left,
+            reduce=False,
             **scope.ordinary_world(model, self._world),
         )
         for broken, trace in checked.traces.items():

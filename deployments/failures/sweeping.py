@@ -239,7 +239,9 @@ def _check(case: Case, limits: Limits, until: float | None, progress: Progress |
     plan = case.plan.searched(limits=within(1.0 if last else HALF))
     if smaller and plan.request.has_levels and plan.walkable_only:
         walks = attrs.evolve(plan.request.limits, walks=WALKS_OF_LARGE)
-        plan = plan.searched(search="random", workers=1, limits=walks)
+        plan = plan.searched(
+            search="random", workers=1, limits=walks, reduce_when_large=frozenset()
+        )
     report = check(plan, progress)
     if smaller and not smaller.proves and report.verdict is Verdict.UNDETERMINED:
         right = check(smaller.plan.searched(limits=within()), progress)

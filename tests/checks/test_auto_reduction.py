@@ -1,6 +1,5 @@
 """A check that changes to reductions once it proves large."""
 
-import json
 from itertools import accumulate
 from weakref import WeakSet
 
@@ -10,6 +9,7 @@ from splitbrain import check
 from splitbrain.catalogue import catalogue
 from splitbrain.checks import auto_reduction
 from splitbrain.checks.check import check as check_plan
+from splitbrain.checks.default_reductions import with_default_reductions
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.planner import plan_searches
 from splitbrain.checks.tally import Tally
@@ -19,6 +19,7 @@ from splitbrain.models.paxos.model import Paxos
 from splitbrain.search import portfolio
 from splitbrain.search.request import REDUCTIONS
 from splitbrain.table.tabulate.groups import GroupTables
+from tests.checks import dials
 from tests.checks.dials import (
     PAXOS,
     Asymmetric,
@@ -29,6 +30,7 @@ from tests.checks.dials import (
 )
 
 ALL = frozenset(REDUCTIONS)
+DIALS = f"{dials.__file__}:Dials"
 
 
 def reduce_after(monkeypatch, states):
@@ -98,7 +100,7 @@ def test_the_symmetric_search_reuses_the_calls(early, monkeypatch):
 def test_a_wrong_claim_of_symmetry_gives_the_plain_result(early, model):
     report = check(model(), reduce="auto")
     assert (report.verdict, report.reductions) == ("holds", [])
-    assert report.distinct == check(model()).distinct
+    assert report.distinct == check(model(), reduce=False).distinct
 
 
 def test_an_error_in_the_model_is_still_reported(early):
@@ -133,34 +135,53 @@ def test_the_text_report_names_the_reductions(early, command):
     assert "reductions: symmetry, dead-messages, deferred-replies" in command.out
 
 
-@pytest.mark.release(ci=1)
+def test_text_json_and_python_have_one_default(early, command):
+    report = check(Dials())
+    assert (report.verdict, report.distinct, report.reductions) == ("holds", 35, ["symmetry"])
+    assert check(Dials(), reduce="auto").distinct == 35
+    for options in ((), ("--search=bfs",), ("--auto-reduce",)):
+        assert command("check", DIALS, *options) == 0
+        assert "(35 states)" in command.out
+        result = command.json("check", DIALS, *options)
+        assert (result["verdict"], result["distinct"]) == ("holds", 35)
+        assert result["reduced_after"] == report.report.reduced_after
+
+
+def test_no_reduce_gives_plain_counts(early, command):
+    assert check(Dials(), reduce=False).distinct == 5**3
+    assert check(Dials(), reduce=[]).distinct == 5**3
+    assert command.json("check", DIALS, "--no-reduce")["distinct"] == 5**3
+    assert command("check", DIALS, "--no-reduce") == 0
+    assert "(125 states)" in command.out
+
+
+@pytest.mark.parametrize("option", ["--engine=reference", "--depth=99", "--max-states=999"])
+def test_an_engine_or_a_limit_keeps_the_default(early, command, option):
+    assert command.json("check", DIALS, option)["distinct"] == 35
+
+
+@pytest.mark.release(ci=2)
 @pytest.mark.parametrize(
-    "option",
-    [
-        "--no-reduce",
-        "--no-symmetry",
-        "--symmetry",
-        "--search=bfs",
-        "--engine=auto",
-        "--depth=99",
-        "--max-states=9999",
-        "--checkpoint=saved",
-    ],
+    ("option", "is_symmetric"), [("--symmetry", True), ("--no-symmetry", False)]
 )
-def test_a_chosen_search_stays_as_it_is(early, command, option, tmp_path, monkeypatch):
-    monkeypatch.chdir(tmp_path)
-    assert command(*PAXOS, option) == 0
-    assert "dead-messages" not in command.out
+def test_a_choice_of_symmetry_keeps_the_other_reductions(early, command, option, is_symmetric):
+    reductions = command.json(*PAXOS, option)["reductions"]
+    assert "dead-messages" in reductions
+    assert ("symmetry" in reductions) is is_symmetric
 
 
-def test_programs_must_request_it(early, command):
-    assert check(Dials()).distinct == 5**3
-    assert command(*PAXOS, "--json") == 0
-    assert json.loads(command.out)["reductions"] == []
-    assert command(*PAXOS, "--json", "--auto-reduce", "--no-symmetry") == 0
-    result = json.loads(command.out)
-    assert result["reductions"] == ["dead-messages", "deferred-replies"]
-    assert result["reduced_after"] >= 8
+def test_a_search_that_cannot_begin_again_stays_plain(early, command, tmp_path):
+    assert check(Dials(), search="dfs").distinct == 5**3
+    assert check(Dials(), checkpoint=tmp_path / "python").distinct == 5**3
+    for option in ("--search=dfs", f"--checkpoint={tmp_path / 'command'}"):
+        assert command.json("check", DIALS, option)["distinct"] == 5**3
+
+
+@pytest.mark.parametrize("option", ["--from", "--spill", "--cluster", "--search hunt", "--reduce"])
+def test_the_default_is_off_where_its_option_is_refused(option):
+    plan = check(Dials(nodes=1), reduce=False).report.plan
+    assert with_default_reductions(plan).request.reduce_when_large == ALL
+    assert with_default_reductions(plan, [option]) == plan
 
 
 @pytest.mark.parametrize("option", ["--reduce", "--no-reduce", "--search=hunt", "--spill=saved"])

@@ -135,7 +135,7 @@ def test_real_drafts_give_the_published_counts(tmp_path, monkeypatch, optimises)
     monkeypatch.setenv("PYTHONPATH", str(tmp_path), prepend=os.pathsep)
     command = [sys.executable, "-m", "splitbrain", "check"]
     command += [f"{ROOT}/benchmarks/models/raft_election.py:RaftElection", "--set", "max_term=4"]
-    command += ["--property", "election_safety", "--workers", "2", "--json"]
+    command += ["--property", "election_safety", "--workers", "2", "--no-reduce", "--json"]
     done = subprocess.run(command, capture_output=True, text=True, check=True)
     found = json.loads(done.stdout)
     assert (found["engine"], found["distinct"], found["transitions"]) == ("table", 705171, 2906394)

@@ -1,20 +1,18 @@
-"""Reductions begin when a sample shows their gain, or at the memory limit. Programs get a hint."""
+"""Reductions begin when a sample shows their gain, or at the memory limit."""
 
-import io
-import json
 from weakref import WeakSet
 
 import pytest
 from attrs import evolve
 
 from splitbrain import check
-from splitbrain.checks import auto_reduction, gain, reduction_hint
+from splitbrain.checks import auto_reduction, gain
 from splitbrain.checks.plan import Plan
 from splitbrain.search import portfolio
 from splitbrain.search.exhaustive import Explorer
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.system import System
-from tests.checks.dials import PAXOS, Dials, WithFailingClaim
+from tests.checks.dials import Dials, WithFailingClaim
 from tests.support.epaxos import EPaxos
 
 
@@ -105,52 +103,7 @@ def test_a_violation_before_the_memory_limit_is_kept(monkeypatch):
     assert list(report.verdicts.values()) == ["holds", "violated", "violated"]
 
 
-def test_without_reductions_the_memory_limit_ends_the_check(monkeypatch, capsys):
+def test_without_reductions_the_memory_limit_ends_the_check(monkeypatch):
     limit_memory(monkeypatch, 50)
     assert check(WithFailingClaim(), reduce="auto").report.reduced_after is None
-    assert check(Dials()).verdict == "undetermined"
-    assert "reductions are off" in capsys.readouterr().err
-
-
-@pytest.fixture
-def large(monkeypatch):
-    monkeypatch.setattr(reduction_hint, "LARGE_STATES", 20)
-
-
-@pytest.mark.parametrize(
-    ("options", "advice"), [({}, 'reduce="auto"'), ({"search": "dfs"}, "reduce=True")]
-)
-def test_a_large_call_keeps_its_counts_and_says_so(large, capsys, options, advice):
-    assert check(Dials(), **options).distinct == 5**3
-    expected = f"reductions are off: to search fewer states, add {advice} (symmetry)\n"
-    assert capsys.readouterr() == ("", expected)
-
-
-def test_no_hint_is_given_where_it_cannot_help(large, capsys):
-    check(Dials(), reduce=False)
-    check(Dials(), symmetry=True)
-    check(Dials(nodes=1))
-    check(WithFailingClaim())
-    assert capsys.readouterr().err == ""
-
-
-def test_a_small_call_is_silent(capsys):
-    check(Dials())
-    assert capsys.readouterr().err == ""
-
-
-@pytest.mark.parametrize("is_absent", [True, False])
-def test_the_hint_needs_no_stderr(large, monkeypatch, capsys, is_absent):
-    closed = io.StringIO()
-    closed.close()
-    with monkeypatch.context() as patches:
-        patches.setattr("sys.stderr", None if is_absent else closed)
-        assert check(Dials()).verdict == "holds"
-    assert capsys.readouterr().out == ""
-
-
-@pytest.mark.parametrize(("options", "hints"), [((), 1), (("--no-reduce",), 0)])
-def test_json_keeps_its_counts_and_says_so(large, command, options, hints):
-    assert command(*PAXOS, "--json", *options) == 0
-    assert json.loads(command.out)["reductions"] == []
-    assert command.err.count("reductions are off") == hints
+    assert check(Dials(), reduce=False).verdict == "undetermined"

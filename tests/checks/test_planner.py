@@ -6,7 +6,6 @@ import pytest
 
 from splitbrain.checks.combinations import REFUSED, RULES
 from splitbrain.checks.planner import refuse
-from splitbrain.cli.reports import progress
 from tests.support.places import ROOT
 
 SERVER = ROOT / "examples/implementations/server.py"
@@ -55,13 +54,9 @@ def test_symmetry_of_an_implementation_is_refused_as_such(command):
     assert "with an implementation" in command.err
 
 
-def test_no_hint_advises_a_refused_option(command, monkeypatch):
-    monkeypatch.setattr(progress, "HINT", 0)
+def test_no_hint_advises_a_refused_option(command):
     command("check", "paxos", "--max-states", 2_000)
-    assert "add --reduce" in command.err
     assert "--search hunt" in command.out
-    command("check", SERVER, "--max-states", 300)
-    assert "--reduce" not in command.err
     command("check", "two-phase-commit", "--property", "everybody_can_decide", "--max-states", 5)
     assert "--search hunt" not in command.out
 

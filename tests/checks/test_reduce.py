@@ -116,13 +116,6 @@ def test_a_long_search_gets_the_hint_once(capsys, monkeypatch):
     assert capsys.readouterr().err == "add --reduce\n"
 
 
-@pytest.mark.parametrize(("args", "hinted"), [(["paxos"], True), (["paxos", "--reduce"], False)])
-def test_the_hint_is_given_where_it_helps(command, monkeypatch, args, hinted):
-    monkeypatch.setattr(progress, "HINT", 0)
-    command("check", *args, "--engine", "reference", "--max-states", 300)
-    assert ("add --reduce (symmetry, dead-messages" in command.err) == hinted
-
-
 def test_a_sweep_reduces_its_large_points(command, monkeypatch):
     monkeypatch.setattr(sweep, "STATES_BEFORE_REDUCTIONS", 5_000)
     assert command("sweep", "paxos", "--over", "ballots=1..2", "--json") == 0

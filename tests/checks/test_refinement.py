@@ -119,7 +119,7 @@ def test_random_pairs_agree_with_a_naive_search(engine, symmetry):
 @pytest.mark.release(ci=1)
 @pytest.mark.parametrize(("nodes", "states"), [(3, 288), (6, 50_816)])
 def test_two_phase_commit_has_the_published_counts(nodes, states):
-    report = check(find(TWO_PHASE).protocol(nodes=nodes))
+    report = check(find(TWO_PHASE).protocol(nodes=nodes), reduce=False)
     assert (report.verdict, report.distinct) == ("holds", states)
 
 

@@ -38,7 +38,8 @@ def stateright():
 
 def our_counts(command, problem, *options):
     """As the Rust program prints them. Its generated states include the initial state."""
-    command("check", *problem.splitbrain_arguments(), "--json", "--workers=1", *options)
+    options = "--no-reduce", "--json", "--workers=1", *options
+    command("check", *problem.splitbrain_arguments(), *options)
     report = json.loads(command.out)
     assert report["verdict"] != "violated"
     return f"distinct={report['distinct']} generated={report['transitions'] + 1}"

@@ -6,6 +6,7 @@ from typing import Any
 import pytest
 
 from splitbrain.checks.check import EXIT
+from splitbrain.checks.default_reductions import with_default_reductions
 from splitbrain.checks.plan import Plan
 from splitbrain.failures import sweeping
 from splitbrain.failures.sweeping import Case, Finding, Smaller, sweep
@@ -39,6 +40,18 @@ def test_all_searches_together_keep_the_limit_on_time(
     sweep((), [Case({"number": number}, plan, beside) for number in range(4)], None, now - 2)
     assert len(given) == (4 if smaller is None else 8)
     assert now == pytest.approx(118.0, abs=1) and min(given) > 1
+
+
+def test_the_walks_of_a_huge_cluster_drop_the_default_reductions(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    """The planner refuses them for walks."""
+    monkeypatch.setattr(Plan, "walkable_only", True)
+    protocol = find("bully").protocol(nodes=2)
+    plan = Plan(find("bully"), protocol, protocol.world(), protocol.properties[:1])
+    plan = with_default_reductions(plan)
+    (finding,) = sweep((), [Case({}, plan, Smaller(plan, proves=False, why=""))]).findings
+    assert finding.report.plan.request.search == "random"
 
 
 @pytest.mark.parametrize(

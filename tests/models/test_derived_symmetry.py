@@ -65,8 +65,9 @@ def test_groups(model, expected):
     ],
 )
 def test_symmetry_is_verified_and_keeps_the_verdicts(model, faults):
-    whole = check(model, go_on=True, workers=1, max_states=100_000, **faults)
-    reduced = check(model, go_on=True, workers=1, max_states=100_000, symmetry=True, **faults)
+    options = {"go_on": True, "workers": 1, "max_states": 100_000, "reduce": False, **faults}
+    whole = check(model, **options)
+    reduced = check(model, symmetry=True, **options)
     assert whole.complete
     assert reduced.verdicts == whole.verdicts
     assert reduced.distinct < whole.distinct

@@ -53,7 +53,7 @@ def test_groups(model, faults, expected):
 @pytest.mark.release(ci=1)
 @pytest.mark.parametrize(("model", "faults", "expected"), CASES)
 def test_symmetry_is_verified_and_keeps_the_verdicts(model, faults, expected):
-    plain = check(model, go_on=True, **faults)
-    reduced = check(model, go_on=True, symmetry=True, **faults)
+    plain = check(model, go_on=True, reduce=False, **faults)
+    reduced = check(model, go_on=True, symmetry=True, reduce=False, **faults)
     assert reduced.verdicts == plain.verdicts
     assert reduced.distinct < plain.distinct

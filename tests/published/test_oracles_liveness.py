@@ -82,7 +82,8 @@ LONG = {"TokenRing"}
 
 def checked(model, properties, engine):
     listed = type(type(model).__name__, (type(model),), {"properties": tuple(properties)})
-    return check(listed(**asdict(model, recurse=False)), engine=engine, go_on=True).report
+    model = listed(**asdict(model, recurse=False))
+    return check(model, engine=engine, go_on=True, reduce=False).report
 
 
 def outcome(result):

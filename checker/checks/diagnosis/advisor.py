@@ -15,7 +15,6 @@ from splitbrain.checks.diagnosis.set_network import (
 from splitbrain.checks.diagnosis.variety import Variety
 from splitbrain.checks.diagnosis.walks import STYLE_COUNT
 from splitbrain.checks.plan import Plan
-from splitbrain.checks.reduction_hint import LARGE_STATES
 from splitbrain.search.api import Counts
 from splitbrain.search.sources import is_shipped
 
@@ -24,6 +23,8 @@ TIME_SHARE = 0.025
 SAMPLED_STATES = 300
 #: A pass with fewer states says little about the search.
 MIN_STATES = 3_000
+#: A search with this many states takes a second or more.
+LARGE_STATES = 1 << 19
 #: A check with fewer than LARGE_STATES is called large only after this time.
 LARGE_SECONDS = 20.0
 _WALK_COUNT = 3 * STYLE_COUNT

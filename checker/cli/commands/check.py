@@ -15,6 +15,7 @@ import attrs
 import click
 
 from splitbrain.checks.check import Report, check
+from splitbrain.checks.default_reductions import with_default_reductions
 from splitbrain.checks.diagnosis.met_goals import warn_of_met_goals
 from splitbrain.checks.gate import gate
 from splitbrain.checks.long_search import with_storage
@@ -33,7 +34,7 @@ from splitbrain.cli.options.model_options import (
     table_options,
     writable_place,
 )
-from splitbrain.cli.options.search_options import SecondsType, leaves_search_open, search_options
+from splitbrain.cli.options.search_options import SecondsType, search_options
 from splitbrain.cli.options.selection import Selection
 from splitbrain.cli.output import json_option
 from splitbrain.cli.reports.answers import hosts, sweep_cases
@@ -44,7 +45,7 @@ from splitbrain.cli.reports.progress import Ticker
 from splitbrain.errors import ModelError, UsageError
 from splitbrain.loading.registry import find_with_settings
 from splitbrain.search.checkpoint import DEFAULT_INTERVAL_SECONDS
-from splitbrain.search.request import REDUCTIONS, SearchRequest
+from splitbrain.search.request import SearchRequest
 
 if TYPE_CHECKING:
     from splitbrain.table.native.cache import Compilation
@@ -244,16 +245,14 @@ def _run(arguments: CheckArguments, selected: Selection, search: Search) -> Chec
     """Search, and write the counterexamples."""
     plan = _final_plan(arguments, selected)
     scope_options = None if arguments.has_stored_scope else arguments.model_options
-    long_check = LongCheck(plan, arguments.named, scope_options)
+    long_check = LongCheck(plan, scope_options)
     hunting = arguments.hunting
     plan = plan.searched(seeks_evidence=hunting.ci)
     sweep = None
     host_names = {}
     with (
         redirect_stdout(sys.stderr),
-        Ticker(
-            hint=long_check.hint, diagnose=long_check.diagnose, watch=long_check.reduction_hint.tick
-        ) as ticker,
+        Ticker(hint=long_check.hint, diagnose=long_check.diagnose) as ticker,
     ):
         if selected.cases:
             sweep = sweep_cases(selected, plan, ticker.tick, arguments.begun)
@@ -263,7 +262,6 @@ def _run(arguments: CheckArguments, selected: Selection, search: Search) -> Chec
         else:
             report = hunting.search(search)(plan, ticker.tick, arguments.begun)
             report = hunting.with_unrepeated_saved(report, arguments.out)
-        long_check.reduction_hint.conclude(report)
         if arguments.quiescent_faults:
             report = _without_races(report)
         if arguments.out:
@@ -291,10 +289,7 @@ def _final_plan(arguments: CheckArguments, selected: Selection) -> Plan:
         single_plan(selected)
     plan = with_storage(plan, *storage)
     plan = plan.searched(loaded_at=arguments.loaded_at)
-    # Programs that read JSON or choose a search rely on the counts of the plain one.
-    if leaves_search_open() and not (arguments.prints_json or arguments.start or storage.options):
-        plan = plan.searched(reduce_when_large=frozenset(REDUCTIONS))
-    return plan
+    return with_default_reductions(plan, arguments.named)
 
 
 def _without_races(report: Report) -> Report:

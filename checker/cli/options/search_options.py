@@ -7,12 +7,13 @@ from typing import Any, TypeVar, get_args
 import attrs
 import click
 
+from splitbrain.checks.default_reductions import permitted_reductions
 from splitbrain.checks.planner import options_of, refuse
 from splitbrain.cli.options.checkpoint import without_options
 from splitbrain.host.memory import obtainable, resident
 from splitbrain.host.processors import cores
 from splitbrain.search.api import DEFAULT_WALKS, ENDLESS, HUNT_SECONDS, WALK_DEPTH, Limits, Search
-from splitbrain.search.request import REDUCTIONS, SYMMETRY, SearchRequest
+from splitbrain.search.request import SearchRequest
 
 F = TypeVar("F", bound=Callable[..., Any])
 
@@ -107,7 +108,7 @@ _OPTIONS = [
     click.option(
         "--symmetry/--no-symmetry",
         default=None,
-        help="Enable symmetry reduction, or exclude it from --reduce.",
+        help="Enable symmetry reduction, or exclude it from the reductions.",
     ),
     click.option(
         "--reduce/--no-reduce",
@@ -119,8 +120,8 @@ _OPTIONS = [
         "--auto-reduce",
         "reduce_when_large",
         is_flag=True,
-        help="Apply the reductions once the search proves large. This is the default for the text"
-        " report, unless another option chooses the search.",
+        help="Apply the reductions once the search proves large. This is the default when check"
+        " runs a breadth-first search in memory; --no-reduce gives plain state counts.",
     ),
     click.option(
         "--cache/--no-cache",
@@ -188,25 +189,21 @@ def take_request(options: dict[str, Any]) -> tuple[SearchRequest, set[str]]:
     given = _take(SearchRequest, options)
     named = {f"--{name}" for name in ("seed", "walks") if name in given | limits}
     named |= {"--workers"} if given.get("workers", 1) != 1 else set()
-    excluded = {SYMMETRY} if given.get("symmetry") is False else set()
+    if given.get("symmetry") is False:
+        named.add("--no-symmetry")
     if given.get("reduce") is False:
         named.add("--no-reduce")
-    # The text report also turns this on, and then it excludes no other option.
+    # The request also has this by default, and then it excludes no other option.
     if given.get("reduce_when_large"):
         named.add("--auto-reduce")
     for name in ("reduce", "reduce_when_large"):
-        given[name] = frozenset(REDUCTIONS if given.get(name) else ()) - excluded
+        given[name] = permitted_reductions(named) if given.get(name) else frozenset()
     limits.setdefault("walks", ENDLESS if given["search"] == "hunt" else DEFAULT_WALKS)
     given.setdefault("workers", cores())
     limits.setdefault("memory", resident() + int(obtainable() * SHARE))
     request = SearchRequest(**given, limits=Limits(**limits))
     refuse(named | options_of(request))
     return request, named
-
-
-def leaves_search_open() -> bool:
-    """Whether the current command has no option that chooses the search, or that counts states."""
-    return not any(map(is_given, ("search", "engine", "symmetry", "reduce", "depth", "states")))
 
 
 def single_search_options() -> list[str]:

@@ -8,7 +8,6 @@ from time import monotonic
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from splitbrain.checks.plan import Plan
-from splitbrain.checks.reduction_hint import ReductionHint
 from splitbrain.checks.report import Report
 from splitbrain.checks.summary import coverage
 from splitbrain.cli.reports.next_step import NextStep
@@ -31,20 +30,23 @@ class WaysOn(NamedTuple):
 
 
 class LongCheck:
-    """Give `hint`, `diagnose` and `reduction_hint.tick` to the `Ticker`."""
+    """Give `hint` and `diagnose` to the `Ticker`."""
 
-    def __init__(self, plan: Plan, named: set[str], options: Mapping[str, Any] | None) -> None:
-        """named: see `plan_searches`. options: those of `choose`, unless a file sets the scope."""
+    def __init__(self, plan: Plan, options: Mapping[str, Any] | None) -> None:
+        """options: those of `choose`, unless a file sets the scope."""
         self._plan = plan
         self._options = options
         self._begun = monotonic()
         self._advisor: Advisor | None = None
-        self.reduction_hint = ReductionHint(plan, "--reduce", named)
 
     def hint(self) -> str:
-        """Say if reductions are off, and return the model's own advice."""
-        self.reduction_hint.show()
-        return self._model_advice()
+        """The model's own advice."""
+        member = self._plan.protocol.search_advice
+        # A model that is older than this method may use its name for a parameter or a handler.
+        if not ismethod(member) or signature(member).parameters:
+            return ""
+        advice = member()
+        return advice if isinstance(advice, str) else ""
 
     def diagnose(self, counts: Counts) -> None:
         """Print on stderr what makes the search large, as that becomes known."""
@@ -83,7 +85,7 @@ class LongCheck:
 
     def _add_for_unfinished(self, report: Report, found: WaysOn) -> None:
         """The step that keeps the faults comes first, because a bug may need them."""
-        if advice := self._model_advice():
+        if advice := self.hint():
             found.lines.append(advice)
         # Only an incomplete search needs these imports.
         from splitbrain.checks.diagnosis.growth import growing
@@ -106,14 +108,6 @@ class LongCheck:
         if self._options is not None:
             budgets = advisor.variety.costly_budgets() if advisor else []
             found.steps.extend(next_commands(report, self._options, growth, budgets))
-
-    def _model_advice(self) -> str:
-        """A model that is older than this method may use its name for a parameter or a handler."""
-        member = self._plan.protocol.search_advice
-        if not ismethod(member) or signature(member).parameters:
-            return ""
-        advice = member()
-        return advice if isinstance(advice, str) else ""
 
 
 def _goal_advice(report: Report) -> Iterator[str]:

@@ -50,11 +50,8 @@ class Ticker:
         memory: Callable[[], int] = resident,
         hint: Callable[[], str] | None = None,
         diagnose: Progress | None = None,
-        watch: Progress | None = None,
     ) -> None:
-        """hint: gives advice to print once, if the search lasts. diagnose: then gets the counts.
-        watch: gets them from the start."""
-        self._watch = watch
+        """hint: gives advice to print once, if the search lasts. diagnose: then gets the counts."""
         self._diagnose = diagnose
         self._hint = hint
         self._console = console or _terminal()
@@ -113,8 +110,6 @@ class Ticker:
             self._deepened = now
         self._remember(counts, now)
         self._counts = counts
-        if self._watch:
-            self._watch(counts)
         is_long = now - self._search_begun >= HINT and counts.phase in SEARCH_PHASES
         if self._hint and is_long:
             advice = self._hint()

@@ -93,10 +93,10 @@ class Faulty(Driven):
     ],
 )
 def test_the_rules_give_the_states_and_invariants_of_the_specification(scope, states):
-    report = check(Driven(**scope))
+    report = check(Driven(**scope), reduce=False)
     assert (str(report.verdict), report.distinct) == ("holds", states)
 
 
 @pytest.mark.ci
 def test_the_comparison_detects_a_faulty_rule():
-    assert check(Faulty()).distinct != 176_577
+    assert check(Faulty(), reduce=False).distinct != 176_577

@@ -180,7 +180,7 @@ def test_a_second_model_has_as_many_states(timestamps: int, threads: int) -> Non
                 met.add(state)
                 waiting.append(state)
     model = Eureka(timestamps=timestamps, max_threads_for_peer_replication=threads)
-    report = splitbrain.check(model, properties=("one_timestamp_one_entry",))
+    report = splitbrain.check(model, properties=("one_timestamp_one_entry",), reduce=False)
     assert (report.verdict, report.distinct) == ("holds", len(met))
 
 

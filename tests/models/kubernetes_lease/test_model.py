@@ -99,5 +99,6 @@ def test_the_search_finds_the_longest_safe_reaction_time(lease, deadline, retry)
 @pytest.mark.ci
 def test_the_candidates_are_symmetric():
     model, faults = evolve(MODEL, nodes=3), {"partitions": 0, "requests": 0}
-    reduced = check(model, symmetry=True, **faults)
-    assert reduced.verdict == "holds" and reduced.distinct < check(model, **faults).distinct
+    plain = check(model, reduce=False, **faults)
+    reduced = check(model, symmetry=True, reduce=False, **faults)
+    assert reduced.verdict == "holds" and reduced.distinct < plain.distinct

@@ -204,5 +204,6 @@ def test_a_node_with_a_lost_disk_does_not_lose_a_synchronous_commit():
 @pytest.mark.ci
 @pytest.mark.parametrize("model", [MODEL, evolve(SYNC, nodes=4)])
 def test_the_replicas_are_symmetric(model):
-    reduced = check(model, symmetry=True, partitions=0)
-    assert reduced.verdict == "holds" and reduced.distinct < check(model, partitions=0).distinct
+    plain = check(model, reduce=False, partitions=0)
+    reduced = check(model, symmetry=True, reduce=False, partitions=0)
+    assert reduced.verdict == "holds" and reduced.distinct < plain.distinct
