@@ -81,7 +81,7 @@ def test_a_full_memory_suggests_spilling_which_completes(command, tmp_path, monk
         make_room(self, more, **options)
 
     monkeypatch.setattr(StateStore, "make_room", refuse)
-    assert command(*CHECK) == 20
+    assert command(*CHECK, "--no-reduce") == 20
     assert "add --spill DIR" in command.err
     found = command.json(*CHECK, "--spill", tmp_path / "new" / "folder")
     assert (found["verdict"], found["distinct"]) == ("holds", STATES)
