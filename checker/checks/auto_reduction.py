@@ -19,7 +19,7 @@ from splitbrain.checks.plan import Plan
 from splitbrain.checks.planner import PlannedSearch, plan_searches
 from splitbrain.checks.tally import Tally
 from splitbrain.errors import ModelError
-from splitbrain.search.projection import is_in_tail, projected
+from splitbrain.search.projection import is_near_end, projected
 from splitbrain.search.request import DEAD_MESSAGES, SYMMETRY
 from splitbrain.search.work import PART_COST, STATES_PER_UNIT
 
@@ -105,7 +105,7 @@ class SizeTest:
         Args:
             totals: Its number of states after each level.
         """
-        if is_near_end(totals):
+        if is_near_end(totals, MIN_GROWTH):
             return False
         return self._is_worth(self._best_prospect, totals) and self._is_worth(
             self._prospect(), totals
@@ -144,11 +144,6 @@ class SizeTest:
                 self._gain = 0.0
         is_fresh = states == self._sampled_at_states
         return is_fresh and self._gain * prospect.renamings >= MANY_RENAMINGS
-
-
-def is_near_end(totals: Sequence[int]) -> bool:
-    """Whether a search with these totals after its levels should go on as it is."""
-    return is_in_tail(totals) or projected(totals) < MIN_GROWTH * totals[-1]
 
 
 def _prospect(

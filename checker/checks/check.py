@@ -280,6 +280,7 @@ class _Searches:
             scouts=self._context.scouts,
             progress=self._context.progress and self._report_progress,
             is_large=self._is_over,
+            is_attempt=self._is_over is not None,
             may_drop_symmetry=not self._plan.request.symmetry,
         )
         if size_test:

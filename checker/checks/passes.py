@@ -52,9 +52,9 @@ def search_in_passes(task: Task) -> SearchResult:
         removal = DeadMessages if system.spread is None else DeadEpochs
         dead = removal(system.model_cache, system.environment, system.observed, renamings)
         system.remove(dead, takes_echoes=ECHOES in reduce)
-        # Walks know no shifts of epochs, and a pass with deferred replies has its own test.
+        # The look ahead knows no shifts of epochs, and a pass with deferred replies has its own test.
         if system.spread is None and DEFERRED_REPLIES not in reduce:
-            schedule = PassSchedule(system, dead)
+            schedule = PassSchedule(dead)
             task = task._replace(is_refuted=schedule.is_refuted)
     explorer = None
     kept: dict[str, _Decision] = {}
@@ -71,14 +71,14 @@ def search_in_passes(task: Task) -> SearchResult:
         )
         try:
             result = _concluded(task, found, explorer, kept)
-            if schedule and not result:
-                schedule.prepare_pass(exploration, task.watchdog)
         except Stopped as stopped:
             result = _undecided(task, found, stopped.reason)
         except MemoryError:
             result = _undecided(task, found, StopReason("memory"))
         if result:
             return _with_decisions(result, kept)
+        if schedule:
+            schedule.begin_next_pass(exploration.counts.distinct)
     name = DEAD_MESSAGES if DEAD_MESSAGES in reduce else DEFERRED_REPLIES
     raise NotApplicableError(name, f"{MOST_PASSES} passes did not confirm it")
 
@@ -133,7 +133,8 @@ def _concluded(
     is_limited = exploration.stopped and exploration.stopped.kind in ("states", "large", "paused")
     is_cut_short = exploration.stopped == StopReason("refuted")
     last = exploration.halted or is_limited or (exploration.walked and not is_cut_short)
-    refuted = exploration.halted or any([dead and dead.refine(), explorer and explorer.refine()])
+    is_unconfirmed = exploration.halted or exploration.stopped == StopReason("large")
+    refuted = is_unconfirmed or any([dead and dead.refine(), explorer and explorer.refine()])
     if refuted and not (last or exploration.failure):
         if found.monitor.violated:
             kept |= _real_decisions(task, found, routes)

@@ -55,6 +55,8 @@ class Task(NamedTuple):
     examines_second_copies: bool = False
     #: False if the user has asked for the symmetry by name.
     may_drop_symmetry: bool = False
+    #: Whether its set network stands in for the model's own; see `set_attempt.py`.
+    is_attempt: bool = False
 
     @property
     def code(self) -> str:
@@ -110,6 +112,7 @@ class Task(NamedTuple):
             request.limits.depth,
             cost=cost,
             is_reduced=bool(self.reductions),
+            is_attempt=self.is_attempt,
         )
 
     def work_test(self, state_cost: int = 1) -> Enough | None:

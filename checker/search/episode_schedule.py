@@ -18,6 +18,8 @@ PART_LENGTH = 14
 MIN_STATES = 1 << 13
 #: Episodes begin once the search would have this length after its next level.
 MIN_LENGTH = 240_000
+#: The same in an attempt on a set network, which begins only if the ordinary search would be long.
+MIN_LENGTH_OF_ATTEMPT = 30_000
 #: It must be projected to grow by more than this factor. Episodes get at most the inverse share of its
 #: projected length, so they add little to a search that completes.
 MIN_GROWTH = 16
@@ -35,6 +37,7 @@ class EpisodeSchedule:
         *,
         cost: int,
         is_reduced: bool,
+        is_attempt: bool = False,
     ) -> None:
         """
         Args:
@@ -47,6 +50,7 @@ class EpisodeSchedule:
             REDUCED_STATES_PER_UNIT if is_reduced else PLAIN_STATES_PER_UNIT
         )
         self._min_states = MIN_STATES / cost
+        self._min_length = MIN_LENGTH_OF_ATTEMPT if is_attempt else MIN_LENGTH
         #: The latest length, with its number of states.
         self._latest = 0, 0.0
 
@@ -66,7 +70,7 @@ class EpisodeSchedule:
         previous_length = self._length(totals[-2])
         length = self._length(states)
         next_length = length * length / previous_length
-        if next_length < MIN_LENGTH:
+        if next_length < self._min_length:
             return 0
         return int(length * min(LENGTH_FACTOR, growth / MIN_GROWTH))
 

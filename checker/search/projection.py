@@ -43,3 +43,8 @@ def is_in_tail(totals: Sequence[int]) -> bool:
         return False
     mean_level = totals[-1] / len(totals)
     return totals[-1] - totals[-2] < TAIL_SHARE * mean_level
+
+
+def is_near_end(totals: Sequence[int], growth: float) -> bool:
+    """Whether a search will probably grow by less than this factor."""
+    return is_in_tail(totals) or projected(totals) < growth * totals[-1]

@@ -8,7 +8,8 @@ are.
 
 from typing import Any
 
-from splitbrain.semantics.dead_messages import DeadMessages, Pair
+from splitbrain.semantics.dead_messages import DeadMessages
+from splitbrain.semantics.early_messages import Pair
 from splitbrain.spec.protocol import Envelope
 
 
@@ -18,9 +19,6 @@ class DeadEpochs(DeadMessages):
     def _stay_dead(self) -> bool:
         # A transition may concern a message under any shift.
         return not self._untested
-
-    def _suspect(self, wrong: list[Pair]) -> None:
-        """Look ahead for no message, because the answer would differ between its shifts."""
 
     def _is_dead(self, local: Any, envelope: Envelope) -> bool:
         start = self._lowered(local, envelope)

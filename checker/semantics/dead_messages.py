@@ -11,7 +11,7 @@ from collections.abc import Callable, Iterator, Sequence
 from itertools import islice
 from typing import Any
 
-from splitbrain.semantics.early_messages import EarlyMessages
+from splitbrain.semantics.early_messages import EarlyMessages, Pair
 from splitbrain.semantics.environment import Environment
 from splitbrain.semantics.handlers import ModelCache
 from splitbrain.semantics.invoke import Effect, are_effects
@@ -20,8 +20,6 @@ from splitbrain.semantics.network import Flight
 from splitbrain.semantics.reductions import Observes
 from splitbrain.spec.protocol import Envelope, Handler
 
-#: A local state, and a message to its process.
-Pair = tuple[Any, Envelope]
 #: Kinds of local events that need no budget, and so decide whether a state is quiescent.
 _SPONTANEOUS = ("timeout", "poll", "meet", "suspect", "trust", "expire")
 
@@ -56,7 +54,8 @@ class DeadMessages:
         self._early = EarlyMessages(model)
         #: The pairs that seemed early. Like the assumed ones, they keep their answer within a pass.
         self._kept: set[tuple[int, int]] = set()
-        self._is_refuted = False
+        #: The assumed pairs that the latest test has refuted.
+        self._wrong: list[Pair] = []
         #: Called after the renamings of each transition are added. It may raise to end the search.
         self.after_renaming: Callable[[], None] = lambda: None
 
@@ -82,7 +81,7 @@ class DeadMessages:
         is_refuted = self.is_refuted()
         self._assumed = {}
         self._kept = set()
-        self._is_refuted = False
+        self._wrong = []
         return is_refuted
 
     def is_refuted(self) -> bool:
@@ -93,11 +92,9 @@ class DeadMessages:
             self.after_renaming()
         if pinned < len(self._pinned_classes) or not self._stay_dead():
             self._dead.clear()
-            wrong = [pair for pair in self._assumed.values() if not self._is_dead(*pair)]
-            self._suspect(wrong)
-            self._is_refuted = self._is_refuted or bool(wrong)
+            self._wrong = [pair for pair in self._assumed.values() if not self._is_dead(*pair)]
         self._untested.clear()
-        return self._is_refuted
+        return bool(self._wrong)
 
     def _stay_dead(self) -> bool:
         """Whether each message that is known to be dead is still dead after each new transition."""
@@ -108,9 +105,9 @@ class DeadMessages:
                     return False
         return True
 
-    def _suspect(self, wrong: list[Pair]) -> None:
-        for local, envelope in wrong:
-            self._early.suspect(local, envelope)
+    def look_ahead(self) -> bool:
+        """After a refutation, look ahead for such messages. Returns whether that keeps them all."""
+        return self._early.learn(self._wrong)
 
     def _is_dead(self, local: Any, envelope: Envelope) -> bool:
         known = self._dead[id(envelope)]

@@ -6,32 +6,38 @@ on these answers, and their calls to the model need no verification.
 """
 
 from collections import defaultdict
-from collections.abc import Iterator
+from collections.abc import Iterable, Sequence
+from itertools import islice
 from typing import Any, Literal
 
 from splitbrain.semantics.handlers import ModelCache
-from splitbrain.semantics.invoke import Effect
 from splitbrain.spec.protocol import Envelope
 from splitbrain.spec.values import Id
 
 #: The look ahead takes no further step once it has reached this many local states.
 MAX_STATES_AHEAD = 50
 
+#: A local state, and a message to its process.
+Pair = tuple[Any, Envelope]
 #: What a handler does with a message.
 Reaction = Literal["acts", "ignores", "refuses"]
 
 
 class EarlyMessages:
-    """Local states and envelopes are interned, and keyed by `id()`."""
+    """Local states and envelopes are interned, and keyed by `id()`.
+
+    Looking ahead for a stale message is costly, because it finds nothing. It is therefore done only for
+    the kinds of messages that were removed wrongly, and only as far as would have prevented that.
+    """
 
     def __init__(self, model: ModelCache) -> None:
         self._model = model
-        #: The class of each message that was wrongly removed, with the reaction at that time.
-        self._suspects: set[tuple[type, Reaction]] = set()
-        self._suspect_classes: set[type] = set()
+        #: The steps to look ahead, by the class of a message and by the reaction to it.
+        self._steps: dict[type, dict[Reaction, int]] = {}
         self._channels: dict[tuple[Id, Id], dict[int, Envelope]] = defaultdict(dict)
-        self._after_timeouts: dict[int, list[Any]] = {}
-        self._trials: dict[tuple[int, int], tuple[Effect, ...]] = {}
+        #: By a local state and a channel: how many of its messages were tried, and the next states.
+        self._following: dict[tuple[int, Id], tuple[int, dict[int, Any]]] = {}
+        self._reactions: dict[tuple[int, int], Reaction] = {}
 
     def add(self, envelope: Envelope) -> bool:
         """Note that a message is sent. Returns whether it is new."""
@@ -40,54 +46,70 @@ class EarlyMessages:
         sent[id(envelope)] = envelope
         return is_new
 
-    def suspect(self, local: Any, envelope: Envelope) -> None:
-        """Look ahead for the messages of this class that get the same reaction."""
-        self._suspect_classes.add(type(envelope.message))
-        self._suspects.add((type(envelope.message), self._reaction(local, envelope)))
+    def learn(self, wrong: Sequence[Pair]) -> bool:
+        """Look ahead far enough to keep these messages. Returns whether that can keep them all."""
+        needed = []
+        for local, envelope in wrong:
+            steps = self._steps_to_action(local, envelope, MAX_STATES_AHEAD)
+            if not steps:
+                return False
+            needed.append((type(envelope.message), self._reaction(local, envelope), steps))
+        for cls, reaction, steps in needed:
+            known = self._steps.setdefault(cls, {})
+            known[reaction] = max(known.get(reaction, 0), steps)
+        return True
 
     def is_early(self, local: Any, envelope: Envelope) -> bool:
         """Whether timeouts and other messages of the same sender can make the receiver act on it."""
-        if type(envelope.message) not in self._suspect_classes:
+        by_reaction = self._steps.get(type(envelope.message))
+        max_steps = by_reaction and by_reaction.get(self._reaction(local, envelope))
+        if not max_steps:
             return False
+        # If the message is new, so are those that were sent with it.
+        is_new = id(envelope) not in self._channels[envelope.channel]
+        return is_new or bool(self._steps_to_action(local, envelope, max_steps))
+
+    def _steps_to_action(self, local: Any, envelope: Envelope, max_steps: int) -> int:
+        """The fewest steps after which the receiver acts on the message; 0 if none are found."""
         reaction = self._reaction(local, envelope)
-        if (type(envelope.message), reaction) not in self._suspects:
-            return False
-        others = self._channels[envelope.channel]
-        if id(envelope) not in others:
-            # The messages that were sent with it are not known yet either.
-            return True
         reached = {id(local)}
         level = [local]
-        # The limit applies between levels, because the order of the messages depends on the workers.
-        while level and len(reached) < MAX_STATES_AHEAD:
+        for steps in range(1, max_steps + 1):
             following = []
             for after in (after for state in level for after in self._next_states(state, envelope)):
                 if id(after) not in reached:
                     reached.add(id(after))
                     later = self._reaction(after, envelope)
                     if later == "acts":
-                        return True
+                        return steps
                     if later == reaction:
                         following.append(after)
             level = following
-        return False
+            # The limit applies between levels, because the order within one depends on the workers.
+            if not level or len(reached) >= MAX_STATES_AHEAD:
+                break
+        return 0
 
-    def _next_states(self, local: Any, envelope: Envelope) -> Iterator[Any]:
-        for other in self._channels[envelope.channel].values():
-            yield from (effect.local for effect in self._trial(local, other))
-        if id(local) not in self._after_timeouts:
+    def _next_states(self, local: Any, envelope: Envelope) -> Iterable[Any]:
+        """The local states after a timeout, or after any message of this envelope's channel."""
+        key = id(local), envelope.src
+        if key not in self._following:
             effects = self._model.try_timeouts(local)
-            self._after_timeouts[id(local)] = [effect.local for effect in effects]
-        yield from self._after_timeouts[id(local)]
+            self._following[key] = 0, {id(effect.local): effect.local for effect in effects}
+        tried, states = self._following[key]
+        sent = self._channels[envelope.channel]
+        if tried < len(sent):
+            for other in islice(sent.values(), tried, None):
+                for effect in self._model.try_delivery(local, other) or ():
+                    states[id(effect.local)] = effect.local
+            self._following[key] = len(sent), states
+        return states.values()
 
     def _reaction(self, local: Any, envelope: Envelope) -> Reaction:
-        effects = self._trial(local, envelope)
-        if any(effect.changes(local) for effect in effects):
-            return "acts"
-        return "ignores" if effects else "refuses"
-
-    def _trial(self, local: Any, envelope: Envelope) -> tuple[Effect, ...]:
         key = id(local), id(envelope)
-        if key not in self._trials:
-            self._trials[key] = self._model.try_delivery(local, envelope) or ()
-        return self._trials[key]
+        if key not in self._reactions:
+            effects = self._model.try_delivery(local, envelope) or ()
+            reaction: Reaction = "ignores" if effects else "refuses"
+            acts = any(effect.changes(local) for effect in effects)
+            self._reactions[key] = "acts" if acts else reaction
+        return self._reactions[key]

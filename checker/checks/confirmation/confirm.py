@@ -59,8 +59,7 @@ def confirm(plan: Plan, task: Task, found: SearchResult) -> Confirmed:
         confirmed.lengths |= exploration.walked
         for name in (name for name in exploration.walked if name not in exploration.systems):
             exploration.runs[name] = repeated(task.system, exploration.runs[name])
-        # A halted search reports only its runs, so its other calls need no check.
-        if not (exploration.halted or _is_known_deterministic(task)):
+        if not (_reports_only_runs(task, exploration) or _is_known_deterministic(task)):
             ask_again(task.system, found.monitor)
             _verify_set_order(task, found.monitor, confirmed)
         if exploration.complete:
@@ -81,6 +80,11 @@ def confirm(plan: Plan, task: Task, found: SearchResult) -> Confirmed:
     except MemoryError:
         confirmed.exploration = attrs.evolve(exploration, stopped=StopReason("memory"))
     return confirmed
+
+
+def _reports_only_runs(task: Task, exploration: Exploration) -> bool:
+    """Whether a search is halted, or its turn has ended. Its other calls then need no check."""
+    return exploration.halted or (task.needs_passes and exploration.stopped == StopReason("large"))
 
 
 def _confirm_lasso(plan: Plan, prop: Property, lasso: Lasso) -> None:
@@ -114,7 +118,7 @@ def _verify_reductions(plan: Plan, task: Task, monitor: Monitor, confirmed: Conf
     if not (task.symmetry and plan.request.symmetry):
         return
     # The run to a failure is valid even if the model is not symmetric.
-    if exploration.failure is not None or exploration.halted:
+    if exploration.failure is not None or _reports_only_runs(task, exploration):
         return
     progress = partial(_report_verification, task, exploration.counts)
     progress(0, 0)
