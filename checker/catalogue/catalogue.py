@@ -294,7 +294,7 @@ def plan_of_scope(model: Model, scope: Scope) -> Plan:
             symmetry=scope.symmetry,
             until="explored",
             reduce=_COUNTED_REDUCTIONS if scope.reduce else frozenset(),
-            finds_symmetry=False,
+            has_stored_counts=True,
             trusts_catalogue=False,
         ),
     )

@@ -265,9 +265,7 @@ class _Searches:
 
     def _drop_found_groups(self) -> None:
         """Go on without a symmetry that the model has not declared. That is no error."""
-        self._plan = attrs.evolve(self._plan, found_groups=()).searched(
-            symmetry=False, finds_symmetry=False
-        )
+        self._plan = attrs.evolve(self._plan, found_groups=()).searched(symmetry=False)
         self._find_groups = tuple
         self._outgrown = self._outgrown and attrs.evolve(self._outgrown, system=self._plan.system())
         self._replan()

@@ -38,7 +38,7 @@ def candidate_groups(plan: Plan) -> Groups:
     """The processes of each kind, if the check may look for a symmetry among them."""
     model = type(plan.protocol)
     request = plan.request
-    if not request.finds_symmetry or model.symmetric is not Protocol.symmetric:
+    if request.has_stored_counts or model.symmetric is not Protocol.symmetric:
         return ()
     if SYMMETRY not in request.reduce | request.reduce_when_large and not request.symmetry:
         return ()

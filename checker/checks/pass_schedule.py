@@ -32,7 +32,6 @@ class PassSchedule:
         if not self._dead.is_refuted() or states < self._min_states:
             return False
         self._runs_to_end = not self._dead.look_ahead()
-        print("refuted at", states, "S" if self._runs_to_end else "L", file=__import__("sys").stderr)  # DBG
         return not self._runs_to_end
 
     def begin_next_pass(self, refuted_states: int) -> None:

@@ -53,7 +53,8 @@ def search_in_passes(task: Task) -> SearchResult:
         dead = removal(system.model_cache, system.environment, system.observed, renamings)
         system.remove(dead, takes_echoes=ECHOES in reduce)
         # The look ahead knows no shifts of epochs, and a pass with deferred replies has its own test.
-        if system.spread is None and DEFERRED_REPLIES not in reduce:
+        may_look_ahead = system.spread is None and not task.request.has_stored_counts
+        if may_look_ahead and DEFERRED_REPLIES not in reduce:
             schedule = PassSchedule(dead)
             task = task._replace(is_refuted=schedule.is_refuted)
     explorer = None

@@ -1,37 +1,41 @@
 """Lets the ordinary search and an attempt on a set network take turns, until one of them ends.
 
 Either can be larger than the other by orders of magnitude, and no early measure tells which. Each turn
-therefore begins again with many times the work of the last, so the repeated work is a small part of
-the total. The work is counted in states, so the turns are the same on every machine.
+begins again with many times the work of the last, so the repeated work is a small part of the total.
+The work is counted in states, so the turns are the same on every machine.
 """
 
-import os
 from collections.abc import Sequence
+from math import inf
 
 from splitbrain.checks.gain import message_gain
 from splitbrain.checks.tally import Tally
-from splitbrain.search.projection import is_near_end
+from splitbrain.search.projection import is_near_end, projected
 from splitbrain.search.symmetry import Symmetry
 from splitbrain.search.work import STATES_PER_UNIT, LevelMeter
 
 #: The states of the ordinary search before its first test.
 FIRST_STATES = 1 << 15
-#: An attempt begins if this many states, on average, differ only in their messages.
+#: An attempt begins if this many states, on average, differ only in their messages. Duplicates add local
+#: states, whose calls to the model cost more than a smaller gain would save.
 MIN_GAIN = 128
-#: Beyond this many states, a smaller gain is worth an attempt.
+#: Beyond this many states, a smaller gain is worth that risk.
 LONG_STATES = 1 << 22
 MIN_GAIN_IF_LONG = 20
-#: The work of the first attempt, and the factor by which that of each further one is larger.
+#: The work of the first attempt.
 FIRST_WORK = (1 << 20) // STATES_PER_UNIT
+#: The factor between two turns. A search goes on if its next turn would probably complete it.
 GROWTH = 16
 
 
 class Turns:
-    """Serves one planned search. Its tests get the number of states after each level."""
+    """Its tests get the number of states after each level."""
 
     def __init__(self, tally: Tally) -> None:
         self._tally = tally
         self._due_states = FIRST_STATES
+        #: The projected states of the ordinary search.
+        self._ordinary_size = inf
         self._attempt_work = FIRST_WORK
         self._meter = LevelMeter(1)
 
@@ -42,16 +46,16 @@ class Turns:
         if states < self._due_states or is_near_end(totals, GROWTH) or state_at is None:
             return False
         self._due_states = 2 * states
-        gain = message_gain(symmetry, state_at, states)
-        if os.environ.get("DBG"):
-            print("gain", states, int(gain), "x%.0g" % (__import__("splitbrain.search.projection").search.projection.projected(totals)/states), file=__import__("sys").stderr)
-        return gain >= (MIN_GAIN if states < LONG_STATES else MIN_GAIN_IF_LONG)
+        self._ordinary_size = projected(totals)
+        min_gain = MIN_GAIN if states < LONG_STATES else MIN_GAIN_IF_LONG
+        return message_gain(symmetry, state_at, states) >= min_gain
 
     def ends_attempt(self, totals: Sequence[int]) -> bool:
-        """Whether the attempt gives way to the ordinary search, which then gets as many states."""
-        work = self._meter.work(totals[-1], self._tally.counts.count_parts)
-        # Its next turn would complete such an attempt, so it need not begin again.
-        if work < self._attempt_work or is_near_end(totals, GROWTH):
+        """Whether the attempt gives way to the ordinary search, which then gets as much work."""
+        states = totals[-1]
+        work = self._meter.work(states, self._tally.counts.count_parts)
+        is_promising = is_near_end(totals, min(GROWTH, self._ordinary_size / states))
+        if is_promising or (work < self._attempt_work and states < self._ordinary_size):
             return False
         self._due_states = max(self._due_states, STATES_PER_UNIT * work)
         self._attempt_work = GROWTH * work

@@ -59,8 +59,9 @@ class SearchRequest:
     trusts_catalogue: bool = True
     #: The `REDUCTIONS` with which a breadth-first search begins again once it proves large.
     reduce_when_large: frozenset[str] = frozenset()
-    #: Whether symmetry reduction may use groups that the model does not declare.
-    finds_symmetry: bool = True
+    #: Whether a catalogue stores the counts. They must then depend on no guess: the search finds no
+    #: symmetry, and looks ahead for no message.
+    has_stored_counts: bool = False
     #: Whether "holds" needs no step of a handler, as for a cluster that does not notice a fault, or
     #: for an `@eventually` goal that is true at the end of the run from which a search starts.
     may_be_idle: bool = False

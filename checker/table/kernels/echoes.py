@@ -13,7 +13,7 @@ from splitbrain.table.native.record import Int64_2D
 @inlined
 def _is_echo(tables: Tables, rows: Int64_2D, at: int, out: Int64_2D, k: int) -> bool:
     """Whether the successor out[k] differs from rows[at] only in its channels."""
-    for f in range(visible_fields(tables.n)):  # noqa: SIM110 (kernels have no generators)
+    for f in range(visible_fields(tables.n)):
         if field(tables, out, k, f) != field(tables, rows, at, f):
             return False
     return True
