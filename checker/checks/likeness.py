@@ -19,6 +19,7 @@ from splitbrain.search.monitor import Monitor
 from splitbrain.search.request import SYMMETRY
 from splitbrain.search.sources import is_shipped
 from splitbrain.search.symmetry import Symmetry
+from splitbrain.semantics.beginnings import process_ids
 from splitbrain.semantics.system import System
 from splitbrain.semantics.watchdog import Stopped, Watchdog
 from splitbrain.spec.protocol import Protocol
@@ -49,7 +50,7 @@ def candidate_groups(plan: Plan) -> Groups:
     if request.checkpoints or request.sharding or not plan.subject.has_plain_states:
         return ()
     roles: dict[str, list[Id]] = {}
-    for id in plan.protocol.processes():
+    for id in process_ids(plan.protocol):
         roles.setdefault(id.kind, []).append(id)
     return tuple(tuple(role) for role in roles.values() if len(role) > 1)
 

@@ -1,9 +1,9 @@
 """Decides when a refuted pass ends.
 
 A pass is refuted if it has removed a message that was only early, which usually shows within a few
-levels. If looking ahead would have kept those messages, the next pass begins at once. Otherwise the pass
-goes on to its end, because it finds the local transitions that the next pass needs. Each decision comes
-between two levels, so it is the same for both engines and any number of workers.
+levels. If looking ahead would have kept those messages, the next pass begins at once. Otherwise the
+pass goes on to its end, because it finds the local transitions that the next pass needs. Each decision
+comes between two levels, so it is the same for both engines and any number of workers.
 """
 
 from splitbrain.semantics.dead_messages import DeadMessages

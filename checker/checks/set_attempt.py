@@ -1,7 +1,7 @@
 """Checks properties on a set network, and keeps the results that are true of the model's own network.
 
-A set network has every run of a bag or FIFO network, and often far fewer states. Whatever is true of all
-its runs is therefore true on the model's own network. A single run, such as a counterexample or the
+A set network has every run of a bag or FIFO network, and often far fewer states. Whatever is true of
+all its runs is therefore true on the model's own network. A single run, such as a counterexample or the
 witness of a goal, may need a duplicate, and counts only once it has been repeated there.
 """
 

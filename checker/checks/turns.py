@@ -16,8 +16,8 @@ from splitbrain.search.work import STATES_PER_UNIT, LevelMeter
 
 #: The states of the ordinary search before its first test.
 FIRST_STATES = 1 << 15
-#: An attempt begins if this many states, on average, differ only in their messages. Duplicates add local
-#: states, whose calls to the model cost more than a smaller gain would save.
+#: An attempt begins if this many states, on average, differ only in their messages. Duplicates add
+#: local states, whose calls to the model cost more than a smaller gain would save.
 MIN_GAIN = 128
 #: Beyond this many states, a smaller gain is worth that risk.
 LONG_STATES = 1 << 22

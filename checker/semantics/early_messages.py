@@ -54,9 +54,14 @@ class EarlyMessages:
             if not steps:
                 return False
             needed.append((type(envelope.message), self._reaction(local, envelope), steps))
+        earlier = {(cls, reaction) for cls, known in self._steps.items() for reaction in known}
         for cls, reaction, steps in needed:
             known = self._steps.setdefault(cls, {})
-            known[reaction] = max(known.get(reaction, 0), steps)
+            # After a second mistake, the distance may keep growing, as in a stream of entries.
+            is_repeated = (cls, reaction) in earlier
+            known[reaction] = (
+                MAX_STATES_AHEAD if is_repeated else max(known.get(reaction, 0), steps)
+            )
         return True
 
     def is_early(self, local: Any, envelope: Envelope) -> bool:

@@ -248,6 +248,38 @@ class QuorumModel:
         return getattr(sb, kind)(fields=fields)(signed(f"random_{kind}", claim, parameters))
 
 
+class SafetyModel(QuorumModel):
+    """It has only safety properties, one of which records each vector of views with its faults."""
+
+    fails_when_unreal = True
+
+    def __init__(self, seed, **scope):
+        self.changes = scope
+        super().__init__(seed)
+
+    def _body(self):
+        self.scope |= self.changes
+        if self.scope["network"] == "set":
+            self.scope |= {"drops": 0, "duplicates": 0}
+        return super()._body()
+
+    def _properties(self):
+        folds = [self._history()] if self.random.random() < 0.5 else []
+
+        def record(views, *others):
+            everything = ["round", "value", "heard", "leads", "up"]
+            entry = tuple(shown(view, everything) for view in views), *others
+            self.seen.add(entry)
+            return self.real is None or entry in self.real
+
+        parameters = ["views", *["seen"] * len(folds), "world"]
+        record = signed("vector", record, parameters)
+        yield sb.invariant(folds=folds)(record)
+        for prop in super()._properties():
+            if prop.kind in ("invariant", "step", "reachable") and not prop.words:
+                yield prop
+
+
 def signed(name, function, parameters=None):
     function.__name__ = function.__doc__ = name
     if parameters is not None:

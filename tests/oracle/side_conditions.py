@@ -2,7 +2,7 @@
 
 from typing import Any, NamedTuple
 
-from tests.oracle import witnesses
+from tests.oracle import finishing_witnesses, witnesses
 from tests.oracle.quorum_models import QuorumModel
 
 
@@ -24,7 +24,8 @@ CONDITIONS = {
     "messages are not observed": Condition(CHOICE, "Observes.MESSAGES | ", "", 204),
     "stuttering is not observed": Condition(CHOICE, " | Observes.STUTTERING", "", 14),
     "no bound with progress": Condition(CHOICE, " or unconsumed", "", 41),
-    "dead messages are confirmed": Condition(DEAD, " or not all(", " and not all(", 12),
+    "dead messages are confirmed": Condition(DEAD, "bool(self._wrong)", "False", 12),
+    "each new transition is tested": Condition(DEAD, " or not self._stay_dead()", "", 12),
     "crashes are transitions": Condition(DEAD, "self._environment.budget.restarts", "False", 13),
     "joint steps are transitions": Condition(DEAD, "    if effect.others:", "    if False:", 36),
     "transitions are renamed": Condition(
@@ -44,8 +45,8 @@ CONDITIONS = {
     ),
     "a component may matter": Condition(
         CACHE,
-        "local):\n            return False\n        known",
-        "local):\n            return True\n        known",
+        "local):\n            return None\n        known",
+        "local):\n            return ()\n        known",
         162,
     ),
     "a set network": Condition(CHOICE, 'environment.network == "set"', "True", 0),
@@ -88,5 +89,50 @@ CONDITIONS = {
     ),
     "offers are made together": Condition(
         CLOSURES, "not more & of_sender & ~each", "True", witnesses.exclusive_offers
+    ),
+}
+
+ATTEMPT, MONOTONE = "checks.set_attempt", "Reductions(environment, observed).hides_delays"
+
+#: Those of echoes, of an attempt on a set network, and of a found symmetry.
+FINISHING_CONDITIONS = {
+    "echoes need a set network": Condition(
+        CHOICE, ' and plan.environment.network == "set"', "", finishing_witnesses.echo_on_a_bag
+    ),
+    "echoes need asynchronous timing": Condition(
+        CHOICE, MONOTONE, "True", finishing_witnesses.synchronous_echo
+    ),
+    "echoes need safety properties": Condition(
+        CHOICE, MONOTONE, "True", finishing_witnesses.echo_before_rest
+    ),
+    "no healing waits for quiescence": Condition(
+        CHOICE, "environment.heals_at_rest or ", "", finishing_witnesses.echo_before_healing
+    ),
+    "an echo spends no budget": Condition(
+        "semantics.echoes",
+        "first.world == second.world",
+        "True",
+        finishing_witnesses.request_that_only_sends,
+    ),
+    "a set network needs asynchronous timing": Condition(
+        CHOICE, MONOTONE, "True", finishing_witnesses.synchronous_duplicates
+    ),
+    "a set network loses no reply": Condition(
+        CHOICE, "and not loses_replies", "", finishing_witnesses.lost_reply
+    ),
+    "a violation is repeated": Condition(
+        ATTEMPT, "result.run is None or ", "True or ", finishing_witnesses.violation_by_a_duplicate
+    ),
+    "a witness is repeated": Condition(
+        ATTEMPT, "result.run is None or ", "True or ", finishing_witnesses.goal_by_a_duplicate
+    ),
+    "a precondition is reached": Condition(
+        ATTEMPT, " if prop.about)", " if False)", finishing_witnesses.precondition_by_a_duplicate
+    ),
+    "a found symmetry is verified": Condition(
+        "checks.confirmation.confirm",
+        "not (task.symmetry and plan.request.symmetry)",
+        "True",
+        finishing_witnesses.symmetric_for_ten_steps,
     ),
 }

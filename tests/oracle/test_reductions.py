@@ -9,22 +9,23 @@ from typing import NamedTuple
 import pytest
 from attrs import asdict
 
-from splitbrain import assumes
+from splitbrain import Protocol, assumes
 from splitbrain.checks.auto_reduction import SizeTest
-from splitbrain.checks.check import check
+from splitbrain.checks.check import Report, check
 from splitbrain.checks.plan import Plan, change_environment
+from splitbrain.checks.turns import Turns
 from splitbrain.loading.registry import Model
 from splitbrain.search.api import Limits
 from splitbrain.search.recovery import BeyondBounds
 from splitbrain.search.request import REDUCTIONS, SearchRequest
-from tests.oracle.quorum_models import QuorumModel
+from tests.oracle.quorum_models import QuorumModel, SafetyModel
 from tests.oracle.random_models import (
     with_abrupt_crashes,
     with_dead_senders,
     with_healing,
     with_lossy_links,
 )
-from tests.oracle.side_conditions import CONDITIONS
+from tests.oracle.side_conditions import CONDITIONS, FINISHING_CONDITIONS
 from tests.tiers.markers import iterations
 
 ALL = frozenset(REDUCTIONS)
@@ -64,6 +65,14 @@ class Outcome(NamedTuple):
     dropped: set
     #: All that the recording properties have seen.
     seen: set
+    #: Only to show that a comparison has tested something.
+    report: Report
+
+    def __eq__(self, other):
+        return self[:-1] == other[:-1]
+
+    def __ne__(self, other):
+        return not (other and self == other)
 
 
 def searched(case, reduce=frozenset(), engine="auto"):
@@ -80,7 +89,7 @@ def searched(case, reduce=frozenset(), engine="auto"):
     # Whether a run beyond the limits is found, and what it passes, is a matter of chance.
     verdicts = {r.property.name: r.verdict.replace("undetermined", "holds") for r in report.results}
     seen = set() if "random_recoverable" in verdicts else set(case.seen)
-    return Outcome(verdicts, bool(report.endless), set(report.dropped), seen)
+    return Outcome(verdicts, bool(report.endless), set(report.dropped), seen, report)
 
 
 def disagreement(case, expected):
@@ -239,3 +248,86 @@ def assuming(seed):
 @pytest.mark.parametrize("models", iterations(4, release=20, soak=200))
 def test_assumptions(models, run_seed):
     assert_agreement(run_seed + models * 1_000, models, assuming)
+
+
+# -- echoes, attempts on a set network, found symmetries, and passes that end early ------------------
+
+COMPILED = ALL - {"deferred-replies"}
+
+
+@pytest.fixture
+def eagerly(monkeypatch):
+    """Make every attempt, test every level, and take any group for symmetric until it is verified."""
+    monkeypatch.setattr(Turns, "ends_ordinary", lambda self, symmetry, totals: True)
+    monkeypatch.setattr("splitbrain.checks.pass_schedule.MIN_STATES", 0)
+    monkeypatch.setattr("splitbrain.checks.likeness._are_alike", lambda *arguments: True)
+    # The properties would record the states of these walks.
+    monkeypatch.setattr("splitbrain.checks.likeness._WALK_COUNT", 0)
+
+
+def finishing_disagreement(case, expected, applied):
+    """How a compiled or a reference search differs from the plain one. Adds to `applied`."""
+    counts = set()
+    for mode, engine in (
+        (COMPILED, "table"),
+        (COMPILED - {"set-network"}, "table"),
+        (COMPILED - {"symmetry"}, "table"),
+        (COMPILED - {"symmetry"}, "reference"),
+    ):
+        found = searched(case, mode, engine)
+        if found is None:
+            return f"seed {case.seed}, {sorted(mode)}: incomplete"
+        applied.update(found.report.reductions)
+        if "symmetry" not in mode:
+            counts.add((found.report.tally.states, found.report.exploration.counts.transitions))
+        if found.seen > expected.seen:
+            # A set network, a wrong symmetry and an unconfirmed pass have vectors that decide nothing.
+            case.real = expected.seen if case.fails_when_unreal else None
+            found, case.real = searched(case, mode, engine)._replace(seen=expected.seen), None
+        if found._replace(dropped=set()) != expected:
+            return f"seed {case.seed}, {sorted(mode)}, {engine}"
+    return f"seed {case.seed}: the engines count {counts}" if len(counts) > 1 else ""
+
+
+def undeclared(seed):
+    case = SafetyModel(seed)
+    model = type("Undeclared", (type(case.model),), {"symmetric": Protocol.symmetric})
+    case.model = model(case.model.nodes)
+    return case
+
+
+def on(network, **scope):
+    return lambda seed: SafetyModel(seed, network=network, timing="asynchronous", **scope)
+
+
+@pytest.mark.usefixtures("eagerly")
+@pytest.mark.parametrize("models", iterations(4, release=40, soak=500))
+@pytest.mark.parametrize(
+    ("kind", "reduction"),
+    [
+        pytest.param(on("set"), "echoes", id="echoes"),
+        pytest.param(on("set", crashes=1, restarts=1), "echoes", id="echoes-crashes"),
+        pytest.param(on("set", partitions=1), "echoes", id="echoes-partitions"),
+        pytest.param(on("bag"), "set-network", id="bag"),
+        pytest.param(on("fifo", partitions=1, links="lossy"), "set-network", id="lossy-fifo"),
+        pytest.param(
+            on("fifo", crashes=1, restarts=1, crash_mode="abrupt"), "set-network", id="abrupt"
+        ),
+        pytest.param(undeclared, "symmetry", id="found-symmetry"),
+    ],
+)
+def test_a_search_that_finishes_sees_the_same_vectors(kind, reduction, models):
+    applied = set()
+    for case, expected in islice(small(models, kind), models):
+        assert not finishing_disagreement(case, expected, applied)
+    assert reduction in applied
+
+
+@pytest.mark.usefixtures("eagerly")
+@pytest.mark.parametrize("name", FINISHING_CONDITIONS)
+def test_each_condition_of_finishing_is_needed(name, monkeypatch):
+    case = FINISHING_CONDITIONS[name].case()
+    expected = searched(case)
+    assert not finishing_disagreement(case, expected, set())
+    disable(FINISHING_CONDITIONS[name], monkeypatch)
+    assert finishing_disagreement(case, expected, set())

@@ -40,7 +40,10 @@ class Case:
     seed = 2
     real = None
 
-    def __init__(self, model, *properties, folds=(), most_states=30, **scope):
+    def __init__(
+        self, model, *properties, folds=(), most_states=30, fails_when_unreal=True, **scope
+    ):
+        self.fails_when_unreal = fails_when_unreal
         self.model, self.most_states, self.seen = model(), most_states, set()
         self.scope = {"network": "set", "timing": "asynchronous", **scope}
 

@@ -24,13 +24,13 @@ from splitbrain.cli.reports.pictures import has_diagram
 from splitbrain.cli.reports.verdict import print_assumptions, print_verdict_line
 from splitbrain.search.livelock import Livelock, Unsought
 from splitbrain.search.monitor import Verdict
-from splitbrain.search.request import SYMMETRY
+from splitbrain.search.request import SET_NETWORK, SYMMETRY
 from splitbrain.spec.knobs import value_text
 from splitbrain.spec.panics import is_panic_name
 from splitbrain.traces.characters import printable
 from splitbrain.traces.console import open_console
 from splitbrain.traces.naming import rename, rename_text, role_names
-from splitbrain.traces.scope import counted
+from splitbrain.traces.scope import counted, listed
 
 if TYPE_CHECKING:
     from splitbrain.cli.reports.short_look import Look
@@ -363,6 +363,12 @@ def _print_reductions(console: Console, report: Report) -> None:
                 line += ", again with --crash-mode fading"
             searched.update(search.properties)
             console.print(line)
+    if SET_NETWORK in report.reductions:
+        network = report.plan.environment.network
+        console.print(f"searched a set network, which has every run of this {network} network")
+    if SYMMETRY in report.reductions and report.plan.found_groups:
+        groups = (listed([*map(str, group)]) for group in report.plan.found_groups)
+        console.print(f"found to be interchangeable: {escape('; '.join(groups))}")
     for name, why in report.dropped.items():
         console.print(f"not applied: {name}, because {escape(why)}")
 

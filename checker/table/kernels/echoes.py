@@ -31,7 +31,7 @@ def _add_messages(
         before = field(tables, rows, at, f)
         content = field(tables, out, merged, f)
         union = field(tables, out, k, f)
-        if union == before or union == content:
+        if union == before:
             continue
         if content != before:
             other = union
@@ -52,7 +52,7 @@ def merge_echoes(
     begin: int,
     end: int,
 ) -> int:
-    """Replace the successors [begin, end) of rows[at] by its echoes, if it has any. Returns their end."""
+    """If some of the successors [begin, end) are echoes, keep only those. Returns the new end."""
     out = successors.rows
     top = begin
     for k in range(begin, end):
