@@ -248,8 +248,8 @@ def check_model(
         search: `"bfs"` (breadth-first) and `"dfs"` (depth-first) visit every state. `"random"`
             takes random walks, and `"hunt"` takes walks that aim at bugs. Walks can find a
             violation, but cannot show that there is none.
-        symmetry: Store only one of the states that differ by a renaming of the processes in
-            `Protocol.symmetric`.
+        symmetry: Store only one of the states that differ by a renaming of interchangeable
+            processes. The check looks for those unless `Protocol.symmetric` declares them.
         max_states: Stop after this many distinct states.
         time_limit: Stop after this many seconds. The default is 60 for a hunt, and otherwise
             unlimited.
@@ -275,7 +275,8 @@ def check_model(
             breadth-first search without `spill`, `cluster`, `checkpoint` or `resume`. Other
             searches refuse `"auto"`, and have no reductions by default. `True` applies every sound
             reduction from the start. `False` applies none, for plain state counts. You can also
-            list some of `"symmetry"`, `"dead-messages"` and `"deferred-replies"`.
+            list some of `"symmetry"`, `"dead-messages"`, `"deferred-replies"`, `"echoes"` and
+            `"set-network"`. The last two need `"dead-messages"`.
         findings: A directory in which a hunt saves its findings. The hunt first replays those that
             are already there, and does not report those in the subdirectory `accepted`.
         compare: The model with a presumed fix. Each counterexample then marks the steps in which

@@ -12,7 +12,9 @@ A `Plan` (`plan.py`) holds a model, its `Environment` (the fault model), the pro
    coverage. `engines.py` starts on the reference engine, and starts again on the table engine after 200
    states, or 20 in a deep check. `hunts/` runs a hunt instead.
 3. The check plans again if a plain search proves large or runs out of memory (`auto_reduction.py`), or
-   if a reduction turns out not to apply.
+   if a reduction turns out not to apply. `likeness.py` then finds an undeclared symmetry. If most
+   states differ only in their messages, the search takes turns (`turns.py`) with an attempt on a set
+   network (`set_attempt.py`).
 4. `confirmation/` tests what the search has assumed: that handlers are deterministic, that the model
    is symmetric, and that each counterexample replays.
 5. `verdicts.py` gives each property a result. It holds only after a complete, confirmed search.
@@ -25,7 +27,8 @@ A `Plan` (`plan.py`) holds a model, its `Environment` (the fault model), the pro
 **Reductions that rest on assumptions.** A reduced search may assume that a message is dead, which means
 that no later delivery of it has an effect. `passes.py` repeats the search until one pass confirms all
 its assumptions, and the runs of that pass are then lifted to the unreduced model. If a pass refutes an
-assumption, the check still keeps each violation whose run can be lifted.
+assumption, the check still keeps each violation whose run can be lifted. `pass_schedule.py` ends such
+a pass early.
 `docs/development/reductions.md` has the arguments for soundness.
 
 To add a kind of search, subclass `SearchKind`, and return it from `kind_of` in the planner. Add its

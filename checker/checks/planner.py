@@ -213,12 +213,12 @@ def is_allowed(plan: Plan, options: Collection[str] = ()) -> bool:
     return True
 
 
-def further_reductions(plan: Plan, options: Collection[str] = ()) -> list[str]:
+def further_reductions(plan: Plan) -> list[str]:
     """The reductions that adding --reduce would apply; none if it would be refused."""
     reduced = plan.searched(reduce=frozenset(REDUCTIONS))
-    if plan.request.reduce or plan.request.reduce_when_large or not is_allowed(reduced, options):
+    if plan.request.reduce or plan.request.reduce_when_large or not is_allowed(reduced):
         return []
-    now, then = (plan_searches(each, options).applied for each in (plan, reduced))
+    now, then = (plan_searches(each).applied for each in (plan, reduced))
     return [name for name in REDUCTIONS if name in then - now]
 
 

@@ -827,7 +827,10 @@ class Protocol(Generic[State]):
         return s
 
     def symmetric(self) -> tuple[tuple[Id, ...], ...]:
-        """Return the groups of interchangeable processes. Symmetry reduction verifies this claim."""
+        """Return the groups of interchangeable processes. Symmetry reduction verifies this claim.
+
+        Without this method, a check looks for the groups itself.
+        """
         return ()
 
     def fairness(self) -> tuple[Condition, ...]:

@@ -9,10 +9,7 @@ from itertools import count
 import pytest
 
 import splitbrain
-from splitbrain.checks.cheap_walks import finish
-from splitbrain.checks.diagnosis.likeness import find_likeness
-from splitbrain.checks.plan import Plan
-from splitbrain.loading.registry import Model, find_all
+from splitbrain.loading.registry import find_all
 from tests.checks.voting import Election
 from tests.support.verdicts import next_step
 
@@ -241,16 +238,6 @@ def test_no_depth_is_offered_for_recoverability(draft, command):
     draft.write("recoverable", {GUARD: LIMITED, **safety})
     assert draft.check("--depth=1") == 20
     assert run_offered(command) == 0
-
-
-def test_the_printed_symmetry_is_accepted(draft):
-    draft.write("invariant", {GUARD: GUARDED, **ALWAYS_TRUE, "int = 2": "int = 3"})
-    draft.edit({'Id("n", 2), Ping())': "peer, Ping()) for peer in self.others(s)"})
-    (found,) = find_all(str(draft.path))
-    model = found.protocol()
-    plan = Plan(Model("test", found.protocol), model, splitbrain.Environment(), model.properties)
-    draft.add_method(finish(find_likeness(plan)).partition("verifies: ")[2])
-    assert draft.check("--symmetry") == 0
 
 
 # -- a bound leaves a goal open ----------------------------------------------------------------------

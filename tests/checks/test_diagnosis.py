@@ -15,9 +15,9 @@ from splitbrain.checks.check import check
 from splitbrain.checks.diagnosis import advisor
 from splitbrain.checks.diagnosis.growth import growing
 from splitbrain.checks.diagnosis.inactivity import inactivity
-from splitbrain.checks.diagnosis.likeness import find_likeness
 from splitbrain.checks.diagnosis.set_network import would_defer_replies
 from splitbrain.checks.diagnosis.variety import Variety
+from splitbrain.checks.likeness import find_groups
 from splitbrain.checks.plan import Plan, change_environment
 from splitbrain.checks.summary import coverage, remarks
 from splitbrain.cli.options.model_options import choose
@@ -111,15 +111,11 @@ def test_a_bounded_counter_is_not_named(following):
 
 
 @pytest.mark.parametrize(
-    ("model", "groups"),
-    [(Election, "(self.processes(),)"), (Favourite, "(self.processes()[1:],)"), (Ordered, "")],
+    ("model", "names"), [(Election, ["n1 n2 n3"]), (Favourite, ["n2 n3"]), (Ordered, [])]
 )
-def test_symmetry_is_suggested_for_the_nodes_that_are_alike(model, groups):
-    def advice():
-        yield (yield from find_likeness(plan_of(model)))
-
-    *_, text = advice()
-    assert text.partition("def symmetric(self): return ")[2] == groups
+def test_symmetry_is_found_for_the_nodes_that_are_alike(model, names):
+    groups = find_groups(plan_of(model).searched(symmetry=True))
+    assert [" ".join(map(str, group)) for group in groups] == names
 
 
 @pytest.mark.release(ci=2)
@@ -134,7 +130,7 @@ def test_a_long_search_is_diagnosed_while_it_runs(command, request, options):
     undisturbed = json.loads(command.out)["transitions"]
     request.getfixturevalue("quickly_large")
     command(*arguments)
-    for text in ("sampled states differ most in", "still grew", "def symmetric"):
+    for text in ("sampled states differ most in", "still grew"):
         assert command.err.count(text) == 1
     assert json.loads(command.out)["transitions"] == undisturbed
 
@@ -234,8 +230,8 @@ def test_deferred_replies_are_not_advised_for_a_goal():
     assert not would_defer_replies(evolve(plan, properties=(*plan.properties, someone_leads)))
 
 
-@pytest.mark.parametrize(("states", "hints"), [(100_000, 1), (1_000_000, 2)])
-def test_the_first_advice_for_a_bounded_model_is_symmetry(monkeypatch, states, hints):
+@pytest.mark.parametrize(("states", "hints"), [(100_000, 0), (1_000_000, 1)])
+def test_only_a_large_bounded_search_is_told_what_varies(monkeypatch, states, hints):
     monkeypatch.setattr(advisor, "TIME_SHARE", 1e9)
     plan = plan_of(Election)
     system = plan.system()
@@ -245,9 +241,8 @@ def test_the_first_advice_for_a_bounded_model_is_symmetry(monkeypatch, states, h
     counts = Counts(distinct=states, state_at=lambda fraction: sample[int(fraction * len(sample))])
     found = advisor.Advisor(plan, 0, told.append, lambda: 1)
     found.tick(counts)
-    symmetry, variety = found.advice
-    assert told == [symmetry, variety][:hints]
-    assert "def symmetric" in symmetry
+    (variety,) = found.advice
+    assert told == [variety][:hints]
     assert "messages in flight" in variety
     assert "limit" not in variety
 

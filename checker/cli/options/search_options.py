@@ -113,8 +113,8 @@ _OPTIONS = [
     click.option(
         "--reduce/--no-reduce",
         default=None,
-        help="Apply every sound reduction from the start, or never: symmetry, dead messages and"
-        " deferred replies.",
+        help="Apply every sound reduction from the start, or never: symmetry, dead messages,"
+        " deferred replies, echoes and an attempt on a set network.",
     ),
     click.option(
         "--auto-reduce",
