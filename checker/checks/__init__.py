@@ -8,9 +8,9 @@ A `Plan` (`plan.py`) holds a model, its `Environment` (the fault model), the pro
 1. The planner (`planner.py`) is a pure function from a plan to its searches. It refuses options that
    exclude each other, by the one table in `combinations.py`, and groups the properties into searches by
    the reductions that they allow.
-2. A `SearchKind` (`kinds.py`) chooses the scope of each search, runs the search and describes its
-   coverage. `engines.py` starts on the reference engine, and starts again on the table engine after 200
-   states, or 20 in a deep check. `hunts/` runs a hunt instead.
+2. `one_search.py` runs each search. A `SearchKind` (`kinds.py`) chooses its scope and its algorithm,
+   and describes its coverage. `engines.py` starts on the reference engine, and starts again on the
+   table engine after 200 states, or 20 in a deep check. `hunts/` runs a hunt instead.
 3. The check plans again if a plain search proves large or runs out of memory (`auto_reduction.py`), or
    if a reduction turns out not to apply. `likeness.py` then finds an undeclared symmetry. If most
    states differ only in their messages, the search takes turns (`turns.py`) with an attempt on a set

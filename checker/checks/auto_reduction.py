@@ -8,7 +8,7 @@ shows what removing dead messages would gain.
 
 from collections.abc import Callable, Mapping, Sequence
 from functools import cache, partial
-from math import factorial, inf, prod
+from math import inf
 from typing import NamedTuple
 
 import attrs
@@ -21,6 +21,7 @@ from splitbrain.checks.tally import Tally
 from splitbrain.errors import ModelError
 from splitbrain.search.projection import is_near_end, projected
 from splitbrain.search.request import DEAD_MESSAGES, SYMMETRY
+from splitbrain.search.symmetry import count_renamings
 from splitbrain.search.work import PART_COST, STATES_PER_UNIT
 
 #: The renamings of four interchangeable nodes. With fewer, verification costs much of the gain.
@@ -152,7 +153,7 @@ def _prospect(
     reduced = attrs.evolve(reduced, found_groups=found_groups)
     try:
         searches = plan_searches(reduced, unusable=unusable).searches
-        renamings = prod(factorial(len(group)) for group in reduced.groups)
+        renamings = count_renamings(reduced.groups)
     except Exception:
         # The planner refuses real code, and a plain check does not need a valid `symmetric()`.
         searches = [search]

@@ -10,54 +10,38 @@ from typing import NamedTuple
 import attrs
 
 from splitbrain.checks.auto_reduction import SizeTest, with_reductions
-from splitbrain.checks.client_views import require_clients
-from splitbrain.checks.confirmation.confirm import confirm, confirm_subject
 from splitbrain.checks.crashed_nodes import without_crashed_nodes
 from splitbrain.checks.dead_senders import (
-    examine_second_copies,
     prepare_second_copies,
     settle_dead_senders,
 )
 from splitbrain.checks.earlier_form import compared_with_earlier_form
-from splitbrain.checks.engines import SearchResult
-from splitbrain.checks.field_inference import FieldInference, review_guess
-from splitbrain.checks.field_watch import record_unchanged_fields
-from splitbrain.checks.hunts.unevaluated import unevaluated
+from splitbrain.checks.field_inference import FieldInference
 from splitbrain.checks.likeness import GroupTest, find_groups, find_groups_in_time
+from splitbrain.checks.one_search import new_task, run_search
 from splitbrain.checks.plan import Plan
-from splitbrain.checks.planner import PlannedSearch, kind_of, may_try_set_network, plan_searches
-from splitbrain.checks.refining import with_refinements
+from splitbrain.checks.planner import PlannedSearch, may_try_set_network, plan_searches
 from splitbrain.checks.report import (
     EXIT,
     STUCK,
     Report,
     Result,
-    SearchSummary,
     Seconds,
-    allowed_faults,
     merged,
 )
 from splitbrain.checks.shortcuts import Shortcuts
 from splitbrain.checks.tally import Tally
-from splitbrain.checks.task import Task
 from splitbrain.checks.turns import Turns
-from splitbrain.checks.verdicts import results_of
 from splitbrain.errors import NotApplicableError, SplitbrainError, UnsoundError
-from splitbrain.host.undo import restoring
-from splitbrain.search.api import Counts, Exploration, Progress
-from splitbrain.search.determinism import ask_again
+from splitbrain.search.api import Counts, Progress
 from splitbrain.search.hunt.modes import EPISODES_ONLY, HUNT_IN_MODEL, Mode
 from splitbrain.search.monitor import Verdict
 from splitbrain.search.portfolio import Scouts
-from splitbrain.search.request import EPOCH_SHIFT, SET_NETWORK, SYMMETRY
+from splitbrain.search.request import SET_NETWORK, SYMMETRY
 from splitbrain.search.scout import Helpers, Scout
-from splitbrain.search.shift_symmetry import verify_shifts
-from splitbrain.search.symmetry import Symmetry
 from splitbrain.semantics.merged_views import Declaration, IncompleteFieldsError, WrongGuessError
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.system import System
-from splitbrain.semantics.watchdog import Stopped, Watchdog, run_until_stopped
-from splitbrain.spec.epochs import spread_of
 from splitbrain.spec.properties import Property
 
 __all__ = ["EXIT", "STUCK", "Report", "Result", "Seconds", "check"]
@@ -273,7 +257,9 @@ class _Searches:
     def _run_search(self, search: PlannedSearch, size_test: SizeTest | None) -> Report:
         plan = search.narrow(self._plan)
         self._tally.begin_pass()
-        task = _task(plan, self._system_for(plan, search), search, self._tally, self._context.begun)
+        task = new_task(
+            plan, self._system_for(plan, search), search, self._tally, self._context.begun
+        )
         task = task._replace(
             scouts=self._context.scouts,
             progress=self._context.progress and self._report_progress,
@@ -287,14 +273,14 @@ class _Searches:
         elif self._turns and self._may_take_turns(search):
             task = task._replace(is_large=partial(self._turns.ends_ordinary, task.symmetry))
         if plan.found_groups and plan.request.symmetry:
-            task = task._replace(test_groups=GroupTest(plan, self._tally))
+            task = task._replace(reduction_tests=(GroupTest(plan, self._tally),))
         task = prepare_second_copies(plan, task)
         merged_views = task.system.merged_views
         merged_views.incomplete.update(self._incomplete_fields)
         # A symmetry is verified only on the representatives.
         merged_views.is_relied_on = task.symmetry is not None
         try:
-            return _check(plan, search, task, self._inference)
+            return run_search(plan, search, task, self._inference)
         except Exception:
             # The check may continue, although this has refuted the symmetry.
             self._tally.covered_if_symmetric.clear()
@@ -379,119 +365,3 @@ def _ends_check(report: Report) -> bool:
     exploration = report.exploration
     gives_way = exploration.stopped in (StopReason("paused"), StopReason("large"))
     return violated or gives_way or exploration.halted or exploration.failure is not None
-
-
-def _task(plan: Plan, system: System, search: PlannedSearch, tally: Tally, begun: float) -> Task:
-    request = plan.request
-    spread = spread_of(plan.protocol) if EPOCH_SHIFT in search.reductions else None
-    if spread:
-        system.bound_spread(*spread)
-    # A property of quiescent states can also stay false in a run that never becomes quiescent.
-    resting = any(prop.kind == "at_rest" for prop in plan.properties)
-    if plan.continues_a_run:
-        # That run may have left a partition or a pause, which episodes do not know.
-        request = attrs.evolve(request, episodes="never")
-    symmetry = None
-    if request.symmetry or spread:
-        symmetry = Symmetry(system, request.symmetry, plan.found_groups)
-    return Task(
-        system,
-        plan.properties,
-        attrs.evolve(request, livelocks=resting),
-        Watchdog(request.limits.seconds, request.limits.memory, begun),
-        tally,
-        reductions=search.reductions,
-        symmetry=symmetry,
-        coverage=(*system.event_names.of_handlers.values(), *allowed_faults(system)),
-        unsaved=[] if request.cache and request.loaded_at is not None else None,
-    )
-
-
-@restoring
-def _check(plan: Plan, search: PlannedSearch, task: Task, inference: FieldInference) -> Report:
-    """Run and confirm one search.
-
-    Args:
-        plan: Narrowed to that search.
-    """
-    system = task.system
-    kind = kind_of(plan)
-    with task.watchdog:
-        found = _search(plan, task, inference)
-        # A search may add properties, such as one for each panic.
-        plan = attrs.evolve(plan, properties=found.monitor.properties)
-        searched = monotonic()
-        limits = system.model_cache.limits_reached()
-        # Confirmation adds views that no run has.
-        record_unchanged_fields(task)
-        confirmed = confirm(plan, task, found)
-        if confirmed.exploration.complete:
-            run_until_stopped(partial(examine_second_copies, task))
-        notes = (*confirm_subject(system, found, confirmed), *_fault_notes(system))
-    notes += (*plan.notes, *found.exploration.notes, *system.merged_views.notes())
-    if not kind.is_exhaustive and not (found.exploration.failure or found.monitor.violated):
-        notes += tuple(unevaluated(found.monitor))
-    exploration = confirmed.exploration
-    if task.watchdog.interrupted and not exploration.interrupted:
-        # The search ended before it saw the signal, which must still stop those that follow.
-        exploration = attrs.evolve(exploration, stopped=StopReason("interrupted"))
-        confirmed.exploration = exploration
-    if exploration.complete:
-        task.tally.complete_systems |= {prop.name: system for prop in plan.properties}
-    if exploration is found.exploration and not (exploration.failure or exploration.interrupted):
-        for save in task.unsaved or ():
-            save()
-    return Report(
-        plan,
-        system,
-        exploration,
-        results_of(plan, system, found.monitor, confirmed),
-        found.engine,
-        found.workers,
-        Seconds(found.compiling, exploration.seconds, monotonic() - searched),
-        confirmed.symmetry_checked,
-        limits if exploration.complete else (),
-        (SearchSummary.of(search, exploration, found.passes, confirmed.rests_on_catalogue),),
-        notes=tuple(dict.fromkeys((*notes, *confirmed.notes))),
-        kind=kind,
-    )
-
-
-def _fault_notes(system: System) -> tuple[str, ...]:
-    """Describe the default effect of a fault that the model does not handle."""
-    model = system.model_cache
-    if not (system.environment.budget.failed_disks and model.stopping):
-        return ()
-    who = "its node"
-    if len(model.stopping) < len(model.ids):
-        who = ", ".join(map(str, sorted(model.stopping)))
-    why = (
-        "" if model.dispatch.handling("disk-failed") else ": the model has no handler of DiskFailed"
-    )
-    return (f"a failed disk stops {who}, as a crash does{why}",)
-
-
-def _search(plan: Plan, task: Task, inference: FieldInference) -> SearchResult:
-    try:
-        require_clients(task.system)
-        guesses = inference.guesses(task)
-    except Stopped as stopped:
-        # A guess needs the initial views, and a limit can end a call that does not return.
-        counts = Counts(coverage=dict.fromkeys(task.coverage, 0))
-        return SearchResult(
-            Exploration(counts, stopped.reason, 0.0, {}), task.monitor(), "reference"
-        )
-    task.system.assume_fields(guesses, partial(review_guess, task))
-    try:
-        return with_refinements(kind_of(plan).run, plan, task)
-    except (NotApplicableError, IncompleteFieldsError):
-        raise
-    except Exception as error:
-        if getattr(error, "exit_code", SplitbrainError.exit_code) == SplitbrainError.exit_code:
-            # A nondeterministic or asymmetric model can cause an apparent internal error.
-            ask_again(task.system, task.monitor())
-            if task.symmetry:
-                task.symmetry.verify(task.monitor())
-            if EPOCH_SHIFT in task.reductions:
-                verify_shifts(task.system, task.monitor())
-        raise

@@ -133,8 +133,8 @@ def after_level(task: Task, companion: Companion | None, state_cost: int = 1) ->
         spent = work_test(distinct) if work_test else None
         if companion and (stopped := companion.find_end(distinct)):
             return stopped
-        if task.test_groups:
-            task.test_groups(distinct)
+        for test in task.reduction_tests:
+            test(distinct)
         if not spent and task.is_large and task.is_large(totals):
             return None if companion and companion.needs_more_levels() else StopReason("large")
         # A finding of the hunt will soon end the search.

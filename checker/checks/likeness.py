@@ -13,12 +13,12 @@ import attrs
 from splitbrain.checks.cheap_walks import STYLE_COUNT, monitored_walks
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.tally import Tally
-from splitbrain.errors import ModelError, NotApplicableError, UnsoundError
+from splitbrain.errors import ModelError, NotApplicableError
 from splitbrain.host.undo import restoring
 from splitbrain.search.monitor import Monitor
 from splitbrain.search.request import SYMMETRY
 from splitbrain.search.sources import is_shipped
-from splitbrain.search.symmetry import Symmetry
+from splitbrain.search.symmetry import Symmetry, count_renamings
 from splitbrain.semantics.beginnings import process_ids
 from splitbrain.semantics.system import System
 from splitbrain.semantics.watchdog import Stopped, Watchdog
@@ -28,6 +28,8 @@ from splitbrain.spec.values import Id
 Groups = tuple[tuple[Id, ...], ...]
 
 _WALK_COUNT = 2 * STYLE_COUNT
+#: Those of six processes. In the worst case, a state and a call each cost all renamings.
+MAX_RENAMINGS = 720
 #: A search tests its groups at this number of states, and again whenever it has grown by the factor.
 MIN_STATES = 1 << 12
 GROWTH = 4
@@ -73,7 +75,10 @@ def find_groups(plan: Plan) -> Groups:
         # The first or the last process is often special, as the first leader is.
         trials = (role, role[1:], role[:-1])
         groups += islice((each for each in trials if _are_alike(system, monitor, (each,))), 1)
-    return tuple(groups)
+    while count_renamings(groups) > MAX_RENAMINGS:
+        largest = max(groups, key=len)
+        groups[groups.index(largest)] = largest[:-1]
+    return tuple(group for group in groups if len(group) > 1)
 
 
 @restoring
@@ -92,7 +97,8 @@ def _are_alike(system: System, monitor: Monitor, groups: Groups) -> bool:
     try:
         symmetry = Symmetry(system, proposed=groups)
         symmetry.verify(monitor, exhaustive=False)
-    except (ModelError, UnsoundError):
+    except Exception:
+        # Besides UnsoundError, a class of the model may refuse a value with renamed ids.
         return False
     return symmetry.groups == groups
 

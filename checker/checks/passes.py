@@ -9,6 +9,7 @@ import attrs
 
 from splitbrain.checks.engines import SearchResult, after_level, search
 from splitbrain.checks.pass_schedule import PassSchedule
+from splitbrain.checks.tally import Tally
 from splitbrain.checks.task import Task
 from splitbrain.errors import ModelError, NotApplicableError, SplitbrainError
 from splitbrain.search.api import Exploration
@@ -27,6 +28,8 @@ from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.watchdog import Stopped
 
 MOST_PASSES = 40
+#: The live messages in one state. A search that can be completed has far fewer.
+MOST_ECHOED_MESSAGES = 200
 #: By property, a function that builds its run once the system is unreduced.
 Routes = dict[str, Callable[[], Run]]
 
@@ -57,6 +60,9 @@ def search_in_passes(task: Task) -> SearchResult:
         if may_look_ahead and DEFERRED_REPLIES not in reduce:
             schedule = PassSchedule(dead)
             task = task._replace(is_refuted=schedule.is_refuted)
+    if ECHOES in reduce:
+        tests = (*task.reduction_tests, partial(_require_finite_echoes, task.tally))
+        task = task._replace(reduction_tests=tests)
     explorer = None
     kept: dict[str, _Decision] = {}
     seconds = compiling = 0.0
@@ -82,6 +88,13 @@ def search_in_passes(task: Task) -> SearchResult:
             schedule.begin_next_pass(exploration.counts.distinct)
     name = DEAD_MESSAGES if DEAD_MESSAGES in reduce else DEFERRED_REPLIES
     raise NotApplicableError(name, f"{MOST_PASSES} passes did not confirm it")
+
+
+def _require_finite_echoes(tally: Tally, states: int) -> None:
+    """Raise NotApplicableError if echoes seem to have no end. They would starve all other steps."""
+    state_at = tally.counts.state_at
+    if state_at and len(state_at((states - 0.5) / states).flight) > MOST_ECHOED_MESSAGES:
+        raise NotApplicableError(ECHOES, "they keep sending new messages")
 
 
 def _one_pass(
@@ -132,17 +145,16 @@ def _concluded(
     routes = _routes(task, found, explorer)
     # After a limit, another pass would get no further.
     is_limited = exploration.stopped and exploration.stopped.kind in ("states", "large", "paused")
-    is_cut_short = exploration.stopped == StopReason("refuted")
-    last = exploration.halted or is_limited or (exploration.walked and not is_cut_short)
+    last = exploration.halted or is_limited or exploration.walked or exploration.failure
     is_unconfirmed = exploration.halted or exploration.stopped == StopReason("large")
     refuted = is_unconfirmed or any([dead and dead.refine(), explorer and explorer.refine()])
-    if refuted and not (last or exploration.failure):
+    if refuted and not last:
         if found.monitor.violated:
             kept |= _real_decisions(task, found, routes)
         if not _are_enough(task, kept):
             return None
         # The pass may have ended with its last state, but has not shown that anything holds.
-        reason = None if is_cut_short else exploration.stopped
+        reason = None if exploration.stopped == StopReason("refuted") else exploration.stopped
         return _undecided(task, found, reason or StopReason("violated"))
     _unreduce(task)
     if exploration.failure and NO_FAILURE.name not in exploration.systems:

@@ -47,8 +47,8 @@ class Task(NamedTuple):
     is_large: Callable[[Sequence[int]], bool] | None = None
     #: Given the latest of those numbers, whether another pass should.
     is_refuted: Callable[[int], bool] | None = None
-    #: Given that number, raises NotApplicableError if a found symmetry proves wrong.
-    test_groups: Callable[[int], None] | None = None
+    #: Given that number, each raises NotApplicableError if its reduction proves unusable.
+    reduction_tests: tuple[Callable[[int], None], ...] = ()
     #: Those of the previous pass.
     earlier_tables: "SystemTables | None" = None
     #: Whether a complete search must tell if second copies can matter; see `dead_senders.py`.

@@ -26,6 +26,8 @@ MIN_GAIN_IF_LONG = 20
 FIRST_WORK = (1 << 20) // STATES_PER_UNIT
 #: The factor between two turns. A search goes on if its next turn would probably complete it.
 GROWTH = 16
+#: An attempt with more levels is counting duplicates, and its small levels would seem to be its last.
+MAX_LEVELS = 1_000
 
 
 class Turns:
@@ -55,7 +57,8 @@ class Turns:
         states = totals[-1]
         work = self._meter.work(states, self._tally.counts.count_parts)
         is_promising = is_near_end(totals, min(GROWTH, self._ordinary_size / states))
-        if is_promising or (work < self._attempt_work and states < self._ordinary_size):
+        has_work_left = work < self._attempt_work and states < self._ordinary_size
+        if (is_promising or has_work_left) and len(totals) <= MAX_LEVELS:
             return False
         self._due_states = max(self._due_states, STATES_PER_UNIT * work)
         self._attempt_work = GROWTH * work

@@ -233,6 +233,9 @@ class Companion:
         """Add the hunt's findings to the results of an incomplete search."""
         if exploration.complete or exploration.failure:
             return exploration
+        if exploration.stopped == StopReason("refuted"):
+            # The scouts keep them for the next pass.
+            return exploration
         if stopped := run_until_stopped(self._catch_up):
             exploration = attrs.evolve(exploration, stopped=stopped)
         found = {

@@ -71,10 +71,9 @@ class ReferenceSearch(ABC):
         try:
             stopped = run_until_stopped(self._search)
         except CallError:
-            # Only functions of a cluster's model raise this.
-            system = cast(System, self.system)
-            monitor = cast(Monitor, self.monitor)
-            failure = find_failure(system, monitor, self._trail())
+            # Only functions of a cluster's model raise this, but a search may see a part of its system.
+            if isinstance(self.system, System):
+                failure = find_failure(self.system, cast(Monitor, self.monitor), self._trail())
             if failure is None:
                 raise
             stopped = StopReason("failed")

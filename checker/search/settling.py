@@ -182,6 +182,7 @@ class _Judgement:
         if not failing:
             monitor.judged.add(name)
             return None
+        monitor.has_left_limits = True
         never_true = graph.numbers - graph.leading_to(graph.numbers - failing)
         if found := self._never_true(never_true):
             monitor.recoveries[name] = found

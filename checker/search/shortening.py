@@ -170,7 +170,8 @@ class Shortener:
     def rearrange(self) -> Run:
         """Remove steps, and search for the shortest order of the rest. It computes all successors of
         a state, so it suits the runs of searches that do."""
-        with suppress(_SpentError):
+        # The model may fail in a state that the search of this run has not reached.
+        with suppress(_SpentError, CallError):
             size = (len(self._best) - 1) // 2
             while size:
                 before = self._best

@@ -7,7 +7,7 @@ histories and properties commute with renaming.
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator
 from itertools import islice
-from math import floor, log2
+from math import factorial, floor, log2, prod
 from operator import is_
 from typing import Any, TypeVar
 
@@ -33,6 +33,11 @@ CALLS_PER_REPORT = 2_048
 
 #: Gets the numbers of verified and of known calls.
 VerificationProgress = Callable[[int, int], None]
+
+
+def count_renamings(groups: Iterable[tuple[Id, ...]]) -> int:
+    """The number of ways to rename the processes within these groups."""
+    return prod(factorial(len(group)) for group in groups)
 
 
 class Symmetry:
@@ -115,10 +120,11 @@ class Symmetry:
         calls = [call for call in system.model_cache.all_calls() if not call.is_start]
         evaluated: dict[Property, Any] = {**monitor.values, **system.bound_results}
         tables = [*(call.results for call in calls), *evaluated.values()]
+        obeys_limits = not (monitor.recoverable or monitor.has_left_limits)
         agenda = _Agenda(tables, None if exhaustive else SAMPLED_CALLS, progress)
         for call in system.model_cache.calls:
             if not call.is_start:
-                self._verify_call(call, agenda, obeys_limits=not monitor.recoverable)
+                self._verify_call(call, agenda, obeys_limits=obeys_limits)
         if exhaustive:
             # Verifying `view` has added all renamings of the views.
             views = system.model_cache.views_seen()

@@ -10,6 +10,7 @@ _MODULES = (
     "checks.hunts.team",
     "checks.hunts.workers",
     "checks.hunts.hunting",
+    "checks.one_search",
     "search.reference",
     "semantics.watchdog",
     "table.search.clock",

@@ -98,7 +98,9 @@ def _confirm_run(plan: Plan, task: Task, prop: Property, confirmed: Confirmed) -
     exploration = confirmed.exploration
     run = exploration.runs[prop.name]
     walk_again(plan.system(), prop, run)
-    is_shortest = kind_of(plan).finds_shortest and task.reductions <= {SYMMETRY}
+    # A halted search cannot verify a symmetry that it has only guessed.
+    is_guess = plan.found_groups and plan.request.symmetry and exploration.halted
+    is_shortest = kind_of(plan).finds_shortest and task.reductions <= {SYMMETRY} and not is_guess
     if is_shortest or prop.name in exploration.walked:
         return
     confirmed.lengths[prop.name] = len(run) - 1
@@ -117,8 +119,11 @@ def _verify_reductions(plan: Plan, task: Task, monitor: Monitor, confirmed: Conf
         verify_shifts(task.system, monitor)
     if not (task.symmetry and plan.request.symmetry):
         return
+    # A search with no other reduction also claims that its runs are the shortest, and that it has
+    # covered all runs of some length. That may rest on a declaration, but not on a guess.
+    claims_depth = bool(plan.found_groups) and not task.needs_passes
     # The run to a failure is valid even if the model is not symmetric.
-    if exploration.failure is not None or _reports_only_runs(task, exploration):
+    if _reports_only_runs(task, exploration) or (exploration.failure and not claims_depth):
         return
     progress = partial(_report_verification, task, exploration.counts)
     progress(0, 0)
@@ -127,7 +132,7 @@ def _verify_reductions(plan: Plan, task: Task, monitor: Monitor, confirmed: Conf
         and plan.request.trusts_catalogue
         and is_verified(task.system, plan.properties, task.reductions)
     )
-    needs_every_call = covers_all_runs and not confirmed.rests_on_catalogue
+    needs_every_call = (covers_all_runs or claims_depth) and not confirmed.rests_on_catalogue
     confirmed.symmetry_checked = task.symmetry.verify(monitor, needs_every_call, progress)
 
 

@@ -368,7 +368,7 @@ def _print_reductions(console: Console, report: Report) -> None:
         console.print(f"searched a set network, which has every run of this {network} network")
     if SYMMETRY in report.reductions and report.plan.found_groups:
         groups = (listed([*map(str, group)]) for group in report.plan.found_groups)
-        console.print(f"found to be interchangeable: {escape('; '.join(groups))}")
+        console.print(f"treated as interchangeable: {escape('; '.join(groups))}")
     for name, why in report.dropped.items():
         console.print(f"not applied: {name}, because {escape(why)}")
 

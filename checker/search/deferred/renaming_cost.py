@@ -5,12 +5,10 @@ For example, a proposer that collects replies from three groups of three process
 The cost is a count, and so the decision is the same on every machine.
 """
 
-from math import factorial, prod
-
 from splitbrain.errors import NotApplicableError
 from splitbrain.search.deferred.canonical import Canonical
 from splitbrain.search.request import SYMMETRY
-from splitbrain.search.symmetry import Symmetry
+from splitbrain.search.symmetry import Symmetry, count_renamings
 
 #: Any search may rename this many values and states, which takes about three seconds.
 FREE_RENAMINGS = 200_000
@@ -25,7 +23,7 @@ class RenamingCost:
 
     def __init__(self, symmetry: Symmetry) -> None:
         self._generators = symmetry.renamings
-        self._permutations = prod(factorial(len(group)) for group in symmetry.groups)
+        self._permutations = count_renamings(symmetry.groups)
         self._per_state = max(MIN_RENAMINGS_PER_STATE, SHARE_OF_ORBIT * self._permutations)
 
     def require_gain(self, canonical: Canonical, stored_states: int) -> None:
