@@ -63,7 +63,7 @@ class SetAttempt:
         is_violated = any(result.verdict is Verdict.VIOLATED for result in results)
         if failure:
             error = Result(NO_FAILURE, Verdict.VIOLATED, failure.message, failure.run)
-            results.append(attrs.evolve(error, system=self._system))
+            results.append(attrs.evolve(error, found=len(failure.run) - 1, system=self._system))
         elif is_violated and self._own.request.until == "violated":
             stopped = stopped if _is_final(stopped) else StopReason("violated")
         elif not _is_final(stopped):
@@ -93,7 +93,8 @@ class SetAttempt:
             return Result(prop, Verdict.UNDETERMINED, _NOT_REPEATED, None)
         walk_again(self._own.system(), prop, real_run)
         reason = violation_reason(monitor, prop, real_run) if result.reason else ""
-        return attrs.evolve(result, reason=reason, run=real_run, system=self._system)
+        found = result.found or len(real_run) - 1
+        return attrs.evolve(result, reason=reason, run=real_run, found=found, system=self._system)
 
     def _untested(
         self, report: Report, found: Mapping[Property, Result], results: Sequence[Result]

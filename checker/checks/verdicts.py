@@ -72,6 +72,7 @@ def results_of(
                 Verdict.VIOLATED,
                 message,
                 run,
+                confirmed.lengths.get(NO_FAILURE.name),
                 system=exploration.systems.get(NO_FAILURE.name),
             )
         )

@@ -9,8 +9,10 @@ from splitbrain.checks import likeness, pass_schedule, turns
 from splitbrain.checks.tally import Tally
 from splitbrain.checks.turns import Turns
 from splitbrain.search.api import Counts
+from tests.oracle.comparison import eagerly, finishing_disagreement, searched  # noqa: F401
 from tests.oracle.finishing_witnesses import Beats, Climbs
 from tests.oracle.finishing_witnesses import Counts as Copies
+from tests.oracle.side_conditions import FINISHING_CONDITIONS
 from tests.oracle.witnesses import N1, N2, Bit, Pair, is_first
 
 
@@ -37,6 +39,13 @@ def nothing_fails(views):
 def nothing_arrives(views):
     """No node has had a bit."""
     return not any(view.y for view in views)
+
+
+@pytest.mark.usefixtures("eagerly")
+@pytest.mark.parametrize("name", FINISHING_CONDITIONS)
+def test_a_model_that_needs_a_condition_keeps_its_verdicts(name):
+    case = FINISHING_CONDITIONS[name].case()
+    assert not finishing_disagreement(case, searched(case), set())
 
 
 # -- echoes -------------------------------------------------------------------------------------------
@@ -82,6 +91,21 @@ def test_a_run_through_echoes_is_rebuilt(engine):
 
     report = sb.check(with_properties(TwoBeats, one_is_spared), engine=engine, **ECHOES)
     assert sorted(steps_of(report)) == ["Bit", "Bit", "Bit", "high", "low"]
+
+
+def test_endless_echoes_are_given_up(monkeypatch):
+    class Answers(Pair):
+        @sb.timeout(when=lambda s: s.x < 3)
+        def tick(self, s):
+            return Outcome(evolve(s, x=s.x + 1, y=s.x // 2), [Send(s.id, Bit(0))])
+
+        @sb.upon(Bit)
+        def receive(self, s, msg):
+            return Outcome(s, [Send(s.id, Bit(msg.value + 1))])
+
+    monkeypatch.setattr("splitbrain.checks.passes.MOST_ECHOED_MESSAGES", 10)
+    report = sb.check(with_properties(Answers, nothing_arrives), max_states=100, **ECHOES)
+    assert report.verdict == "violated"
 
 
 def test_a_goal_in_the_same_search_prevents_echoes():
@@ -147,7 +171,15 @@ def test_an_exception_that_needs_no_duplicate_is_reported():
     assert steps_of(report) == ["send", "Bit"]
 
 
-def test_an_attempt_that_outgrows_its_turn_gives_way(monkeypatch):
+def test_an_exception_in_a_reduced_pass_keeps_the_reductions_and_claims_no_shortest_run():
+    report = sb.check(failing(at=1), reduce=["dead-messages"])
+    assert report.reductions == ["dead-messages"]
+    assert steps_of(report) == ["send", "Bit"]
+    assert report.report.decisive[0].found
+
+
+@pytest.mark.parametrize(("limit", "value"), [("FIRST_WORK", 1_000), ("MAX_LEVELS", 20)])
+def test_an_attempt_that_outgrows_its_turn_gives_way(monkeypatch, limit, value):
     class Endless(Copies):
         @sb.upon(Bit)
         def receive(self, s, msg):
@@ -155,7 +187,7 @@ def test_an_attempt_that_outgrows_its_turn_gives_way(monkeypatch):
 
     first_only = iter([True])
     monkeypatch.setattr(Turns, "ends_ordinary", lambda *arguments: next(first_only, False))
-    monkeypatch.setattr(turns, "FIRST_WORK", 1_000)
+    monkeypatch.setattr(turns, limit, value)
     report = sb.check(with_properties(Endless, nothing_fails), reduce=True)
     report.assert_holds()
     assert report.distinct == 3 < all_states(report) < 100
@@ -210,6 +242,55 @@ def test_a_wrong_guess_ends_its_search_early(monkeypatch):
     report = sb.check(with_properties(Diverges, nobody_jumps), requests=100, reduce=True)
     report.assert_holds()
     assert 0 < all_states(report) - report.distinct < report.distinct / 10
+
+
+def test_a_limit_on_the_depth_rests_on_no_guess(monkeypatch):
+    monkeypatch.setattr(likeness, "_WALK_COUNT", 0)
+    monkeypatch.setattr("splitbrain.search.symmetry.SAMPLED_CALLS", 1)
+    model = with_properties(Climbs, nobody_jumps)
+    assert sb.check(model, requests=30, depth=11, symmetry=True).verdict == "violated"
+
+
+def test_a_value_that_cannot_be_renamed_only_prevents_the_guess():
+    @frozen
+    class Link:
+        low: sb.Id
+        high: sb.Id
+
+        def __attrs_post_init__(self):
+            assert self.low < self.high
+
+    class Links(Pair):
+        @sb.timeout()
+        def connect(self, s):
+            return Outcome(evolve(s, x=Link(N1, N2)))
+
+    sb.check(with_properties(Links, nothing_fails), reduce=True).assert_holds()
+
+
+def test_a_found_group_has_few_renamings():
+    report = sb.check(with_properties(Climbs, nobody_jumps, nodes=9), requests=1, reduce=True)
+    assert [len(group) for group in report.report.plan.found_groups] == [6]
+
+
+@pytest.mark.parametrize("lucky", [N1, N2], ids=str)
+def test_a_goal_at_rest_needs_the_symmetry_beyond_the_limits(lucky):
+    class Retries(Pair):
+        @sb.request()
+        def ask(self, s):
+            return Outcome(evolve(s, y=1))
+
+        @sb.timeout(when=lambda s: s.y, limit=lambda s: s.x < 1)
+        def retry(self, s):
+            return Outcome(evolve(s, x=s.x + 1, y=int(not (s.x and s.id == lucky))))
+
+    @sb.at_rest(holds="always")
+    def is_served(views):
+        """No request is open."""
+        return not any(view.y for view in views)
+
+    report = sb.check(with_properties(Retries, is_served), requests=1, reduce=True)
+    assert report.verdict == "undetermined"
 
 
 def test_a_voter_is_not_interchangeable_with_another_process():

@@ -14,6 +14,7 @@ from splitbrain.errors import SplitbrainError
 from splitbrain.loading.transfer import MARK, TransferError
 from splitbrain.search.api import VERIFYING, Counts, Exploration
 from splitbrain.search.determinism import ask_again, walk_again
+from splitbrain.search.failure import NO_FAILURE
 from splitbrain.search.fair_lassos import lasso_objection
 from splitbrain.search.lasso import Lasso
 from splitbrain.search.monitor import Monitor
@@ -55,6 +56,8 @@ def confirm(plan: Plan, task: Task, found: SearchResult) -> Confirmed:
     confirmed = Confirmed(exploration)
     if task.symmetry and plan.request.symmetry:
         confirmed.symmetry_checked = 0.0
+    if exploration.failure and task.needs_passes:
+        confirmed.lengths[NO_FAILURE.name] = len(exploration.failure.run) - 1
     try:
         confirmed.lengths |= exploration.walked
         for name in (name for name in exploration.walked if name not in exploration.systems):
