@@ -72,8 +72,8 @@ class Monitor:
         self.non_vacuous: set[str] = set()
         self.recoveries: dict[str, ProgressResult] = {}
         self.judged: set[str] = set()
-        #: Whether the judgement of an `@at_rest` property may have followed runs beyond the limits.
-        self.has_left_limits = False
+        #: Whether one of the `judged` properties may need steps beyond a limit to become true.
+        self.holds_by_runs_beyond_limits = False
         #: Whether walks go beyond a bound that may block a goal. Otherwise that is undetermined.
         self.seeks_suspects = True
         self.recoverable = [p for p in self.properties if p.is_progress]

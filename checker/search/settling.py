@@ -182,7 +182,6 @@ class _Judgement:
         if not failing:
             monitor.judged.add(name)
             return None
-        monitor.has_left_limits = True
         never_true = graph.numbers - graph.leading_to(graph.numbers - failing)
         if found := self._never_true(never_true):
             monitor.recoveries[name] = found
@@ -203,6 +202,7 @@ class _Judgement:
             monitor.recoveries[name] = found
         else:
             monitor.judged.add(name)
+            monitor.holds_by_runs_beyond_limits = True
         return None
 
     def _fails_in(self, state: ClusterState) -> bool:

@@ -87,6 +87,7 @@ class Symmetry:
             for votes in (True, False)
         )
         self.system = system
+        self._is_guess = bool(proposed)
         self.groups = tuple(group for group in groups if len(group) > 1)
         self.orbits = Orbits(system, self.groups)
         self.key = self.orbits.key if system.spread is None else self._key_of_lowered
@@ -120,7 +121,9 @@ class Symmetry:
         calls = [call for call in system.model_cache.all_calls() if not call.is_start]
         evaluated: dict[Property, Any] = {**monitor.values, **system.bound_results}
         tables = [*(call.results for call in calls), *evaluated.values()]
-        obeys_limits = not (monitor.recoverable or monitor.has_left_limits)
+        obeys_limits = not (monitor.recoverable or monitor.holds_by_runs_beyond_limits)
+        # Such steps also decide between vacuous and undetermined, which no guess may change.
+        obeys_limits &= not self._is_guess
         agenda = _Agenda(tables, None if exhaustive else SAMPLED_CALLS, progress)
         for call in system.model_cache.calls:
             if not call.is_start:

@@ -61,7 +61,7 @@ def test_a_nearly_complete_search_continues(monkeypatch, growth, states):
 @pytest.mark.parametrize(("small_levels", "is_large"), [(4, False), (2_000, True)])
 def test_a_flat_tail_is_large_only_once_it_has_most_states(small_levels, is_large):
     plan = check(Dials(nodes=4), reduce="auto").report.plan
-    size_test = auto_reduction.SizeTest(plan, plan_searches(plan).searches[0], {}, Tally())
+    size_test = auto_reduction.SizeTest(plan, plan_searches(plan).searches[0], {}, Tally(), tuple)
     sizes = [1, 1_000, 100_000, 1_000, *[100] * small_levels]
     assert size_test.is_large(list(accumulate(sizes))) is is_large
 

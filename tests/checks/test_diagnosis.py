@@ -321,7 +321,10 @@ def test_an_interrupted_search_has_not_verified_its_symmetry():
     [
         (["--depth=3"], "covered: all runs of up to 3 steps; none violates a property"),
         (["--search=dfs", "--max-states=30"], "covered: no length of runs, because only --search"),
-        (["--reduce", "--max-states=20"], "covered: no length of runs, because only a complete"),
+        (
+            ["--reduce", "--no-symmetry", "--max-states=20"],
+            "covered: no length of runs, because only a complete",
+        ),
     ],
 )
 def test_a_stopped_check_says_what_it_covered(command, options, text):

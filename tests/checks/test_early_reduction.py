@@ -33,6 +33,8 @@ def sampling(monkeypatch):
     monkeypatch.setattr(auto_reduction, "STATES_BEFORE_SAMPLE", 300)
     monkeypatch.setattr(auto_reduction, "STATES_WORTH_PASSES", 300)
     monkeypatch.setattr(portfolio, "MAX_LAST_STEPS", 0)
+    # A symmetry would multiply the gain.
+    monkeypatch.setattr("splitbrain.checks.check.find_groups", lambda plan: ())
 
 
 def reduced_after(**options):
@@ -70,7 +72,7 @@ def test_only_a_search_that_will_be_long_changes(sampling, monkeypatch, size, ch
 
 def test_a_plain_model_changes_before_a_million_states():
     report = check(EPaxos(), reduce="auto")
-    assert (report.verdict, report.distinct) == ("holds", 12_537)
+    assert (report.verdict, report.distinct) == ("holds", 2_158)
     assert report.report.reduced_after < 300_000
 
 

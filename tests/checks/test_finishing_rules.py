@@ -273,9 +273,12 @@ def test_a_found_group_has_few_renamings():
     assert [len(group) for group in report.report.plan.found_groups] == [6]
 
 
+@pytest.mark.parametrize("is_declared", [False, True])
 @pytest.mark.parametrize("lucky", [N1, N2], ids=str)
-def test_a_goal_at_rest_needs_the_symmetry_beyond_the_limits(lucky):
+def test_a_goal_at_rest_needs_the_symmetry_beyond_the_limits(lucky, is_declared):
     class Retries(Pair):
+        symmetric = (lambda self: (self.processes(),)) if is_declared else Pair.symmetric
+
         @sb.request()
         def ask(self, s):
             return Outcome(evolve(s, y=1))

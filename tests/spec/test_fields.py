@@ -345,5 +345,6 @@ def test_a_simulation_and_a_hunt_see_an_undeclared_field():
 @pytest.mark.ci
 def test_a_checkpoint_that_trusted_a_users_fields_is_outdated(tmp_path):
     prop = sb.invariant(fields=["term"])(claim(lambda views: True))
-    plan = with_storage(check(model(prop)).report.plan, None, None, tmp_path, None)
+    plan = check(model(prop), reduce=False).report.plan
+    plan = with_storage(plan, None, None, tmp_path, None)
     assert "search rules differ" in plan.request.checkpoints.why_outdated({"revision": REVISION})
