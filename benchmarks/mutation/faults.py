@@ -13,6 +13,7 @@ GRANTS = {
     "search/monitor.py": ("verdict",),
     "search/settling.py": (),
     "checks/crashed_nodes.py": (),
+    "checks/set_attempt.py": (),
     "runs/continuation.py": ("_judged",),
     "checks/report.py": ("exit_code",),
     "api.py": ("assert_holds",),

@@ -167,7 +167,7 @@ def _concluded(
 
 
 def _lifted_failure(task: Task, monitor: Monitor, failure: Failure) -> Failure:
-    """The same error at the end of a short run of the unreduced model. Raises NotApplicableError."""
+    """A failure at the end of a short run of the unreduced model. Raises NotApplicableError."""
     system = task.system
     real = None
     # The run may need a removed message, or the model may fail on one.
