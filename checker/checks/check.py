@@ -17,7 +17,7 @@ from splitbrain.checks.dead_senders import (
 )
 from splitbrain.checks.earlier_form import compared_with_earlier_form
 from splitbrain.checks.field_inference import FieldInference
-from splitbrain.checks.likeness import GroupTest, find_groups, find_groups_in_time
+from splitbrain.checks.likeness import Groups, GroupTest, find_groups, find_groups_in_time
 from splitbrain.checks.one_search import new_task, run_search
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.planner import PlannedSearch, may_try_set_network, plan_searches
@@ -131,7 +131,9 @@ class _Searches:
         self._is_over = is_over
         #: None once an attempt on a set network has ended by itself.
         self._turns: Turns | None = Turns(self._tally)
-        self._find_groups = cache(lambda: plan.found_groups or find_groups(plan))
+        self._find_groups: Callable[[], Groups] = cache(
+            lambda: plan.found_groups or find_groups(plan)
+        )
         #: Those of the searches whose results were discarded.
         self._lost_seconds = Seconds()
         schedule = plan_searches(plan, unusable=unusable)
@@ -225,14 +227,11 @@ class _Searches:
         attempt = SetAttempt(own)
         gc.collect()
         try:
-            report = _Searches(
+            searches = _Searches(
                 attempt.plan, self._context, self._dropped, self._turns.ends_attempt
-            ).run()
-            # A hunt looks for no precondition.
-            context = self._context._replace(scouts=None)
-            kept = attempt.conclude(
-                report, lambda plan: _Searches(plan, context, self._dropped).run()
             )
+            report = searches.run()
+            kept = attempt.conclude(report, self._seek_goals)
         except SplitbrainError:
             # It has called the model with duplicates. A real error recurs without them.
             self._turns = None
@@ -244,13 +243,17 @@ class _Searches:
             self._schedule(self._waiting)
         else:
             self._lost_seconds += report.seconds
-        del report
+        del report, searches
         gc.collect()
+
+    def _seek_goals(self, plan: Plan) -> Report:
+        """Check reachability properties alone, for which a hunt does not look."""
+        return _Searches(plan, self._context._replace(scouts=None), self._dropped).run()
 
     def _drop_found_groups(self) -> None:
         """Go on without a symmetry that the model has not declared. That is no error."""
         self._plan = attrs.evolve(self._plan, found_groups=()).searched(symmetry=False)
-        self._find_groups = tuple
+        self._find_groups = lambda: ()
         self._outgrown = self._outgrown and attrs.evolve(self._outgrown, system=self._plan.system())
         self._replan()
 

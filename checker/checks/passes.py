@@ -61,8 +61,8 @@ def search_in_passes(task: Task) -> SearchResult:
             schedule = PassSchedule(dead)
             task = task._replace(is_refuted=schedule.is_refuted)
     if ECHOES in reduce:
-        tests = (*task.reduction_tests, partial(_require_finite_echoes, task.tally))
-        task = task._replace(reduction_tests=tests)
+        test: Callable[[int], None] = partial(_require_finite_echoes, task.tally)
+        task = task._replace(reduction_tests=(*task.reduction_tests, test))
     explorer = None
     kept: dict[str, _Decision] = {}
     seconds = compiling = 0.0

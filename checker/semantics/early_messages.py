@@ -35,8 +35,8 @@ class EarlyMessages:
         #: The steps to look ahead, by the class of a message and by the reaction to it.
         self._steps: dict[type, dict[Reaction, int]] = {}
         self._channels: dict[tuple[Id, Id], dict[int, Envelope]] = defaultdict(dict)
-        #: By a local state and a channel: how many of its messages were tried, and the next states.
-        self._following: dict[tuple[int, Id], tuple[int, dict[int, Any]]] = {}
+        #: By a local state and a sender: how many of its messages were tried, and the next states.
+        self._following: dict[tuple[int, Id | None], tuple[int, dict[int, Any]]] = {}
         self._reactions: dict[tuple[int, int], Reaction] = {}
 
     def add(self, envelope: Envelope) -> bool:
