@@ -47,21 +47,22 @@ class EarlyMessages:
         return is_new
 
     def learn(self, wrong: Sequence[Pair]) -> bool:
-        """Look ahead far enough to keep these messages. Returns whether that can keep them all."""
-        needed = []
+        """Look ahead far enough to keep these messages. If that fails, stop, and return False."""
+        needed: dict[tuple[type, Reaction], int] = {}
         for local, envelope in wrong:
+            cls = type(envelope.message)
+            reaction = self._reaction(local, envelope)
             steps = self._steps_to_action(local, envelope, MAX_STATES_AHEAD)
-            if not steps:
+            earlier_steps = self._steps.get(cls, {}).get(reaction, 0)
+            # If it has looked that far, the message that makes the receiver act was not yet known.
+            if steps <= earlier_steps:
+                self._steps.clear()
                 return False
-            needed.append((type(envelope.message), self._reaction(local, envelope), steps))
-        earlier = {(cls, reaction) for cls, known in self._steps.items() for reaction in known}
-        for cls, reaction, steps in needed:
-            known = self._steps.setdefault(cls, {})
             # After a second mistake, the distance may keep growing, as in a stream of entries.
-            is_repeated = (cls, reaction) in earlier
-            known[reaction] = (
-                MAX_STATES_AHEAD if is_repeated else max(known.get(reaction, 0), steps)
-            )
+            steps = MAX_STATES_AHEAD if earlier_steps else steps
+            needed[cls, reaction] = max(needed.get((cls, reaction), 0), steps)
+        for (cls, reaction), steps in needed.items():
+            self._steps.setdefault(cls, {})[reaction] = steps
         return True
 
     def is_early(self, local: Any, envelope: Envelope) -> bool:
