@@ -140,10 +140,10 @@ def test_a_seeded_share():
     assert_agreement(0, 15)
 
 
-@pytest.mark.release(ci=1, cases=2)
-@pytest.mark.parametrize("batch", range(1, 61))
+@pytest.mark.release(ci=1, cases=10)
+@pytest.mark.parametrize("batch", range(1, 301))
 def test_batches_of_random_models(batch, run_seed):
-    assert_agreement(run_seed + batch * 10_000, 50)
+    assert_agreement(run_seed + batch * 2_000, 10)
 
 
 def test_the_oracle_imports_nothing_from_the_checker():

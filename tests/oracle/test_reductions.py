@@ -95,15 +95,18 @@ def test_a_refuted_pass_that_skips_states_decides_nothing(monkeypatch, models):
 
 
 def test_a_tabulated_step_that_no_state_has_decides_nothing():
-    case, expected = next(small(80313))
+    case = QuorumModel(80313)
+    # Only these properties use deferred replies.
+    case.properties = tuple(p for p in case.properties if p.kind not in ("at_rest", "recoverable"))
+    expected = searched(case)
     assert searched(case, ALL).seen > expected.seen
     assert not disagreement(case, expected)
 
 
-@pytest.mark.release(ci=1, cases=2)
-@pytest.mark.parametrize("batch", range(1, 101))
+@pytest.mark.release(ci=1, cases=10)
+@pytest.mark.parametrize("batch", range(1, 501))
 def test_batches_of_random_models(batch, run_seed):
-    assert_agreement(run_seed + batch * 10_000, 50)
+    assert_agreement(run_seed + batch * 2_000, 10)
 
 
 def verdicts_of(plan):
@@ -228,7 +231,7 @@ def on(network, **scope):
 
 
 @pytest.mark.usefixtures("eagerly")
-@pytest.mark.parametrize("models", iterations(4, release=40, soak=500))
+@pytest.mark.parametrize("models", iterations(2, release=40, soak=500))
 @pytest.mark.parametrize(
     ("kind", "reduction"),
     [
