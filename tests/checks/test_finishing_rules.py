@@ -247,7 +247,13 @@ def test_a_wrong_guess_ends_its_search_early(monkeypatch):
 def test_a_limit_on_the_depth_rests_on_no_guess(monkeypatch):
     monkeypatch.setattr(likeness, "_WALK_COUNT", 0)
     monkeypatch.setattr("splitbrain.search.symmetry.SAMPLED_CALLS", 1)
-    model = with_properties(Climbs, nobody_jumps)
+
+    class Tries(Climbs):
+        @sb.timeout()
+        def jump(self, s):
+            return Outcome(evolve(s, y=1)) if s.x == 10 and s.id == N2 else ()
+
+    model = with_properties(Tries, nobody_jumps)
     assert sb.check(model, requests=30, depth=11, symmetry=True).verdict == "violated"
 
 
@@ -296,7 +302,8 @@ def test_a_goal_at_rest_needs_the_symmetry_beyond_the_limits(lucky, is_declared)
     assert report.verdict == "undetermined"
 
 
-def test_a_voter_is_not_interchangeable_with_another_process():
+@pytest.mark.parametrize("voter", ["n1", "n2"])
+def test_a_voter_is_not_interchangeable_with_another_process(voter):
     @sb.recoverable(holds="with-majority")
     def all_run(views):
         """It is required unless the voter is down."""
@@ -308,7 +315,7 @@ def test_a_voter_is_not_interchangeable_with_another_process():
         has_started: bool = False
         up: bool = True
 
-    @sb.tolerates(voters=["n1"])
+    @sb.tolerates(voters=[voter])
     @frozen
     class Starts(sb.Protocol):
         nodes: int = 2
@@ -324,7 +331,9 @@ def test_a_voter_is_not_interchangeable_with_another_process():
         def start(self, s):
             return Outcome(evolve(s, has_started=True))
 
-    assert sb.check(Starts(), crashes=1, reduce=True).verdict == "violated"
+    report = sb.check(Starts(), crashes=1, reduce=True)
+    assert report.verdict == "violated"
+    assert report.distinct == sb.check(Starts(), crashes=1, reduce=False).distinct
 
 
 # -- a single pass ------------------------------------------------------------------------------------
