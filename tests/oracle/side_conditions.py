@@ -49,7 +49,7 @@ CONDITIONS = {
         "local):\n            return ()\n        known",
         162,
     ),
-    "a set network": Condition(CHOICE, 'environment.network == "set"', "True", 0),
+    "a set network": Condition(CHOICE, '    environment.network == "set"', "    True", 0),
     "asynchronous timing": Condition(CHOICE, 'environment.timing == "asynchronous"', "True", 33),
     "no partitions": Condition(
         CHOICE, "<= _LOCAL_BUDGETS", '<= {*_LOCAL_BUDGETS, "partitions"}', witnesses.partition

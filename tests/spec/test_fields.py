@@ -252,11 +252,15 @@ def test_the_table_engine_notices_a_read_that_evades_its_recording():
     assert outcome(prop, engine="table") == outcome(prop, engine="reference") == ("violated", 4)
 
 
-@pytest.mark.release(ci=1, cases=16)
-@pytest.mark.parametrize("first", range(3, 200, 50))
+@pytest.mark.ci
+def test_some_generated_invariants():
+    assert len(assert_same_verdicts("invariant", range(3, 50))) > 1
+
+
+@pytest.mark.release("ten seconds", cases=4)
 @pytest.mark.parametrize("kind", KINDS)
-def test_many_generated_properties(kind, first):
-    assert len(assert_same_verdicts(kind, range(first, first + 50))) > 1
+def test_many_generated_properties(kind):
+    assert len(assert_same_verdicts(kind, range(3, 200))) > 1
 
 
 @pytest.mark.ci(readme=8)
