@@ -86,19 +86,19 @@ class SizeTest:
         self._deep_work = plan.request.limits.work if plan.request.is_deep else None
         self._parts = cache(tally.count_parts)
         reduced = attrs.evolve(with_reductions(plan), properties=search.properties)
-        prospect = partial(_prospect, reduced, search, unusable)
-        self._best_prospect = prospect(candidate_groups(plan))
-        self._prospect = cache(lambda: prospect(find_groups()))
+        self._prospect = cache(partial(_prospect, reduced, search, unusable))
+        self._candidates = candidate_groups(plan)
+        self._find_groups = find_groups
         self._sampling_system = cache(search.narrow(plan).system)
         self._sampled_at_states = 0
         self._gain = 1.0
         #: Whether the search should memoise all its calls, because another will soon repeat them.
-        self.expects_reuse = prospect(()).needs_only_symmetry
+        self.expects_reuse = self._prospect(()).needs_only_symmetry
 
     @property
     def can_reduce(self) -> bool:
         """Whether beginning again would apply a further reduction to some property."""
-        return self._prospect().can_reduce
+        return self._prospect(self._find_groups()).can_reduce
 
     def is_large(self, totals: Sequence[int]) -> bool:
         """Whether to end the search.
@@ -108,11 +108,12 @@ class SizeTest:
         """
         if is_near_end(totals, MIN_GROWTH):
             return False
-        return self._is_worth(self._best_prospect, totals) and self._is_worth(
-            self._prospect(), totals
+        return self._is_worth(self._candidates, totals) and self._is_worth(
+            self._find_groups(), totals
         )
 
-    def _is_worth(self, prospect: _Prospect, totals: Sequence[int]) -> bool:
+    def _is_worth(self, groups: Groups, totals: Sequence[int]) -> bool:
+        prospect = self._prospect(groups)
         states = totals[-1]
         min_states = prospect.min_states
         if min_states == inf:

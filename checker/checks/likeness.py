@@ -28,7 +28,7 @@ from splitbrain.spec.values import Id
 Groups = tuple[tuple[Id, ...], ...]
 
 _WALK_COUNT = 2 * STYLE_COUNT
-#: Those of six processes. In the worst case, a state and a call each cost all renamings.
+#: Six processes have this many. In the worst case, a state and a call each cost all renamings.
 MAX_RENAMINGS = 720
 #: A search tests its groups at this number of states, and again whenever it has grown by the factor.
 MIN_STATES = 1 << 12

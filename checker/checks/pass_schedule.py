@@ -8,7 +8,7 @@ comes between two levels, so it is the same for both engines and any number of w
 
 from splitbrain.semantics.dead_messages import DeadMessages
 
-#: A smaller pass has met too few of its mistakes.
+#: A pass does not end with fewer states, because it has met too few of its mistakes.
 MIN_STATES = 1 << 9
 #: A pass does not end until it is larger by this factor than the last, which limits their number.
 GROWTH = 2

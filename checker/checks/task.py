@@ -45,9 +45,9 @@ class Task(NamedTuple):
     scouts: Scouts | None = None
     #: Given the number of states after each level, whether another search should take over.
     is_large: Callable[[Sequence[int]], bool] | None = None
-    #: Given the latest of those numbers, whether another pass should.
+    #: Given the number of states after a level, whether another pass should take over.
     is_refuted: Callable[[int], bool] | None = None
-    #: Given that number, each raises NotApplicableError if its reduction proves unusable.
+    #: Given the number of states after a level, each raises NotApplicableError to give up a reduction.
     reduction_tests: tuple[Callable[[int], None], ...] = ()
     #: Those of the previous pass.
     earlier_tables: "SystemTables | None" = None

@@ -211,14 +211,14 @@ class Companion:
         It should not if a finding will soon end it, or if the hunt of a large cluster is unfinished.
         """
         if self._scout is None:
-            return bool(self._enough)
+            return self.has_enough
         self._catch_up()
         if not self._enough:
             states = self._totals[-1]
             steps = min(states // STATES_PER_LAST_STEP, MAX_LAST_STEPS)
             self._due = _Allowance(self._scout, steps, states, frozenset(self._monitor.decided))
             self._catch_up()
-        return bool(self._enough) or (self._is_hopeless and self._totals[-1] < EARLY_STEPS)
+        return self.has_enough or (self._is_hopeless and self._totals[-1] < EARLY_STEPS)
 
     def _cover_all(self, names: set[str]) -> bool:
         return all(prop.name in names for prop in self._monitor.properties)

@@ -257,5 +257,5 @@ def test_the_reply_of_a_joint_step_may_be_any_value(reply):
         def record(self, s: Node, peer, store: Store):
             return sb.Outcome(s, store=evolve(store, written=True))
 
-    report = sb.check(Records(2), reduce=["dead-messages", "deferred-replies"]).report
-    assert (report.verdict, report.reductions) == ("holds", ["dead-messages"])
+    report = sb.check(Records(2), reduce=True).report
+    assert (report.verdict, report.reductions) == ("holds", ["symmetry", "dead-messages", "echoes"])
