@@ -4,9 +4,9 @@
 histories and properties commute with renaming.
 """
 
-from collections import Counter
+from collections import Counter, defaultdict
 from collections.abc import Callable, Iterable, Iterator
-from itertools import islice
+from itertools import chain, islice
 from math import factorial, floor, log2, prod
 from operator import is_
 from typing import Any, TypeVar
@@ -15,7 +15,7 @@ from splitbrain.errors import ModelError, UnsoundError
 from splitbrain.search.monitor import Monitor
 from splitbrain.search.orbits import Orbits
 from splitbrain.semantics.invoke import NOTHING, Effect, place
-from splitbrain.semantics.memoised_call import MemoisedCall
+from splitbrain.semantics.memoised_call import MemoisedCall, Record
 from splitbrain.semantics.state import ClusterState
 from splitbrain.semantics.system import System
 from splitbrain.spec.majority import declared_voters
@@ -33,6 +33,8 @@ CALLS_PER_REPORT = 2_048
 
 #: Gets the numbers of verified and of known calls.
 VerificationProgress = Callable[[int, int], None]
+#: Items of `MemoisedCall.results`.
+Batch = list[tuple[tuple[int, ...], Record]]
 
 
 def count_renamings(groups: Iterable[tuple[Id, ...]]) -> int:
@@ -118,19 +120,19 @@ class Symmetry:
                 self._verify_start(call)
         if exhaustive and system.folds:
             self._verify_history_order()
-        calls = [call for call in system.model_cache.all_calls() if not call.is_start]
         evaluated: dict[Property, Any] = {**monitor.values, **system.bound_results}
-        tables = [*(call.results for call in calls), *evaluated.values()]
+        calls = [call for call in system.model_cache.all_calls() if not call.is_start]
         obeys_limits = not (monitor.recoverable or monitor.holds_by_runs_beyond_limits)
         # Such steps also decide between vacuous and undetermined, which no guess may change.
         obeys_limits &= not self._is_guess
+        tables = [*(call.results for call in calls), *evaluated.values()]
         agenda = _Agenda(tables, None if exhaustive else SAMPLED_CALLS, progress)
-        for call in system.model_cache.calls:
-            if not call.is_start:
-                self._verify_call(call, agenda, obeys_limits=obeys_limits)
+        for call in calls:
+            sample = [*islice(call.results.items(), SAMPLED_CALLS)]
+            for batch in self._by_orbit(call) if exhaustive else [sample]:
+                self._verify_calls(call, batch, agenda, obeys_limits=obeys_limits)
         if exhaustive:
-            # Verifying `view` has added all renamings of the views.
-            views = system.model_cache.views_seen()
+            views = self._with_renamings(system.model_cache.views_seen())
             for by in self.renamings:
                 system.merged_views.verify_mapping(
                     (*evaluated, *monitor.properties, *system.folds), views, by
@@ -140,16 +142,15 @@ class Symmetry:
             if prop in system.assumptions:
                 kind = "assumption"
             evaluate = monitor.evaluate_instance if kind == "property" else system.is_within_bound
-            for args, result in agenda.items(results):
+            for args, result in agenda.counted(_growing(results)):
                 for by in self.renamings:
                     renamed = evaluate(prop, *self._renamed_arguments(prop, args, by))
                     if (renamed is True) != (result is True):
                         self._refuse(f"{kind} {prop.name}, on {list(args)},", by.names)
-        total = sum(map(len, tables))
-        if exhaustive or not total:
+        if exhaustive or not agenda.total:
             return 1.0
         # Rounded, because workers evaluate a varying number of calls ahead of time.
-        return 2.0 ** floor(log2(sum(min(len(table), SAMPLED_CALLS) for table in tables) / total))
+        return 2.0 ** floor(log2(agenda.verified / agenda.total))
 
     def _verify_start(self, call: MemoisedCall) -> None:
         for _, (*args, alternatives) in _growing(call.results):
@@ -185,27 +186,63 @@ class Symmetry:
                             " unsound: make the update commutative, or run with --no-symmetry"
                         )
 
-    def _verify_call(self, call: MemoisedCall, agenda: "_Agenda", *, obeys_limits: bool) -> None:
-        images: list[tuple[InternedPermutation, Callable[[int], Any]]] = [
-            (by, by.image.get) for by in self.renamings
-        ]
-        # Calls with renamed arguments are added to the results.
-        for key, found in agenda.items(call.results):
+    def _verify_calls(
+        self,
+        call: MemoisedCall,
+        batch: Batch,
+        agenda: "_Agenda",
+        *,
+        obeys_limits: bool,
+    ) -> None:
+        """Verify these calls and all their renamings, which only the batch gains."""
+        images = [(by, by.image.get) for by in self.renamings]
+        known: dict[tuple[Any, ...], Record] = dict(batch)
+        for key, found in agenda.counted(batch):
             word = found[-1]
             plain = word is NOTHING or word is True or word is False
             for by, image in images:
-                there = call.results.get(tuple(map(image, key)))
-                given = call.call_renamed(*map(by, found[:-1])) if there is None else there[-1]
+                there = known.get(tuple(map(image, key)))
+                if there is None:
+                    args = call.in_order(*map(by, found[:-1]))
+                    renamed_key = tuple(map(id, args))
+                    there = known.get(renamed_key)
+                    if there is None:
+                        there = known[renamed_key] = (*args, call.unrecorded(*args))
+                        batch.append((renamed_key, there))
+                        agenda.unrecorded += 1
+                given = there[-1]
                 if (plain and given is word) or by.commutes(word, given):
                     continue
                 if (
                     obeys_limits
                     and self._only_prevents_quiescence(call, found[0], word)
-                    and self._only_prevents_quiescence(call, by(found[0]), given)
+                    and self._only_prevents_quiescence(call, there[0], given)
                 ):
                     continue
                 shown = ", ".join(map(str, found[:-1]))
                 self._refuse(f"{call.what}, with {shown},", by.names)
+
+    def _by_orbit(self, call: MemoisedCall) -> Iterator[Batch]:
+        """The calls of a function, in batches of which no two have a renaming in common."""
+        by_first: dict[int, Batch] = defaultdict(list)
+        for item in call.results.items():
+            by_first[item[0][0]].append(item)
+        for first in [*by_first]:
+            if first in by_first:
+                _, (value, *_) = by_first[first][0]
+                orbit = self._with_renamings([value])
+                yield [*chain.from_iterable(by_first.pop(id(each), ()) for each in orbit)]
+
+    def _with_renamings(self, values: Iterable[Any]) -> list[Any]:
+        """These values under every renaming, each once."""
+        seen = {id(value): value for value in values}
+        waiting = [*seen.values()]
+        for value in waiting:
+            for by in self.renamings:
+                if id(image := by(value)) not in seen:
+                    seen[id(image)] = image
+                    waiting.append(image)
+        return waiting
 
     def _only_prevents_quiescence(self, call: MemoisedCall, local: Any, result: Any) -> bool:
         """Whether a timeout would change its process, but its limit keeps the search from taking it."""
@@ -239,7 +276,7 @@ class Symmetry:
 
 
 class _Agenda:
-    """Lists the calls to verify, and reports how many are done."""
+    """Counts the calls to verify, and reports how many are done."""
 
     def __init__(
         self, tables: list[dict[Any, Any]], most: int | None, progress: VerificationProgress | None
@@ -252,15 +289,22 @@ class _Agenda:
         self._tables = tables
         self._most = most
         self._progress = progress
-        self._verified = 0
+        self.verified = 0
+        #: The renamed calls so far that are in none of the tables.
+        self.unrecorded = 0
 
-    def items(self, results: dict[K, V]) -> Iterator[tuple[K, V]]:
-        """The calls of one function."""
-        for item in islice(_growing(results), self._most):
-            yield item
-            self._verified += 1
-            if self._progress and not self._verified % CALLS_PER_REPORT:
-                self._progress(self._verified, sum(map(len, self._tables)))
+    @property
+    def total(self) -> int:
+        """The number of calls that are known so far."""
+        return self.unrecorded + sum(map(len, self._tables))
+
+    def counted(self, calls: Iterable[V]) -> Iterator[V]:
+        """Calls of one function."""
+        for call in islice(calls, self._most):
+            yield call
+            self.verified += 1
+            if self._progress and not self.verified % CALLS_PER_REPORT:
+                self._progress(self.verified, self.total)
 
 
 def _growing(results: dict[K, V]) -> Iterator[tuple[K, V]]:

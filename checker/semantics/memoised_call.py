@@ -10,6 +10,13 @@ from typing import Any
 from splitbrain.errors import CallError
 from splitbrain.spec.protocol import Handler
 
+#: The arguments of a call, followed by its result.
+Record = tuple[Any, ...]
+
+
+def _unchanged(*args: Any) -> tuple[Any, ...]:
+    return args
+
 
 class MemoisedCall:
     """A function of the model that runs once for each local state (or view) and event.
@@ -19,7 +26,7 @@ class MemoisedCall:
         handler: Its handler, if it has exactly one.
         results: Each call's arguments, followed by its result.
         sampled: An even sample of the calls that are not memoised, in the same form.
-        call_renamed: For renamed arguments.
+        in_order: Takes renamed arguments, and restores the order of ids within each.
         compute: Calls the function without memoisation.
         is_start: Whether it returns the alternatives with which something starts.
     """
@@ -31,7 +38,7 @@ class MemoisedCall:
         self,
         what: str,
         compute: Callable[..., Any],
-        call_renamed: Callable[..., Any] | None = None,
+        in_order: Callable[..., tuple[Any, ...]] | None = None,
         handler: Handler | None = None,
         *,
         is_start: bool = False,
@@ -39,10 +46,10 @@ class MemoisedCall:
         self.is_start = is_start
         self.what = what
         self.handler = handler
-        self.call_renamed = call_renamed or self
+        self.in_order = in_order or _unchanged
         self.compute = compute
-        self.results: dict[tuple[int, ...], tuple[Any, ...]] = {}
-        self.sampled: list[tuple[Any, ...]] = []
+        self.results: dict[tuple[int, ...], Record] = {}
+        self.sampled: list[Record] = []
         self._every = 1
         self._passed = 0
 
@@ -75,8 +82,17 @@ class MemoisedCall:
         """Whether every call so far is in `results` or `sampled`."""
         return self._every == 1
 
+    def unrecorded(self, *args: Any) -> Any:
+        """Call with arguments that no search has needed."""
+        try:
+            return self.compute(*args)
+        except CallError as error:
+            error.about(self, args)
+            raise
+
     def once(self, *args: Any) -> Any:
         """Call without memoising the result, for a caller that tabulates it. A sample is kept."""
+        # `unrecorded`, inlined, because this is the most frequent call of a plain search.
         try:
             result = self.compute(*args)
         except CallError as error:

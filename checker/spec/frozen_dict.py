@@ -38,6 +38,10 @@ class FrozenDict(immutabledict[K, V]):
         mapping._pairs = tuple(pairs)
         return mapping
 
+    def get(self, key: K, default: Any = None) -> Any:
+        # The inherited method catches a KeyError, which takes longer than a typical handler.
+        return self._dict.get(key, default)
+
     def __or__(self, other: Any) -> Self:
         return cast(Self, super().__or__(other))
 

@@ -152,13 +152,11 @@ def add_meetings(tables: Tables, scratch: Scratch, unlimited: int) -> None:
             if event > 0:
                 for j in range(n):
                     if tables.reach[world, i, j] & tables.meeting_links[h]:
-                        joining = fields[j]
-                        if reads:
-                            joining = tables.told[h, j, joining]
-                            if joining == -1:
-                                polls = tables.guards.shape[1]
-                                record_miss(scratch, REPLY, polls + h, j, fields[j])
-                        if joining >= 0:
+                        told = tables.told[h, j, fields[j]]
+                        if told == -1:
+                            record_miss(scratch, REPLY, tables.guards.shape[1] + h, j, fields[j])
+                        elif told >= 0:
+                            joining = told if reads else fields[j]
                             effects = effects_of_joining(tables, scratch, event, j, joining)
                             add_event(scratch, effects, i, world)
 
