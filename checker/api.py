@@ -324,9 +324,9 @@ def check_model(
     found = Model(f"{file}:{cls.__name__}", cls)
     plan = requested_plan(found, model, request, world, properties, all_properties)
     folders = _directory("checkpoint", checkpoint), _directory("resume", resume)
-    plan = with_storage(plan, _directory("spill", spill), cluster, *folders)
     if reduce is None:
         plan = with_default_reductions(plan)
+    plan = with_storage(plan, _directory("spill", spill), cluster, *folders)
     controls = None if compare is None else _control(plan, compare)
     warn_of_met_goals(plan)
     with deferring_termination():

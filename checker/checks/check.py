@@ -5,7 +5,7 @@ from collections.abc import Callable, Mapping, Sequence, Set
 from contextlib import ExitStack
 from functools import cache, partial
 from time import monotonic
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 import attrs
 
@@ -18,9 +18,11 @@ from splitbrain.checks.dead_senders import (
 from splitbrain.checks.earlier_form import compared_with_earlier_form
 from splitbrain.checks.field_inference import FieldInference
 from splitbrain.checks.likeness import Groups, GroupTest, find_groups, find_groups_in_time
+from splitbrain.checks.long_search import discard_interim_checkpoint
 from splitbrain.checks.one_search import new_task, run_search
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.planner import PlannedSearch, may_try_set_network, plan_searches
+from splitbrain.checks.position import ATTEMPT, CHECK, Position, describe_search
 from splitbrain.checks.report import (
     EXIT,
     STUCK,
@@ -39,10 +41,11 @@ from splitbrain.search.monitor import Verdict
 from splitbrain.search.portfolio import Scouts
 from splitbrain.search.request import SET_NETWORK, SYMMETRY
 from splitbrain.search.scout import Helpers, Scout
+from splitbrain.search.stage import SEARCH, Stage
 from splitbrain.semantics.merged_views import Declaration, IncompleteFieldsError, WrongGuessError
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.system import System
-from splitbrain.spec.properties import Property
+from splitbrain.traces.scope import listed
 
 __all__ = ["EXIT", "STUCK", "Report", "Result", "Seconds", "check"]
 
@@ -61,9 +64,24 @@ def check(plan: Plan, progress: Progress | None = None, begun: float | None = No
     def search_all_copies(plan: Plan) -> Report:
         return settle_dead_senders(plan, search(plan), search)
 
-    report = without_crashed_nodes(plan, search_all_copies(plan), search_all_copies)
+    try:
+        report = without_crashed_nodes(plan, search_all_copies(plan), search_all_copies)
+    except Exception:
+        discard_interim_checkpoint(plan)
+        raise
+    if not _can_go_on(report):
+        discard_interim_checkpoint(plan)
     plan = attrs.evolve(plan, environment=report.plan.environment)
     return compared_with_earlier_form(plan, report, partial(_run_searches, progress=progress))
+
+
+def _can_go_on(report: Report) -> bool:
+    """Whether resuming the search could decide more."""
+    exploration = report.exploration
+    if exploration.complete or exploration.failure:
+        return False
+    verdicts = [result.verdict for result in report.results]
+    return exploration.halted or not verdicts or Verdict.UNDETERMINED in verdicts
 
 
 def _run_searches(plan: Plan, progress: Progress | None, begun: float | None = None) -> Report:
@@ -72,7 +90,8 @@ def _run_searches(plan: Plan, progress: Progress | None, begun: float | None = N
     begun = monotonic() if begun is None else begun
     # A build does not count against the time limit.
     begun += plan.subject.prepare(since=begun)
-    if plan.request.symmetry or SYMMETRY in plan.request.reduce:
+    is_resumed = plan.request.checkpoints and plan.request.checkpoints.resume
+    if (plan.request.symmetry or SYMMETRY in plan.request.reduce) and not is_resumed:
         plan = attrs.evolve(plan, found_groups=find_groups_in_time(plan, begun))
     with ExitStack() as stack:
         context = _Context(_scouts(stack, plan), Tally(), progress, begun)
@@ -125,85 +144,128 @@ class _Searches:
             unusable: The reductions that the check has given up.
             is_over: For an attempt on a set network; see `Turns.ends_attempt`.
         """
+        self._stage = plan.request.stage or Stage()
+        self._name = ATTEMPT if is_over else CHECK
+        stored: Position | None = self._stage.stored.get(self._name)
+        if stored:
+            plan = stored.restore(plan, context.tally)
+        start = stored or Position(dropped=dict(unusable or {}), turns={})
         self._plan = plan
         self._context = context
         self._tally = context.tally
         self._is_over = is_over
         #: None once an attempt on a set network has ended by itself.
-        self._turns: Turns | None = Turns(self._tally)
+        self._turns = None if start.turns is None else Turns(self._tally, start.turns)
         self._find_groups: Callable[[], Groups] = cache(
             lambda: plan.found_groups or find_groups(plan)
         )
         #: Those of the searches whose results were discarded.
         self._lost_seconds = Seconds()
-        schedule = plan_searches(plan, unusable=unusable)
-        self._waiting = schedule.searches
+        schedule = plan_searches(plan, unusable=start.dropped)
+        self._waiting = _postponing(start.decided, schedule.searches)
         self._dropped = schedule.dropped
         self._undecidable = schedule.undecidable
         self._reports: list[Report] = []
-        #: The plain search that proved large, if any.
+        #: The plain search that proved large, if it has run in this process, and its states.
         self._outgrown: Report | None = None
+        self._reduced_after = start.reduced_after
         #: The reductions that the check has added since then.
-        self._automatic = frozenset[str]()
+        self._automatic = frozenset(start.automatic)
         #: The declarations of fields that a search has relied on in vain.
         self._incomplete_fields: dict[Declaration, str] = {}
         self._inference = FieldInference()
-        self._failed_shortcuts = set[Property]()
+        self._failed_shortcuts = {p for p in plan.properties if p.name in start.failed_shortcuts}
 
     def run(self) -> Report:
-        while self._waiting and not (self._reports and _ends_check(self._reports[-1])):
-            shortcuts = Shortcuts(self._waiting[0], self._failed_shortcuts)
-            search = shortcuts.search
-            earlier_states = self._tally.states
-            earlier_work = self._tally.work
-            size_test = self._size_test(search)
-            try:
-                report = self._run_search(search, size_test)
-            except WrongGuessError as error:
-                self._inference.correct(error)
-                # How far that search came depends on its workers, so no report counts it.
-                self._tally.rewind(earlier_states, earlier_work)
-                continue
-            except IncompleteFieldsError as error:
-                self._incomplete_fields |= error.incomplete
-                continue
-            except Exception as error:
-                if self._plan.found_groups and _may_refute_symmetry(search, error):
-                    self._drop_found_groups()
-                    continue
-                blamed = self._blamed_reductions(search, error)
-                if not blamed:
-                    raise
-                self._dropped.update(dict.fromkeys(sorted(blamed), str(error)))
-                self._replan()
-                continue
-            self._tally.has_lacked_memory |= _lacks_memory(report)
-            is_large = report.exploration.stopped == StopReason("large")
-            if is_large and size_test:
-                self._begin_reducing(search, report)
-            elif is_large and not self._is_over:
-                self._lost_seconds += report.seconds
-                # Its system holds the memoised calls, which count against the memory limit.
-                del report
+        with self._stage.describing(self._name, self._position):
+            if self._name == CHECK and ATTEMPT in self._stage.stored:
                 self._try_set_network()
-            elif size_test and _needs_more_memory(report) and size_test.can_reduce:
-                # The memoised calls of its system may be what has filled the memory.
-                report = attrs.evolve(report, system=report.plan.system())
-                self._begin_reducing(search, report)
-            elif refuted := shortcuts.refuted(report):
-                self._failed_shortcuts |= refuted
-            else:
-                report, left_open = shortcuts.conclude(report)
-                self._failed_shortcuts |= left_open
-                self._reports.append(report)
-                planned, *later = self._waiting
-                again = tuple(prop for prop in planned.properties if prop in left_open)
-                self._schedule([planned._replace(properties=again), *later])
+            while self._waiting and not (self._reports and _ends_check(self._reports[-1])):
+                self._run_next()
         report = merged(self._plan, self._reports, self._dropped, self._undecidable)
-        report = attrs.evolve(
-            report, tally=self._tally, seconds=report.seconds + self._lost_seconds
+        return attrs.evolve(
+            report,
+            tally=self._tally,
+            seconds=report.seconds + self._lost_seconds,
+            reduced_after=self._reduced_after,
         )
-        return report.after_plain_search(self._outgrown) if self._outgrown else report
+
+    def _position(self) -> dict[str, Any]:
+        searched = self._waiting[0].properties
+        position = Position.of(
+            self._plan,
+            self._tally,
+            decided=[prop.name for prop in self._plan.properties if prop not in searched],
+            dropped=self._dropped,
+            automatic=sorted(self._automatic),
+            failed_shortcuts=sorted(prop.name for prop in self._failed_shortcuts),
+            turns=self._turns.describe() if self._turns else None,
+            reduced_after=self._reduced_after,
+        )
+        return attrs.asdict(position)
+
+    def _run_next(self) -> None:
+        """Run the first waiting search, and decide what follows it."""
+        shortcuts = Shortcuts(self._waiting[0], self._failed_shortcuts)
+        search = shortcuts.search
+        earlier_states = self._tally.states
+        earlier_work = self._tally.work
+        size_test = self._size_test(search)
+        try:
+            report = self._run_search(shortcuts, size_test)
+        except WrongGuessError as error:
+            self._inference.correct(error)
+            # How far that search came depends on its workers, so no report counts it.
+            self._tally.rewind(earlier_states, earlier_work)
+            self._tally.next_reason = "a property reads further fields"
+            return
+        except IncompleteFieldsError as error:
+            self._incomplete_fields |= error.incomplete
+            self._tally.next_reason = "a property reads further fields"
+            return
+        except Exception as error:
+            if self._stage.is_unread or not self._give_up_reductions(search, error):
+                raise
+            self._stage.move_on()
+            return
+        self._tally.has_lacked_memory |= _lacks_memory(report)
+        is_large = report.exploration.stopped == StopReason("large")
+        is_stuck = size_test and _needs_more_memory(report) and not self._stage.is_unread
+        self._stage.move_on()
+        if is_large and size_test:
+            self._begin_reducing(search, report)
+        elif is_large and not self._is_over:
+            self._lost_seconds += report.seconds
+            # Its system holds the memoised calls, which count against the memory limit.
+            del report
+            self._try_set_network()
+        elif size_test and is_stuck and size_test.can_reduce:
+            # The memoised calls of its system may be what has filled the memory.
+            report = attrs.evolve(report, system=report.plan.system())
+            self._begin_reducing(search, report)
+        elif refuted := shortcuts.refuted(report):
+            self._failed_shortcuts |= refuted
+            self._tally.next_reason = "a stronger form of a property does not hold"
+        else:
+            report, left_open = shortcuts.conclude(report)
+            self._failed_shortcuts |= left_open
+            self._reports.append(report)
+            planned, *later = self._waiting
+            again = tuple(prop for prop in planned.properties if prop in left_open)
+            self._schedule([planned._replace(properties=again), *later])
+
+    def _give_up_reductions(self, search: PlannedSearch, error: Exception) -> bool:
+        """Plan again without the reductions that may have caused an error. False if there are none."""
+        if self._plan.found_groups and _may_refute_symmetry(search, error):
+            self._tally.next_reason = "the model does not treat its processes alike"
+            self._drop_found_groups()
+            return True
+        blamed = sorted(self._blamed_reductions(search, error))
+        if blamed:
+            self._tally.next_reason = f"it does without {listed(blamed)}"
+            self._dropped.update(dict.fromkeys(blamed, str(error)))
+            self._replan()
+        return bool(blamed)
 
     def _size_test(self, search: PlannedSearch) -> SizeTest | None:
         if self._plan.request.reduce_when_large and search.properties:
@@ -226,6 +288,8 @@ class _Searches:
         own = own.searched(reduce=own.request.reduce - {SET_NETWORK})
         attempt = SetAttempt(own)
         gc.collect()
+        if not self._stage.stored:
+            self._tally.next_reason = "a set network has all these runs, and may have fewer states"
         try:
             searches = _Searches(
                 attempt.plan, self._context, self._dropped, self._turns.ends_attempt
@@ -233,9 +297,14 @@ class _Searches:
             report = searches.run()
             kept = attempt.conclude(report, self._seek_goals)
         except SplitbrainError:
+            if self._stage.is_unread:
+                raise
             # It has called the model with duplicates. A real error recurs without them.
             self._turns = None
+            self._stage.move_on()
             return
+        finally:
+            self._tally.next_reason = "the set network has not decided the check"
         if report.exploration.stopped != StopReason("large"):
             self._turns = None
         if kept:
@@ -248,6 +317,9 @@ class _Searches:
 
     def _seek_goals(self, plan: Plan) -> Report:
         """Check reachability properties alone, for which a hunt does not look."""
+        # The checkpoint belongs to the attempt.
+        sharding = plan.request.sharding and attrs.evolve(plan.request.sharding, fallback=None)
+        plan = plan.searched(checkpoints=None, sharding=sharding)
         return _Searches(plan, self._context._replace(scouts=None), self._dropped).run()
 
     def _drop_found_groups(self) -> None:
@@ -257,7 +329,8 @@ class _Searches:
         self._outgrown = self._outgrown and attrs.evolve(self._outgrown, system=self._plan.system())
         self._replan()
 
-    def _run_search(self, search: PlannedSearch, size_test: SizeTest | None) -> Report:
+    def _run_search(self, shortcuts: Shortcuts, size_test: SizeTest | None) -> Report:
+        search = shortcuts.search
         plan = search.narrow(self._plan)
         self._tally.begin_pass()
         task = new_task(
@@ -268,6 +341,7 @@ class _Searches:
             progress=self._context.progress and self._report_progress,
             is_large=self._is_over,
             is_attempt=self._is_over is not None,
+            replaced=shortcuts.replaced,
             may_drop_symmetry=not self._plan.request.symmetry,
         )
         if size_test:
@@ -283,7 +357,8 @@ class _Searches:
         # A symmetry is verified only on the representatives.
         merged_views.is_relied_on = task.symmetry is not None
         try:
-            return run_search(plan, search, task, self._inference)
+            with self._stage.describing(SEARCH, cache(partial(describe_search, plan, search))):
+                return run_search(plan, search, task, self._inference)
         except Exception:
             # The check may continue, although this has refuted the symmetry.
             self._tally.covered_if_symmetric.clear()
@@ -295,6 +370,8 @@ class _Searches:
     def _report_progress(self, counts: Counts) -> None:
         assert self._context.progress
         counts.earlier = self._tally.earlier_states
+        counts.pass_number = self._tally.pass_number
+        counts.pass_reason = self._tally.pass_reason
         counts.violated |= any(report.verdict is Verdict.VIOLATED for report in self._reports)
         self._context.progress(counts)
 
@@ -312,8 +389,7 @@ class _Searches:
         """The reductions without which a failed search is repeated. If none, the check fails."""
         if isinstance(error, NotApplicableError):
             return {error.reduction}
-        request = self._plan.request
-        is_required = request.symmetry or request.checkpoints or request.sharding
+        is_required = self._plan.request.symmetry
         if isinstance(error, UnsoundError) and SYMMETRY in search.reductions and not is_required:
             return {SYMMETRY}
         # Reductions call the model with arguments that no run has. A real error recurs without them.
@@ -321,6 +397,9 @@ class _Searches:
 
     def _begin_reducing(self, search: PlannedSearch, report: Report) -> None:
         self._outgrown = report
+        self._reduced_after = report.exploration.counts.distinct
+        self._lost_seconds += report.seconds
+        self._tally.next_reason = "the search is large, so it begins again with reductions"
         self._automatic = self._plan.request.reduce_when_large - search.reductions
         self._plan = attrs.evolve(with_reductions(self._plan), found_groups=self._find_groups())
         if report.verdict is Verdict.VIOLATED:
@@ -340,6 +419,16 @@ class _Searches:
         for search in searches:
             if rest := tuple(prop for prop in search.properties if prop not in done):
                 self._waiting.append(search._replace(properties=rest))
+
+
+def _postponing(names: Sequence[str], searches: list[PlannedSearch]) -> list[PlannedSearch]:
+    """The searches of a resumed check. A checkpoint has no verdicts, so these properties come last."""
+    if not names:
+        return searches
+    (search,) = searches
+    first = tuple(prop for prop in search.properties if prop.name not in names)
+    last = tuple(prop for prop in search.properties if prop.name in names)
+    return [search._replace(properties=first), search._replace(properties=last)]
 
 
 def _may_refute_symmetry(search: PlannedSearch, error: Exception) -> bool:

@@ -29,7 +29,7 @@ MIN_TIME_LIMIT_SECONDS = 30.0
 
 def may_draft(request: SearchRequest) -> bool:
     """Whether a search may start on drafts. Other searches are expected to be long."""
-    return request.engine == "auto" and not (request.checkpoints or request.sharding)
+    return request.engine == "auto" and not request.is_stored
 
 
 def is_optimisation_due() -> bool:

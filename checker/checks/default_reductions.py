@@ -16,7 +16,6 @@ def with_default_reductions(plan: Plan, named: Collection[str] = ()) -> Plan:
     """The plan with `--auto-reduce`, unless that option would be refused.
 
     Args:
-        plan: With its storage.
         named: The options that the request does not show, such as "--no-reduce".
     """
     present = {*named, *options_of(plan.request)}

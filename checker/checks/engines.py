@@ -125,21 +125,21 @@ def _large_search(task: Task, begun: float, either: bool) -> SearchResult:
 
 def after_level(task: Task, companion: Companion | None, state_cost: int = 1) -> Enough:
     """The test of whether one breadth-first search ends after a level."""
-    totals = []
     work_test = task.work_test(state_cost)
 
     def find_end(distinct: int) -> StopReason | None:
-        totals.append(state_cost * distinct)
+        totals = task.tally.counts.totals
+        totals.append(distinct)
         spent = work_test(distinct) if work_test else None
         if companion and (stopped := companion.find_end(distinct)):
             return stopped
         for test in task.reduction_tests:
             test(distinct)
-        if not spent and task.is_large and task.is_large(totals):
+        if not spent and task.is_large and task.is_large([state_cost * n for n in totals]):
             return None if companion and companion.needs_more_levels() else StopReason("large")
         # A finding of the hunt will soon end the search.
         is_ending = spent or (companion and companion.has_enough)
-        if not is_ending and task.is_refuted and task.is_refuted(distinct):
+        if not is_ending and task.is_refuted and task.is_refuted(totals):
             return StopReason("refuted")
         if companion and (stopped := companion.search_by_episodes()):
             return stopped

@@ -67,7 +67,7 @@ def _candidates(task: Task) -> list[Declaration]:
     system = task.system
     request = task.request
     # A walk repeats few views. A stored search, or one of real code, is too long to begin again.
-    if request.takes_walks or request.checkpoints or request.sharding or not system.subject.is_pure:
+    if request.takes_walks or request.is_stored or not system.subject.is_pure:
         return []
     asked = [each for prop in task.properties for each in (prop, prop.about) if each]
     if request.symmetry or DEFERRED_REPLIES in task.reductions:

@@ -22,7 +22,6 @@ from splitbrain.search.hunt.modes import (
 from splitbrain.search.request import Until
 from splitbrain.search.sources import is_shipped
 from splitbrain.semantics.environment import Environment
-from splitbrain.semantics.links import undeclared_polls
 from splitbrain.spec.default_properties import default_properties
 from splitbrain.spec.harness import NEWEST_RECOVERY
 from splitbrain.spec.properties import Property
@@ -97,15 +96,10 @@ class BreadthFirst(Exhaustive):
     def run(self, plan: Plan, task: Task) -> SearchResult:
         found = super().run(plan, task)
         stopped = found.exploration.stopped
-        # With one-way cuts, some effects of these polls are not explored.
-        polls = undeclared_polls(task.system.model_cache.table)
-        omits_steps = task.needs_passes or (polls and plan.environment.has_one_way_cuts)
-        if stopped and plan.subject.nodes_are_processes and not omits_steps:
+        if stopped and not task.needs_passes:
             # The deepest level may be incomplete.
             steps = found.exploration.counts.depth - (0 if stopped.kind == "depth" else 1)
-            names = {prop.name for prop in task.properties if not prop.is_progress}
-            names -= found.monitor.decided.keys()
-            task.tally.cover(names, steps, uses_symmetry=task.symmetry is not None)
+            task.cover(lambda prop: not prop.is_progress, found.monitor, steps)
         return found
 
 

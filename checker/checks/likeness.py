@@ -48,8 +48,7 @@ def candidate_groups(plan: Plan) -> Groups:
     # A shipped model declares each symmetry that is worth its verification.
     if is_shipped(model) and not request.symmetry:
         return ()
-    # A stored search could not go on without a symmetry that fails.
-    if request.checkpoints or request.sharding or not plan.subject.has_plain_states:
+    if not plan.subject.has_plain_states:
         return ()
     roles: dict[str, list[Id]] = {}
     for id in process_ids(plan.protocol):

@@ -1,24 +1,28 @@
-"""Validates the options of long searches: checkpoints, spilling and clusters."""
+"""The options and directories of long searches: checkpoints, spilling and clusters."""
 
 import re
-from collections.abc import Mapping
+import sys
+from collections.abc import Collection, Mapping
+from contextlib import closing, suppress
 from importlib.util import find_spec
 from pathlib import Path
 from typing import Any
 
 from attrs import evolve
 
+from splitbrain.checks.auto_reduction import with_reductions
 from splitbrain.checks.combinations import CHECKPOINT, CLUSTER, SPILL
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.planner import plan_searches
+from splitbrain.checks.position import stored_stage
 from splitbrain.errors import AssumptionError, UsageError
 from splitbrain.search.checkpoint import DEFAULT_INTERVAL_SECONDS, CheckpointPolicy
 from splitbrain.search.model_code import ModelCode
-from splitbrain.search.request import SYMMETRY
 from splitbrain.search.sharding import Sharding
 from splitbrain.spec.majority import claimed_crashes, declared_voters
 from splitbrain.spec.properties import Property
 from splitbrain.spec.views import users_fields
+from splitbrain.traces.scope import listed
 
 
 def with_storage(
@@ -39,25 +43,36 @@ def with_storage(
         raise UsageError("--checkpoint-every needs a directory: add --checkpoint DIR")
     if not options:
         return plan
-    if resume and SYMMETRY in plan.request.reduce and _was_plain(resume):
-        # The model may have declared no symmetry when that search began.
-        plan = plan.searched(reduce=plan.request.reduce - {SYMMETRY})
-    (search,) = plan_searches(plan, options).searches
-    stored = plan.searched(symmetry=plan.request.symmetry or SYMMETRY in search.reductions)
-    return plan.searched(
-        sharding=_sharding(stored, spill, cluster),
-        checkpoints=_checkpoints(stored, checkpoint, resume, every),
+    plan_searches(plan, options)
+    stored = plan.searched(
+        sharding=_sharding(plan, spill, cluster),
+        checkpoints=_checkpoints(plan, checkpoint, resume, every),
     )
+    for name, why in _lost_reductions(plan, options).items():
+        print(f"with {listed(options)}, the reduction {name} cannot apply: {why}", file=sys.stderr)
+    return stored
 
 
-def _was_plain(directory: Path) -> bool:
-    """Whether a checkpoint is readable, and that of a search without symmetry reduction."""
-    from splitbrain.table.search.checkpoint_files import read_meta
-
+def _lost_reductions(plan: Plan, options: Collection[str]) -> dict[str, str]:
+    """The reductions that a check could apply only without these options, with the reasons."""
+    reduced = with_reductions(plan) if plan.request.reduce_when_large else plan
     try:
-        return read_meta(CheckpointPolicy.part(directory, 0))["identity"].get("symmetry") is False
-    except (AssumptionError, OSError):
-        return False
+        in_memory = plan_searches(reduced).applied
+        dropped = plan_searches(reduced, options).dropped
+    except Exception:
+        # A search that stays plain does not need a valid `symmetric()`.
+        return {}
+    return {name: why for name, why in dropped.items() if name in in_memory}
+
+
+def discard_interim_checkpoint(plan: Plan) -> None:
+    """At the end of a check, remove a checkpoint that only had to bridge the gap between two passes."""
+    policy = plan.request.checkpoints
+    if policy and policy.stage.has_written and not (policy.stage.was_due or policy.resume):
+        from splitbrain.table.search.checkpoint_files import Chain
+
+        with suppress(OSError, UsageError), closing(Chain(policy.directory)) as chain:
+            chain.remove()
 
 
 def _sharding(plan: Plan, spill: Path | None, cluster: str | None) -> Sharding | None:
@@ -126,17 +141,50 @@ def _checkpoints(
     if resume and not policy.exists():
         name = CheckpointPolicy.part(resume, 0).name
         raise UsageError(f"{resume}: there is no checkpoint ({name}) in this directory")
-    try:
-        directory.mkdir(parents=True, exist_ok=True)
-    except OSError as error:
-        raise UsageError(f"{directory}: cannot create the directory: {error.strerror}") from error
+    _create(directory)
     if checkpoint and policy.exists():
         policy = _protect_existing(policy)
+    if policy.resume:
+        policy = _resuming(policy)
     if not policy.resume:
         from splitbrain.table.search.checkpoint_files import require_room
 
         require_room(directory)
     return policy
+
+
+def _resuming(policy: CheckpointPolicy) -> CheckpointPolicy:
+    """The policy with its stored stage. Raises AssumptionError for a damaged checkpoint.
+
+    An outdated checkpoint is reported and left intact, and a subdirectory is used in its place.
+    """
+    from splitbrain.table.search.checkpoint_files import read_last
+
+    old = policy.directory
+    if policy.part(old, 0).exists():
+        part = read_last(old)
+        with part.reading():
+            why = policy.why_outdated(part.meta)
+            if not why:
+                return evolve(policy, stage=stored_stage(part.meta))
+    else:
+        why = policy.why_outdated({})  # There is only OLD_FILE.
+    directory = old / policy.RESTARTED
+    _create(directory)
+    policy = evolve(policy, directory=directory, resume=policy.part(directory, 0).exists())
+    action = "resuming from" if policy.resume else "searching again, with checkpoints in"
+    print(
+        f"{old}: this checkpoint is outdated because {why}. It is left intact; {action} {directory}",
+        file=sys.stderr,
+    )
+    return _resuming(policy) if policy.resume else policy
+
+
+def _create(directory: Path) -> None:
+    try:
+        directory.mkdir(parents=True, exist_ok=True)
+    except OSError as error:
+        raise UsageError(f"{directory}: cannot create the directory: {error.strerror}") from error
 
 
 def _declares_fields(plan: Plan) -> bool:
@@ -145,10 +193,10 @@ def _declares_fields(plan: Plan) -> bool:
 
 def _protect_existing(policy: CheckpointPolicy) -> CheckpointPolicy:
     """A policy that overwrites no readable checkpoint. Raises UsageError if it could be resumed."""
-    from splitbrain.table.search.checkpoint_files import read_meta
+    from splitbrain.table.search.checkpoint_files import read_last
 
     try:
-        meta = read_meta(CheckpointPolicy.part(policy.directory, 0))
+        meta = read_last(policy.directory).meta
     except AssumptionError:
         return policy
     if policy.why_outdated(meta):
@@ -189,6 +237,5 @@ def identity(plan: Plan) -> Mapping[str, Any]:
         "properties": [
             prop.expression or _name_with_voters(plan, prop) for prop in plan.properties
         ],
-        "symmetry": plan.request.symmetry,
         "depth": plan.request.limits.depth,
     }

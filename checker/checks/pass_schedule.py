@@ -6,6 +6,10 @@ pass goes on to its end, because it finds the local transitions that the next pa
 comes between two levels, so it is the same for both engines and any number of workers.
 """
 
+from collections.abc import Sequence
+
+import attrs
+
 from splitbrain.semantics.dead_messages import DeadMessages
 
 #: A pass does not end with fewer states, because it has met too few of its mistakes.
@@ -14,28 +18,32 @@ MIN_STATES = 1 << 9
 GROWTH = 2
 
 
+@attrs.define
 class PassSchedule:
-    """Serves all passes of one search."""
+    """That of one pass. A checkpoint stores its fields."""
 
-    def __init__(self, dead: DeadMessages) -> None:
-        self._dead = dead
-        self._min_states = MIN_STATES
-        #: The states at the latest test. If the engine changes, the levels up to there are repeated.
-        self._tested_states = 0
-        self._runs_to_end = False
+    number: int = 1
+    min_states: int = MIN_STATES
+    #: The states at the latest test. If the engine changes, the levels up to there are repeated.
+    tested_states: int = 0
+    runs_to_end: bool = False
+    #: The levels after which no removal was refuted. The pass has every run of that many steps.
+    sound_levels: int = 0
 
-    def is_refuted(self, states: int) -> bool:
-        """Whether to end the pass after the level at which it has this many states."""
-        if self._runs_to_end or states <= self._tested_states:
+    def is_refuted(self, dead: DeadMessages, totals: Sequence[int]) -> bool:
+        """Whether to end the pass, given its number of states after each level."""
+        states = totals[-1]
+        if self.runs_to_end or states <= self.tested_states:
             return False
-        self._tested_states = states
-        if not self._dead.is_refuted() or states < self._min_states:
+        self.tested_states = states
+        if not dead.is_refuted():
+            self.sound_levels = len(totals)
             return False
-        self._runs_to_end = not self._dead.look_ahead()
-        return not self._runs_to_end
+        if states < self.min_states:
+            return False
+        self.runs_to_end = not dead.look_ahead()
+        return not self.runs_to_end
 
-    def begin_next_pass(self, refuted_states: int) -> None:
-        """Call this after a refuted pass."""
-        self._min_states = max(MIN_STATES, GROWTH * refuted_states)
-        self._tested_states = 0
-        self._runs_to_end = False
+    def next_pass(self, refuted_states: int) -> "PassSchedule":
+        """The schedule after a refuted pass."""
+        return PassSchedule(self.number + 1, max(MIN_STATES, GROWTH * refuted_states))

@@ -1,9 +1,10 @@
 """Repeats a reduced search until a pass confirms its assumptions, or real runs settle the check."""
 
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from contextlib import suppress
+from copy import deepcopy
 from functools import partial
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 import attrs
 
@@ -22,12 +23,16 @@ from splitbrain.search.monitor import Monitor
 from splitbrain.search.request import DEAD_MESSAGES, DEFERRED_REPLIES, ECHOES
 from splitbrain.search.runs import Run
 from splitbrain.search.shortening import Shortener, Symptom
+from splitbrain.search.stage import Stage
 from splitbrain.semantics.dead_epochs import DeadEpochs
 from splitbrain.semantics.dead_messages import DeadMessages
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.watchdog import Stopped
+from splitbrain.spec.properties import Property
 
 MOST_PASSES = 40
+#: The name of a pass's description in a `Stage`.
+_PASS = "pass"
 #: The live messages in one state. A search that can be completed has far fewer.
 MOST_ECHOED_MESSAGES = 200
 #: By property, a function that builds its run once the system is unreduced.
@@ -47,34 +52,31 @@ def search_in_passes(task: Task) -> SearchResult:
 
     Raises NotApplicableError if the search must be repeated without one of the reductions.
     """
-    system = task.system
     reduce = task.reductions
-    renamings = task.symmetry.renamings if task.symmetry else ()
-    schedule = None
-    if DEAD_MESSAGES in reduce:
-        removal = DeadMessages if system.spread is None else DeadEpochs
-        dead = removal(system.model_cache, system.environment, system.observed, renamings)
-        system.remove(dead, takes_echoes=ECHOES in reduce)
-        # The look ahead knows no shifts of epochs, and a pass with deferred replies has its own test.
-        may_look_ahead = system.spread is None and not task.request.has_stored_counts
-        if may_look_ahead and DEFERRED_REPLIES not in reduce:
-            schedule = PassSchedule(dead)
-            task = task._replace(is_refuted=schedule.is_refuted)
+    stage = task.request.stage or Stage()
+    stored = stage.stored.get(_PASS, {})
+    schedule = PassSchedule(**stored.get("schedule", {}))
+    dead = _begin_removal(task, stored.get("look_ahead", {})) if DEAD_MESSAGES in reduce else None
     if ECHOES in reduce:
         test: Callable[[int], None] = partial(_require_finite_echoes, task.tally)
         task = task._replace(reduction_tests=(*task.reduction_tests, test))
     explorer = None
     kept: dict[str, _Decision] = {}
     seconds = compiling = 0.0
-    for passes in range(1, MOST_PASSES + 1):
-        task.tally.begin_pass()
-        found, explorer = _one_pass(task, explorer)
+    while schedule.number <= MOST_PASSES:
+        if dead and _tests_each_level(task):
+            task = task._replace(is_refuted=partial(schedule.is_refuted, dead))
+        with stage.describing(_PASS, partial(_describe, schedule, dead)):
+            found, explorer = _one_pass(task, explorer)
+        # A state that takes its echoes takes no other step, so a run may need more levels than steps.
+        if ECHOES not in reduce and task.request.has_levels:
+            task.cover(_is_about_runs, found.monitor, schedule.sound_levels)
         seconds += found.exploration.seconds
         compiling += found.compiling
         exploration = attrs.evolve(found.exploration, seconds=seconds)
         task = task._replace(earlier_tables=found.tables)
         found = found._replace(
-            exploration=exploration, compiling=compiling, passes=passes, tables=None
+            exploration=exploration, compiling=compiling, passes=schedule.number, tables=None
         )
         try:
             result = _concluded(task, found, explorer, kept)
@@ -84,10 +86,43 @@ def search_in_passes(task: Task) -> SearchResult:
             result = _undecided(task, found, StopReason("memory"))
         if result:
             return _with_decisions(result, kept)
-        if schedule:
-            schedule.begin_next_pass(exploration.counts.distinct)
+        schedule = schedule.next_pass(exploration.counts.distinct)
+        stage.move_on()
+        task.tally.next_reason = "the last pass left out a message that matters"
+        task.tally.begin_pass()
     name = DEAD_MESSAGES if DEAD_MESSAGES in reduce else DEFERRED_REPLIES
     raise NotApplicableError(name, f"{MOST_PASSES} passes did not confirm it")
+
+
+def _begin_removal(task: Task, look_ahead: Mapping[str, Any]) -> DeadMessages:
+    """look_ahead: what the passes before a checkpoint have learnt about early messages."""
+    system = task.system
+    renamings = task.symmetry.renamings if task.symmetry else ()
+    removal = DeadMessages if system.spread is None else DeadEpochs
+    dead = removal(system.model_cache, system.environment, system.observed, renamings)
+    dead.early.steps |= deepcopy(look_ahead)
+    if task.request.is_stored:
+        # A checkpoint refers to an initial state by its index, so all passes need the same ones.
+        for state in system.initial_states():
+            dead.keep_always(state.locals, state.flight)
+    system.remove(dead, takes_echoes=ECHOES in task.reductions)
+    return dead
+
+
+def _tests_each_level(task: Task) -> bool:
+    """The look ahead knows no shifts of epochs, and a pass with deferred replies has its own test."""
+    may_look_ahead = task.system.spread is None and not task.request.has_stored_counts
+    return may_look_ahead and DEFERRED_REPLIES not in task.reductions
+
+
+def _describe(schedule: PassSchedule, dead: DeadMessages | None) -> dict[str, Any]:
+    look_ahead = deepcopy(dead.early.steps) if dead else {}
+    return {"schedule": attrs.asdict(schedule), "look_ahead": look_ahead}
+
+
+def _is_about_runs(prop: Property) -> bool:
+    """Without a message that is only later known to matter, a state may seem quiescent."""
+    return prop.kind in ("invariant", "step")
 
 
 def _require_finite_echoes(tally: Tally, states: int) -> None:

@@ -139,6 +139,8 @@ def plan_searches(
         kinds = {*map(_kind, plan.properties)} if is_stored else {kind}
         names = {name for name in wanted if _is_applicable(name, plan, prop)}
         off = {name: why for name in names if (why := _reason(c.DROPPED, name, present | kinds))}
+        if is_stored:
+            off = {name: why for name in names if (why := _why_unshared(name, plan))} | off
         is_apart = prop.name not in undecidable and bool(_reason(c.APART, kind, present))
         if request.symmetry and is_apart:
             off[SYMMETRY] = _reason(c.DROPPED, SYMMETRY, {kind})
@@ -161,6 +163,13 @@ def plan_searches(
     return schedule._replace(
         dropped={n: dropped[n] for n in sorted(dropped.keys() - schedule.applied)}
     )
+
+
+def _why_unshared(reduction: str, plan: Plan) -> str:
+    """Why a reduction does not suit all properties of a plan; "" if it does."""
+    names = (prop.name for prop in plan.properties if not _is_applicable(reduction, plan, prop))
+    name = next(names, None)
+    return f"a stored search is a single one, and {name} would observe it" if name else ""
 
 
 def _with_echoes(plan: Plan, search: PlannedSearch) -> PlannedSearch:

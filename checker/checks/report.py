@@ -140,14 +140,9 @@ class Report:
             exploration=attrs.evolve(self.exploration, stopped=StopReason("decided")),
             results=results,
             searches=(attrs.evolve(self.searches[0], properties=names),),
-            # `after_plain_search` adds them.
+            # The check adds them as those of a discarded search.
             seconds=Seconds(),
         )
-
-    def after_plain_search(self, plain: "Report") -> "Report":
-        """This report, with the size and the duration of the plain search that preceded it."""
-        states = plain.exploration.counts.distinct
-        return attrs.evolve(self, seconds=self.seconds + plain.seconds, reduced_after=states)
 
     @property
     def reductions(self) -> list[str]:

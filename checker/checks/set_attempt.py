@@ -65,8 +65,8 @@ class SetAttempt:
             error = Result(NO_FAILURE, Verdict.VIOLATED, failure.message, failure.run)
             results.append(attrs.evolve(error, found=len(failure.run) - 1, system=self._system))
         elif is_violated and self._own.request.until == "violated":
-            stopped = stopped if _is_final(stopped) else StopReason("violated")
-        elif not _is_final(stopped):
+            stopped = stopped if self._is_final(stopped) else StopReason("violated")
+        elif not self._is_final(stopped):
             results = [each for each in results if each.verdict is not Verdict.UNDETERMINED]
             stopped = stopped and StopReason("decided")
         if not results:
@@ -78,6 +78,14 @@ class SetAttempt:
             results=tuple(results),
             searches=tuple(_summaries(report, results)),
         )
+
+    def _is_final(self, stopped: StopReason | None) -> bool:
+        """Whether the ordinary search would get no further. It may need less memory."""
+        kinds = ["time", "interrupted"]
+        if self._own.request.is_stored:
+            # That search would replace the checkpoint, from which the attempt can go on.
+            kinds += ["memory", "states", "disk", "cluster"]
+        return stopped is not None and stopped.kind in kinds
 
     def _if_real(self, report: Report, result: Result) -> Result:
         """The result with its run on the model's own network, or undetermined if it has none there."""
@@ -121,11 +129,6 @@ class SetAttempt:
         monitor = Monitor(self._system, self._own.properties, self._system.folds)
         run = transplanted(self._system, failure.run, Symptom(monitor, failure))
         return find_failure(self._system, monitor, run[:-1]) if run else None
-
-
-def _is_final(stopped: StopReason | None) -> bool:
-    """Whether the ordinary search would get no further. It may need less memory."""
-    return stopped is not None and stopped.kind in ("time", "interrupted")
 
 
 def _summaries(report: Report, results: Sequence[Result]) -> Iterator[SearchSummary]:

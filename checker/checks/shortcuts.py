@@ -21,6 +21,7 @@ class Shortcuts:
 
     Attributes:
         search: The one to run in its place.
+        replaced: The names of the properties that have a shortcut.
     """
 
     def __init__(self, planned: PlannedSearch, failed: Set[Property]) -> None:
@@ -36,6 +37,7 @@ class Shortcuts:
         }
         #: The property that was asked for, by the one that a shortcut checks.
         self._asked = {checked: asked for asked, checked in stronger.items()}
+        self.replaced = frozenset(prop.name for prop in stronger)
         checked = [stronger.get(prop, prop) for prop in planned.properties]
         self.search = planned._replace(properties=tuple(checked))
 

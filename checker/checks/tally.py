@@ -14,6 +14,11 @@ class Tally:
 
     #: The states of all passes before the current one.
     earlier_states: int = 0
+    #: The number of the current pass, and why it has begun.
+    pass_number: int = 1
+    pass_reason: str = ""
+    #: Why the next one will begin.
+    next_reason: str = ""
     #: The counts of the current pass.
     counts: Counts = attrs.field(factory=Counts)
     #: By the name of a property: it holds on all runs of up to this many steps.
@@ -57,6 +62,10 @@ class Tally:
         self.has_lacked_memory |= other.has_lacked_memory
 
     def begin_pass(self) -> None:
+        if self.counts.distinct or self.next_reason:
+            self.pass_number += 1
+            self.pass_reason = self.next_reason or "other properties need a search of their own"
+            self.next_reason = ""
         self.rewind(self.states, self.work)
 
     def rewind(self, earlier_states: int, earlier_work: int) -> None:

@@ -14,6 +14,7 @@ from splitbrain.search.portfolio import Companion, Scouts, is_large_cluster
 from splitbrain.search.request import SYMMETRY, SearchRequest
 from splitbrain.search.symmetry import Symmetry
 from splitbrain.search.work import LevelMeter
+from splitbrain.semantics.links import undeclared_polls
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.system import System
 from splitbrain.semantics.watchdog import Watchdog
@@ -45,8 +46,8 @@ class Task(NamedTuple):
     scouts: Scouts | None = None
     #: Given the number of states after each level, whether another search should take over.
     is_large: Callable[[Sequence[int]], bool] | None = None
-    #: Given the number of states after a level, whether another pass should take over.
-    is_refuted: Callable[[int], bool] | None = None
+    #: Given the number of states after each level, whether another pass should take over.
+    is_refuted: Callable[[Sequence[int]], bool] | None = None
     #: Given the number of states after a level, each raises NotApplicableError to give up a reduction.
     reduction_tests: tuple[Callable[[int], None], ...] = ()
     #: Those of the previous pass.
@@ -57,6 +58,8 @@ class Task(NamedTuple):
     may_drop_symmetry: bool = False
     #: Whether its set network stands in for the model's own; see `set_attempt.py`.
     is_attempt: bool = False
+    #: The names of the properties for which a stronger one stands in; see `shortcuts.py`.
+    replaced: frozenset[str] = frozenset()
 
     @property
     def code(self) -> str:
@@ -141,6 +144,19 @@ class Task(NamedTuple):
             report(counts)
 
         return progress
+
+    def cover(self, kinds: Callable[[Property], bool], monitor: Monitor, steps: int) -> None:
+        """Record that no run of up to this many steps violates an open property of some kinds."""
+        system = self.system
+        model = system.model_cache
+        # With one-way cuts, some effects of these polls are not explored.
+        omits_steps = system.environment.has_one_way_cuts and undeclared_polls(model.table)
+        if omits_steps or not system.subject.nodes_are_processes:
+            return
+        names = {prop.name for prop in self.properties if kinds(prop)} - monitor.decided.keys()
+        if self.replaced and not model.views_have_own_ids():
+            names -= self.replaced
+        self.tally.cover(names, steps, uses_symmetry=self.symmetry is not None)
 
     def part(self, small: int) -> tuple[Limits, StopReason] | None:
         """The limits and stop reason for the first `small` states or steps; None if that is all."""

@@ -5,8 +5,9 @@ begins again with many times the work of the last, so the repeated work is a sma
 The work is counted in states, so the turns are the same on every machine.
 """
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from math import inf
+from typing import Any
 
 from splitbrain.checks.gain import message_gain
 from splitbrain.checks.tally import Tally
@@ -33,13 +34,23 @@ MAX_LEVELS = 1_000
 class Turns:
     """Its tests get the number of states after each level."""
 
-    def __init__(self, tally: Tally) -> None:
+    def __init__(self, tally: Tally, stored: Mapping[str, Any] | None = None) -> None:
+        """stored: a result of `describe`."""
+        stored = stored or {}
         self._tally = tally
-        self._due_states = FIRST_STATES
+        self._due_states = stored.get("due_states", FIRST_STATES)
         #: The projected states of the ordinary search.
-        self._ordinary_size = inf
-        self._attempt_work = FIRST_WORK
+        self._ordinary_size = stored.get("ordinary_size") or inf
+        self._attempt_work = stored.get("attempt_work", FIRST_WORK)
         self._meter = LevelMeter(1)
+
+    def describe(self) -> dict[str, float | None]:
+        """What a checkpoint stores."""
+        return {
+            "due_states": self._due_states,
+            "ordinary_size": None if self._ordinary_size == inf else self._ordinary_size,
+            "attempt_work": self._attempt_work,
+        }
 
     def ends_ordinary(self, symmetry: Symmetry | None, totals: Sequence[int]) -> bool:
         """Whether the ordinary search gives way to an attempt."""

@@ -110,6 +110,11 @@ class Counts:
     tallies: dict[str, int] = attrs.field(factory=dict)
     #: In a report of progress: the states of the check's earlier searches and passes.
     earlier: int = attrs.field(default=0, eq=False)
+    #: In a report of progress: the number of this pass in its check, and why it has begun.
+    pass_number: int = attrs.field(default=1, eq=False, kw_only=True)
+    pass_reason: str = attrs.field(default="", eq=False, kw_only=True)
+    #: The number of states after each level of a breadth-first search.
+    totals: list[int] = attrs.field(factory=list, eq=False, repr=False, kw_only=True)
     #: While symmetry is verified: the calls to the model that are done, and all that are known so far.
     verified_calls: int = attrs.field(default=0, eq=False, kw_only=True)
     known_calls: int = attrs.field(default=0, eq=False, kw_only=True)

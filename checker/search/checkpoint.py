@@ -7,6 +7,7 @@ from typing import Any, ClassVar
 import attrs
 
 from splitbrain.search.model_code import ModelCode
+from splitbrain.search.stage import Stage
 from splitbrain.spec.majority import SUFFIX
 
 #: The default interval between checkpoints, in seconds.
@@ -52,11 +53,17 @@ class CheckpointPolicy:
     default_knobs: Mapping[str, str] = attrs.Factory(dict)
     #: Whether a property or history of the user has `fields=`.
     declares_fields: bool = False
+    stage: Stage = attrs.field(factory=Stage, eq=False)
 
     @classmethod
     def part(cls, directory: Path, number: int) -> Path:
         """The path of one file of a checkpoint, numbered from 0."""
         return directory / f"{cls.NAME}.{number}"
+
+    @property
+    def resumes(self) -> bool:
+        """Whether the current search is the one in the checkpoint."""
+        return self.resume and not self.stage.has_moved_on
 
     def exists(self) -> bool:
         """Whether there is a checkpoint to resume."""
@@ -106,11 +113,13 @@ class CheckpointPolicy:
             goes_deeper = what == "depth" and type(there) is int and (here is None or here > there)
             if there == here or goes_deeper:
                 continue
-            if isinstance(here, dict) and isinstance(there, dict):
-                names = {**there, **here}
-                name = next(name for name in names if there.get(name) != here.get(name))
-                what = f"{what}: {name}"
-                there = there.get(name)
-                here = here.get(name)
-            return f"its {what} is {there}, here it is {here}"
+            return difference(what, there, here)
         return ""
+
+
+def difference(what: str, there: Any, here: Any) -> str:
+    """Describe how a setting of a checkpoint differs from that of this search."""
+    if isinstance(here, dict) and isinstance(there, dict):
+        name = next(name for name in {**there, **here} if there.get(name) != here.get(name))
+        return difference(f"{what}: {name}", there.get(name), here.get(name))
+    return f"its {what} is {there}, here it is {here}"

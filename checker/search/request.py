@@ -7,6 +7,7 @@ import attrs
 from splitbrain.search.api import Limits, Observer, Search
 from splitbrain.search.checkpoint import CheckpointPolicy
 from splitbrain.search.sharding import Sharding
+from splitbrain.search.stage import Stage
 from splitbrain.semantics.stop_reason import StopReason
 
 Engine = Literal["auto", "table", "reference"]
@@ -74,6 +75,17 @@ class SearchRequest:
     episodes: Episodes = "also"
     #: See `Monitor.seeks_suspects`.
     seeks_suspects: bool = True
+
+    @property
+    def is_stored(self) -> bool:
+        """Whether the states are written to files or moved to a cluster."""
+        return bool(self.checkpoints or self.sharding)
+
+    @property
+    def stage(self) -> Stage | None:
+        """That of the checkpoints, which a spilled search also writes without being asked."""
+        policy = self.checkpoints or (self.sharding.fallback if self.sharding else None)
+        return policy.stage if policy else None
 
     @property
     def has_levels(self) -> bool:

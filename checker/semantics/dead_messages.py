@@ -51,9 +51,13 @@ class DeadMessages:
         self._dead: dict[int, dict[int, bool]] = defaultdict(dict)
         self._envelopes: dict[int, Envelope] = {}
         self._assumed: dict[tuple[int, int], Pair] = {}
-        self._early = EarlyMessages(model)
+        self.early = EarlyMessages(model)
         #: The pairs that seemed early. Like the assumed ones, they keep their answer within a pass.
         self._kept: set[tuple[int, int]] = set()
+        #: Those that every pass keeps.
+        self._always_kept: set[tuple[int, int]] = set()
+        #: How often `is_refuted` has learnt from the calls so far.
+        self.tests = 0
         #: The assumed pairs that the latest test has refuted.
         self._wrong: list[Pair] = []
         #: Called after the renamings of each transition are added. It may raise to end the search.
@@ -70,22 +74,39 @@ class DeadMessages:
             return True
         if not self._is_dead(local, envelope) or key in self._kept:
             return False
-        if self._early.is_early(local, envelope):
+        if self.early.is_early(local, envelope):
             self._kept.add(key)
             return False
         self._assumed[key] = local, envelope
         return True
 
+    def keep_always(self, locals_: Sequence[Any], flight: Flight) -> None:
+        """Let no pass remove these messages while their receivers are in these local states."""
+        self._always_kept |= {(id(locals_[self._place[e.dst]]), id(e)) for e in flight}
+        self._kept |= self._always_kept
+
+    def recall(self, local: Any, envelope: Envelope, *, was_removed: bool) -> None:
+        """Adopt an answer that this pass gave before its checkpoint. It is tested like the others."""
+        key = id(local), id(envelope)
+        is_dead = self._is_dead(local, envelope)
+        if was_removed:
+            self._assumed[key] = local, envelope
+            if not is_dead:
+                self._wrong.append((local, envelope))
+        elif is_dead:
+            self._kept.add(key)
+
     def refine(self) -> bool:
         """End a pass and learn from it. Returns whether one of its assumptions was wrong."""
         is_refuted = self.is_refuted()
         self._assumed = {}
-        self._kept = set()
+        self._kept = set(self._always_kept)
         self._wrong = []
         return is_refuted
 
     def is_refuted(self) -> bool:
         """Learn from the pass so far, and test its removals."""
+        self.tests += 1
         pinned = len(self._pinned_classes)
         for before, after in self._new_transitions():
             self._add(before, after)
@@ -107,7 +128,7 @@ class DeadMessages:
 
     def look_ahead(self) -> bool:
         """After a refutation, look ahead for such messages. Returns whether that keeps them all."""
-        return self._early.learn(self._wrong)
+        return self.early.learn(self._wrong)
 
     def _is_dead(self, local: Any, envelope: Envelope) -> bool:
         known = self._dead[id(envelope)]
@@ -147,7 +168,7 @@ class DeadMessages:
         """Note messages under every renaming."""
         waiting = [*sent]
         for envelope in waiting:
-            if self._early.add(envelope):
+            if self.early.add(envelope):
                 waiting += [rename(envelope) for rename in self._renamings]
 
     def _new_transitions(self) -> Iterator[tuple[Any, Any]]:

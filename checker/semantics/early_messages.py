@@ -32,8 +32,8 @@ class EarlyMessages:
 
     def __init__(self, model: ModelCache) -> None:
         self._model = model
-        #: The steps to look ahead, by the class of a message and by the reaction to it.
-        self._steps: dict[type, dict[Reaction, int]] = {}
+        #: The steps to look ahead, by the name of a message's class and by the reaction to it.
+        self.steps: dict[str, dict[Reaction, int]] = {}
         self._channels: dict[tuple[Id, Id], dict[int, Envelope]] = defaultdict(dict)
         #: By a local state and a sender: how many of its messages were tried, and the next states.
         self._following: dict[tuple[int, Id | None], tuple[int, dict[int, Any]]] = {}
@@ -48,26 +48,26 @@ class EarlyMessages:
 
     def learn(self, wrong: Sequence[Pair]) -> bool:
         """Look ahead far enough to keep these messages. If that fails, stop, and return False."""
-        needed: dict[tuple[type, Reaction], int] = {}
+        needed: dict[tuple[str, Reaction], int] = {}
         for local, envelope in wrong:
-            cls = type(envelope.message)
+            cls = type(envelope.message).__name__
             reaction = self._reaction(local, envelope)
             steps = self._steps_to_action(local, envelope, MAX_STATES_AHEAD)
-            earlier_steps = self._steps.get(cls, {}).get(reaction, 0)
+            earlier_steps = self.steps.get(cls, {}).get(reaction, 0)
             # If it has looked that far, the message that makes the receiver act was not yet known.
             if steps <= earlier_steps:
-                self._steps.clear()
+                self.steps.clear()
                 return False
             # After a second mistake, the distance may keep growing, as in a stream of entries.
             steps = MAX_STATES_AHEAD if earlier_steps else steps
             needed[cls, reaction] = max(needed.get((cls, reaction), 0), steps)
         for (cls, reaction), steps in needed.items():
-            self._steps.setdefault(cls, {})[reaction] = steps
+            self.steps.setdefault(cls, {})[reaction] = steps
         return True
 
     def is_early(self, local: Any, envelope: Envelope) -> bool:
         """Whether timeouts and other messages of the same sender can make the receiver act on it."""
-        by_reaction = self._steps.get(type(envelope.message))
+        by_reaction = self.steps.get(type(envelope.message).__name__)
         max_steps = by_reaction and by_reaction.get(self._reaction(local, envelope))
         if not max_steps:
             return False

@@ -287,9 +287,8 @@ def _final_plan(arguments: CheckArguments, selected: Selection) -> Plan:
         plan = attrs.evolve(plan, request=arguments.request)
     if storage.options:
         single_plan(selected)
-    plan = with_storage(plan, *storage)
-    plan = plan.searched(loaded_at=arguments.loaded_at)
-    return with_default_reductions(plan, arguments.named)
+    plan = with_default_reductions(plan.searched(loaded_at=arguments.loaded_at), arguments.named)
+    return with_storage(plan, *storage)
 
 
 def _without_races(report: Report) -> Report:

@@ -167,8 +167,6 @@ def _suggest_spill(plan: Plan, named: set[str], report: Report) -> None:
     stopped = report.exploration.stopped
     if not stopped or stopped.kind != "memory":
         return
-    # --spill turns the default reductions off.
-    plan = plan.searched(reduce_when_large=frozenset())
     if request.sharding and request.sharding.spill:
         click.echo("the model's tables cannot move to disk: raise --max-memory", err=True)
     elif not request.sharding and report.engine == "table" and is_allowed(plan, {*named, SPILL}):

@@ -279,7 +279,7 @@ def run_search(
     failure = None
     try:
         prepare(workspace)
-        if not (workspace.request.takes_walks or workspace.request.sharding):
+        if not workspace.request.takes_walks:
             workspace.counts.state_at = workspace.state_at
             workspace.counts.count_parts = workspace.count_parts
         stopped = finish(search.exhaust())

@@ -17,6 +17,7 @@ from splitbrain.search.runs import Run
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.watchdog import Stopped
 from splitbrain.table.kernels.bfs import count_actions
+from splitbrain.table.kernels.evaluate import STEPS
 from splitbrain.table.search.base import SearchContext, Workspace
 from splitbrain.table.search.chunk_evaluation import ChunkEvaluation, Cut
 from splitbrain.table.search.expansion import ChunkExpansion, Part
@@ -86,8 +87,7 @@ class TableBreadthFirst:
             place = self._checkpoint.load()
             self.head, self.level, self.level_end = (place[name] for name in PLACE)
             if self.workspace.symmetry:
-                # The symmetry check needs every property call to be made in this process.
-                self._evaluate_all(0)
+                self._repeat_evaluations(self.head)
         else:
             self._enter_initial()
         self.expansion.sleep_sets.begin_level(self.head, self.level_end)
@@ -99,10 +99,36 @@ class TableBreadthFirst:
             if not isinstance(error, KeyboardInterrupt):
                 self._save()
             raise
-        is_unfinished = stopped and (stopped.kind == "depth" or self.head < self._store.size)
-        if is_unfinished and not self.workspace.evaluation.decided:
+        # Even after a complete search, a limit may end the confirmation or the next pass.
+        if not self.workspace.evaluation.decided:
             self._save()
         return stopped
+
+    def _repeat_evaluations(self, expanded: int) -> None:
+        """Call the properties again, because only the calls of this process verify a symmetry.
+
+        Args:
+            expanded: How many of the stored states have had their steps evaluated.
+        """
+        self._evaluate_all(0)
+        workspace = self.workspace
+        if not (workspace.evaluation.open_properties.flat[STEPS] or workspace.system.assumptions):
+            return
+        expansion = self.expansion
+        expansion.sleep_sets.begin_level(0, expanded)
+        first = 0
+        while first < expanded:
+            count = min(expansion.chunk_size, expanded - first)
+            expansion.prepare(count)
+            parts = expansion.expand(first, count)
+            cut = Cut(first, sum(part.count for part in parts))
+            if cut.count:
+                self._chunk_evaluation.evaluate_transitions(parts, cut)
+            if reason := workspace.clock.stop_reason():
+                raise Stopped(reason)
+            if not cut.count:
+                expansion.retry(first)
+            first += cut.count
 
     def _save(self) -> None:
         if self._checkpoint is None:
@@ -121,8 +147,7 @@ class TableBreadthFirst:
         store = self._store
         while self.head < store.size:
             self._committed = store.size
-            if self._checkpoint is not None:
-                self._checkpoint.note({name: getattr(self, name) for name in PLACE})
+            self._note()
             # Before the first chunk, all initial states are known.
             level_done = self.head in (0, self.level_end)
             if (
@@ -145,7 +170,12 @@ class TableBreadthFirst:
             count = min(self.expansion.chunk_size, self.level_end - self.head, self._needed())
             self.expansion.prepare(count)
             self._expand_chunk(count)
+        self._note()
         return None
+
+    def _note(self) -> None:
+        if self._checkpoint is not None:
+            self._checkpoint.note({name: getattr(self, name) for name in PLACE})
 
     def _expect(self) -> None:
         """Tell the store the likely number of states, which saves it steps of growth."""

@@ -3,31 +3,35 @@
 No model objects are stored: replaying the log of misses in order gives each its old number. A
 checkpoint is a chain of immutable files, each with the states, misses and decisions since the previous
 one. See `splitbrain.table.search.checkpoint_files` for the format.
+
+A chain has the states of one pass, but the log of all passes of its search. The replay therefore makes
+every call from which those passes have learnt which messages are dead.
 """
 
-import sys
 from array import array
-from collections.abc import Iterator, Mapping
-from contextlib import contextmanager, suppress
+from collections.abc import Mapping
+from contextlib import suppress
 from functools import cached_property
-from pathlib import Path
 from time import monotonic
 from typing import Any, NamedTuple
 
-from attrs import evolve
-
 from splitbrain.errors import AssumptionError, ModelError, SplitbrainError, UsageError
-from splitbrain.search.checkpoint import CheckpointPolicy
+from splitbrain.search.checkpoint import CheckpointPolicy, difference
+from splitbrain.search.stage import SEARCH
+from splitbrain.semantics.early_messages import Pair
+from splitbrain.semantics.watchdog import Stopped
 from splitbrain.table.encoding import schema as a
 from splitbrain.table.encoding.packing import WIDEST, RowLayout
 from splitbrain.table.native.buffer import CODES, Block
 from splitbrain.table.search.base import Workspace
 from splitbrain.table.search.checkpoint_files import Chain, CheckpointPart
 from splitbrain.table.search.state_store import repacked
-from splitbrain.table.tabulate.tables import INITIAL
+from splitbrain.table.tabulate.tables import HIGHER_BITS, INITIAL, MASK_BITS, NEXT_PASS
 
 #: The key under which a sharded search lists its states: see splitbrain.table.shards.checkpoint.
 PAGES = "pages"
+#: The entries of a log that are replayed between two checks of the limits.
+ENTRIES_PER_POLL = 1 << 12
 #: Kinds of misses whose first argument is a flag.
 _SWITCHED = (a.TIMER, a.GUARD, a.REPORT, a.VIEW)
 
@@ -36,7 +40,8 @@ class Moment(NamedTuple):
     """The progress of a search between two chunks.
 
     Attributes:
-        size, misses, events, names: The lengths of the store, log, decisions and action names.
+        size, misses, events, names, levels: The lengths of the store, log, decisions, action names
+            and `Counts.totals`.
         counts: The distinct values of each row field.
     """
 
@@ -49,6 +54,8 @@ class Moment(NamedTuple):
     coverage: list[int]
     counts: list[int]
     names: int
+    levels: int
+    stage: Mapping[str, Any]
 
 
 class Checkpoint:
@@ -60,77 +67,49 @@ class Checkpoint:
         self._chain = Chain(policy.directory)
         self._parts: list[CheckpointPart] = []
         self._moment: Moment | None = None
-        self._saved = monotonic()
         #: The numbers of states, log words and events already written.
         self._written = (0, 0, 0)
+        #: The length of the log when the pass last learnt from it, and its `DeadMessages.tests` then.
+        self._learnt_at = len(workspace.tables.log)
+        self._tests = self._count_tests()
+
+    def _count_tests(self) -> int:
+        dead = self._workspace.system.dead_messages
+        return dead.tests if dead else 0
 
     @cached_property
     def resumes(self) -> bool:
-        """Whether there is a valid checkpoint to resume from.
+        """Whether there is a checkpoint to resume from.
 
-        An outdated one is reported and left intact, and a subdirectory is used in its place. Raises
-        UsageError for the checkpoint of another search, and AssumptionError for a damaged one.
+        Raises UsageError for the checkpoint of another search, and AssumptionError for a damaged one.
         """
-        while self._policy.resume and (why := self._open()):
-            old = self._policy.directory
-            self._use(old / CheckpointPolicy.RESTARTED)
-            action = (
-                "resuming from" if self._policy.resume else "searching again, with checkpoints in"
-            )
-            print(
-                f"{old}: this checkpoint is outdated because {why}. It is left intact; {action}"
-                f" {self._policy.directory}",
-                file=sys.stderr,
-            )
-        return self._policy.resume
-
-    def _use(self, directory: Path) -> None:
-        try:
-            directory.mkdir(exist_ok=True)
-        except OSError as error:
-            raise UsageError(
-                f"{directory}: cannot create the directory: {error.strerror}"
-            ) from error
-        self._chain.close()
-        self._chain = Chain(directory)
-        resume = CheckpointPolicy.part(directory, 0).exists()
-        self._policy = evolve(self._policy, directory=directory, resume=resume)
-
-    def _open(self) -> str:
-        """Read the checkpoint. Returns why it is outdated; "" if it is not."""
         policy = self._policy
-        if policy.exists() and not policy.part(policy.directory, 0).exists():
-            return policy.why_outdated({})  # There is only OLD_FILE.
+        if not policy.resumes:
+            return False
         self._parts = self._chain.read()
-        meta = self._parts[-1].meta
-        with self._reading():
-            if why := policy.why_outdated(meta):
-                return why
-            if difference := policy.find_difference(meta["identity"]):
-                raise UsageError(
-                    f"{policy.directory}: the checkpoint belongs to another search: {difference}."
-                    " Resume with the same model, parameters, scope and properties"
-                )
-        return ""
-
-    @contextmanager
-    def _reading(self) -> Iterator[None]:
-        """Report inconsistent content as damage."""
-        try:
-            yield
-        except (
-            LookupError, TypeError, ValueError, OverflowError, AttributeError, AssertionError,
-            StopIteration,
-        ) as error:  # fmt: skip
-            # AssertionError: an index of the wrong kind. StopIteration: a step that the model lacks.
-            raise self._parts[-1].damaged("its content is inconsistent") from error
+        with self._parts[-1].reading():
+            why = policy.find_difference(self._parts[-1].meta["identity"])
+            there = policy.stage.stored.get(SEARCH, {})
+            here = policy.stage.describe().get(SEARCH, {})
+            for what in there:
+                if not why and there[what] != here[what]:
+                    why = difference(f"list of {what}", there[what], here[what])
+        if why:
+            raise UsageError(
+                f"{policy.directory}: the checkpoint belongs to another search: {why}."
+                " Resume with the same model, parameters, scope, properties and reductions"
+            )
+        return True
 
     def is_due(self) -> bool:
-        return monotonic() - self._saved > self._policy.every
+        stage = self._policy.stage
+        is_due = monotonic() - stage.saved_at > self._policy.every
+        stage.was_due |= is_due
+        return is_due
 
     def blame(self, error: SplitbrainError) -> SplitbrainError:
         """Attribute an internal error after resuming to the checkpoint, whose states may be invalid."""
-        if not self._policy.resume or error.exit_code != SplitbrainError.exit_code:
+        if not self._policy.resumes or error.exit_code != SplitbrainError.exit_code:
             return error
         return AssumptionError(
             f"{self._policy.directory}: the search cannot resume from this checkpoint: {error}. Start"
@@ -145,10 +124,15 @@ class Checkpoint:
         """Record a consistent point for `save`, which may later be called in the middle of a chunk."""
         workspace = self._workspace
         tables = self._workspace.tables
+        if self._moment and self._tests != self._count_tests():
+            # A test comes between two levels, directly after a moment.
+            self._learnt_at = self._moment.misses
+            self._tests = self._count_tests()
         self._moment = Moment(
             place, self._size(), len(tables.log), len(workspace.evaluation.events),
             workspace.counts.transitions, workspace.counts.depth, workspace.coverage.flat.tolist(),
             tables.interners.counts(), len(tables.interners.names.items),
+            len(workspace.counts.totals), self._policy.stage.describe(),
         )  # fmt: skip
 
     def _size(self) -> int:
@@ -156,7 +140,8 @@ class Checkpoint:
 
     def save(self) -> None:
         """Write everything new up to the last `note`. Raises OSError."""
-        self._saved = monotonic()
+        stage = self._policy.stage
+        stage.saved_at = monotonic()
         workspace = self._workspace
         moment = self._moment
         store = self._workspace.store
@@ -183,9 +168,13 @@ class Checkpoint:
             "names": list(workspace.tables.interners.action_names)[: moment.names],
             "bits": store.layout.bits,
             "seconds": workspace.clock.seconds,
+            "totals": workspace.counts.totals[: moment.levels],
+            "learnt_at": self._learnt_at,
+            "stage": moment.stage,
         }
         log = Block.from_values("int64", workspace.tables.log[misses : moment.misses])
         self._append(meta, log, states, moment.size)
+        stage.has_written = True
         self._written = moment.size, moment.misses, moment.events
 
     def _append(self, meta: Mapping[str, Any], log: Block, begin: int, end: int) -> None:
@@ -198,8 +187,14 @@ class Checkpoint:
     def load(self) -> dict[str, int]:
         """Restore a fresh search and return its position. Requires `resumes`. Raises
         AssumptionError."""
-        with self._reading():
-            return self._restore(self._parts)
+        counts = self._workspace.counts
+        phase = counts.phase
+        counts.phase = "reading the checkpoint"
+        with self._parts[-1].reading():
+            place = self._restore(self._parts)
+        counts.phase = phase
+        self._policy.stage.is_loaded = True
+        return place
 
     def _restore(self, parts: list[CheckpointPart]) -> dict[str, int]:
         workspace = self._workspace
@@ -208,7 +203,9 @@ class Checkpoint:
         log = array("q")
         for part in parts:
             log.extend(part.numbers("log").flat)
+        self._learnt_at = _whole(meta.get("learnt_at", 0))
         self._replay(log)
+        self._tests = self._count_tests()
         names = list(tables.interners.action_names)
         # Up to 0.4.0, "heal" also counted "heal (timeout)". The sum proves no built-in event.
         split = {n.split()[0]: n for n in names if " " in n and n not in meta["names"]}
@@ -230,6 +227,7 @@ class Checkpoint:
             workspace.coverage.flat[names.index(name)] += times
         workspace.counts.transitions = _whole(meta["transitions"])
         workspace.counts.depth = _whole(meta["depth"])
+        workspace.counts.totals[:] = map(_whole, meta.get("totals", ()))
         workspace.clock.add_elapsed(float(meta["seconds"]))
         for at, fields, action in [event for part in parts for event in part.meta["events"]]:
             if _whole(at) >= self._size():
@@ -302,21 +300,47 @@ class Checkpoint:
 
     def _replay(self, log: "array[int]") -> None:
         """Resolve all misses of a log again, in the same order."""
-        workspace = self._workspace
+        tables = self._workspace.tables
+        dead = tables.system.dead_messages
+        initial = list(tables.system.initial_states())
+        later_passes = log[::5].count(NEXT_PASS)
+        mask = 0
         numbers = iter(log)
-        initial = list(workspace.system.initial_states())
-        for entry in zip(numbers, numbers, numbers, numbers, numbers, strict=True):
+        entries = zip(numbers, numbers, numbers, numbers, numbers, strict=True)
+        for at, entry in enumerate(entries, 1):
+            if not at % ENTRIES_PER_POLL and (reason := self._workspace.clock.stop_reason()):
+                raise Stopped(reason)
+            kind = entry[0]
             # An unreachable participant has the local state -1.
-            least = -1 if entry[0] == a.JOIN else 0
-            if min(entry[1:]) < least or (entry[0] in _SWITCHED and entry[1] > 1):
+            least = -1 if kind == a.JOIN else 0
+            if min(entry[1:]) < least or (kind in _SWITCHED and entry[1] > 1):
                 raise ValueError("log")
-            if entry[0] == INITIAL:
-                workspace.tables.interners.encode(initial[entry[1]])
+            if kind == INITIAL:
+                tables.interners.encode(initial[entry[1]])
+            elif kind == NEXT_PASS:
+                later_passes -= 1
+                tables.begin_pass()
+            elif kind == HIGHER_BITS:
+                mask = mask << MASK_BITS | entry[1]
+            elif kind == a.PRUNING:
+                mask = mask << MASK_BITS | entry[4]
+                tables.channels.fill_pruning(*entry[1:4], mask)
+                if not later_passes:
+                    self._recall(tables.channels.pairs(*entry[1:4]), mask)
+                mask = 0
             else:
                 with suppress(ModelError):
-                    workspace.tables.resolve(entry)
-            workspace.tables.fit_axes()
-        workspace.tables.log = array("q", log)
+                    tables.resolve(entry)
+            tables.fit_axes()
+            if dead and 5 * at == self._learnt_at:
+                dead.is_refuted()
+        tables.log = array("q", log)
+
+    def _recall(self, pairs: list[Pair], removed: int) -> None:
+        dead = self._workspace.system.dead_messages
+        assert dead is not None
+        for at, pair in enumerate(pairs):
+            dead.recall(*pair, was_removed=bool(removed >> at & 1))
 
 
 def _layout(bits: list[Any]) -> RowLayout:

@@ -9,8 +9,8 @@ import json
 import os
 import re
 import sys
-from collections.abc import Mapping
-from contextlib import ExitStack
+from collections.abc import Iterator, Mapping
+from contextlib import ExitStack, contextmanager
 from math import prod
 from pathlib import Path
 from typing import IO, Any
@@ -26,8 +26,10 @@ from splitbrain.traces.errors import TraceError
 from splitbrain.traces.files import has_signature, remove_own, require_expendable
 from splitbrain.traces.versions import version_problem
 
-VERSION = 1
-FORMAT = f"splitbrain checkpoint {VERSION}"
+#: Version 2 has a stage, and a log of several passes.
+VERSION = 2
+FORMATS = [f"splitbrain checkpoint {version}" for version in range(1, VERSION + 1)]
+FORMAT = FORMATS[-1]
 #: The size of a digest, in bytes.
 DIGEST = 32
 #: The number of bytes that are read at once.
@@ -60,6 +62,18 @@ class CheckpointPart:
                 raise self.damaged("it is truncated")
         return block
 
+    @contextmanager
+    def reading(self) -> Iterator[None]:
+        """Report inconsistent content as damage."""
+        try:
+            yield
+        except (
+            LookupError, TypeError, ValueError, OverflowError, AttributeError, AssertionError,
+            StopIteration,
+        ) as error:  # fmt: skip
+            # AssertionError: an index of the wrong kind. StopIteration: a step that the model lacks.
+            raise self.damaged("its content is inconsistent") from error
+
     def damaged(self, why: str) -> AssumptionError:
         return _damaged(self.file, why)
 
@@ -81,17 +95,18 @@ class Chain:
             ) from error
         self._remove_left_over()
 
+    @property
+    def is_begun(self) -> bool:
+        """Whether the next file continues a chain, instead of replacing one."""
+        return bool(self._count)
+
     def close(self) -> None:
         """Unlock the directory."""
         self._lock.close()
 
     def read(self) -> list[CheckpointPart]:
-        """Read and verify all files. Raises AssumptionError if one is damaged."""
-        parts: list[CheckpointPart] = []
-        for number in range(max(numbers(self._directory), default=0) + 1):
-            parts.append(_read(CheckpointPolicy.part(self._directory, number)))
-            if parts[-1].meta["after"] != (parts[-2].digest if number else ""):
-                raise parts[-1].damaged("it does not match the preceding file")
+        """`read_parts`, after which `append` continues that chain."""
+        parts = read_parts(self._directory)
         self._count = len(parts)
         self._last = parts[-1].digest
         return parts
@@ -113,16 +128,19 @@ class Chain:
             with aside.open("wb") as stream:
                 digest = _write(stream, json.dumps({**head, **meta}).encode() + b"\n", arrays)
             if not self._count:
-                # Remove an earlier search's files, last first, so that the rest stays a valid chain.
-                for number in sorted(numbers(self._directory), reverse=True):
-                    if number:
-                        CheckpointPolicy.part(self._directory, number).unlink()
+                self.remove(first=1)
             aside.replace(file)
         finally:
             aside.unlink(missing_ok=True)
         self._count += 1
         self._last = digest
         sync_directory(self._directory)
+
+    def remove(self, first: int = 0) -> None:
+        """Remove the files from this number on, last first, so that the rest stays a valid chain."""
+        for number in sorted(numbers(self._directory), reverse=True):
+            if number >= first:
+                CheckpointPolicy.part(self._directory, number).unlink()
 
     def _remove_left_over(self) -> None:
         """Remove partial files left by dead processes."""
@@ -148,9 +166,19 @@ def numbers(directory: Path) -> list[int]:
     return [int(name) for name in names if name.isdecimal()]
 
 
-def read_meta(file: Path) -> dict[str, Any]:
-    """The first line of a file. Raises AssumptionError if it is damaged."""
-    return _read(file).meta
+def read_parts(directory: Path) -> list[CheckpointPart]:
+    """Read and verify all files of a checkpoint. Raises AssumptionError if one is damaged."""
+    parts: list[CheckpointPart] = []
+    for number in range(max(numbers(directory), default=0) + 1):
+        parts.append(_read(CheckpointPolicy.part(directory, number)))
+        if parts[-1].meta["after"] != (parts[-2].digest if number else ""):
+            raise parts[-1].damaged("it does not match the preceding file")
+    return parts
+
+
+def read_last(directory: Path) -> CheckpointPart:
+    """The newest file of a checkpoint. Raises AssumptionError if it is damaged."""
+    return _read(CheckpointPolicy.part(directory, max(numbers(directory), default=0)))
 
 
 def _write(stream: IO[bytes], head: bytes, arrays: Mapping[str, Block]) -> str:
@@ -190,7 +218,7 @@ def _read(file: Path) -> CheckpointPart:
     _check_version(file, line)
     try:
         meta = json.loads(line)
-        if (meta["format"], meta["order"]) != (FORMAT, sys.byteorder):
+        if meta["format"] not in FORMATS or meta["order"] != sys.byteorder:
             raise _damaged(file, f"it is a {meta['format']!r} of a {meta['order']}-endian machine")
         places = {}
         at = len(line)

@@ -9,7 +9,7 @@ from splitbrain.search.checkpoint import CheckpointPolicy
 from splitbrain.table.encoding.packing import RowLayout
 from splitbrain.table.native.buffer import Block
 from splitbrain.table.search.checkpoint import PAGES, Checkpoint
-from splitbrain.table.search.checkpoint_files import CheckpointPart
+from splitbrain.table.search.checkpoint_files import CheckpointPart, read_parts
 from splitbrain.table.shards.pages import Page, write_pages
 from splitbrain.table.shards.storage import (
     DamagedError,
@@ -37,7 +37,7 @@ class PagedCheckpoint(Checkpoint):
 
     @property
     def directory(self) -> Path:
-        """The directory in use, once `resumes` has been read."""
+        """The directory of the checkpoint and the pages."""
         return self._policy.directory
 
     def exists(self) -> bool:
@@ -46,6 +46,7 @@ class PagedCheckpoint(Checkpoint):
 
     def is_due(self) -> bool:
         """Whether the interval has passed, or the first pages are not listed yet."""
+        self._policy.stage.was_due |= self._search.is_detached
         return super().is_due() or (self._search.is_detached and not self._listed)
 
     def fits(self, memory: int) -> bool:
@@ -68,9 +69,23 @@ class PagedCheckpoint(Checkpoint):
         return self._search.pages.size if self._search.is_detached else super()._size()
 
     def _append(self, meta: Mapping[str, Any], log: Block, begin: int, end: int) -> None:
-        if not self._search.is_detached:
+        replaced = () if self._chain.is_begun else self._files_of_earlier_search()
+        if self._search.is_detached:
+            self._append_pages(meta, log, end)
+        else:
             super()._append(meta, log, begin, end)
-            return
+        for file in replaced:
+            file.unlink(missing_ok=True)
+
+    def _files_of_earlier_search(self) -> set[Path]:
+        """The files of the pages that an earlier search or pass of this check has listed."""
+        stage = self._policy.stage
+        if not (stage.has_written or stage.is_loaded) or not self.exists():
+            return set()
+        pages = (page for part in read_parts(self.directory) for page in _pages(part))
+        return {_extents(page)[0].file.path for page in pages}
+
+    def _append_pages(self, meta: Mapping[str, Any], log: Block, end: int) -> None:
         pages = self._search.pages.between(self._listed, end)
         for path in {_extents(page)[0].file.path for page in pages}:
             File(path).sync()

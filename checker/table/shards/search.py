@@ -16,6 +16,7 @@ from splitbrain.search.api import Counts, Exploration
 from splitbrain.search.lasso import ProgressResult
 from splitbrain.search.livelock import Unsought
 from splitbrain.search.runs import Run
+from splitbrain.semantics.state import ClusterState
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.watchdog import Stopped
 from splitbrain.table.search.base import MOST_STATES, SearchContext
@@ -32,7 +33,7 @@ from splitbrain.table.shards.checkpoint import PagedCheckpoint
 from splitbrain.table.shards.coordinator import Coordinator, Place
 from splitbrain.table.shards.fleet import Fleet, HostLostError, LocalFleet
 from splitbrain.table.shards.host import Settings
-from splitbrain.table.shards.pages import write_pages
+from splitbrain.table.shards.pages import Page, write_pages
 from splitbrain.table.shards.storage import DamagedError, File, separately, together
 from splitbrain.table.shards.window import WindowedSearch
 
@@ -163,25 +164,33 @@ class ShardedSearch(WindowedSearch):
             )
             self._place = Place(self.head, self.level, self.level_end)
             self.detach()
+        self._counts.state_at = self._paged_state_at
+        self._counts.count_parts = None
 
         def round_size() -> int:
             words = store.layout.words
             return self._budget.round_size(words, settings.task_size) if sharding.spill else 0
 
         self._coordinator = Coordinator(
-            self, self._request, fleet, self._place, settings.task_size, round_size, self._note,
+            self, self._request, fleet, self._place, settings.task_size, round_size, self._note_place,
             self._enough,
         )  # fmt: skip
         return self._coordinator
+
+    def _paged_state_at(self, fraction: float) -> ClusterState:
+        """See `Counts.state_at`."""
+        at = int(fraction * self.pages.size)
+        with self.window(self.pages.between(at, at + 1)):
+            return self.workspace.state_at(0)
 
     def _resume(self) -> None:
         assert self._checkpoint is not None
         self.detach()
         self._place = Place(**self._checkpoint.load())
         if self.workspace.symmetry:
-            # The symmetry check covers the calls of properties that this process has made.
-            for _ in self._windows():
-                self._evaluate_all(0)
+            for page in self._windows():
+                expanded = min(max(self._place.head - page.first, 0), page.count)
+                self._repeat_evaluations(expanded)
 
     def _settings(self) -> Settings:
         workspace = self.workspace
@@ -242,19 +251,19 @@ class ShardedSearch(WindowedSearch):
                     raise
                 print(f"{error}; restarting at {self.pages.size:,} states", file=sys.stderr)
 
-    def _note(self) -> None:
+    def _note_place(self) -> None:
         if checkpoint := self._checkpoint:
             place = self._place
             checkpoint.note({name: getattr(place, name) for name in PLACE})
             if place.head == place.level_end or checkpoint.is_due():
                 checkpoint.save()
 
-    def _windows(self) -> Iterator[None]:
+    def _windows(self) -> Iterator[Page]:
         """Load each page into the store in turn, from the last to the first."""
         for page in reversed(self.pages.between(0, self.pages.size)):
             self.poll()
             with self.window([page]):
-                yield
+                yield page
 
     def _finish(self) -> StopReason | None:
         """After a complete search, find a quiescent state and count the states beyond the bounds."""

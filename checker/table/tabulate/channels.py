@@ -3,6 +3,7 @@
 from collections.abc import Callable, Iterable
 from typing import Any
 
+from splitbrain.semantics.early_messages import Pair
 from splitbrain.semantics.system import System
 from splitbrain.spec.protocol import Envelope
 from splitbrain.spec.values import order_key
@@ -15,7 +16,6 @@ class ChannelTables:
     """Transitions of channel contents. Writes wait for `flush`, because kernels may be running."""
 
     def __init__(self, system: System, interners: Interners, storage: Storage) -> None:
-        self._dead = system.dead_messages
         self._kind = system.environment.network
         self._duplicates = system.environment.budget.duplicates > 0
         self._has_losses = system.outages.remove_messages
@@ -69,20 +69,23 @@ class ChannelTables:
         after = self._contents[c](self._sorted(c, (*old, *new)))
         self._deferred.append(("pushes", after, (c, q, g)))
 
-    def fill_pruning(self, c: int, local_id: int, q: int) -> None:
-        """Tabulate a channel's content without the messages that are dead for its receiver."""
-        assert self._dead is not None
-        n = self._interners.n
-        combinations = self._storage.combinations
-        if combinations.get(a.MEMO_PRUNING, local_id * n * n + c, q) < 0:
-            local = self._interners.locals[c // n].items[local_id]
-            items = self._messages[c].items
-            live = [
-                m for m in self._contents[c].items[q] if not self._dead.is_dead(local, items[m])
-            ]
-            combinations.put(
-                a.MEMO_PRUNING, local_id * n * n + c, q, self._contents[c](tuple(live))
-            )
+    def is_pruned(self, c: int, local_id: int, q: int) -> bool:
+        """Whether this pass has tabulated which messages of a channel's content are dead."""
+        place = local_id * self._interners.n**2 + c
+        return self._storage.combinations.get(a.MEMO_PRUNING, place, q) >= 0
+
+    def pairs(self, c: int, local_id: int, q: int) -> list[Pair]:
+        """Each message of a channel's content, after the local state of its receiver."""
+        local = self._interners.locals[c // self._interners.n].items[local_id]
+        items = self._messages[c].items
+        return [(local, items[m]) for m in self._contents[c].items[q]]
+
+    def fill_pruning(self, c: int, local_id: int, q: int, removed: int) -> None:
+        """Tabulate a channel's content without the messages at the positions in this bit mask."""
+        content = enumerate(self._contents[c].items[q])
+        live = self._contents[c](tuple([m for at, m in content if not removed >> at & 1]))
+        place = local_id * self._interners.n**2 + c
+        self._storage.combinations.put(a.MEMO_PRUNING, place, q, live)
 
     def fill_union(self, c: int, q: int, other: int) -> None:
         """Tabulate the content of a set network's channel that has the messages of two contents."""

@@ -1,0 +1,101 @@
+"""What a checkpoint stores of the decisions that a check has taken before its current search."""
+
+from collections.abc import Mapping
+from typing import Any
+
+import attrs
+
+from splitbrain.checks.plan import Plan
+from splitbrain.checks.planner import PlannedSearch
+from splitbrain.checks.tally import Tally
+from splitbrain.search.request import SYMMETRY
+from splitbrain.search.stage import SEARCH, Stage
+from splitbrain.semantics.beginnings import process_ids
+
+#: The names in a `Stage` of a check's `Position`, and of that of its attempt on a set network.
+CHECK, ATTEMPT = "check", "attempt"
+
+
+@attrs.frozen(kw_only=True)
+class Position:
+    """Its fields are JSON. Their defaults describe a search that is the only one of its check."""
+
+    #: As in `SearchRequest`.
+    symmetry: bool = False
+    reduce: list[str] = attrs.Factory(list)
+    reduce_when_large: list[str] = attrs.Factory(list)
+    #: As in `Plan`, by name.
+    found_groups: list[list[str]] = attrs.Factory(list)
+    #: The properties that the current search leaves out, because an earlier one has decided them.
+    decided: list[str] = attrs.Factory(list)
+    #: The others are as in the loop of `check.py`, and in its `Tally`.
+    dropped: dict[str, str] = attrs.Factory(dict)
+    automatic: list[str] = attrs.Factory(list)
+    failed_shortcuts: list[str] = attrs.Factory(list)
+    turns: dict[str, float | None] | None = None
+    reduced_after: int | None = None
+    earlier_states: int = 0
+    pass_number: int = 1
+    covered_steps: dict[str, int] = attrs.Factory(dict)
+    covered_if_symmetric: dict[str, int] = attrs.Factory(dict)
+
+    @classmethod
+    def of(cls, plan: Plan, tally: Tally, **decisions: Any) -> "Position":
+        request = plan.request
+        return cls(
+            symmetry=request.symmetry,
+            reduce=sorted(request.reduce),
+            reduce_when_large=sorted(request.reduce_when_large),
+            found_groups=_names(plan.found_groups),
+            earlier_states=tally.earlier_states,
+            pass_number=tally.pass_number,
+            covered_steps=tally.covered_steps,
+            covered_if_symmetric=tally.covered_if_symmetric,
+            **decisions,
+        )
+
+    def restore(self, plan: Plan, tally: Tally) -> Plan:
+        """The plan at this position, without any reduction that the user's options exclude."""
+        tally.rewind(self.earlier_states, 0)
+        tally.pass_number = self.pass_number
+        tally.covered_steps |= self.covered_steps
+        tally.covered_if_symmetric |= self.covered_if_symmetric
+        request = plan.request
+        permitted = request.reduce | request.reduce_when_large
+        if request.symmetry:
+            permitted |= {SYMMETRY}
+        ids = {str(id): id for id in process_ids(plan.protocol)}
+        groups = tuple(tuple(ids[name] for name in group) for group in self.found_groups)
+        return attrs.evolve(plan, found_groups=groups).searched(
+            symmetry=request.symmetry or (self.symmetry and SYMMETRY in permitted),
+            reduce=permitted & {*self.reduce},
+            reduce_when_large=permitted & {*self.reduce_when_large},
+        )
+
+
+def stored_stage(meta: Mapping[str, Any]) -> Stage:
+    """The stage in the header of a checkpoint. Raises TypeError or LookupError if it is damaged."""
+    stored = meta.get("stage")
+    if not stored:
+        # Version 1 has a single search, whose only reduction can be symmetry.
+        symmetry = bool(meta["identity"]["symmetry"])
+        stored = {
+            CHECK: {"symmetry": symmetry},
+            SEARCH: {"reductions": [SYMMETRY] if symmetry else []},
+        }
+    positions = {name: Position(**stored[name]) for name in (CHECK, ATTEMPT) if name in stored}
+    return Stage({**stored, **positions})
+
+
+def describe_search(plan: Plan, search: PlannedSearch) -> dict[str, Any]:
+    """All that gives the stored states their meaning, besides the identity of the check."""
+    return {
+        "reductions": sorted(search.reductions),
+        "groups": _names(plan.groups) if SYMMETRY in search.reductions else [],
+        "scope": {name: str(value) for name, value in plan.scope().items()},
+        "properties": [prop.name for prop in search.properties],
+    }
+
+
+def _names(groups: Any) -> list[list[str]]:
+    return [[*map(str, group)] for group in groups]
