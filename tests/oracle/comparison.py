@@ -31,14 +31,18 @@ class Outcome(NamedTuple):
         return not (other and self == other)
 
 
-def searched(case, reduce=frozenset(), engine="auto"):
-    """None if the scope is too large. `check` replays every trace on the unreduced model."""
-    case.seen.clear()
+def plan_of(case, reduce, engine="auto"):
     model = Model("random", type(case.model))
     limits = Limits(states=case.most_states * (20 if reduce else 1))
     request = SearchRequest(engine=engine, until="explored", reduce=reduce, limits=limits)
     environment = change_environment(None, case.scope)
-    report = check(Plan(model, case.model, environment, case.properties, request))
+    return Plan(model, case.model, environment, case.properties, request)
+
+
+def searched(case, reduce=frozenset(), engine="auto"):
+    """None if the scope is too large. `check` replays every trace on the unreduced model."""
+    case.seen.clear()
+    report = check(plan_of(case, reduce, engine))
     assert not report.exploration.failure, report.exploration.failure.message
     if not report.exploration.complete:
         return None

@@ -12,10 +12,20 @@ from splitbrain import Protocol, assumes
 from splitbrain.checks.auto_reduction import SizeTest
 from splitbrain.checks.check import check
 from splitbrain.checks.plan import Plan, change_environment
+from splitbrain.checks.tally import Tally
 from splitbrain.loading.registry import Model
+from splitbrain.search.api import Limits
 from splitbrain.search.recovery import BeyondBounds
 from splitbrain.search.request import SearchRequest
-from tests.oracle.comparison import ALL, eagerly, finishing_disagreement, searched  # noqa: F401
+from splitbrain.search.sharding import Sharding
+from tests.oracle.comparison import (
+    ALL,
+    COMPILED,
+    eagerly,  # noqa: F401
+    finishing_disagreement,
+    plan_of,
+    searched,
+)
 from tests.oracle.quorum_models import QuorumModel, SafetyModel
 from tests.oracle.random_models import (
     with_abrupt_crashes,
@@ -24,6 +34,7 @@ from tests.oracle.random_models import (
     with_lossy_links,
 )
 from tests.oracle.side_conditions import CONDITIONS, FINISHING_CONDITIONS
+from tests.support.interruptions import interrupted_checks, verdicts
 from tests.tiers.markers import iterations
 
 
@@ -251,6 +262,48 @@ def test_a_search_that_finishes_sees_the_same_vectors(kind, reduction, models):
     for case, expected in islice(small(models, kind), models):
         assert not finishing_disagreement(case, expected, applied)
     assert reduction in applied
+
+
+@pytest.mark.usefixtures("eagerly")
+@pytest.mark.parametrize("models", iterations(release=2, soak=200))
+@pytest.mark.parametrize("spills", [False, True], ids=["in-memory", "spilled"])
+@pytest.mark.parametrize(
+    "kind",
+    [
+        pytest.param(on("set", crashes=1, restarts=1), id="set"),
+        pytest.param(on("fifo"), id="fifo"),
+        pytest.param(undeclared, id="found-symmetry"),
+    ],
+)
+def test_a_reduced_search_resumes_from_any_checkpoint(kind, spills, models, tmp_path):
+    for case, expected in islice(small(models, kind), models):
+        folder = tmp_path / str(case.seed)
+        sharding = Sharding(folder, threshold=5) if spills else None
+        plan = plan_of(case, COMPILED).searched(sharding=sharding)
+        whole, resumptions = interrupted_checks(plan, folder, most=6)
+        assert verdicts(whole) == verdicts(expected.report), case.seed
+        for stage, resumed in resumptions:
+            assert verdicts(resumed) == verdicts(whole), (case.seed, stage)
+            # Passes also learn from tracing a run, which a checkpoint does not repeat.
+            if not (stage["check"]["decided"] or whole.exploration.runs):
+                assert resumed.tally.states == whole.tally.states, (case.seed, stage)
+
+
+@pytest.mark.usefixtures("eagerly")
+@pytest.mark.parametrize("models", iterations(release=20, soak=1000))
+@pytest.mark.parametrize("network", ["bag", "fifo"])
+def test_no_pass_covers_the_length_of_a_counterexample(network, models, monkeypatch):
+    claims = []
+    monkeypatch.setattr(Tally, "cover", lambda _, names, steps, **__: claims.append((names, steps)))
+    for case, expected in islice(small(models, on(network)), models):
+        runs = [r for r in expected.report.results if r.run and r.verdict == "violated"]
+        shortest = {result.property.name: len(result.run) - 1 for result in runs}
+        for states in (10, 40, 160):
+            claims.clear()
+            plan = plan_of(case, {"dead-messages"})
+            check(plan.searched(limits=Limits(states=states)))
+            for names, steps in claims:
+                assert all(steps < shortest[name] for name in names & shortest.keys()), case.seed
 
 
 @pytest.mark.usefixtures("eagerly")

@@ -250,9 +250,10 @@ def _run(arguments: CheckArguments, selected: Selection, search: Search) -> Chec
     plan = plan.searched(seeks_evidence=hunting.ci)
     sweep = None
     host_names = {}
+    max_bytes = None if plan.request.sharding else plan.request.limits.memory
     with (
         redirect_stdout(sys.stderr),
-        Ticker(hint=long_check.hint, diagnose=long_check.diagnose) as ticker,
+        Ticker(hint=long_check.hint, diagnose=long_check.diagnose, max_bytes=max_bytes) as ticker,
     ):
         if selected.cases:
             sweep = sweep_cases(selected, plan, ticker.tick, arguments.begun)

@@ -3,13 +3,14 @@
 import os
 import sys
 from collections import deque
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from time import monotonic
 from types import TracebackType
 from typing import TYPE_CHECKING, NamedTuple
 
 import click
 
+from splitbrain.cli.reports.outlook import Outlook, memory_range, outlook, time_range
 from splitbrain.host.memory import resident
 from splitbrain.search.api import COMPILING, HUNTING, VERIFYING, Counts, Progress
 
@@ -50,8 +51,15 @@ class Ticker:
         memory: Callable[[], int] = resident,
         hint: Callable[[], str] | None = None,
         diagnose: Progress | None = None,
+        max_bytes: int | None = None,
     ) -> None:
-        """hint: gives advice to print once, if the search lasts. diagnose: then gets the counts."""
+        """
+        Args:
+            hint: Gives advice to print once, if the search lasts.
+            diagnose: Then gets the counts.
+            max_bytes: The memory at which the search would end.
+        """
+        self._max_bytes = max_bytes
         self._diagnose = diagnose
         self._hint = hint
         self._console = console or _terminal()
@@ -64,6 +72,9 @@ class Ticker:
         self._counts = Counts()
         self._phase = SEARCH_PHASES[0]
         self._depth = 0
+        self._pass_number = 1
+        self._bytes_before_pass = memory()
+        self._has_warned = False
         self._moments: deque[CountsSample] = deque()
 
     def __enter__(self) -> "Ticker":
@@ -108,6 +119,8 @@ class Ticker:
         if counts.depth != self._depth:
             self._depth = counts.depth
             self._deepened = now
+        if counts.pass_number != self._pass_number:
+            self._begin_pass(counts, now)
         self._remember(counts, now)
         self._counts = counts
         is_long = now - self._search_begun >= HINT and counts.phase in SEARCH_PHASES
@@ -116,11 +129,44 @@ class Ticker:
             self._hint = None
             if advice:
                 print(advice, file=sys.stderr, flush=True)
+        if is_long and not self._has_warned:
+            self._warn_of_memory(now)
         if self._diagnose and is_long:
             self._diagnose(counts)
         if not self._live and (now - self._last >= PLAIN or (lasts and now - self._begun >= PLAIN)):
             self._last = now
             click.echo(_joined(self._parts("{:,}".format)), err=True)
+
+    def _begin_pass(self, counts: Counts, now: float) -> None:
+        self._pass_number = counts.pass_number
+        self._bytes_before_pass = self._memory()
+        self._has_warned = False
+        self._moments.clear()
+        if counts.pass_reason and now - self._search_begun >= HINT:
+            text = f"pass {counts.pass_number} begins: {counts.pass_reason}"
+            print(text, file=sys.stderr, flush=True)
+
+    def _warn_of_memory(self, now: float) -> None:
+        ahead = self._outlook(now)
+        if ahead and self._max_bytes and ahead.likely_bytes > self._max_bytes:
+            self._has_warned = True
+            print(
+                f"the memory will probably not suffice: this pass needs"
+                f" {memory_range(ahead.bytes_in_all)}, and may use {self._max_bytes / 2**30:.1f} GB."
+                " Raise --max-memory, add --spill DIR, or check a smaller scope",
+                file=sys.stderr,
+                flush=True,
+            )
+
+    def _outlook(self, now: float) -> Outlook | None:
+        if self._phase not in SEARCH_PHASES:
+            return None
+        return outlook(self._counts, self._rate(now), self._bytes_before_pass, self._memory())
+
+    def _rate(self, now: float) -> float:
+        """The new states per second, lately."""
+        then = self._moments[0]
+        return (self._counts.distinct - then.distinct) / (now - then.time) if now > then.time else 0
 
     def line(self) -> str:
         """The progress text, shortened to the terminal's width."""
@@ -164,27 +210,37 @@ class Ticker:
             )
             return [(1, phase), (0, calls), (2, f"{number(self._memory() >> 20)} MB")]
         states = counts.earlier + counts.distinct
-        if not states or not self._moments:
+        if not counts.distinct or not self._moments:
             return [(0, phase)]
         then = self._moments[0]
         new = counts.distinct - then.distinct
         generated = counts.transitions - then.transitions
-        lately = round(new / (now - then.time)) if now > then.time else 0
         overall = round(states / max(now - self._begun, 1e-9))
-        left = f"{number(counts.frontier)} waiting"
-        return [
+        left = f"{number(counts.frontier)} waiting" if counts.frontier else ""
+        parts = [
             (1, phase),
+            *([(2, f"pass {counts.pass_number}")] if counts.pass_number > 1 else []),
             *([(0, "violated (Ctrl-C shows it)")] if counts.violated else []),
             (3, f"depth {counts.depth}{_lasting(now - self._deepened)}"),
             (0, f"{number(states)} states"),
             *([(6, f"{number(counts.distinct)} in this pass")] if counts.earlier else []),
             (7, f"{number(counts.transitions)} generated"),
             (5, f"walk {number(counts.walks)}" if counts.walks else left),
-            (2, f"{number(lately)}/s"),
+            (2, f"{number(round(self._rate(now)))}/s"),
             (8, f"{number(overall)}/s overall"),
             (6, f"{number(self._memory() >> 20)} MB"),
             (4, f"{new / generated:.0%} new" if generated else "0% new"),
+            *self._outlook_parts(now),
         ]
+        return [part for part in parts if part[1]]
+
+    def _outlook_parts(self, now: float) -> Iterator[tuple[int, str]]:
+        if ahead := self._outlook(now):
+            low, high = (short(int(float(f"{states:.2g}"))) for states in ahead.states_left)
+            yield 1, f"{low} to {high} more"
+            if ahead.seconds_left:
+                yield 1, time_range(ahead.seconds_left)
+            yield 1, memory_range(ahead.bytes_in_all)
 
 
 def _lasting(seconds: float) -> str:

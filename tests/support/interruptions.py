@@ -1,0 +1,52 @@
+"""Resumes a check from every checkpoint that it has written, as after `kill -9` at that moment."""
+
+import shutil
+from contextlib import contextmanager
+from unittest import mock
+
+from attrs import evolve
+
+from splitbrain.checks.check import check
+from splitbrain.checks.position import stored_stage
+from splitbrain.search.checkpoint import CheckpointPolicy
+from splitbrain.search.model_code import ModelCode
+from splitbrain.table.search.checkpoint_files import Chain, read_last
+
+
+@contextmanager
+def copying(directory):
+    """Yields the list of the copies of a checkpoint's directory, one after each write."""
+    copies = []
+
+    def append(chain, *arguments, append=Chain.append):
+        append(chain, *arguments)
+        copy = directory.with_name(f"{directory.name}-{len(copies)}")
+        copies.append(shutil.copytree(directory, copy))
+
+    with mock.patch.object(Chain, "append", append), mock.patch("os.fsync"):
+        yield copies
+
+
+def stage_of(directory):
+    return read_last(directory).meta["stage"]
+
+
+def interrupted_checks(plan, folder, most=None):
+    """The report of a stored check, and the stage and the report of each resumption."""
+    directory = folder / "saved"
+    directory.mkdir(parents=True)
+    policy = CheckpointPolicy(directory, {}, ModelCode(type(plan.protocol)), every=0)
+    with copying(directory) as copies:
+        whole = check(plan.searched(checkpoints=policy))
+    resumptions = []
+    for copy in copies[:: len(copies) // most + 1 if most else 1]:
+        stage = stored_stage(read_last(copy).meta)
+        resuming = evolve(policy, directory=copy, every=1e9, resume=True, stage=stage)
+        stored = stage_of(copy)
+        with mock.patch("os.fsync"):
+            resumptions.append((stored, check(plan.searched(checkpoints=resuming))))
+    return whole, resumptions
+
+
+def verdicts(report):
+    return {result.property.name: result.verdict for result in report.results}
