@@ -141,7 +141,6 @@ class Ticker:
         self._pass_number = counts.pass_number
         self._bytes_before_pass = self._memory()
         self._has_warned = False
-        self._moments.clear()
         if counts.pass_reason and now - self._search_begun >= HINT:
             text = f"pass {counts.pass_number} begins: {counts.pass_reason}"
             print(text, file=sys.stderr, flush=True)
@@ -180,8 +179,8 @@ class Ticker:
     def _remember(self, counts: Counts, now: float) -> None:
         """Update the samples for the recent rate."""
         moments = self._moments
-        # The search has restarted on the table engine.
-        if moments and counts.transitions < moments[-1].transitions:
+        # The search has restarted, or has just loaded the states of a checkpoint.
+        if moments and (counts.transitions < moments[-1].transitions or not moments[-1].distinct):
             moments.clear()
         if not moments or now - moments[-1].time >= RATE_SAMPLE_SECONDS:
             moments.append(CountsSample(now, counts.distinct, counts.transitions))
