@@ -66,9 +66,9 @@ def _lost_reductions(plan: Plan, options: Collection[str]) -> dict[str, str]:
 
 
 def discard_interim_checkpoint(plan: Plan) -> None:
-    """At the end of a check, remove a checkpoint that only had to bridge the gap between two passes."""
+    """At the end of a check, remove a checkpoint that was neither due nor left by a limit."""
     policy = plan.request.checkpoints
-    if policy and policy.stage.has_written and not (policy.stage.was_due or policy.resume):
+    if policy and policy.stage.has_written and policy.stage.is_interim and not policy.resume:
         from splitbrain.table.search.checkpoint_files import Chain
 
         with suppress(OSError, UsageError), closing(Chain(policy.directory)) as chain:

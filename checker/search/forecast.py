@@ -6,6 +6,7 @@ the last levels, so it reacts sooner, but it varies too much from level to level
 """
 
 from collections.abc import Sequence
+from itertools import pairwise
 from math import inf
 from typing import NamedTuple
 
@@ -17,6 +18,8 @@ SPACING = 1 / 12
 ABRUPT, LONG_TAILED = 1.0, 0.5
 #: The factors on the states that remain under each curve. benchmarks.md says how often they suffice.
 LOW_MARGIN, HIGH_MARGIN = 0.5, 2.0
+#: If the upper end would be more than this many times the states so far, no end is in sight.
+MAX_GROWTH = 50
 
 
 class Forecast(NamedTuple):
@@ -34,8 +37,12 @@ def forecast(totals: Sequence[int]) -> Forecast | None:
     """
     if len(totals) < MIN_LEVELS:
         return None
+    sizes = [after - before for before, after in pairwise(totals[-MIN_LEVELS:])]
+    # The values of an unbounded field give levels of a constant size.
+    if min(sizes) == max(sizes):
+        return None
     high = HIGH_MARGIN * _remaining(totals, LONG_TAILED)
-    if high == inf:
+    if high > MAX_GROWTH * totals[-1]:
         return None
     return Forecast(totals[-1] + LOW_MARGIN * _remaining(totals, ABRUPT), totals[-1] + high)
 

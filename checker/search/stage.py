@@ -24,8 +24,8 @@ class Stage:
         #: The `time.monotonic` value of the last write, or of the start.
         self.saved_at = monotonic()
         self.has_written = False
-        #: Whether a checkpoint was due, so that its files remain after the verdict.
-        self.was_due = False
+        #: Whether each write was at the end of a pass, in case a limit ends what follows it.
+        self.is_interim = True
         self._describers: dict[str, Callable[[], Any]] = {}
 
     @property

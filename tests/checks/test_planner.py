@@ -15,7 +15,7 @@ SERVER = ROOT / "examples/implementations/server.py"
 @pytest.mark.parametrize(
     ("options", "reduction", "reason"),
     [
-        (("--checkpoint", "saved"), "dead-messages", "cannot be repeated in passes"),
+        (("--checkpoint", "saved"), "deferred-replies", "its own breadth-first search"),
         (("--depth", 4), "dead-messages", "--depth counts"),
         (("--engine", "table"), "deferred-replies", "its own breadth-first search"),
         (("--search", "dfs"), "deferred-replies", "its own breadth-first search"),

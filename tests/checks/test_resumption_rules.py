@@ -11,11 +11,12 @@ from splitbrain import Outcome, Send
 from splitbrain.checks.auto_reduction import SizeTest
 from splitbrain.checks.check import check
 from splitbrain.checks.plan import Plan
-from splitbrain.errors import UsageError
+from splitbrain.errors import AssumptionError, UsageError
 from splitbrain.loading.registry import Model
 from splitbrain.search.api import Limits
 from splitbrain.search.request import REDUCTIONS, SearchRequest
 from splitbrain.search.sharding import Sharding
+from splitbrain.semantics.dead_messages import DeadMessages
 from tests.oracle.comparison import eagerly  # noqa: F401
 from tests.oracle.witnesses import N1, N2, Bit, Node, Pair, is_first
 from tests.support.interruptions import interrupted_checks, stage_of, verdicts
@@ -64,6 +65,15 @@ def test_a_removal_before_the_checkpoint_is_refuted_after_it(tmp_path):
     for _, resumed in resumptions:
         assert verdicts(resumed) == {"never_gets_1": "violated"}
         assert resumed.tally.states == whole.tally.states
+
+
+def test_a_stored_removal_of_a_message_that_has_an_effect_refutes_the_pass():
+    system = plan_of(WakesLate(), never_gets_1).system()
+    model = system.model_cache
+    dead = DeadMessages(model, system.environment, system.observed)
+    bit = model.value(sb.Envelope(N1, N2, Bit(1)))
+    dead.recall(model.value(Node(N2, x=3)), bit, was_removed=True)
+    assert dead.is_refuted()
 
 
 def test_a_removal_beyond_the_bits_of_one_word_is_stored(tmp_path):
@@ -144,7 +154,7 @@ def test_a_damaged_checkpoint_is_not_blamed_on_the_reductions(tmp_path, monkeypa
     sb.check(WakesLate(), checkpoint=tmp_path, max_states=4)
     assert stage_of(tmp_path)["check"]["automatic"]
     monkeypatch.setattr("splitbrain.table.search.checkpoint.Checkpoint._replay", lambda *_: [][0])
-    with pytest.raises(sb.SplitbrainError, match="this checkpoint is damaged"):
+    with pytest.raises(AssumptionError, match="this checkpoint is damaged"):
         stored(tmp_path)
 
 

@@ -8,9 +8,10 @@ from rich.console import Console
 
 from splitbrain.checks.check import check
 from splitbrain.checks.plan import Plan
-from splitbrain.cli.reports.progress import PLAIN, Ticker, short
+from splitbrain.cli.reports.progress import HINT, PLAIN, Ticker, short
 from splitbrain.loading.registry import find
 from splitbrain.search.api import Counts, Limits
+from splitbrain.search.forecast import forecast
 from splitbrain.search.request import SearchRequest
 from splitbrain.semantics.environment import Environment
 
@@ -20,6 +21,7 @@ FAR = Counts(distinct=4_144_275, transitions=25_028_915, depth=18, frontier=123_
 @pytest.fixture(autouse=True)
 def usual_interval(monkeypatch, patience):
     monkeypatch.setattr("splitbrain.cli.reports.progress.PLAIN", PLAIN)
+    monkeypatch.setattr("splitbrain.cli.reports.progress.HINT", HINT)
 
 
 class Clock:
@@ -35,11 +37,12 @@ class Clock:
 class Told:
     """A ticker with a console of ours, on a terminal so wide or, without a width, on none."""
 
-    def __init__(self, width: int | None = None) -> None:
+    def __init__(self, width: int | None = None, **options: Any) -> None:
         self.clock = Clock()
         self.shown = StringIO()
         console = Console(file=self.shown, force_terminal=width is not None, width=width or 80)
-        self.ticker = Ticker(console, self.clock, lambda: 345 << 20)
+        self.megabytes = 345
+        self.ticker = Ticker(console, self.clock, lambda: self.megabytes << 20, **options)
 
     def tick(self, after: float, counts: Counts) -> None:
         self.clock.now += after
@@ -135,6 +138,55 @@ def test_where_nothing_was_generated_nothing_is_new(capsys: pytest.CaptureFixtur
     told = Told()
     told.tick(PLAIN, counts(1, 0))
     assert capsys.readouterr().err.endswith(" 0% new\n")
+
+
+#: The states after each level of a search that has 1,000,000 in the end.
+S_CURVE = [round(1e6 / (1 + 2 ** (14 - level))) for level in range(30)]
+
+
+def at_level(level, **more):
+    return counts(S_CURVE[level], 4 * S_CURVE[level], totals=S_CURVE[: level + 1], **more)
+
+
+@pytest.mark.parametrize("level", [12, 14, 17])
+def test_the_forecast_has_the_true_size(level):
+    low, high = forecast(S_CURVE[: level + 1])
+    assert S_CURVE[level] < low < 1e6 < high < 10 * low
+
+
+@pytest.mark.parametrize("totals", [[], [1, 5, 9], [3**n for n in range(20)], [*range(1, 50)]])
+def test_a_search_whose_growth_does_not_fall_has_no_forecast(totals):
+    assert forecast(totals) is None
+
+
+def test_the_line_has_the_states_time_and_memory_that_remain():
+    told = Told(80)
+    told.tick(1, at_level(13))
+    told.megabytes = 1024
+    told.tick(10, at_level(14))
+    assert (
+        told.line()
+        == "searching, 500k states, 16.7k/s, 250k to 1.6M more, 15 to 98 s, 1.2 to 3.2 GB"
+    )
+
+
+def test_a_lack_of_memory_is_foreseen_once(capsys):
+    for limit, warnings in ((8 << 30, 0), (3 << 29, 1)):
+        told = Told(max_bytes=limit)
+        told.megabytes = 1024
+        told.tick(6, at_level(13))
+        told.tick(1, at_level(14))
+        assert capsys.readouterr().err.count("the memory will probably not suffice") == warnings
+
+
+def test_a_new_pass_is_named_with_its_reason_once_the_check_is_long(capsys):
+    told = Told(120)
+    told.tick(1, counts(10, 10, pass_number=2, pass_reason="too early to say"))
+    told.tick(9, counts(5, 5, pass_number=3, pass_reason="it is time"))
+    told.tick(1, Counts(50, 50, pass_number=3, pass_reason="it is time"))
+    assert capsys.readouterr().err == "pass 3 begins: it is time\n"
+    assert told.line().startswith("searching, pass 3, ")
+    assert "waiting" not in told.line()
 
 
 #: The line at each width: parts are dropped in turn as the terminal gets narrower.

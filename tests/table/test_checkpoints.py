@@ -195,7 +195,9 @@ def test_another_search_is_refused(capsys: pytest.CaptureFixture[str], tmp_path:
     assert "its properties is" in error(
         capsys, "--resume", tmp_path, "--property", "election_safety"
     )
-    assert "its symmetry is False" in error(capsys, *resumed, "--symmetry")
+    assert "its list of reductions is [], here it is ['symmetry']" in error(
+        capsys, *resumed, "--symmetry"
+    )
     assert "its depth is None, here it is 3" in error(capsys, *resumed, "--depth", 3)
 
 
@@ -216,7 +218,7 @@ def test_another_version_is_refused(capsys: pytest.CaptureFixture[str], tmp_path
     checked(capsys, "--max-states", 500, "--checkpoint", tmp_path)
     file = tmp_path / "checkpoint.0"
     content = file.read_bytes()
-    rewritten(tmp_path, lambda meta, _: meta.update(format="splitbrain checkpoint 2"))
+    rewritten(tmp_path, lambda meta, _: meta.update(format="splitbrain checkpoint 3"))
     for option in ("--resume", "--checkpoint"):
         assert "upgrade splitbrain" in error(capsys, option, tmp_path)
     file.write_bytes(content)

@@ -30,6 +30,10 @@ if TYPE_CHECKING:
 PLACE = ("head", "level", "level_end")
 #: The size to which chunks shrink as a search approaches its limit on states.
 LAST_CHUNK = 512
+#: The confirmation of a complete search with fewer states is short.
+STATES_WORTH_SAVING = 1 << 15
+#: The kinds of `StopReason` after which a check may go on with another pass.
+_ENDS_OF_PASSES = ("large", "refuted", "violated")
 
 
 class TableBreadthFirst:
@@ -100,8 +104,11 @@ class TableBreadthFirst:
                 self._save()
             raise
         # Even after a complete search, a limit may end the confirmation or the next pass.
-        if not self.workspace.evaluation.decided:
-            self._save()
+        has_more = (
+            stopped or self.workspace.system.dead_messages or self.head >= STATES_WORTH_SAVING
+        )
+        if has_more and not self.workspace.evaluation.decided:
+            self._save(is_interim=stopped is None or stopped.kind in _ENDS_OF_PASSES)
         return stopped
 
     def _repeat_evaluations(self, expanded: int) -> None:
@@ -130,11 +137,11 @@ class TableBreadthFirst:
                 expansion.retry(first)
             first += cut.count
 
-    def _save(self) -> None:
+    def _save(self, *, is_interim: bool = False) -> None:
         if self._checkpoint is None:
             return
         try:
-            self._checkpoint.save()
+            self._checkpoint.save(is_interim=is_interim)
         except (OSError, MemoryError) as error:
             # Report the results anyway. The previous checkpoint is still valid.
             why = getattr(error, "strerror", None) or "out of memory"

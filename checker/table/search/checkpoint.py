@@ -102,10 +102,7 @@ class Checkpoint:
         return True
 
     def is_due(self) -> bool:
-        stage = self._policy.stage
-        is_due = monotonic() - stage.saved_at > self._policy.every
-        stage.was_due |= is_due
-        return is_due
+        return monotonic() - self._policy.stage.saved_at > self._policy.every
 
     def blame(self, error: SplitbrainError) -> SplitbrainError:
         """Attribute an internal error after resuming to the checkpoint, whose states may be invalid."""
@@ -138,8 +135,8 @@ class Checkpoint:
     def _size(self) -> int:
         return self._workspace.store.size
 
-    def save(self) -> None:
-        """Write everything new up to the last `note`. Raises OSError."""
+    def save(self, *, is_interim: bool = False) -> None:
+        """Write everything new up to the last `note`. Raises OSError. See `Stage.is_interim`."""
         stage = self._policy.stage
         stage.saved_at = monotonic()
         workspace = self._workspace
@@ -175,6 +172,7 @@ class Checkpoint:
         log = Block.from_values("int64", workspace.tables.log[misses : moment.misses])
         self._append(meta, log, states, moment.size)
         stage.has_written = True
+        stage.is_interim &= is_interim
         self._written = moment.size, moment.misses, moment.events
 
     def _append(self, meta: Mapping[str, Any], log: Block, begin: int, end: int) -> None:

@@ -46,7 +46,6 @@ class PagedCheckpoint(Checkpoint):
 
     def is_due(self) -> bool:
         """Whether the interval has passed, or the first pages are not listed yet."""
-        self._policy.stage.was_due |= self._search.is_detached
         return super().is_due() or (self._search.is_detached and not self._listed)
 
     def fits(self, memory: int) -> bool:
