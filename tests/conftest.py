@@ -53,7 +53,6 @@ TIME_LIMITS = (
     "cli.commands.deployment.SECONDS",
     "cli.reports.progress.HINT",
     "cli.reports.progress.PLAIN",
-    "cli.reports.short_look.MAX_SECONDS",
     "cli.reports.status.PLAIN",
     "cli.commands.sweep.SECONDS",
     "configuration.platforms.render.MAX_SECONDS",
@@ -123,14 +122,13 @@ def brief_checks(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch
     """Save seconds in each check of a test's own model, unless the test asks for `full_work`."""
     if "full_work" not in request.fixturenames:
         monkeypatch.setattr("splitbrain.deep.schedule.DEEP_WORK", BRIEF_DEEP_WORK)
-        monkeypatch.setattr("splitbrain.cli.reports.short_look.short_look", lambda *arguments: None)
         monkeypatch.setattr("splitbrain.implementation.key_test.LEAST_STEPS", 200)
         monkeypatch.setattr("splitbrain.spec.recovery.SLOW_ELECTION_ROUNDS", 600)
 
 
 @pytest.fixture
 def full_work() -> None:
-    """Let a deep check, the short look, a slow election and the test of a key work as for a user."""
+    """Let a deep check, a slow election and the test of a key work as for a user."""
 
 
 @pytest.fixture(autouse=True)

@@ -14,7 +14,7 @@ from splitbrain.spec.knobs import Knob
 from splitbrain.spec.properties import bounds_of
 from splitbrain.spec.stored_values import stored_value
 from splitbrain.traces.plain import short
-from splitbrain.traces.scope import amount, listed, may_model_a_crash, scope_text
+from splitbrain.traces.scope import amount, budget_words, listed, may_model_a_crash, scope_text
 
 #: The comment of a parameter that is a maximum for the whole cluster. Other numbers may be exact.
 _MAXIMUM = r"(?i)(the )?(highest|maximum)\b(?!.*\b(per|each|a process)\b)"
@@ -68,6 +68,20 @@ def own_crashes(plan: Plan) -> list[str]:
     """The handlers that may stand for a crash, although the fault model has none."""
     events = [h for h in plan.subject.handlers() if h.kind in ("timeout", "poll", "request")]
     return [handler.name for handler in events if may_model_a_crash(handler.name)]
+
+
+def has_fault_budget(plan: Plan) -> bool:
+    """Whether a plan has a budget for some fault."""
+    return any(budget_words(plan.scope() | {"requests": 0}))
+
+
+def is_fault_free(plan: Plan) -> bool:
+    """Whether the runs of a plan are known to have no fault. Reordering and delay are not faults."""
+    # Such a subject has faults of its own, which the fault model does not show.
+    if plan.subject.scope_text():
+        return False
+    loses_messages = plan.environment.network == "set"
+    return not (has_fault_budget(plan) or loses_messages or own_crashes(plan))
 
 
 def _bound(plan: Plan, knob: Knob, keeps_spread: bool) -> str:

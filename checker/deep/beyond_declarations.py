@@ -127,7 +127,7 @@ def _with(space: Space, scope: TrialScope, rule: str) -> TrialScope:
 def _first_failure(ledger: Ledger, declaration: _Declaration) -> DeepFinding | None:
     runner = ledger.runner
     waiting = [trial._replace(seeks_suspect=True) for trial in declaration.trials]
-    while waiting and not ledger.trials.is_over():
+    while waiting and not ledger.runner.must_stop():
         trial = waiting.pop(0)
         result = runner.run(trial, waiting)
         if result is None:

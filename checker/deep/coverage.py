@@ -7,12 +7,13 @@ from splitbrain.checks.assumptions import beyond_limits, declared_conditions
 from splitbrain.checks.grades import Grade
 from splitbrain.checks.link_caveats import loss_caveats
 from splitbrain.checks.plan import Plan
+from splitbrain.checks.scope_words import has_fault_budget
 from splitbrain.deep.excuses import can_be_excused
 from splitbrain.deep.faults import FAULTS
 from splitbrain.deep.rows import BASE, COMBINATIONS, DeepRow
 from splitbrain.deep.space import Space, TrialScope
 from splitbrain.deep.variations import OWN_FAULTS, is_lowered
-from splitbrain.deep.wording import TEXT_WORDS, RowWords, changes_in, cluster_text, has_faults
+from splitbrain.deep.wording import TEXT_WORDS, RowWords, changes_in, cluster_text
 from splitbrain.spec.knobs import value_text
 from splitbrain.spec.majority import Quorum, claimed_crashes
 from splitbrain.spec.properties import Property
@@ -38,14 +39,14 @@ def coverage(
     for text in _complete_scopes(space, held):
         yield Assumption("scope", f"every run {text}")
     searched = [row for row in rows if not row.is_unsearched]
-    if titles := [row_title(row) for row in searched if row.grade is Grade.SAMPLED]:
+    if titles := [_row_title(row) for row in searched if row.grade is Grade.SAMPLED]:
         yield Assumption("sampled", ", ".join(titles))
     explanations = {Grade.UNDETERMINED: words.undetermined, **_OPEN}
     for grade, explanation in explanations.items():
-        if titles := [row_title(row) for row in searched if row.grade is grade]:
+        if titles := [_row_title(row) for row in searched if row.grade is grade]:
             kind: Kind = "excused" if grade in (Grade.LIMIT, Grade.ERROR) else "not checked"
             yield Assumption(kind, f"{', '.join(titles)} ({explanation})")
-    if titles := [row_title(row) for row in rows if row.is_unsearched]:
+    if titles := [_row_title(row) for row in rows if row.is_unsearched]:
         yield Assumption("not checked", f"{', '.join(titles)} (not searched)")
     if options := [name for name, value in space.rules.items() if value == 0]:
         yield Assumption("not checked", f"{listed(options).replace('_', ' ')}, as requested")
@@ -93,7 +94,7 @@ def pass_text(space: Space, rows: Sequence[DeepRow]) -> str:
     # A set network loses messages in every scope, which says nothing about a failing node.
     has_implied = any(row.held == TrialScope() for row in faults)
     added = [row for row in faults if row.held != TrialScope()]
-    has_base_faults = has_faults(space.plan(TrialScope())) and not _lacks_detector(space)
+    has_base_faults = has_fault_budget(space.plan(TrialScope())) and not _lacks_detector(space)
     text = "No violation was found within the model's claim."
     if has_base_faults or any(row.is_exhausted for row in added):
         has_samples = any(row.grade is Grade.SAMPLED for row in rows)
@@ -106,7 +107,7 @@ def pass_text(space: Space, rows: Sequence[DeepRow]) -> str:
 def _lacks_detector(space: Space) -> bool:
     """Whether the base scope has faults that only the other scopes report to the model."""
     is_implied = "detector" in space.implied_rules and "detector" not in space.rules
-    return is_implied and has_faults(space.plan(TrialScope()))
+    return is_implied and has_fault_budget(space.plan(TrialScope()))
 
 
 def _complete_scopes(space: Space, held: Sequence[DeepRow]) -> Iterator[str]:
@@ -116,9 +117,9 @@ def _complete_scopes(space: Space, held: Sequence[DeepRow]) -> Iterator[str]:
     titles[cluster_text(space.protocol)].append(_base_faults(space) + suffix)
     for row in held:
         assert row.held is not None
-        title = row_title(row)
+        title = _row_title(row)
         if row.name.startswith("nodes="):
-            title = _base_faults(space) if has_faults(space.plan(row.held)) else "no faults"
+            title = _base_faults(space) if has_fault_budget(space.plan(row.held)) else "no faults"
         if row.undecided or row.exempt:
             title += " for some properties"
         titles[_size_text(space, row.held)].append(title)
@@ -144,7 +145,7 @@ def _size_text(space: Space, scope: TrialScope) -> str:
     return f"{cluster} at {listed(lower)}" if lower else cluster
 
 
-def row_title(row: DeepRow) -> str:
+def _row_title(row: DeepRow) -> str:
     """The name of a row within a list."""
     titles = {COMBINATIONS: "combined faults and sizes", OWN_FAULTS.name: "losses in outages"}
     return titles.get(row.name, row.title)

@@ -60,7 +60,7 @@ class Episodes:
             scale: The factor by which a time limit has raised the work of the check.
         """
         ledger = self._ledger
-        if ledger.trials.is_over() or ledger.findings.has_failure() or ledger.work.remaining <= 0:
+        if ledger.runner.must_stop() or ledger.findings.has_failure() or ledger.work.remaining <= 0:
             return
         ledger.progress.activity = "episodes"
         weights: dict[WalkScope, float] = defaultdict(float)

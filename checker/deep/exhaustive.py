@@ -72,9 +72,7 @@ class ExhaustiveSearches:
         for target, trial, upcoming in self._pending("rows at full size", targets, work):
             # The violation of one property must not hide the violation of another property in a later
             # row.
-            is_exempt = (
-                ledger.findings.open_names and ledger.work.allows_exemptions and not ledger.is_short
-            )
+            is_exempt = ledger.findings.open_names and ledger.work.allows_exemptions
             if not is_exempt and ledger.work.remaining < work:
                 return
             spent_before = ledger.work.spent
@@ -92,7 +90,7 @@ class ExhaustiveSearches:
         while descents:
             targets = [Target(each[0], is_claimed) for each in descents]
             self._search_all(stage, targets, work)
-            if is_claimed and not self._ledger.is_short and not self._ledger.findings.has_failure():
+            if is_claimed and not self._ledger.findings.has_failure():
                 last_chances = [Target(each[0]) for each in descents if _is_last_chance(each)]
                 self._search_all(stage, last_chances, LAST_CHANCE_FACTOR * work)
             descents = [
@@ -159,12 +157,10 @@ class ExhaustiveSearches:
         points = self._points
         rows = [points.at_full_size(each) for each in sorted(points.variations, key=self._cost)]
         targets = [Target(points.other_form(point)) for point in rows]
-        if not self._ledger.is_short:
-            targets += [Target(point, is_claimed=False) for point in rows]
+        targets += [Target(point, is_claimed=False) for point in rows]
         self._search_all("pairs", targets, work)
         pairs = [(pair, True) for pair in points.claimed_pairs()]
-        if not self._ledger.is_short:
-            pairs += [(pair, False) for pair in points.unclaimed_pairs()]
+        pairs += [(pair, False) for pair in points.unclaimed_pairs()]
         inert = self.inert_faults()
         costs = {
             Target(points.at_full_size(*pair), is_claimed): sum(map(self._cost, pair))
@@ -209,7 +205,7 @@ class ExhaustiveSearches:
         ledger = self._ledger
         targets = [each for each in targets if self._searches.trial(each, work)]
         for index, target in enumerate(targets):
-            if ledger.trials.is_over():
+            if ledger.runner.must_stop():
                 return
             # A new finding may have changed the properties of this target.
             if trial := self._searches.trial(target, work):

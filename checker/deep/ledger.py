@@ -42,8 +42,6 @@ class Effort(NamedTuple):
     workers: int
     #: The `time.monotonic` value at which the check ends, or None if only its work ends it.
     deadline: float | None = None
-    #: Whether this is the short look, which tries only claimed faults and ends at the first violation.
-    is_short: bool = False
 
 
 class Ledger:
@@ -96,7 +94,6 @@ class Ledger:
     ) -> None:
         """The workers and the signal handler end when the stack is closed."""
         self._space = space
-        self.is_short = effort.is_short
         self.progress = Progress(listener)
         self.claims = ScopeClaims(space)
         self.work = WorkBudget(len(handlers(space.model.protocol)) + len(self.claims.names))
@@ -110,13 +107,7 @@ class Ledger:
             space, self.claims, self.rows, self.runner, shrinker, self.work, self.progress
         )
         self.trials = TrialLog(
-            self.claims,
-            self.findings,
-            self.runner,
-            shrinker,
-            self.work,
-            self.progress,
-            is_short=effort.is_short,
+            self.claims, self.findings, self.runner, shrinker, self.work, self.progress
         )
         self._voter_guess = VoterGuess(space, self.claims, self.trials, self.findings)
 

@@ -92,7 +92,7 @@ class MostCrashes:
         ledger = self._ledger
         series = [*self._at_own_size(scale * work), *self._in_larger_clusters(scale * EXTRA_WORK)]
         for at, (claimed, weaker, amount_of_work) in enumerate(series):
-            if ledger.findings.has_failure() or ledger.trials.is_over():
+            if ledger.findings.has_failure() or ledger.runner.must_stop():
                 return
             later = (self._trial(s.claimed, s.work) for s in series[at + 1 :] if s.claimed)
             row = ledger.rows.combinations

@@ -63,11 +63,6 @@ FIRST_WALKS_WORK = 60_000
 EARLY_EPISODES_WORK = 80_000
 #: The searches for the known limits that no other stage has shown get the work of this many rows.
 DECLARED_LIMIT_ROWS = 3
-#: The short look takes a few seconds in all. These are its total work, the share of that work for
-#: breadth-first searches, and the work for each row.
-LOOK_WORK = 200_000
-LOOK_EXHAUSTIVE_SHARE = 0.7
-LOOK_ROW_WORK = 40_000
 #: The factor by which a search that was cut off gets more work in the next round.
 ROUND_FACTOR = 4
 #: The most work for the base scope, which must complete.
@@ -77,19 +72,13 @@ MAX_MEMORY_BYTES = 2 << 30
 
 
 @restoring
-def deep_table(
-    space: Space, effort: Effort, listener: DeepListener, base: Report | None = None
-) -> Table:
-    """Run a deep check.
-
-    Args:
-        base: The report of the plain check, if that check has already run.
-    """
+def deep_table(space: Space, effort: Effort, listener: DeepListener) -> Table:
+    """Run a deep check."""
     # The tables of a search are in reference cycles, so garbage collections follow the searches.
     # Freezing the present objects makes those collections faster.
     freeze_present_objects()
     with ExitStack() as stack:
-        return _Schedule(stack, space, effort, listener).run(base)
+        return _Schedule(stack, space, effort, listener).run()
 
 
 def refuse_unsuitable(plan: Plan) -> None:
@@ -129,18 +118,6 @@ class _Stages:
         self._exhaustive = ExhaustiveSearches(space, ledger)
         self._walks = Walks(space, ledger)
         self._most_crashes = MostCrashes(space, ledger)
-
-    def take_short_look(self) -> None:
-        work = self._ledger.work
-        work.begin_stage(LOOK_EXHAUSTIVE_SHARE * LOOK_WORK)
-        self._exhaustive.search_small_scopes(DEEP_WORK.small_scope)
-        self._exhaustive.search_rows(LOOK_ROW_WORK, DEEP_WORK.pair)
-        self._exhaustive.descend(DEEP_WORK.small_scope, is_claimed=True)
-        self._exhaustive.search_frequent_pairs(DEEP_WORK.pair)
-        self._exhaustive.search_other_pairs(DEEP_WORK.pair)
-        work.begin_stage(LOOK_WORK, since=0)
-        self._walks.search(scale=1)
-        self._most_crashes.search_own_size(LOOK_ROW_WORK)
 
     def search_first_round(self) -> None:
         self._exhaustive.search_small_scopes(DEEP_WORK.small_scope)
@@ -194,15 +171,13 @@ class _Schedule:
         self._ledger = Ledger(stack, space, effort, listener)
         self._episodes = Episodes(space, self._ledger)
 
-    def run(self, base: Report | None) -> Table:
+    def run(self) -> Table:
         ledger = self._ledger
         if not ledger.claims.names:
             raise UsageError(
                 "a deep check looks for violations, and a reachable property has none: add an invariant"
             )
-        early_failure = None
-        if base is None:
-            base, early_failure = self._begin()
+        base, early_failure = self._begin()
         ledger.add_base(base)
         try:
             if ledger.findings.open_names and not base.exploration.failure:
@@ -234,7 +209,7 @@ class _Schedule:
         except KeyboardInterrupt:
             ledger.runner.is_interrupted = True
             return base, None
-        if failure or ledger.trials.is_over():
+        if failure or ledger.runner.must_stop():
             return base, failure
         ledger.progress.activity = BASE_ACTIVITY
         return self._search_base(pauses=False), None
@@ -242,13 +217,10 @@ class _Schedule:
     def _search_variations(self) -> None:
         ledger = self._ledger
         stages = _Stages(self._space, ledger, self._episodes)
-        if self._effort.is_short:
-            stages.take_short_look()
-            return
         stages.search_first_round()
         scale = 1
         while self._effort.deadline is not None and not (
-            ledger.trials.is_over() or ledger.findings.has_failure()
+            ledger.runner.must_stop() or ledger.findings.has_failure()
         ):
             scale *= ROUND_FACTOR
             spent_before = ledger.work.spent

@@ -39,8 +39,6 @@ class TrialLog:
         shrinker: Shrinker,
         work: WorkBudget,
         progress: Progress,
-        *,
-        is_short: bool,
     ) -> None:
         self._claims = claims
         self._findings = findings
@@ -48,13 +46,8 @@ class TrialLog:
         self._shrinker = shrinker
         self._work = work
         self._progress = progress
-        self._is_short = is_short
         self._complete: dict[tuple[TrialScope, Names], TrialResult] = {}
         self.observations = Observations()
-
-    def is_over(self) -> bool:
-        """Whether no further trial may begin."""
-        return self._runner.must_stop() or (self._is_short and self._findings.has_failure())
 
     def is_complete(self, trial: Trial) -> bool:
         """Whether a search has visited every state for the scope and the properties of a trial."""
@@ -66,7 +59,7 @@ class TrialLog:
         Args:
             upcoming: The trials that will probably follow; see `TrialRunner.run`.
         """
-        if self.is_over():
+        if self._runner.must_stop():
             return None
         self._progress.tick()
         if self.is_complete(trial):

@@ -53,7 +53,7 @@ class Walks:
         """
         ledger = self._ledger
         if (
-            ledger.trials.is_over()
+            ledger.runner.must_stop()
             or not ledger.findings.open_names
             or ledger.work.remaining < MIN_WORK
         ):

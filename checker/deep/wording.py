@@ -7,6 +7,7 @@ from typing import NamedTuple
 
 from splitbrain.checks.grades import Grade
 from splitbrain.checks.plan import Plan
+from splitbrain.checks.scope_words import has_fault_budget
 from splitbrain.deep.excuses import can_be_excused
 from splitbrain.deep.faults import FAULTS, total
 from splitbrain.deep.findings import DeepFinding
@@ -38,14 +39,14 @@ def changes_in(space: Space, scope: TrialScope) -> str:
     """All faults of a scope, and the bounds and rules in which it differs from the base scope."""
     plan = space.plan(scope)
     faults = [*_fault_words(plan, scope), *_rule_words(space, plan)]
-    if not faults and has_faults(space.plan(TrialScope())):
+    if not faults and has_fault_budget(space.plan(TrialScope())):
         faults = ["no faults"]
     if "links" in scope.losses:
         faults.append("lossy links")
     return ", ".join([*faults, *_bound_words(space, scope, plan, lower=True)]) or "no faults"
 
 
-def causes_of(space: Space, finding: DeepFinding) -> str:
+def _causes_of(space: Space, finding: DeepFinding) -> str:
     """What a shrunk violation needs, as in "a crash and a restart", or "" if it needs nothing."""
     scope = finding.scope
     plan = space.plan(scope)
@@ -65,7 +66,7 @@ def failure_text(space: Space, finding: DeepFinding) -> str:
     subject = "the model raises an exception" if finding.is_error else f"{finding.name} {verb}"
     if finding.scope == TrialScope():
         return f"{subject} in the base scope"
-    causes = causes_of(space, finding)
+    causes = _causes_of(space, finding)
     return f"{subject} with {causes}" if causes else f"{subject} without any fault"
 
 
@@ -142,11 +143,6 @@ def majority_notes(plan: Plan, properties: Sequence[Property]) -> Iterator[str]:
     yield f"beyond the base scope, progress is required only {quorum}: {listed(names)}"
     if quorum != Quorum.of_any_voters(plan.protocol):
         yield "these voters are a guess; @tolerates(voters=[...]) names their roles"
-
-
-def has_faults(plan: Plan) -> bool:
-    """Whether a plan has a budget for some fault."""
-    return bool(_fault_words(plan, TrialScope()))
 
 
 def _with_article(words: str) -> str:

@@ -2,8 +2,7 @@
 
 from math import inf, sqrt
 
-#: The most work for the other properties after the first violation. It is twice the work of the short
-#: look, and is not tuned.
+#: The most work for the other properties after the first violation. It is not tuned.
 WORK_AFTER_VIOLATION = 400_000
 #: The most work once every property is violated. It suffices for the faults of the tutorial.
 WORK_AFTER_LAST_VIOLATION = 100_000

@@ -108,8 +108,7 @@ class Draft:
         self.edit({"    def initial": f"    {code}\n\n    def initial"})
 
     def check(self, *options, states=150):
-        # A fault option prevents the short look.
-        usual = "--duplicates=0", f"--max-states={states}", "--engine=reference"
+        usual = f"--max-states={states}", "--engine=reference"
         return self._command("check", self.path, *usual, *options)
 
     def printed_code(self):

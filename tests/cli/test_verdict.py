@@ -5,16 +5,20 @@ from typing import get_args
 import attrs
 import pytest
 
+from splitbrain.checks.scope_words import is_fault_free
+from splitbrain.cli.options.model_options import choose
 from splitbrain.semantics.environment import CUTS, Budget, Environment
 from splitbrain.traces.assumptions import Assumption, table_lines
 from splitbrain.traces.scope import scope_text
 from tests.support.cli_samples import Command, write_model
+from tests.support.places import ROOT
+from tests.support.verdicts import next_step
 
 
 @pytest.mark.parametrize(
     ("options", "start"),
     [
-        ("", "holds. one_leader holds in this scope ("),
+        ("", "holds without faults. one_leader holds in this scope ("),
         ("--set keep=true", "violated. one_leader fails in this scope."),
         ("--set start=nobody", "vacuous. Nothing fails, but one_leader describes"),
         (
@@ -28,6 +32,32 @@ def test_the_verdict_is_the_last_line(command: Command, tmp_path, options, start
     out = tmp_path / "run.svg"
     command("check", write_model(tmp_path), *options.split(), "--workers", 1, "--out", out)
     assert command.out.splitlines()[-1].startswith(f"verdict: {start}")
+
+
+@pytest.mark.parametrize(
+    ("options", "verdict"),
+    [
+        ("", "holds without faults"),
+        ("--network set", "holds"),
+        ("--drops 1", "holds"),
+        ("--duplicates 1", "holds"),
+        ("--partitions 1", "holds"),
+        ("--pauses 1", "holds"),
+        ("--crashes n1=1", "holds"),
+    ],
+)
+def test_a_pass_says_whether_its_scope_has_no_fault(command: Command, options, verdict):
+    assert command("check", ROOT / "examples/tutorial.py", "--nodes=2", *options.split()) == 0
+    assert command.out.splitlines()[-1].startswith(f"verdict: {verdict}. ")
+    assert next_step(command.out).endswith(" --deep")
+
+
+def test_a_request_is_no_fault_but_a_handler_may_model_one():
+    def plan(model, **faults):
+        return choose(model, (), None, (), (), all_properties=False, **faults).plan
+
+    assert is_fault_free(plan("raft", requests=1, network="bag", crashes=0, restarts=0))
+    assert not is_fault_free(plan("kafka", network="bag"))
 
 
 def test_only_a_maximum_is_called_one(command: Command):
@@ -68,7 +98,8 @@ def test_a_continuation_says_that_other_runs_were_not_checked(command: Command, 
 def test_long_names_are_counted(command: Command, tmp_path):
     expression = f"len(nodes) > 0 or {'nodes[0].leads or ' * 9}False"
     command("check", write_model(tmp_path), "--invariant", expression, "--crashes=0")
-    assert command.out.splitlines()[-1].startswith("verdict: holds. 1 property holds in this scope")
+    line = command.out.splitlines()[-1]
+    assert line.startswith("verdict: holds without faults. 1 property holds in this scope")
 
 
 def test_a_text_wraps_and_an_option_stays_whole():

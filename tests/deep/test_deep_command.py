@@ -1,4 +1,4 @@
-"""`check --deep`, and the short look after a plain check."""
+"""`check --deep`, and the step to it from a plain check."""
 
 import json
 import shlex
@@ -16,7 +16,7 @@ from splitbrain.search.code_digest import code_digest
 from splitbrain.spec.tolerance import declared_tolerance
 from tests.support.elections import DURABLE, FORGETFUL, write_variant
 from tests.support.places import ROOT
-from tests.support.verdicts import next_step, table_of
+from tests.support.verdicts import next_step
 
 TUTORIAL = ROOT / "examples/tutorial.py"
 FEW_ROWS = ("--nodes", 3, "--partitions", 0, "--drops", 0, "--duplicates", 0)
@@ -114,33 +114,11 @@ def test_an_option_for_one_search_is_refused(command, option):
     assert f"{option[0]} cannot be combined with --deep" in command.err
 
 
-def test_the_short_look_changes_only_the_verdict_line(command, full_work):
+def test_the_next_step_of_a_plain_check_finds_the_fault_that_breaks_the_model(command):
     assert command("check", TUTORIAL) == 0
-    line = command.out.splitlines()[-1]
-    assert line.startswith("verdict: holds without faults, but fails with a crash and a restart.")
-    assert repeats(command, next_step(command.out))
-    assert command.json("check", TUTORIAL)["verdict"] == "holds"
-
-
-def test_the_short_look_of_a_large_model_reaches_its_smaller_cluster(command, full_work):
-    assert command("check", "raft:HalfIsMajority") == 0
-    assert "but fails with 2 nodes" in command.out
-
-
-def test_the_short_look_says_what_it_has_tried(command, full_work):
-    assert command("check", TUTORIAL, "--nodes=2") == 0
-    assert "short look also tried crash, " in table_of(command.out)
-
-
-def test_there_is_no_short_look_if_the_user_chose_the_faults(command, full_work):
-    assert command("check", TUTORIAL, "--pauses", 1) == 0
-    assert "verdict: holds. " in command.out
+    assert command.out.splitlines()[-1].startswith("verdict: holds without faults. ")
     assert next_step(command.out).endswith(" --deep")
-
-
-def test_a_failure_of_the_short_look_leaves_the_verdict(command, tmp_path, full_work):
-    assert command("check", write_variant(tmp_path, above='@tolerates("typo")')) == 0
-    assert "other faults were not tried" in command.out
+    assert repeats(command, f"{next_step(command.out)} --workers 1")
 
 
 def test_the_declaration_does_not_change_the_digest_of_a_model():
@@ -188,7 +166,7 @@ def resume(self, s):
     assert "never happened in any search: resign" in notes
 
 
-def test_the_short_look_follows_a_search_in_which_nothing_happened(command, tmp_path, full_work):
+def test_a_deep_check_is_the_next_step_if_nothing_has_happened(command, tmp_path):
     body = """\
 @timeout(when=lambda s: False)
 def campaign(self, s):
@@ -197,6 +175,4 @@ def campaign(self, s):
 def take_over(self, s, peer):
     return Outcome(evolve(s, leads=True))"""
     assert command("check", write_variant(tmp_path, body, "from splitbrain import Suspect")) == 21
-    line = command.out.splitlines()[-1]
-    assert line.startswith("verdict: vacuous without faults, but fails with a ")
-    assert repeats(command, next_step(command.out))
+    assert next_step(command.out).endswith(" --deep")

@@ -1,5 +1,6 @@
 """In a deep check, crashes and partitions lose messages, unless the links are declared reliable."""
 
+import re
 import shlex
 
 import pytest
@@ -8,7 +9,6 @@ from splitbrain import Environment, deep_check, invariant
 from splitbrain.checks.grades import Grade
 from tests.support import streams
 from tests.support.streams import Reconnecting, Restless, Stream
-from tests.support.verdicts import next_step
 
 #: Options that leave only the rows about crashes and partitions.
 OUTAGES = {
@@ -65,11 +65,12 @@ def test_declared_links_keep_the_implied_failure_detector(links):
 
 
 @pytest.mark.ci
-@pytest.mark.usefixtures("full_work")
-def test_the_short_look_names_the_loss_and_a_command_that_repeats_it(command):
-    assert command("check", f"{streams.__file__}:Stream") == 0
-    assert "but fails with a partition on lossy links" in command.out
+def test_the_report_names_the_loss_and_a_command_that_repeats_it(command):
+    options = "--deep", "--crashes=0", "--drops=0", "--workers=1"
+    assert command("check", f"{streams.__file__}:Stream", *options) == 12
+    assert "fails with a partition on lossy links" in command.out
     assert "The failing run loses a message." in command.out
     assert "links=" not in command.out
-    assert command(*shlex.split(next_step(command.out))[1:]) == 12
+    (printed,) = re.findall("^  splitbrain (.*)", command.out, re.MULTILINE)
+    assert command(*shlex.split(printed)) == 12
     assert "lost in the outage" in command.out

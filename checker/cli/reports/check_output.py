@@ -23,11 +23,9 @@ from splitbrain.cli.reports.nearby_bugs import nearby_bugs
 from splitbrain.cli.reports.next_step import NextStep, changed_command, drawing_step
 from splitbrain.cli.reports.pictures import Pictures
 from splitbrain.search.monitor import Verdict
-from splitbrain.search.sources import is_shipped
 from splitbrain.traces.characters import printable
 
 if TYPE_CHECKING:
-    from splitbrain.cli.reports.short_look import Look
     from splitbrain.failures.sweeping import Sweep
 
 
@@ -93,11 +91,9 @@ def _print_text(outcome: CheckOutcome, arguments: CheckArguments) -> None:
     # Another hunt may not find the same run.
     if report.verdict is Verdict.VIOLATED and report.kind.is_exhaustive and not arguments.out:
         next_step = drawing_step()
-    look = None
     if _may_go_deeper(outcome):
-        look = _look(outcome, arguments)
-        next_step = (look and look.next_step) or _deep_step(outcome.plan)
-    print_verdict(report, selected, outcome.sweep, look, next_step)
+        next_step = _deep_step(outcome.plan)
+    print_verdict(report, selected, outcome.sweep, next_step)
 
 
 def _deep_step(plan: Plan) -> NextStep | None:
@@ -124,19 +120,6 @@ def _may_go_deeper(outcome: CheckOutcome) -> bool:
     subject = outcome.plan.subject
     can_fail = any(prop.kind != "reachable" for prop in outcome.plan.properties)
     return subject.has_plain_states and subject.nodes_are_processes and can_fail
-
-
-def _look(outcome: CheckOutcome, arguments: CheckArguments) -> "Look | None":
-    """Look at other faults, unless the user has chosen them or the model is a shipped one."""
-    model = outcome.plan.model
-    if is_shipped(model.protocol) and ":" not in model.name:
-        return None
-    if outcome.selected.rules.keys() - {"requests"}:
-        return None
-    # Most checks of shipped models need none of these modules.
-    from splitbrain.cli.reports.short_look import short_look
-
-    return short_look(arguments, outcome.selected, outcome.report)
 
 
 def _print_advice(outcome: CheckOutcome, arguments: CheckArguments) -> None:

@@ -14,7 +14,7 @@ from rich.text import Text
 from splitbrain.checks.check import Report, Result
 from splitbrain.checks.gate import Gate
 from splitbrain.checks.kinds import Figures
-from splitbrain.checks.scope_words import bounding_knobs, size_text
+from splitbrain.checks.scope_words import bounding_knobs, is_fault_free, size_text
 from splitbrain.checks.summary import headline, remarks
 from splitbrain.cli.options.selection import Selection
 from splitbrain.cli.reports.answers import hosts, print_answer
@@ -33,7 +33,6 @@ from splitbrain.traces.naming import rename, rename_text, role_names
 from splitbrain.traces.scope import counted, listed
 
 if TYPE_CHECKING:
-    from splitbrain.cli.reports.short_look import Look
     from splitbrain.failures.sweeping import Sweep
     from splitbrain.runs.controls import Controls
 
@@ -109,26 +108,22 @@ def print_verdict(
     report: Report,
     selected: Selection,
     sweep: "Sweep | None",
-    look: "Look | None",
     next_step: NextStep | None,
 ) -> None:
     """Print the assumptions, the next step and the last line of a check."""
     verdict = sweep.verdict if sweep else report.verdict
     label = "error" if report.exploration.failure else verdict
-    colour = COLOURS[verdict]
-    if look and look.verdict:
-        label = look.verdict
-        colour = "yellow"
+    # The other clusters of a sweep may have other fault models.
+    if label is Verdict.HOLDS and not sweep and is_fault_free(report.plan):
+        label = "holds without faults"
     words = headline(report, label)
-    rows = [("short look", text) for text in look.remarks] if look else []
-    if look and look.verdict:
-        words = look.sentence
+    rows = []
     if sweep and (why := _answer_for_files(report, selected, sweep)):
         rows += [("these files", why), ("this search", words)]
         words = "That is the answer for these files, and the lines above give the reason."
     console = open_console()
     print_assumptions(console, selected.assumptions(report), rows, next_step)
-    print_verdict_line(console, label, colour, words)
+    print_verdict_line(console, label, COLOURS[verdict], words)
 
 
 def _answer_for_files(report: Report, selected: Selection, sweep: "Sweep") -> str:
