@@ -23,7 +23,7 @@ _FAULT_PROBABILITY = 0.1
 _MAX_STARTS = 8
 #: A step tries this many messages, of which a set network keeps many without an effect.
 _MAX_MESSAGES = 16
-SHORT_WALK_STEPS = 40
+_SHORT_WALK_STEPS = 40
 #: The time limit outside a search. The result is only a hint, so it is omitted after that.
 _SECONDS = 1.0
 
@@ -57,7 +57,7 @@ def monitored_walks(system: System, monitor: Monitor, walks: int) -> Iterator[No
     """Evaluate the properties along some short walks. Yields after each step."""
     for number in range(walks):
         before = None
-        for action, state in islice(walk(system, number), SHORT_WALK_STEPS):
+        for action, state in islice(walk(system, number), _SHORT_WALK_STEPS):
             monitor.on_state(state)
             if before:
                 monitor.on_step(before, state, action)

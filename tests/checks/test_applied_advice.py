@@ -194,13 +194,11 @@ def test_the_limit_that_lint_prints_keeps_the_scope(draft, command):
 
 
 @pytest.mark.parametrize(
-    ("network", "edits", "suits_set"),
-    [("bag", {}, True), ("fifo", {}, False), ("bag", {"heard=1": "heard=1 - s.heard"}, False)],
+    ("network", "edits"), [("bag", {}), ("fifo", {}), ("bag", {"heard=1": "heard=1 - s.heard"})]
 )
-def test_resent_messages_get_a_state_constraint(draft, command, network, edits, suits_set):
+def test_resent_messages_get_a_state_constraint(draft, command, network, edits):
     draft.write("invariant", ALWAYS_TRUE | RESENDING | edits)
     assert draft.check("--network", network) == 20
-    assert ("--network set" in command.out) == suits_set
     draft.add_method(draft.printed_code())
     assert draft.check("--network", network) == 0
     assert "within the bound few_copies" in command.out
@@ -211,8 +209,7 @@ def test_a_goal_gets_no_state_constraint(draft, command, decorator):
     draft.write(decorator, RESENDING)
     assert draft.check() == 20
     assert "@bound" not in command.out
-    assert "may lose, duplicate and reorder" in command.out
-    assert run_offered(command) == 0
+    assert "Count the firings of the timer ping in a new field" in command.out
 
 
 def test_real_code_gets_a_number_of_firings(draft):

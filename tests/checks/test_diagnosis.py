@@ -4,7 +4,7 @@ import json
 import re
 import shlex
 import signal
-from itertools import count
+from itertools import count, product
 
 import pytest
 from attrs import evolve
@@ -12,10 +12,9 @@ from attrs import evolve
 import splitbrain
 from splitbrain.checks.auto_reduction import SizeTest
 from splitbrain.checks.check import check
-from splitbrain.checks.diagnosis import advisor
+from splitbrain.checks.diagnosis import advisor, scope_trials
 from splitbrain.checks.diagnosis.growth import growing
 from splitbrain.checks.diagnosis.inactivity import inactivity
-from splitbrain.checks.diagnosis.set_network import would_defer_replies
 from splitbrain.checks.diagnosis.variety import Variety
 from splitbrain.checks.likeness import find_groups
 from splitbrain.checks.plan import Plan, change_environment
@@ -91,8 +90,8 @@ def test_counts_include_the_search_before_the_reductions(monkeypatch, command):
 )
 def test_what_grows_is_named_with_its_remedy(model, part, remedy):
     (growth,) = growing(plan_of(model).system())
-    assert growth.text.startswith(f"{part} still grew")
-    assert remedy in growth.text
+    assert growth.startswith(f"{part} still grew")
+    assert remedy in growth
 
 
 def test_a_counter_that_may_be_reset_is_named():
@@ -102,7 +101,7 @@ def test_a_counter_that_may_be_reset_is_named():
             return [splitbrain.Outcome(evolve(s, extra=value)) for value in (0, s.extra + 1)]
 
     (growth,) = growing(plan_of(Resetting).system())
-    assert growth.text.startswith("extra still grew")
+    assert growth.startswith("extra still grew")
 
 
 @pytest.mark.parametrize("following", [lambda x: (x + 1) % 50, lambda x: min(x + 1, 100)])
@@ -135,31 +134,14 @@ def test_a_long_search_is_diagnosed_while_it_runs(command, request, options):
     assert json.loads(command.out)["transitions"] == undisturbed
 
 
-def test_the_sample_names_the_varied_field_and_the_spent_budget():
-    plan = plan_of(Election, crashes=1, drops=1)
+def test_the_sample_counts_the_values_of_a_field_in_one_process():
+    plan = plan_of(Election)
     start = next(plan.system().initial_states())
     variety = Variety(plan)
-    for value in range(20):
-        locals_ = (evolve(start.locals[0], extra=value), *start.locals[1:])
-        world = start.world.spending("crashes" if value < 15 else "drops")
-        variety.add(evolve(start, locals=locals_, world=world))
-    assert "most in extra (20 values). 75% have spent all of --crashes 1," in variety.describe()
-    assert variety.describe().endswith("but misses any bug that needs crashes.")
-    assert variety.costly_budgets() == ["crashes"]
-
-
-@pytest.mark.parametrize(
-    ("scope", "is_advised"), [({}, True), ({"drops": 1}, False), ({"network": "fifo"}, False)]
-)
-def test_a_set_network_is_advised_only_without_drops_and_order(monkeypatch, scope, is_advised):
-    monkeypatch.setattr(advisor, "TIME_SHARE", 1e9)
-    plan = plan_of(Election, **scope)
-    system = plan.system()
-    _, state = system.successors(next(system.initial_states()))[0]
-    with_copies = evolve(state, flight=2 * state.flight)
-    found = advisor.Advisor(plan, 0, print, lambda: 1)
-    found.tick(Counts(distinct=100_000, state_at=lambda fraction: with_copies))
-    assert ("--network set" in found.advice[-1]) == is_advised
+    for values in product(range(4), range(10, 13), range(2)):
+        pairs = zip(start.locals, values, strict=True)
+        variety.add(evolve(start, locals=tuple(evolve(s, extra=value) for s, value in pairs)))
+    assert variety.describe().endswith("differ most in extra (4 values in one process).")
 
 
 @pytest.fixture
@@ -169,65 +151,6 @@ def quickly_large(monkeypatch):
     monkeypatch.setattr(advisor, "MIN_STATES", 20)
     monkeypatch.setattr(advisor, "LARGE_STATES", 20)
     monkeypatch.setattr("splitbrain.table.search.clock.REPORT_INTERVAL_SECONDS", 0)
-
-
-@pytest.mark.ci
-@pytest.mark.usefixtures("quickly_large")
-def test_a_large_search_gives_the_command_that_defers_replies(command):
-    assert (
-        command("check", path_of(Election), "--nodes=4", "--max-states=2000", "--no-reduce") == 20
-    )
-    arguments = offered(command)
-    assert arguments[-3:] == ["--network", "set", "--reduce"]
-    assert command.err.count(shlex.join(arguments)) == 1
-    assert "--no-reduce" not in arguments
-    assert "deferred-replies" in command.json(*arguments)["reductions"]
-
-
-@pytest.mark.parametrize(
-    ("nodes", "scope", "is_advised"),
-    [
-        (4, {}, True),
-        (3, {}, False),
-        (4, {"network": "fifo"}, False),
-        (4, {"network": "set"}, False),
-        (4, {"partitions": 1}, False),
-        (4, {"drops": 1}, False),
-    ],
-)
-def test_deferred_replies_are_advised_only_where_they_would_apply(nodes, scope, is_advised):
-    plan = evolve(plan_of(Election, **scope), protocol=Election(nodes=nodes))
-    assert would_defer_replies(plan) == is_advised
-
-
-@pytest.mark.parametrize("is_precondition", [False, True])
-@pytest.mark.parametrize(("model", "is_advised"), [(Election, True), (Deaf, False)])
-def test_deferred_replies_are_not_advised_if_a_duplicate_could_hide_a_vacuous_pass(
-    monkeypatch, is_precondition, model, is_advised
-):
-    @splitbrain.reachable()
-    def one_leads(nodes):
-        return bool(voting.leaders(nodes))
-
-    @splitbrain.invariant(about=one_leads)
-    def leaders_stand(nodes):
-        return all(node.stands for node in voting.leaders(nodes))
-
-    prop = leaders_stand if is_precondition else one_leads
-    monkeypatch.setattr(advisor, "TIME_SHARE", 1e9)
-    plan = evolve(plan_of(model), protocol=model(nodes=4), properties=(prop,))
-    found = advisor.Advisor(plan, 0, print, lambda: 1)
-    found.tick(Counts())
-    assert found.can_defer_replies == is_advised
-
-
-def test_deferred_replies_are_not_advised_for_a_goal():
-    @splitbrain.at_rest()
-    def someone_leads(nodes):
-        return any(node.leads for node in nodes)
-
-    plan = evolve(plan_of(Election), protocol=Election(nodes=4))
-    assert not would_defer_replies(evolve(plan, properties=(*plan.properties, someone_leads)))
 
 
 @pytest.mark.parametrize(("states", "hints"), [(100_000, 0), (1_000_000, 1)])
@@ -336,7 +259,6 @@ def test_a_stopped_check_says_what_it_covered(command, options, text):
 @pytest.mark.parametrize(
     ("arguments", "expected"),
     [
-        ([path_of(Beating), "--network=bag"], "--network set"),
         ([path_of(Election), "--crashes", "1", "--restarts=1"], "--crashes 0 --restarts 0"),
         ([path_of(Election), "--heal", "never"], "--partitions 0"),
         ([path_of(Election), "--set", "nodes=5"], "--nodes 4"),
@@ -350,34 +272,53 @@ def test_a_stopped_check_offers_a_command_that_runs(command, arguments, expected
     assert command(*words) == 20
 
 
-def test_the_advice_keeps_every_fault_as_long_as_it_can_and_says_what_it_misses(command):
-    words = ["check", path_of(Election), "--nodes=4", "--crashes=2", "--partitions=1", "--depth=1"]
-    missed = []
-    while command(*words) == 20 and "to check a smaller scope" in command.out:
-        missed += re.findall(r"misses any bug that needs (.*): splitbrain", table_of(command.out))
+@pytest.mark.parametrize("costly", ["wide", "deep"])
+def test_the_bound_that_shrinks_the_search_most_is_lowered(command, costly):
+    assert command("check", path_of(voting.Counting), f"--set=costly={costly}", "--depth=1") == 20
+    assert offered(command)[-1] == f"{costly}=2"
+    assert (
+        f"to lower {costly}, which shrank the search most in short trials. A smaller scope can lose"
+        f" a bug, such as one that needs {costly} above 2:"
+    ) in table_of(command.out)
+
+
+def test_of_two_unfinished_trials_the_deeper_one_has_the_smaller_scope():
+    plans = [evolve(plan_of(Election), protocol=Election(nodes=nodes)) for nodes in (6, 4, 2, 5)]
+    unfinished = check(plans[0].searched(limits=Limits(depth=1), engine="reference"))
+    assert scope_trials.rank_scopes(plans, unfinished) == ([2, 1, 3, 0], True)
+
+
+def test_two_nodes_are_the_last_resort(command):
+    words = ["check", path_of(Election), "--crashes=1", "--depth=1"]
+    lowered = []
+    while command(*words) == 20 and "A smaller scope can lose a bug" in table_of(command.out):
+        lowered += re.findall(r"to lower (\w+)\. ", command.out)
         words = offered(command)
-    assert missed == [
-        "more than 1 crash",
-        "a partition to heal before the cluster settles",
-        "more than 3 nodes, such as a quorum that is too small for 4",
-        "partitions",
-        "crashes",
-        "more than 2 nodes, such as a quorum that is too small for 3",
-    ]
+    assert lowered == ["crashes", "nodes"]
 
 
-def test_a_smaller_bound_comes_before_a_dropped_fault(command):
-    assert command("check", "paxos", "--set=ballots=2", "--crashes=1", "--depth=1") == 20
-    assert "--crashes=1" in offered(command)
-    assert "misses any bug that needs ballots above 1:" in table_of(command.out)
+def test_no_scope_is_offered_whose_trial_is_vacuous(command):
+    assert command("check", path_of(voting.Asleep), "--crashes=2", "--max-states=2") == 20
+    assert "to search further" in command.out
 
 
-def test_an_unfinished_search_offers_a_hunt_and_a_smaller_scope_with_its_fault(command):
+def test_trials_that_run_out_of_time_claim_nothing(command, monkeypatch):
+    monkeypatch.setattr(scope_trials, "MAX_SECONDS", 1e-9)
+    assert command("check", path_of(Election), "--nodes=4", "--crashes=2", "--depth=1") == 20
+    assert "to lower crashes. A smaller scope" in table_of(command.out)
+
+
+def test_an_unbounded_model_gets_its_bound_and_no_other_scope(command):
+    assert command("check", path_of(Beating), "--depth=1") == 20
+    assert "still grew" in command.out
+    assert "splitbrain check" not in command.out
+
+
+def test_an_unfinished_search_offers_a_hunt_and_a_smaller_scope(command):
     options = "--nodes=5", "--set=minimum_master_nodes=3", "--depth=1"
     assert command("check", "elasticsearch", *options) == 20
     assert "--search hunt" in command.out and "splitbrain prove" not in command.out
-    assert "to check a smaller scope" in command.out
-    assert "--partitions 0" not in command.out
+    assert "A smaller scope can lose a bug" in table_of(command.out)
 
 
 @pytest.mark.parametrize("model", ["elasticsearch", "elasticsearch-zen2"])

@@ -6,12 +6,7 @@ from random import Random
 from time import monotonic
 
 from splitbrain.checks.cheap_walks import STYLE_COUNT
-from splitbrain.checks.diagnosis.growth import Growth, find_growth
-from splitbrain.checks.diagnosis.set_network import (
-    reaches_all_goals,
-    suits_set_network,
-    would_defer_replies,
-)
+from splitbrain.checks.diagnosis.growth import find_growth
 from splitbrain.checks.diagnosis.variety import Variety
 from splitbrain.checks.plan import Plan
 from splitbrain.search.api import Counts
@@ -51,19 +46,16 @@ class Advisor:
         self._random = Random(0)
         self._walking = self._walk()
         self.variety = Variety(plan)
-        #: None until the walks have ended.
-        self.growth: list[Growth] | None = None
-        self._suits_set_network = False
-        #: Whether a search with deferred replies on a set network can replace this search.
-        self.can_defer_replies = False
+        #: What grows without a bound, with its remedy. None until the walks have ended.
+        self.growth: list[str] | None = None
         self._has_walked = False
         #: Whether it has called the search large.
-        self.is_large = False
+        self._is_large = False
 
     @property
     def advice(self) -> list[str]:
         """The results other than `growth`."""
-        return [self._variety_text()] if self.variety.states == SAMPLED_STATES else []
+        return [self.variety.describe()] if self.variety.states == SAMPLED_STATES else []
 
     def tick(self, counts: Counts) -> None:
         """Work until the diagnosis has had its share of the time so far."""
@@ -77,14 +69,11 @@ class Advisor:
             self._tell_variety()
 
     def _tell_variety(self) -> None:
-        """The walks come first, because a missing bound has the better remedy."""
+        """The walks come first, because a missing bound matters more."""
         is_known = self._has_walked and self.variety.states == SAMPLED_STATES
-        if is_known and not self.is_large:
-            self.is_large = True
-            self._tell(self._variety_text())
-
-    def _variety_text(self) -> str:
-        return self.variety.describe(suits_set_network=self._suits_set_network)
+        if is_known and not self._is_large:
+            self._is_large = True
+            self._tell(self.variety.describe())
 
     def _sample(self, counts: Counts) -> bool:
         """Read one stored state. Returns whether it did."""
@@ -104,9 +93,6 @@ class Advisor:
         with suppress(Exception):
             system = self._plan.system()
             self.growth = yield from find_growth(system, self._plan.properties, _WALK_COUNT)
-            for growth in self.growth:
-                self._tell(growth.text)
-            self._suits_set_network = yield from suits_set_network(system)
-            if would_defer_replies(self._plan):
-                self.can_defer_replies = yield from reaches_all_goals(system, self._plan.properties)
+            for text in self.growth:
+                self._tell(text)
         self._has_walked = True

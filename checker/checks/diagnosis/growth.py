@@ -9,7 +9,6 @@ from typing import Any, NamedTuple
 from splitbrain.checks.cheap_walks import STYLE_COUNT, finish, walk
 from splitbrain.checks.diagnosis.parts import StatePart, fields_of, parts_of
 from splitbrain.checks.diagnosis.remedies import Remedies
-from splitbrain.checks.diagnosis.set_network import SET_NETWORK, suits_set_network
 from splitbrain.semantics.state import Action, ClusterState, Move
 from splitbrain.semantics.system import System
 from splitbrain.spec.default_properties import default_properties
@@ -25,29 +24,21 @@ _EXPLOSIVE_MAXIMA = 16
 _EXPLOSIVE_SIZE = 50_000
 
 
-class Growth(NamedTuple):
-    """Some parts without a bound."""
-
-    text: str
-    #: They are only copies of the same messages, and the model tolerates duplicates.
-    needs_set_network: bool
-
-
 class _GrowingWalk(NamedTuple):
     moves: list[Move]
     #: For each part that grows, the steps that have raised its maximum.
     causes: dict[StatePart, list[Action]]
 
 
-def growing(system: System, checked: Sequence[Property] = ()) -> tuple[Growth, ...]:
+def growing(system: System, checked: Sequence[Property] = ()) -> tuple[str, ...]:
     """The result of a few walks, after a search."""
     return tuple(finish(find_growth(system, checked, STYLE_COUNT)) or ())
 
 
 def find_growth(
     system: System, checked: Sequence[Property], walks: int
-) -> Generator[None, None, list[Growth]]:
-    """Return what grows in the first walk in which anything does. Yields after each step."""
+) -> Generator[None, None, list[str]]:
+    """Describe what grows in the first walk in which anything does. Yields after each step."""
     if spread_of(system.protocol):
         # Its epochs grow by design.
         return []
@@ -55,7 +46,7 @@ def find_growth(
     properties = (*checked, *default_properties(system.protocol))
     for number in range(walks):
         if found := (yield from _examine_walk(system, number)):
-            return (yield from _describe(system, properties, found))
+            return _describe(system, properties, found)
     return []
 
 
@@ -93,32 +84,22 @@ def _examine_walk(system: System, number: int) -> Generator[None, None, _Growing
     return None
 
 
-def _describe(
-    system: System, properties: Sequence[Property], walked: _GrowingWalk
-) -> Generator[None, None, list[Growth]]:
-    """Return one result for each remedy."""
+def _describe(system: System, properties: Sequence[Property], walked: _GrowingWalk) -> list[str]:
+    """One text for each remedy."""
     moves, causes = walked
     _, last_state = moves[-1]
     are_copies = all(_has_many_copies(part, last_state) for part in causes)
-    needs_set_network = False
-    if are_copies:
-        needs_set_network = yield from suits_set_network(system)
     # Messages and histories usually only repeat a field that grows.
     parts = [part for part in causes if part.kind in ("field", "messages")] or [*causes]
     remedies = Remedies(system, properties, moves)
     by_remedy = defaultdict(list)
     for part in sorted(parts):
         by_remedy[remedies.describe(causes[part], are_copies=are_copies)].append(part)
-    found = []
-    for remedy, grown in by_remedy.items():
-        text = (
-            f"{listed([*map(str, grown)])} still grew after {len(moves)} steps of random walks:"
-            f" without a bound the state space is infinite. {remedy}"
-        )
-        if needs_set_network:
-            text += f"\nAlternatively, {SET_NETWORK}"
-        found.append(Growth(text, needs_set_network))
-    return found
+    return [
+        f"{listed([*map(str, grown)])} still grew after {len(moves)} steps of random walks:"
+        f" without a bound the state space is infinite. {remedy}"
+        for remedy, grown in by_remedy.items()
+    ]
 
 
 def _has_many_copies(part: StatePart, state: ClusterState) -> bool:

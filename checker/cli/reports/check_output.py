@@ -79,12 +79,9 @@ def _print_text(outcome: CheckOutcome, arguments: CheckArguments) -> None:
     if arguments.verbose and report.verdict is Verdict.HOLDS and not selected.configuration:
         _print_nearby_bugs(outcome.plan)
     ways_on = outcome.long_check.ways_on(report)
-    next_step = next(iter(ways_on.steps), None)
+    next_step = ways_on.step
     for line in ways_on.lines:
         click.echo(printable(line))
-    if arguments.verbose:
-        for step in ways_on.steps[1:]:
-            click.echo(printable(f"{step.purpose}: {step.command}"))
     _print_advice(outcome, arguments)
     if outcome.gate:
         print_gate(outcome.gate)

@@ -25,8 +25,7 @@ class WaysOn(NamedTuple):
 
     #: Facts, and advice on the model's code.
     lines: list[str]
-    #: The best comes first.
-    steps: list[NextStep]
+    step: NextStep | None = None
 
 
 class LongCheck:
@@ -58,56 +57,39 @@ class LongCheck:
             from splitbrain.checks.diagnosis.advisor import Advisor
 
             self._advisor = Advisor(plan, self._begun, _tell)
-        was_large = self._advisor.is_large
         self._advisor.tick(counts)
-        if not was_large and (step := self._deferring_step()):
-            _tell(f"{step.purpose}:\n  {step.command}")
-
-    def _deferring_step(self) -> NextStep | None:
-        """The command that defers replies, if the search is large and bounded."""
-        advisor = self._advisor
-        if not (advisor and advisor.is_large and advisor.can_defer_replies):
-            return None
-        if advisor.growth or self._options is None:
-            return None
-        from splitbrain.cli.reports.next_command import deferring_step
-
-        return deferring_step()
 
     def ways_on(self, report: Report) -> WaysOn:
         """Unless the properties hold: what the search has covered, and what to try next."""
         # Keep the model's own output out of the result.
         with redirect_stdout(sys.stderr):
-            found = WaysOn([*_goal_advice(report)], [])
-            if report.verdict is Verdict.UNDETERMINED and not report.exploration.complete:
-                self._add_for_unfinished(report, found)
-        return found
+            lines = [*_goal_advice(report)]
+            if report.verdict is not Verdict.UNDETERMINED or report.exploration.complete:
+                return WaysOn(lines)
+            unfinished = self._after_unfinished(report)
+        return WaysOn([*lines, *unfinished.lines], unfinished.step)
 
-    def _add_for_unfinished(self, report: Report, found: WaysOn) -> None:
-        """The step that keeps the faults comes first, because a bug may need them."""
-        if advice := self.hint():
-            found.lines.append(advice)
+    def _after_unfinished(self, report: Report) -> WaysOn:
         # Only an incomplete search needs these imports.
         from splitbrain.checks.diagnosis.growth import growing
-        from splitbrain.cli.reports.next_command import longer_hunt, next_commands
+        from splitbrain.cli.reports.next_command import longer_hunt, next_command
 
+        lines = [advice] if (advice := self.hint()) else []
         if not report.kind.is_exhaustive:
-            found.steps.extend(longer_hunt(report))
-            return
-        found.lines.extend(coverage(report))
+            return WaysOn(lines, longer_hunt(report))
+        lines.extend(coverage(report))
         advisor = self._advisor
         growth = advisor.growth if advisor else None
         if growth is None:
             growth = [*growing(report.system, self._plan.properties)]
-        for each in growth:
-            found.lines.extend(each.text.splitlines())
+        for text in growth:
+            lines.extend(text.splitlines())
         if advisor:
-            found.lines.extend(advisor.advice)
-        if step := self._deferring_step():
-            found.steps.append(step)
-        if self._options is not None:
-            budgets = advisor.variety.costly_budgets() if advisor else []
-            found.steps.extend(next_commands(report, self._options, growth, budgets))
+            lines.extend(advisor.advice)
+        # No smaller scope or higher limit ends the search of an unbounded model.
+        if growth or self._options is None:
+            return WaysOn(lines)
+        return WaysOn(lines, next_command(report, self._options))
 
 
 def _goal_advice(report: Report) -> Iterator[str]:
