@@ -23,11 +23,9 @@ from splitbrain.cli.reports.nearby_bugs import nearby_bugs
 from splitbrain.cli.reports.next_step import NextStep, changed_command, drawing_step
 from splitbrain.cli.reports.pictures import Pictures
 from splitbrain.search.monitor import Verdict
-from splitbrain.search.sources import is_shipped
 from splitbrain.traces.characters import printable
 
 if TYPE_CHECKING:
-    from splitbrain.cli.reports.short_look import Look
     from splitbrain.failures.sweeping import Sweep
 
 
@@ -81,23 +79,18 @@ def _print_text(outcome: CheckOutcome, arguments: CheckArguments) -> None:
     if arguments.verbose and report.verdict is Verdict.HOLDS and not selected.configuration:
         _print_nearby_bugs(outcome.plan)
     ways_on = outcome.long_check.ways_on(report)
-    next_step = next(iter(ways_on.steps), None)
+    next_step = ways_on.step
     for line in ways_on.lines:
         click.echo(printable(line))
-    if arguments.verbose:
-        for step in ways_on.steps[1:]:
-            click.echo(printable(f"{step.purpose}: {step.command}"))
     _print_advice(outcome, arguments)
     if outcome.gate:
         print_gate(outcome.gate)
     # Another hunt may not find the same run.
     if report.verdict is Verdict.VIOLATED and report.kind.is_exhaustive and not arguments.out:
         next_step = drawing_step()
-    look = None
     if _may_go_deeper(outcome):
-        look = _look(outcome, arguments)
-        next_step = (look and look.next_step) or _deep_step(outcome.plan)
-    print_verdict(report, selected, outcome.sweep, look, next_step)
+        next_step = _deep_step(outcome.plan)
+    print_verdict(report, selected, outcome.sweep, next_step)
 
 
 def _deep_step(plan: Plan) -> NextStep | None:
@@ -124,19 +117,6 @@ def _may_go_deeper(outcome: CheckOutcome) -> bool:
     subject = outcome.plan.subject
     can_fail = any(prop.kind != "reachable" for prop in outcome.plan.properties)
     return subject.has_plain_states and subject.nodes_are_processes and can_fail
-
-
-def _look(outcome: CheckOutcome, arguments: CheckArguments) -> "Look | None":
-    """Look at other faults, unless the user has chosen them or the model is a shipped one."""
-    model = outcome.plan.model
-    if is_shipped(model.protocol) and ":" not in model.name:
-        return None
-    if outcome.selected.rules.keys() - {"requests"}:
-        return None
-    # Most checks of shipped models need none of these modules.
-    from splitbrain.cli.reports.short_look import short_look
-
-    return short_look(arguments, outcome.selected, outcome.report)
 
 
 def _print_advice(outcome: CheckOutcome, arguments: CheckArguments) -> None:
