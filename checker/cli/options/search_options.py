@@ -121,7 +121,7 @@ _OPTIONS = [
         "reduce_when_large",
         is_flag=True,
         help="Apply the reductions once the search proves large. This is the default when check"
-        " runs a breadth-first search in memory; --no-reduce gives plain state counts.",
+        " runs a breadth-first search; --no-reduce gives plain state counts.",
     ),
     click.option(
         "--cache/--no-cache",
