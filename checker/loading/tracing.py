@@ -43,33 +43,25 @@ def trace_lines(
     """Record the wanted functions, and discard their output, until the enclosing undo scope ends.
 
     Args:
-        is_wanted: Takes the module and the code of a function.
+        is_wanted: Takes the module and the code of a function, at its first call.
     """
     execution = Execution()
+    #: By the `id()` of the code, which is retained. Hashing it is too slow for every call.
+    tracers: dict[int, tuple[CodeType, Any]] = {}
 
     def on_call(frame: FrameType, event: str, argument: object) -> Any:
-        code = frame.f_code
-        module = str(frame.f_globals.get("__name__"))
-        if not is_wanted(module, code):
+        known = tracers.get(id(frame.f_code))
+        if known is None:
+            code = frame.f_code
+            module = str(frame.f_globals.get("__name__"))
+            tracer = _tracer(execution, module, code) if is_wanted(module, code) else None
+            known = tracers[id(code)] = code, tracer
+        if known[1] is None:
             return None
-        execution.modules[code] = module
-        # Hashing a code object is too slow for every line.
-        function_lines = execution.function_lines[module, code]
-
-        def on_event(frame: FrameType, event: str, argument: object) -> Any:
-            if event == "line":
-                function_lines.add(frame.f_lineno)
-                execution.lines[code.co_filename].add(frame.f_lineno)
-            elif event == "opcode" and (span := _spans(code).get(frame.f_lasti)):
-                execution.spans[code.co_filename].append(span)
-            elif event == "return":
-                execution.returns.append(code)
-            return on_event
-
         # From Python 3.13 on, the next line takes effect only in a frame that has its tracer.
-        frame.f_trace = on_event
+        frame.f_trace = known[1]
         frame.f_trace_opcodes = with_spans
-        return on_event
+        return known[1]
 
     # The report is being written, and the model may print.
     set_attribute(sys, "stdout", StringIO())
@@ -78,6 +70,24 @@ def trace_lines(
     sys._getframe().f_trace_opcodes = with_spans
     sys.settrace(on_call)
     return execution
+
+
+def _tracer(execution: Execution, module: str, code: CodeType) -> Callable[..., Any]:
+    """The function that records the events of this code."""
+    execution.modules[code] = module
+    function_lines = execution.function_lines[module, code]
+
+    def on_event(frame: FrameType, event: str, argument: object) -> Any:
+        if event == "line":
+            function_lines.add(frame.f_lineno)
+            execution.lines[code.co_filename].add(frame.f_lineno)
+        elif event == "opcode" and (span := _spans(code).get(frame.f_lasti)):
+            execution.spans[code.co_filename].append(span)
+        elif event == "return":
+            execution.returns.append(code)
+        return on_event
+
+    return on_event
 
 
 @lru_cache(maxsize=256)

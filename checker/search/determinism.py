@@ -8,9 +8,8 @@ detected directly.
 """
 
 from collections import Counter
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from functools import partial
-from types import NoneType
 from typing import Any
 
 from splitbrain.errors import ModelError
@@ -25,7 +24,7 @@ from splitbrain.semantics.state import Action, ClusterState
 from splitbrain.semantics.system import System
 from splitbrain.spec.properties import Property
 from splitbrain.spec.protocol import NAMED
-from splitbrain.spec.values import Id, Reordered, value_type
+from splitbrain.spec.values import PLAIN, Id, Reordered, value_type
 
 #: The number of each function's first calls, which are all repeated.
 FIRST_CALLS = 64
@@ -45,24 +44,32 @@ class Copies:
     def __init__(self) -> None:
         #: By the `id()` of the original, which is retained to keep that id in use.
         self._made: dict[int, tuple[Any, Any]] = {}
+        self._copiers: dict[type, Callable[[Any], Any]] = {}
 
     def __call__(self, value: Any) -> Any:
         """Return the memoised copy of a value."""
-        kind = value.__class__
-        if kind in (int, str, bool, NoneType):
-            return value
-        found = self._made.get(id(value))
-        if found is None:
-            found = self._made[id(value)] = (value, self._copied(kind, value))
-        return found[1]
+        return self.each((value,))[0]
 
-    def _copied(self, kind: Any, value: Any) -> Any:
+    def each(self, values: Iterable[Any]) -> list[Any]:
+        """Return the memoised copies of several values."""
+        known = self._made.get
+        return [v if type(v) in PLAIN else (known(id(v)) or self._add(v))[1] for v in values]
+
+    def _add(self, value: Any) -> tuple[Any, Any]:
+        kind = value.__class__
+        if kind not in self._copiers:
+            self._copiers[kind] = self._copier(kind)
+        made = self._made[id(value)] = (value, self._copiers[kind](value))
+        return made
+
+    def _copier(self, kind: Any) -> Callable[[Any], Any]:
+        """The function that copies the instances of a class."""
         if kind is Id:
-            return Id(value.kind, value.number)
+            return lambda value: Id(value.kind, value.number)
         if kind is frozenset:
-            return Reordered(map(self, value))
+            return lambda value: Reordered(self.each(value))
         _, parts, build = value_type(kind)
-        return build([self(part) for part in parts(value)]) if parts else value
+        return lambda value: build(self.each(parts(value))) if parts else value
 
 
 def ask_again(system: System, monitor: Monitor) -> None:
@@ -118,7 +125,7 @@ def _compare(
     watched: bool,
 ) -> None:
     """Raise ModelError if the result has changed, or if a watched call reads a clock."""
-    given = tuple(map(copies, args)) if copies else args
+    given = copies.each(args) if copies else args
     if watched:
         with noticed() as chances:
             again = ask(*given)

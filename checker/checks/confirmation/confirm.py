@@ -90,6 +90,15 @@ def _reports_only_runs(task: Task, exploration: Exploration) -> bool:
     return exploration.halted or (task.needs_passes and exploration.stopped == StopReason("large"))
 
 
+def _is_outgrown(task: Task, monitor: Monitor, exploration: Exploration) -> bool:
+    """Whether another search takes over all properties, and is confirmed in place of this one.
+
+    A deep check also reports the depth that this search has covered.
+    """
+    has_result = monitor.violated or exploration.failure or task.request.is_deep
+    return exploration.stopped == StopReason("large") and not has_result
+
+
 def _confirm_lasso(plan: Plan, prop: Property, lasso: Lasso) -> None:
     walk_again(plan.system(), prop, lasso.run, is_trapped=True)
     if prop.is_liveness and (why := lasso_objection(plan.system(), prop, lasso)):
@@ -173,8 +182,9 @@ def _verify_set_order(task: Task, monitor: Monitor, confirmed: Confirmed) -> Non
     from splitbrain.checks.confirmation.set_order.in_process import verify_in_process
     from splitbrain.checks.confirmation.set_order.libraries import NotCopyable
 
+    is_sample = _is_outgrown(task, monitor, confirmed.exploration)
     try:
-        verify_in_process(task.system, monitor)
+        verify_in_process(task.system, monitor, is_sample=is_sample)
     except NotCopyable:
         from splitbrain.checks.confirmation.set_order.hash_seeds import verify_with_seeds
         from splitbrain.checks.confirmation.set_order.model_source import may_have_sets

@@ -104,6 +104,8 @@ class _Coverage:
         self.executed: dict[Function, set[int]] = defaultdict(set)
         #: The functions that the current handler has called.
         self._entered = set[Function]()
+        #: The functions that are known to have no unrun line.
+        self._finished = set[Function]()
         self._skipped: list[tuple[MemoisedCall, list[Arguments]]] = []
         self._modules = set(filter(ownership.is_users, list(sys.modules)))
 
@@ -128,7 +130,12 @@ class _Coverage:
 
     def has_unrun(self, functions: Iterable[Function]) -> bool:
         """Whether one of these has a line that has not run so far."""
-        return any(self.unrun(*function) for function in functions)
+        for function in functions:
+            if function not in self._finished:
+                if self.unrun(*function):
+                    return True
+                self._finished.add(function)
+        return False
 
     def unrun(self, module: str, code: CodeType) -> list[int]:
         """The first line of each block of a function that has not run so far."""
@@ -141,12 +148,18 @@ class _Coverage:
     @restoring
     def repeat(self, call: MemoisedCall, calls: list[Arguments]) -> None:
         """Make these calls again, and record the lines that they run."""
-        execution = trace_lines(lambda module, code: module in self._modules)
+        execution = trace_lines(self._enter)
         for arguments in calls:
             call.compute(*arguments)
         for function, lines in execution.function_lines.items():
-            self._entered.add(function)
             self.executed[function] |= lines
+
+    def _enter(self, module: str, code: CodeType) -> bool:
+        """Note that a function is called. Returns whether it still needs to be traced."""
+        if module not in self._modules:
+            return False
+        self._entered.add((module, code))
+        return self.has_unrun([(module, code)])
 
 
 def _unrun_blocks(block: list[ast.stmt], executed: set[int], compiled: set[int]) -> Iterator[int]:

@@ -27,7 +27,7 @@ MAX_SUSPECT_CALLS = 64
 #: A key of `named_calls`, or an index of `conditions`.
 Function = str | int
 #: A function, its arguments and its result. Plain tuples are pickled faster than named ones.
-Call = tuple[Function, tuple[Any, ...], Any]
+Call = tuple[Function, Sequence[Any], Any]
 #: For each call whose result differs, by its index, a form of the result that no order changes.
 Differences = dict[int, str]
 
@@ -84,7 +84,7 @@ def _calls(system: System, monitor: Monitor, blind: Collection[Function]) -> Ite
 
     for name, memoised in named_calls(system).items():
         made = sample(name, [*memoised.results.values(), *memoised.sampled])
-        yield [(name, call[:-1], behaviour(system, call[-1])) for call in made]
+        yield [(name, call[:-1], call[-1]) for call in made]
     known = conditions(system, monitor.properties)
     evaluated: dict[Property, Any] = {**system.bound_results, **monitor.values}
     for prop, values in evaluated.items():
@@ -107,9 +107,10 @@ def repeat(
             if isinstance(function, int):
                 result = holds(system, monitor, known[function], *args)
             else:
-                result = behaviour(system, functions[function].compute(*args))
-            if result != expected:
-                differences[at] = repr(order_key(result))
+                result = functions[function].compute(*args)
+            # Most results are equal as they are, and `behaviour` hashes every part of them.
+            if result != expected and behaviour(system, result) != behaviour(system, expected):
+                differences[at] = repr(order_key(behaviour(system, result)))
         except Exception as error:
             differences[at] = type(error).__name__
     return differences

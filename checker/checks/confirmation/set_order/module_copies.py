@@ -8,7 +8,7 @@ import builtins
 import dis
 import re
 import sys
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from enum import Enum
 from functools import lru_cache
 from importlib.util import resolve_name
@@ -29,6 +29,7 @@ from splitbrain.checks.confirmation.set_order.orders import reordered
 from splitbrain.loading.expressions import function_source
 from splitbrain.loading.local_classes import LOCALS, SCALARS
 from splitbrain.search.determinism import Copies
+from splitbrain.semantics.invoke import Effect
 from splitbrain.spec.properties import Property
 from splitbrain.spec.protocol import Protocol
 from splitbrain.spec.values import SET_ORDER, Id, value_type
@@ -159,24 +160,31 @@ class ModuleCopies(Copies):
             raise NotCopyable
         return found
 
-    def _copied(self, kind: Any, value: Any) -> Any:
+    def _copier(self, kind: Any) -> Callable[[Any], Any]:
         if kind in (Id, frozenset):
-            return super()._copied(kind, value)
+            return super()._copier(kind)
+        if kind is Effect:
+            return self._effect
         cls = self._class(kind)
-        if isinstance(value, Protocol):
-            return cls(**{name: self(given) for name, given in given_parameters(value).items()})
+        if issubclass(kind, Protocol):
+            return lambda model: cls(**{k: self(v) for k, v in given_parameters(model).items()})
         if parts := value_type(kind).parts:
-            return value_type(cls).build([self(part) for part in parts(value)])
-        if isinstance(value, Enum):
-            return cls(self(value.value))
-        if not isinstance(value, int | float | str):
+            build = value_type(cls).build
+            return lambda value: build(self.each(parts(value)))
+        if issubclass(kind, Enum):
+            return lambda member: cls(self(member.value))
+        if not issubclass(kind, int | float | str):
             raise NotCopyable
-        return value if cls is kind else cls(value)
+        return lambda value: value if cls is kind else cls(value)
+
+    def _effect(self, effect: Effect) -> Effect:
+        local, sends, others = self.each((effect.local, effect.sends, effect.others))
+        return Effect(local, sends, others=others)
 
 
 def _changed_constants(original: Mapping[str, Any], copy: Mapping[str, Any]) -> dict[str, Any]:
     """The constants that differ from their source, as after a patch, and not by the order of a set."""
-    if getattr(SET_ORDER.get(), "was_used", False):
+    if getattr(SET_ORDER.get(), "uses", 0):
         return {}
     names = [name for name in original.keys() & copy.keys() if not name.startswith("__")]
     scalars = {name: original[name] for name in names if type(original[name]) in SCALARS}
@@ -216,14 +224,20 @@ class _Rewriter(ast.NodeTransformer):
         self._kept: set[ast.AST | None] = set()
         self._called: set[ast.AST] = set()
         self._makers = set(_CLASSES)
+        #: These need no wrapper, because a set cannot be called.
+        self._callees: set[ast.AST] = set()
 
     def visit(self, node: ast.AST) -> Any:
         if node in self._kept or isinstance(node, ast.pattern):
             return node
         self._expose_mapped_maker(node)
         self._inspect(node)
+        if isinstance(node, ast.Call):
+            self._callees.add(node.func)
         self.generic_visit(node)
         match node:
+            case ast.Attribute() if node in self._callees:
+                return node
             case (
                 ast.Set() | ast.SetComp() | ast.Call() | ast.BinOp() | ast.Attribute(ctx=ast.Load())
             ):

@@ -18,19 +18,19 @@ class Order:
     """One of the orders.
 
     Attributes:
-        was_used: Whether it has been applied to two or more members.
+        uses: How often it has been applied to two or more members.
     """
 
     def __init__(self, number: int) -> None:
         self._salt = SALTS[number // 2]
         self._reverse = bool(number % 2)
-        self.was_used = False
+        self.uses = 0
 
     def __call__(self, members: list[Any]) -> list[Any]:
         # The caller of `__iter__`. Interning and comparing values does not depend on the order.
         if len(members) < 2 or sys._getframe(2).f_globals.get("__name__") == Reordered.__module__:
             return members
-        self.was_used = True
+        self.uses += 1
         return sorted(members, key=self._key, reverse=self._reverse)
 
     def _key(self, member: Any) -> Any:
