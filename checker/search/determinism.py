@@ -9,21 +9,25 @@ detected directly.
 
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Sequence
+from contextlib import nullcontext
 from functools import partial
+from types import FrameType
 from typing import Any
 
 from splitbrain.errors import ModelError
-from splitbrain.host.undo import restoring
+from splitbrain.host.undo import on_exit, restoring, set_profile
 from splitbrain.search.chance import noticed
 from splitbrain.search.monitor import Monitor
 from splitbrain.search.repeating import divergence
 from splitbrain.search.runs import Run
+from splitbrain.semantics.handlers import ModelCache
 from splitbrain.semantics.invoke import Effect, place
 from splitbrain.semantics.memoised_call import MemoisedCall
 from splitbrain.semantics.state import Action, ClusterState
 from splitbrain.semantics.system import System
+from splitbrain.spec.ownership import ownership_of
 from splitbrain.spec.properties import Property
-from splitbrain.spec.protocol import NAMED
+from splitbrain.spec.protocol import NAMED, Handler
 from splitbrain.spec.values import PLAIN, Id, Reordered, value_type
 
 #: The number of each function's first calls, which are all repeated.
@@ -83,7 +87,8 @@ def ask_again(system: System, monitor: Monitor) -> None:
         ask = partial(holds, system, monitor, prop)
         where = partial(place, prop.function)
         for copy, watched, args in _share(list(words)):
-            _compare(ask, args, words[args] is True, copies if copy else None, where, watched)
+            word = words[args] is True
+            _compare(system, ask, args, word, copies if copy else None, where, watched)
     calls = system.model_cache.all_calls()
     known = [len(call.results) for call in calls]
     for call in reversed(calls):
@@ -93,7 +98,8 @@ def ask_again(system: System, monitor: Monitor) -> None:
         least = min(COPIED_CALLS, MAX_COPIED_VALUES // max(values, 1) + 2)
         for copy, watched, (*args, word) in _share(found, least):
             where = partial(place_of, system, call, args)
-            _compare(ask, args, behaviour(system, word), copies if copy else None, where, watched)
+            word = behaviour(system, word)
+            _compare(system, ask, args, word, copies if copy else None, where, watched)
     for call, count in zip(calls, known, strict=True):
         # A handler calls its guard, whose results for copies are memoised too.
         while len(call.results) > count:
@@ -117,6 +123,7 @@ def _share(calls: Sequence[Any], least: int = COPIED_CALLS) -> Iterator[tuple[bo
 
 @restoring
 def _compare(
+    system: System,
     ask: Callable[..., Any],
     args: Sequence[Any],
     word: Any,
@@ -126,17 +133,19 @@ def _compare(
 ) -> None:
     """Raise ModelError if the result has changed, or if a watched call reads a clock."""
     given = copies.each(args) if copies else args
-    if watched:
-        with noticed() as chances:
+    with noticed() if watched else nullcontext(set[str]()) as chances:
+        try:
             again = ask(*given)
-        if chances:
-            raise ModelError(
-                f"{where()} is not deterministic: it {min(chances)}, but must depend only on its"
-                " arguments. Return several outcomes for a nondeterministic choice, or use"
-                " random.Random(seed)"
-            )
-    else:
-        again = ask(*given)
+        except ModelError:
+            if not (copies and _differs_only_by_class(system, ask, args, word)):
+                raise
+            again = word
+    if chances:
+        raise ModelError(
+            f"{where()} is not deterministic: it {min(chances)}, but must depend only on its"
+            " arguments. Return several outcomes for a nondeterministic choice, or use"
+            " random.Random(seed)"
+        )
     if again == word:
         return
     shown = ", ".join(map(str, args))
@@ -148,11 +157,53 @@ def _compare(
                 " must depend only on its arguments, not on clocks, random numbers or earlier"
                 f" calls\n  called with {shown}\n  at first {word}\n  later {later}"
             )
+    if copies and _differs_only_by_class(system, ask, args, word):
+        return
     raise ModelError(
         f"{where()} depends on the order in which Python iterates over a set, or on the identity of a"
         " value (is, id()), which differ between runs: use sorted(...) and ==\n"
         f"  called with {shown}"
     )
+
+
+@restoring
+def _differs_only_by_class(
+    system: System, ask: Callable[..., Any], args: Sequence[Any], word: Any
+) -> bool:
+    """Whether a call tests `type(x)` of a copied set, and returns `word` if that is `frozenset`."""
+    ownership = ownership_of(type(system.protocol))
+    plain_type = _PlainType()
+
+    def replace_type(frame: FrameType, event: str, argument: object) -> None:
+        variables = frame.f_globals
+        uses_builtin = "type" in frame.f_code.co_names and "type" not in variables
+        if uses_builtin and ownership.is_users(str(variables.get("__name__"))):
+            on_exit(variables.pop, "type", None)
+            variables["type"] = plain_type
+
+    # New copies, because the results of guards are memoised for the earlier ones.
+    given = Copies().each(args)
+    set_profile(replace_type)
+    try:
+        return ask(*given) == word and plain_type.has_seen_copy
+    except ModelError:
+        return False
+
+
+class _PlainType:
+    """Stands in for the builtin `type`, and gives `frozenset` as the class of a copied set."""
+
+    has_seen_copy = False
+
+    def __call__(self, *args: Any) -> type:
+        cls: type = type(*args)
+        if cls is not Reordered:
+            return cls
+        self.has_seen_copy = True
+        return frozenset
+
+    def __instancecheck__(self, value: Any) -> bool:
+        return isinstance(value, type)
 
 
 def walk_again(system: System, prop: Property, run: Run, *, is_trapped: bool = False) -> None:
@@ -232,16 +283,21 @@ def behaviour(system: System, word: Any) -> Any:
     )
 
 
+def handler_of_call(model: ModelCache, call: MemoisedCall, args: Sequence[Any]) -> Handler | None:
+    """The handler that a call runs, or whose guard, limit or reply it asks for."""
+    if call in (model.deliver, model.ignores):
+        return model.dispatch.handler_of(type(args[1].message), args[0])
+    if call.handler and call.handler.kind not in NAMED:
+        return model.dispatch.handler_of(call.handler.kind, args[0])
+    return call.handler
+
+
 def place_of(system: System, call: MemoisedCall, args: Sequence[Any]) -> str:
     """File, line and name of the function that is called."""
-    model = system.model_cache
-    name = call.what.rpartition(" ")[2]
-    handler = None
-    if call in (model.deliver, model.ignores):
-        handler = model.dispatch.handler_of(type(args[1].message), args[0])
-    elif call.handler and call.handler.kind not in NAMED:
-        handler = model.dispatch.handler_of(call.handler.kind, args[0])
-    function = getattr(system.protocol, handler.name if handler else name, None)
+    handler = handler_of_call(system.model_cache, call, args)
+    # The name of a guard, limit or reply ends in that of its function.
+    name = handler.name if handler and handler.kind not in NAMED else call.what.rpartition(" ")[2]
+    function = getattr(system.protocol, name, None)
     if not (handler or call.handler):
         for fold in system.folds:
             if fold.name == call.what:

@@ -11,21 +11,25 @@ from os.path import basename
 from types import CodeType
 from typing import Any, NamedTuple
 
+from splitbrain.checks.diagnosis.callers import handlers_reaching
 from splitbrain.checks.diagnosis.inactivity import completely_searched, few
 from splitbrain.checks.report import Report
 from splitbrain.host.undo import restoring
 from splitbrain.loading.tracing import Function, trace_lines
-from splitbrain.search.sources import is_shipped
+from splitbrain.search.determinism import handler_of_call
+from splitbrain.search.sources import is_shipped, model_files
 from splitbrain.semantics.handlers import ModelCache
 from splitbrain.semantics.memoised_call import MemoisedCall
 from splitbrain.semantics.storage import memory
-from splitbrain.spec.ownership import Ownership, ownership_of
+from splitbrain.spec.ownership import ownership_of
 from splitbrain.spec.protocol import Envelope
 
 #: About this many calls are repeated at most. A larger search is sampled evenly.
 MAX_CALLS = 10_000
 #: The calls of a handler are repeated in rounds of about this many, until all its lines have run.
 CALLS_PER_ROUND = 64
+#: If the user has more modules, reading them would cost more than repeating all calls.
+MAX_MODULES = 16
 
 Arguments = tuple[Any, ...]
 
@@ -49,19 +53,19 @@ def unrun_lines(report: Report) -> UnrunLines:
     system = completely_searched(report, report.results)
     if system is None or not system.subject.is_pure or is_shipped(type(system.protocol)):
         return UnrunLines()
-    calls = _handler_calls(system.model_cache)
+    model = system.model_cache
+    calls = _handler_calls(model)
     stride = 1 + sum(map(len, calls.values())) // MAX_CALLS
-    coverage = _Coverage(ownership_of(type(system.protocol)))
+    coverage = _Coverage(model)
     for call, arguments in calls.items():
         for of_one_handler in _by_classes(arguments[::stride]):
             coverage.cover(call, of_one_handler)
-    coverage.confirm()
+    # Before a line is named, repeat the skipped calls, one of which may reach its function.
+    coverage.confirm(coverage.skipped)
     functions = [*coverage.executed]
-    if coverage.has_unrun(functions):
-        # A handler may share a function with `initial` or `view`.
-        for call in system.model_cache.all_calls():
-            if call not in calls:
-                coverage.repeat(call, _arguments(call)[:MAX_CALLS])
+    # A handler may share a function with `initial` or `view`.
+    others = (call for call in model.all_calls() if call not in calls)
+    coverage.confirm((call, _arguments(call)[:MAX_CALLS]) for call in others)
     unrun = set()
     for module, code in functions:
         unrun |= {(basename(code.co_filename), line) for line in coverage.unrun(module, code)}
@@ -95,19 +99,21 @@ def _by_classes(calls: list[Arguments]) -> Iterable[list[Arguments]]:
 class _Coverage:
     """The lines of the user's functions that the repeated calls have run."""
 
-    def __init__(self, ownership: Ownership) -> None:
+    def __init__(self, model: ModelCache) -> None:
         # Imported late, because shipped models need no parser.
-        from splitbrain.loading.source import definition_of
+        from splitbrain.loading import source
 
-        self._definition_of = definition_of
+        self._source = source
+        self._model = model
         #: The lines that ran.
         self.executed: dict[Function, set[int]] = defaultdict(set)
         #: The functions that the current handler has called.
         self._entered = set[Function]()
         #: The functions that are known to have no unrun line.
         self._finished = set[Function]()
-        self._skipped: list[tuple[MemoisedCall, list[Arguments]]] = []
-        self._modules = set(filter(ownership.is_users, list(sys.modules)))
+        #: The calls that `cover` has omitted.
+        self.skipped: list[tuple[MemoisedCall, list[Arguments]]] = []
+        self._modules = set(filter(ownership_of(type(model.protocol)).is_users, list(sys.modules)))
 
     def cover(self, call: MemoisedCall, calls: list[Arguments]) -> None:
         """Repeat the calls of one handler, until no function that they enter has an unrun line."""
@@ -117,16 +123,36 @@ class _Coverage:
             self.repeat(call, calls[first::rounds])
             # An inherited handler may call the user's method only rarely.
             if self._entered and not self.has_unrun(self._entered):
-                self._skipped += [
-                    (call, calls[later::rounds]) for later in range(first + 1, rounds)
-                ]
+                self.skipped += [(call, calls[later::rounds]) for later in range(first + 1, rounds)]
                 return
 
-    def confirm(self) -> None:
-        """Before a line is named, repeat the skipped calls, one of which may reach its function."""
-        if self.has_unrun(self.executed):
-            for call, calls in self._skipped:
-                self.repeat(call, calls)
+    def confirm(self, batches: Iterable[tuple[MemoisedCall, list[Arguments]]]) -> None:
+        """Repeat those of these calls that can reach a function with an unrun line."""
+        names = {code.co_name for module, code in self.executed if self.unrun(module, code)}
+        if not names:
+            return
+        handlers = self._handlers_reaching(names)
+        for call, calls in batches:
+            if handlers is not None:
+                calls = [each for each in calls if self._runs_one_of(handlers, call, each)]
+            self.repeat(call, calls)
+
+    def _handlers_reaching(self, functions: set[str]) -> set[str] | None:
+        cls = type(self._model.protocol)
+        modules = self._modules & {*model_files(cls, ()), *(name for name, _ in self.executed)}
+        if len(modules) > MAX_MODULES:
+            return None
+        trees = [*filter(None, map(self._source.module_tree, modules))]
+        if len(trees) < len(modules):
+            return None
+        bases = (base for base in cls.__mro__ if base.__module__ not in modules)
+        inherited = {name for base in bases for name in vars(base)}
+        handlers = {handler.name for handler in self._model.table} - inherited
+        return handlers_reaching(functions, trees, handlers, inherited)
+
+    def _runs_one_of(self, handlers: set[str], call: MemoisedCall, arguments: Arguments) -> bool:
+        handler = handler_of_call(self._model, call, arguments)
+        return handler is not None and handler.name in handlers
 
     def has_unrun(self, functions: Iterable[Function]) -> bool:
         """Whether one of these has a line that has not run so far."""
@@ -139,7 +165,7 @@ class _Coverage:
 
     def unrun(self, module: str, code: CodeType) -> list[int]:
         """The first line of each block of a function that has not run so far."""
-        definition = self._definition_of(module, code)
+        definition = self._source.definition_of(module, code)
         if not definition:
             return []
         compiled = {line for _, _, line in code.co_lines() if line}

@@ -226,6 +226,8 @@ class _Rewriter(ast.NodeTransformer):
         self._makers = set(_CLASSES)
         #: These need no wrapper, because a set cannot be called.
         self._callees: set[ast.AST] = set()
+        #: The classes in tests such as `type(x) is set`, which must become those of the copy's sets.
+        self._compared: set[ast.AST] = set()
 
     def visit(self, node: ast.AST) -> Any:
         if node in self._kept or isinstance(node, ast.pattern):
@@ -238,6 +240,8 @@ class _Rewriter(ast.NodeTransformer):
         match node:
             case ast.Attribute() if node in self._callees:
                 return node
+            case ast.Name() if node in self._compared:
+                return _wrapped(node)
             case (
                 ast.Set() | ast.SetComp() | ast.Call() | ast.BinOp() | ast.Attribute(ctx=ast.Load())
             ):
@@ -281,6 +285,11 @@ class _Rewriter(ast.NodeTransformer):
                 self._kept.add(hint)
             case ast.Subscript(maker) if node in self._called:
                 self._called.add(maker)
+            case ast.Compare(left, _, others):
+                for operand in (left, *others):
+                    self._note_compared(getattr(operand, "elts", [operand]))
+            case ast.Dict(keys):
+                self._note_compared(keys)
             case ast.Attribute(ctx=ast.Store()):
                 raise NotCopyable
             case ast.AugAssign(
@@ -292,6 +301,11 @@ class _Rewriter(ast.NodeTransformer):
                 makers = self._makers if isinstance(node, ast.Name) else _METHODS
                 if is_special or (name in makers and node not in self._called):
                     raise NotCopyable
+
+    def _note_compared(self, nodes: Sequence[ast.expr | None]) -> None:
+        classes = {node for node in nodes if isinstance(node, ast.Name) and node.id in _CLASSES}
+        self._compared |= classes
+        self._called |= classes
 
 
 def _wrapped(node: ast.expr) -> ast.expr:

@@ -58,6 +58,10 @@ class _ReorderedSet(set[Any]):
 
 
 def reordered(value: Any) -> Any:
-    """A set as one that follows `SET_ORDER`. Any other value is returned as it is."""
+    """A set, or the class of sets, as one that follows `SET_ORDER`. Other values stay as they are."""
     cls = type(value)
-    return Reordered(value) if cls is frozenset else _ReorderedSet(value) if cls is set else value
+    if cls is frozenset:
+        return Reordered(value)
+    if cls is set:
+        return _ReorderedSet(value)
+    return Reordered if value is frozenset else _ReorderedSet if value is set else value
