@@ -41,6 +41,8 @@ MAX_COPIED_VALUES = 12_000
 #: The number of distinct calls that are watched for clocks, which is several times slower.
 WATCHED_CALLS = 6
 
+_NO_RESULT = object()
+
 
 class Copies:
     """Makes copies that are equal to the original, but differ in identity and set order."""
@@ -137,9 +139,9 @@ def _compare(
         try:
             again = ask(*given)
         except ModelError:
-            if not (copies and _differs_only_by_class(system, ask, args, word)):
+            again = _with_plain_classes(system, ask, args) if copies else _NO_RESULT
+            if again is _NO_RESULT:
                 raise
-            again = word
     if chances:
         raise ModelError(
             f"{where()} is not deterministic: it {min(chances)}, but must depend only on its"
@@ -157,7 +159,7 @@ def _compare(
                 " must depend only on its arguments, not on clocks, random numbers or earlier"
                 f" calls\n  called with {shown}\n  at first {word}\n  later {later}"
             )
-    if copies and _differs_only_by_class(system, ask, args, word):
+    if copies and _with_plain_classes(system, ask, args) == word:
         return
     raise ModelError(
         f"{where()} depends on the order in which Python iterates over a set, or on the identity of a"
@@ -167,10 +169,11 @@ def _compare(
 
 
 @restoring
-def _differs_only_by_class(
-    system: System, ask: Callable[..., Any], args: Sequence[Any], word: Any
-) -> bool:
-    """Whether a call tests `type(x)` of a copied set, and returns `word` if that is `frozenset`."""
+def _with_plain_classes(system: System, ask: Callable[..., Any], args: Sequence[Any]) -> Any:
+    """Repeat a call on copies, with `type(x)` being `frozenset` for a copied set.
+
+    Returns `_NO_RESULT` if the call fails, or does not ask for such a class.
+    """
     ownership = ownership_of(type(system.protocol))
     plain_type = _PlainType()
 
@@ -185,9 +188,10 @@ def _differs_only_by_class(
     given = Copies().each(args)
     set_profile(replace_type)
     try:
-        return ask(*given) == word and plain_type.has_seen_copy
+        result = ask(*given)
     except ModelError:
-        return False
+        return _NO_RESULT
+    return result if plain_type.has_seen_copy else _NO_RESULT
 
 
 class _PlainType:
