@@ -5,6 +5,10 @@ import ast
 import pytest
 
 from splitbrain.checks.diagnosis.callers import handlers_reaching
+from splitbrain.checks.diagnosis.unrun_lines import _Coverage
+from splitbrain.models.two_phase_commit.model import TwoPhaseCommit
+from splitbrain.semantics.handlers import ModelCache
+from tests.support.counting import Counting
 
 MODEL = """
 def inner(s): pass
@@ -47,3 +51,9 @@ def test_any_call_may_reach_a_function_by_another_route(addition):
 
 def test_a_base_class_may_call_a_method_that_it_knows():
     assert reaching("", inherited={"outer"}) is None
+
+
+@pytest.mark.parametrize(("model", "handlers"), [(Counting, set()), (TwoPhaseCommit, None)])
+def test_a_shipped_base_class_may_call_anything(monkeypatch, model, handlers):
+    monkeypatch.setattr("splitbrain.checks.diagnosis.unrun_lines.model_files", lambda *_: {})
+    assert _Coverage(ModelCache(model()))._handlers_reaching(set()) == handlers

@@ -21,7 +21,7 @@ from splitbrain.search.sources import is_shipped, model_files
 from splitbrain.semantics.handlers import ModelCache
 from splitbrain.semantics.memoised_call import MemoisedCall
 from splitbrain.semantics.storage import memory
-from splitbrain.spec.ownership import ownership_of
+from splitbrain.spec.ownership import Owner, ownership_of
 from splitbrain.spec.protocol import Envelope
 
 #: About this many calls are repeated at most. A larger search is sampled evenly.
@@ -140,7 +140,10 @@ class _Coverage:
     def _handlers_reaching(self, functions: set[str]) -> set[str] | None:
         cls = type(self._model.protocol)
         modules = self._modules & {*model_files(cls, ()), *(name for name, _ in self.executed)}
-        if len(modules) > MAX_MODULES:
+        ownership = ownership_of(cls)
+        owners = {ownership.owner(base.__module__) for base in cls.__mro__}
+        # The handlers of such a base class may call any method of the user's states.
+        if owners & {Owner.SHIPPED, Owner.LIBRARY} or len(modules) > MAX_MODULES:
             return None
         trees = [*filter(None, map(self._source.module_tree, modules))]
         if len(trees) < len(modules):
