@@ -174,6 +174,8 @@ class _Searches:
         #: The declarations of fields that a search has relied on in vain.
         self._incomplete_fields: dict[Declaration, str] = {}
         self._inference = FieldInference()
+        #: The number of the pass in the latest report of progress.
+        self._shown_pass = 0
         self._failed_shortcuts = {p for p in plan.properties if p.name in start.failed_shortcuts}
 
     def run(self) -> Report:
@@ -217,11 +219,11 @@ class _Searches:
             self._inference.correct(error)
             # How far that search came depends on its workers, so no report counts it.
             self._tally.rewind(earlier_states, earlier_work)
-            self._tally.next_reason = "a property reads further fields"
+            self._name_repetition()
             return
         except IncompleteFieldsError as error:
             self._incomplete_fields |= error.incomplete
-            self._tally.next_reason = "a property reads further fields"
+            self._name_repetition()
             return
         except Exception as error:
             if self._stage.is_unread or not self._give_up_reductions(search, error):
@@ -250,9 +252,15 @@ class _Searches:
             report, left_open = shortcuts.conclude(report)
             self._failed_shortcuts |= left_open
             self._reports.append(report)
+            self._tally.next_reason = "other properties need a search of their own"
             planned, *later = self._waiting
             again = tuple(prop for prop in planned.properties if prop in left_open)
             self._schedule([planned._replace(properties=again), *later])
+
+    def _name_repetition(self) -> None:
+        """A search that has shown no progress yet keeps the number and the reason of its pass."""
+        if self._shown_pass == self._tally.pass_number:
+            self._tally.next_reason = "a property reads further fields"
 
     def _give_up_reductions(self, search: PlannedSearch, error: Exception) -> bool:
         """Plan again without the reductions that may have caused an error. False if there are none."""
@@ -370,7 +378,7 @@ class _Searches:
     def _report_progress(self, counts: Counts) -> None:
         assert self._context.progress
         counts.earlier = self._tally.earlier_states
-        counts.pass_number = self._tally.pass_number
+        counts.pass_number = self._shown_pass = self._tally.pass_number
         counts.pass_reason = self._tally.pass_reason
         counts.violated |= any(report.verdict is Verdict.VIOLATED for report in self._reports)
         self._context.progress(counts)

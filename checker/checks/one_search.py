@@ -88,6 +88,8 @@ def run_search(plan: Plan, search: PlannedSearch, task: Task, inference: FieldIn
         limits = system.model_cache.limits_reached()
         # Confirmation adds views that no run has.
         record_unchanged_fields(task)
+        if task.progress and kind.is_exhaustive:
+            task.progress(attrs.evolve(found.exploration.counts, phase="checking the model"))
         confirmed = confirm(plan, task, found)
         if confirmed.exploration.complete:
             run_until_stopped(partial(examine_second_copies, task))

@@ -62,9 +62,9 @@ class Tally:
         self.has_lacked_memory |= other.has_lacked_memory
 
     def begin_pass(self) -> None:
-        if self.counts.distinct or self.next_reason:
+        if self.next_reason:
             self.pass_number += 1
-            self.pass_reason = self.next_reason or "other properties need a search of their own"
+            self.pass_reason = self.next_reason
             self.next_reason = ""
         self.rewind(self.states, self.work)
 
