@@ -47,10 +47,10 @@ BRIEF_DEEP_WORK = StageWork(small_scope=16_000, row=16_000, pair=16_000, pairs=0
 #: Seconds after which splitbrain gives up, or reports that it is still running.
 TIME_LIMITS = (
     "checks.diagnosis.advisor.LARGE_SECONDS",
-    "checks.diagnosis.scope_trials.MAX_SECONDS",
     "checks.cheap_walks._SECONDS",
     "checks.hunts.team.SILENT_SECONDS",
     "checks.hunts.scout_workers.SILENT_SECONDS",
+    "checks.scope_trials.MAX_SECONDS",
     "cli.commands.deployment.SECONDS",
     "cli.reports.progress.HINT",
     "cli.reports.progress.PLAIN",

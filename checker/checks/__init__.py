@@ -40,6 +40,7 @@ Before a search, `field_inference.py` guesses the fields that a property reads, 
 tries cheaper ways to show that the property holds. If a shortcut fails, the planned search runs.
 `refining.py` tests the initial states of a refinement. `compiling.py` decides when to optimise the
 kernels. If they cannot be compiled or loaded, `fallback.py` keeps the process on the reference engine.
+After an unfinished check, `scope_trials.py` finds the smallest of some smaller scopes.
 
 An exit code of 0 also rests on `report.py:merged`, `client_views.py:require_clients` and
 `cli/reports/pictures.py:exit_code`.

@@ -10,9 +10,10 @@ import pytest
 from attrs import evolve
 
 import splitbrain
+from splitbrain.checks import scope_trials
 from splitbrain.checks.auto_reduction import SizeTest
 from splitbrain.checks.check import check
-from splitbrain.checks.diagnosis import advisor, scope_trials
+from splitbrain.checks.diagnosis import advisor
 from splitbrain.checks.diagnosis.growth import growing
 from splitbrain.checks.diagnosis.inactivity import inactivity
 from splitbrain.checks.diagnosis.variety import Variety

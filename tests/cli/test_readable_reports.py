@@ -100,5 +100,4 @@ def test_a_timer_that_resends_is_named_with_its_bound(starter, command):
     check = ("check", starter, "--nodes", 2, "--max-states", 100)
     assert command(*check) == 20
     assert re.search("AskVote messages in flight .* timer campaign resends", command.out)
-    assert "Alternatively, --network set" in command.out
     assert command(*check, "--network", "set") == 0

@@ -6,6 +6,5 @@ works from samples of the states, and on systems of its own, so that it cannot d
 `advisor` works beside a long search. It reads some stored states (`variety`), and takes walks on a
 system of its own to find what has no bound (`growth`). After a complete search, `inactivity` names the
 parts of the model that never acted, and `stuck_messages` a message that is refused forever. After any
-search, `unchanged_fields` names the constant fields that an `--invariant` reads. After an unfinished
-search, `scope_trials` finds which smaller scope saves most.
+search, `unchanged_fields` names the constant fields that an `--invariant` reads.
 """

@@ -5,6 +5,7 @@ machine. The smallest scope is the one whose trial ends, or else gets deepest, w
 The trials use no reductions, whose passes would take most of their time.
 """
 
+import gc
 from collections.abc import Sequence
 from contextlib import suppress
 from math import inf
@@ -52,8 +53,10 @@ def rank_scopes(plans: Sequence[Plan], unfinished: Report) -> Ranking:
         return Ranking(indices, is_by_size=False)
     request = _trial_request(unfinished, len(plans))
     begun = monotonic()
-    sizes = {}
+    sizes: dict[int, tuple[float, int]] = {}
     for index, plan in enumerate(plans):
+        # The tables of the last search are in reference cycles, and count against the memory limit.
+        gc.collect()
         with suppress(SplitbrainError):
             report = check(attrs.evolve(plan, request=request), begun=begun)
             if report.exploration.halted:
