@@ -11,10 +11,10 @@ A `Plan` (`plan.py`) holds a model, its `Environment` (the fault model), the pro
 2. `one_search.py` runs each search. A `SearchKind` (`kinds.py`) chooses its scope and its algorithm,
    and describes its coverage. `engines.py` starts on the reference engine, and starts again on the
    table engine after 200 states, or 20 in a deep check. `hunts/` runs a hunt instead.
-3. The check plans again if a plain search proves large or runs out of memory (`auto_reduction.py`), or
-   if a reduction turns out not to apply. `likeness.py` then finds an undeclared symmetry. If most
+3. `sequence.py` plans again if a plain search proves large or runs out of memory (`auto_reduction.py`),
+   or if a reduction turns out not to apply. `likeness.py` then finds an undeclared symmetry. If most
    states differ only in their messages, the search takes turns (`turns.py`) with an attempt on a set
-   network (`set_attempt.py`).
+   network (`set_attempt.py`). A checkpoint stores these decisions (`position.py`).
 4. `confirmation/` tests what the search has assumed: that handlers are deterministic, that the model
    is symmetric, and that each counterexample replays.
 5. `verdicts.py` gives each property a result. It holds only after a complete, confirmed search.

@@ -1,51 +1,35 @@
-"""Runs the searches of a check, and gives a verdict for each property."""
+"""Runs a check with its further searches, and gives a verdict for each property."""
 
-import gc
-from collections.abc import Callable, Mapping, Sequence, Set
 from contextlib import ExitStack
-from functools import cache, partial
+from functools import partial
 from time import monotonic
-from typing import Any, NamedTuple
 
 import attrs
 
-from splitbrain.checks.auto_reduction import SizeTest, with_reductions
 from splitbrain.checks.crashed_nodes import without_crashed_nodes
 from splitbrain.checks.dead_senders import (
-    prepare_second_copies,
     settle_dead_senders,
 )
 from splitbrain.checks.earlier_form import compared_with_earlier_form
-from splitbrain.checks.field_inference import FieldInference
-from splitbrain.checks.likeness import Groups, GroupTest, find_groups, find_groups_in_time
+from splitbrain.checks.likeness import find_groups_in_time
 from splitbrain.checks.long_search import discard_interim_checkpoint
-from splitbrain.checks.one_search import new_task, run_search
 from splitbrain.checks.plan import Plan
-from splitbrain.checks.planner import PlannedSearch, may_try_set_network, plan_searches
-from splitbrain.checks.position import ATTEMPT, CHECK, Position, describe_search
+from splitbrain.checks.planner import plan_searches
 from splitbrain.checks.report import (
     EXIT,
     STUCK,
     Report,
     Result,
     Seconds,
-    merged,
 )
-from splitbrain.checks.shortcuts import Shortcuts
+from splitbrain.checks.sequence import SearchSequence, Shared
 from splitbrain.checks.tally import Tally
-from splitbrain.checks.turns import Turns
-from splitbrain.errors import NotApplicableError, SplitbrainError, UnsoundError
-from splitbrain.search.api import Counts, Progress
+from splitbrain.search.api import Progress
 from splitbrain.search.hunt.modes import EPISODES_ONLY, HUNT_IN_MODEL, Mode
 from splitbrain.search.monitor import Verdict
 from splitbrain.search.portfolio import Scouts
-from splitbrain.search.request import SET_NETWORK, SYMMETRY
+from splitbrain.search.request import SYMMETRY
 from splitbrain.search.scout import Helpers, Scout
-from splitbrain.search.stage import SEARCH, Stage
-from splitbrain.semantics.merged_views import Declaration, IncompleteFieldsError, WrongGuessError
-from splitbrain.semantics.stop_reason import StopReason
-from splitbrain.semantics.system import System
-from splitbrain.traces.scope import listed
 
 __all__ = ["EXIT", "STUCK", "Report", "Result", "Seconds", "check"]
 
@@ -94,8 +78,8 @@ def _run_searches(plan: Plan, progress: Progress | None, begun: float | None = N
     if (plan.request.symmetry or SYMMETRY in plan.request.reduce) and not is_resumed:
         plan = attrs.evolve(plan, found_groups=find_groups_in_time(plan, begun))
     with ExitStack() as stack:
-        context = _Context(_scouts(stack, plan), Tally(), progress, begun)
-        return _Searches(plan, context).run()
+        context = Shared(_scouts(stack, plan), Tally(), progress, begun)
+        return SearchSequence(plan, context).run()
 
 
 def _scouts(stack: ExitStack, plan: Plan) -> Scouts:
@@ -118,350 +102,3 @@ def _start_helpers(stack: ExitStack, plan: Plan, mode: Mode) -> Helpers:
     from splitbrain.checks.hunts.scout_workers import ScoutWorkers
 
     return ScoutWorkers(stack, plan, mode)
-
-
-class _Context(NamedTuple):
-    """What the searches of a check share."""
-
-    scouts: Scouts | None
-    tally: Tally
-    progress: Progress | None
-    begun: float
-
-
-class _Searches:
-    """Runs the searches of a check, and plans the rest again if one must change its reductions."""
-
-    def __init__(
-        self,
-        plan: Plan,
-        context: _Context,
-        unusable: Mapping[str, str] | None = None,
-        is_over: Callable[[Sequence[int]], bool] | None = None,
-    ) -> None:
-        """
-        Args:
-            unusable: The reductions that the check has given up.
-            is_over: For an attempt on a set network; see `Turns.ends_attempt`.
-        """
-        self._stage = plan.request.stage or Stage()
-        self._name = ATTEMPT if is_over else CHECK
-        stored: Position | None = self._stage.stored.get(self._name)
-        if stored:
-            plan = stored.restore(plan, context.tally)
-        start = stored or Position(dropped=dict(unusable or {}), turns={})
-        self._plan = plan
-        self._context = context
-        self._tally = context.tally
-        self._is_over = is_over
-        #: None once an attempt on a set network has ended by itself.
-        self._turns = None if start.turns is None else Turns(self._tally, start.turns)
-        self._find_groups: Callable[[], Groups] = cache(
-            lambda: plan.found_groups or find_groups(plan)
-        )
-        #: Those of the searches whose results were discarded.
-        self._lost_seconds = Seconds()
-        schedule = plan_searches(plan, unusable=start.dropped)
-        self._waiting = _postponing(start.decided, schedule.searches)
-        self._dropped = schedule.dropped
-        self._undecidable = schedule.undecidable
-        self._reports: list[Report] = []
-        #: The plain search that proved large, if it has run in this process, and its states.
-        self._outgrown: Report | None = None
-        self._reduced_after = start.reduced_after
-        #: The reductions that the check has added since then.
-        self._automatic = frozenset(start.automatic)
-        #: The declarations of fields that a search has relied on in vain.
-        self._incomplete_fields: dict[Declaration, str] = {}
-        self._inference = FieldInference()
-        #: The number of the pass in the latest report of progress.
-        self._shown_pass = 0
-        self._failed_shortcuts = {p for p in plan.properties if p.name in start.failed_shortcuts}
-
-    def run(self) -> Report:
-        with self._stage.describing(self._name, self._position):
-            if self._name == CHECK and ATTEMPT in self._stage.stored:
-                self._try_set_network()
-            while self._waiting and not (self._reports and _ends_check(self._reports[-1])):
-                self._run_next()
-        report = merged(self._plan, self._reports, self._dropped, self._undecidable)
-        return attrs.evolve(
-            report,
-            tally=self._tally,
-            seconds=report.seconds + self._lost_seconds,
-            reduced_after=self._reduced_after,
-        )
-
-    def _position(self) -> dict[str, Any]:
-        searched = self._waiting[0].properties
-        position = Position.of(
-            self._plan,
-            self._tally,
-            decided=[prop.name for prop in self._plan.properties if prop not in searched],
-            dropped=self._dropped,
-            automatic=sorted(self._automatic),
-            failed_shortcuts=sorted(prop.name for prop in self._failed_shortcuts),
-            turns=self._turns.describe() if self._turns else None,
-            reduced_after=self._reduced_after,
-        )
-        return attrs.asdict(position)
-
-    def _run_next(self) -> None:
-        """Run the first waiting search, and decide what follows it."""
-        shortcuts = Shortcuts(self._waiting[0], self._failed_shortcuts)
-        search = shortcuts.search
-        earlier_states = self._tally.states
-        earlier_work = self._tally.work
-        size_test = self._size_test(search)
-        try:
-            report = self._run_search(shortcuts, size_test)
-        except WrongGuessError as error:
-            self._inference.correct(error)
-            # How far that search came depends on its workers, so no report counts it.
-            self._tally.rewind(earlier_states, earlier_work)
-            self._name_repetition()
-            return
-        except IncompleteFieldsError as error:
-            self._incomplete_fields |= error.incomplete
-            self._name_repetition()
-            return
-        except Exception as error:
-            if self._stage.is_unread or not self._give_up_reductions(search, error):
-                raise
-            self._stage.move_on()
-            return
-        self._tally.has_lacked_memory |= _lacks_memory(report)
-        is_large = report.exploration.stopped == StopReason("large")
-        is_stuck = size_test and _needs_more_memory(report) and not self._stage.is_unread
-        self._stage.move_on()
-        if is_large and size_test:
-            self._begin_reducing(search, report)
-        elif is_large and not self._is_over:
-            self._lost_seconds += report.seconds
-            # Its system holds the memoised calls, which count against the memory limit.
-            del report
-            self._try_set_network()
-        elif size_test and is_stuck and size_test.can_reduce:
-            # The memoised calls of its system may be what has filled the memory.
-            report = attrs.evolve(report, system=report.plan.system())
-            self._begin_reducing(search, report)
-        elif refuted := shortcuts.refuted(report):
-            self._failed_shortcuts |= refuted
-            self._tally.next_reason = "a stronger form of a property does not hold"
-        else:
-            report, left_open = shortcuts.conclude(report)
-            self._failed_shortcuts |= left_open
-            self._reports.append(report)
-            self._tally.next_reason = "other properties need a search of their own"
-            planned, *later = self._waiting
-            again = tuple(prop for prop in planned.properties if prop in left_open)
-            self._schedule([planned._replace(properties=again), *later])
-
-    def _name_repetition(self) -> None:
-        """A search that has shown no progress yet keeps the number and the reason of its pass."""
-        if self._shown_pass == self._tally.pass_number:
-            self._tally.next_reason = "a property reads further fields"
-
-    def _give_up_reductions(self, search: PlannedSearch, error: Exception) -> bool:
-        """Plan again without the reductions that may have caused an error. False if there are none."""
-        if self._plan.found_groups and _may_refute_symmetry(search, error):
-            self._tally.next_reason = "the model does not treat its processes alike"
-            self._drop_found_groups()
-            return True
-        blamed = sorted(self._blamed_reductions(search, error))
-        if blamed:
-            self._tally.next_reason = f"it does without {listed(blamed)}"
-            self._dropped.update(dict.fromkeys(blamed, str(error)))
-            self._replan()
-        return bool(blamed)
-
-    def _size_test(self, search: PlannedSearch) -> SizeTest | None:
-        if self._plan.request.reduce_when_large and search.properties:
-            return SizeTest(self._plan, search, self._dropped, self._tally, self._find_groups)
-        return None
-
-    def _may_take_turns(self, search: PlannedSearch) -> bool:
-        request = self._plan.request
-        # A limit on work is meant for one search.
-        is_wanted = SET_NETWORK in request.reduce and request.limits.work is None
-        return is_wanted and may_try_set_network(self._plan, search)
-
-    def _try_set_network(self) -> None:
-        """Give an attempt its turn. The properties that it leaves open return to their own search."""
-        # Imported late, because only a large search needs it.
-        from splitbrain.checks.set_attempt import SetAttempt
-
-        assert self._turns
-        own = attrs.evolve(self._plan, properties=self._waiting[0].properties)
-        own = own.searched(reduce=own.request.reduce - {SET_NETWORK})
-        attempt = SetAttempt(own)
-        gc.collect()
-        if not self._stage.stored:
-            self._tally.next_reason = "a set network has all these runs, and may have fewer states"
-        try:
-            searches = _Searches(
-                attempt.plan, self._context, self._dropped, self._turns.ends_attempt
-            )
-            report = searches.run()
-            kept = attempt.conclude(report, self._seek_goals)
-        except SplitbrainError:
-            if self._stage.is_unread:
-                raise
-            # It has called the model with duplicates. A real error recurs without them.
-            self._turns = None
-            self._stage.move_on()
-            return
-        finally:
-            self._tally.next_reason = "the set network has not decided the check"
-        if report.exploration.stopped != StopReason("large"):
-            self._turns = None
-        if kept:
-            self._reports.append(kept)
-            self._schedule(self._waiting)
-        else:
-            self._lost_seconds += report.seconds
-        del report, searches
-        gc.collect()
-
-    def _seek_goals(self, plan: Plan) -> Report:
-        """Check reachability properties alone, for which a hunt does not look."""
-        # The checkpoint belongs to the attempt.
-        sharding = plan.request.sharding and attrs.evolve(plan.request.sharding, fallback=None)
-        plan = plan.searched(checkpoints=None, sharding=sharding)
-        return _Searches(plan, self._context._replace(scouts=None), self._dropped).run()
-
-    def _drop_found_groups(self) -> None:
-        """Go on without a symmetry that the model has not declared. That is no error."""
-        self._plan = attrs.evolve(self._plan, found_groups=()).searched(symmetry=False)
-        self._find_groups = lambda: ()
-        self._outgrown = self._outgrown and attrs.evolve(self._outgrown, system=self._plan.system())
-        self._replan()
-
-    def _run_search(self, shortcuts: Shortcuts, size_test: SizeTest | None) -> Report:
-        search = shortcuts.search
-        plan = search.narrow(self._plan)
-        self._tally.begin_pass()
-        task = new_task(
-            plan, self._system_for(plan, search), search, self._tally, self._context.begun
-        )
-        task = task._replace(
-            scouts=self._context.scouts,
-            progress=self._context.progress and self._report_progress,
-            is_large=self._is_over,
-            is_attempt=self._is_over is not None,
-            replaced=shortcuts.replaced,
-            may_drop_symmetry=not self._plan.request.symmetry,
-        )
-        if size_test:
-            task.system.model_cache.keeps_calls = size_test.expects_reuse
-            task = task._replace(is_large=size_test.is_large)
-        elif self._turns and self._may_take_turns(search):
-            task = task._replace(is_large=partial(self._turns.ends_ordinary, task.symmetry))
-        if plan.found_groups and plan.request.symmetry:
-            task = task._replace(reduction_tests=(GroupTest(plan, self._tally),))
-        task = prepare_second_copies(plan, task)
-        merged_views = task.system.merged_views
-        merged_views.incomplete.update(self._incomplete_fields)
-        # A symmetry is verified only on the representatives.
-        merged_views.is_relied_on = task.symmetry is not None
-        try:
-            with self._stage.describing(SEARCH, cache(partial(describe_search, plan, search))):
-                return run_search(plan, search, task, self._inference)
-        except Exception:
-            # The check may continue, although this has refuted the symmetry.
-            self._tally.covered_if_symmetric.clear()
-            raise
-        finally:
-            merged_views.is_relied_on = False
-            task.system.assume_fields({})
-
-    def _report_progress(self, counts: Counts) -> None:
-        assert self._context.progress
-        counts.earlier = self._tally.earlier_states
-        counts.pass_number = self._shown_pass = self._tally.pass_number
-        counts.pass_reason = self._tally.pass_reason
-        counts.violated |= any(report.verdict is Verdict.VIOLATED for report in self._reports)
-        self._context.progress(counts)
-
-    def _system_for(self, plan: Plan, search: PlannedSearch) -> System:
-        """A new system, or that of the plain search with its memoised calls."""
-        earlier = self._outgrown
-        # The other reductions derive their assumptions from all calls so far. With those of the plain
-        # search, their counts would depend on the table cache.
-        may_reuse = search.reductions <= {SYMMETRY} and not self._dropped
-        if earlier and may_reuse and earlier.plan.properties == plan.properties:
-            return earlier.system
-        return plan.system()
-
-    def _blamed_reductions(self, search: PlannedSearch, error: Exception) -> Set[str]:
-        """The reductions without which a failed search is repeated. If none, the check fails."""
-        if isinstance(error, NotApplicableError):
-            return {error.reduction}
-        is_required = self._plan.request.symmetry
-        if isinstance(error, UnsoundError) and SYMMETRY in search.reductions and not is_required:
-            return {SYMMETRY}
-        # Reductions call the model with arguments that no run has. A real error recurs without them.
-        return search.reductions & self._automatic
-
-    def _begin_reducing(self, search: PlannedSearch, report: Report) -> None:
-        self._outgrown = report
-        self._reduced_after = report.exploration.counts.distinct
-        self._lost_seconds += report.seconds
-        self._tally.next_reason = "the search is large, so it begins again with reductions"
-        self._automatic = self._plan.request.reduce_when_large - search.reductions
-        self._plan = attrs.evolve(with_reductions(self._plan), found_groups=self._find_groups())
-        if report.verdict is Verdict.VIOLATED:
-            # A reduced search might find only longer counterexamples, or none within the limits.
-            self._reports.append(report.only_violations())
-        # The plain search's tables are in reference cycles, and count against the memory limit.
-        gc.collect()
-        self._replan()
-
-    def _replan(self) -> None:
-        """Plan the searches for the properties that have no result yet."""
-        self._schedule(plan_searches(self._plan, unusable=self._dropped).searches)
-
-    def _schedule(self, searches: list[PlannedSearch]) -> None:
-        done = {result.property for report in self._reports for result in report.results}
-        self._waiting = []
-        for search in searches:
-            if rest := tuple(prop for prop in search.properties if prop not in done):
-                self._waiting.append(search._replace(properties=rest))
-
-
-def _postponing(names: Sequence[str], searches: list[PlannedSearch]) -> list[PlannedSearch]:
-    """The searches of a resumed check. A checkpoint has no verdicts, so these properties come last."""
-    if not names:
-        return searches
-    (search,) = searches
-    first = tuple(prop for prop in search.properties if prop.name not in names)
-    last = tuple(prop for prop in search.properties if prop.name in names)
-    return [search._replace(properties=first), search._replace(properties=last)]
-
-
-def _may_refute_symmetry(search: PlannedSearch, error: Exception) -> bool:
-    """An asymmetric model can cause any error. One with another cause recurs without the symmetry."""
-    is_another = isinstance(error, NotApplicableError) and error.reduction != SYMMETRY
-    return SYMMETRY in search.reductions and not is_another
-
-
-def _lacks_memory(report: Report) -> bool:
-    stopped = report.exploration.stopped
-    return stopped is not None and stopped.kind == "memory"
-
-
-def _needs_more_memory(report: Report) -> bool:
-    """Whether a lack of memory has kept a search from the answer that was asked for."""
-    if not _lacks_memory(report) or report.exploration.failure:
-        return False
-    if report.plan.request.until == "violated" and report.verdict is Verdict.VIOLATED:
-        return False
-    return any(result.verdict is Verdict.UNDETERMINED for result in report.results)
-
-
-def _ends_check(report: Report) -> bool:
-    """Whether the remaining searches are skipped."""
-    violated = report.plan.request.until == "violated" and report.verdict is Verdict.VIOLATED
-    exploration = report.exploration
-    gives_way = exploration.stopped in (StopReason("paused"), StopReason("large"))
-    return violated or gives_way or exploration.halted or exploration.failure is not None

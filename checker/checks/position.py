@@ -28,7 +28,7 @@ class Position:
     found_groups: list[list[str]] = attrs.Factory(list)
     #: The properties that the current search leaves out, because an earlier one has decided them.
     decided: list[str] = attrs.Factory(list)
-    #: The others are as in the loop of `check.py`, and in its `Tally`.
+    #: The others are as in `SearchSequence` and its `Tally`.
     dropped: dict[str, str] = attrs.Factory(dict)
     automatic: list[str] = attrs.Factory(list)
     failed_shortcuts: list[str] = attrs.Factory(list)

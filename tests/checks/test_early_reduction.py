@@ -34,7 +34,7 @@ def sampling(monkeypatch):
     monkeypatch.setattr(auto_reduction, "STATES_WORTH_PASSES", 300)
     monkeypatch.setattr(portfolio, "MAX_LAST_STEPS", 0)
     # A symmetry would multiply the gain.
-    monkeypatch.setattr("splitbrain.checks.check.find_groups", lambda plan: ())
+    monkeypatch.setattr("splitbrain.checks.sequence.find_groups", lambda plan: ())
 
 
 def reduced_after(**options):

@@ -99,7 +99,7 @@ def test_calls_beyond_the_sample_are_repeated(check_picking, monkeypatch):
 
 def test_an_outgrown_search_repeats_its_sample(check_picking, monkeypatch):
     monkeypatch.setattr(SizeTest, "is_large", lambda self, totals: totals[-1] > 1)
-    monkeypatch.setattr("splitbrain.checks.check._Searches._begin_reducing", None)
+    monkeypatch.setattr("splitbrain.checks.sequence.SearchSequence._begin_reducing", None)
     with pytest.raises(ModelError, match="depends on the order"):
         check_picking("first({1, 2})")
 
