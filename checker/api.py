@@ -1,10 +1,14 @@
-"""Check a model from Python: `splitbrain.check(Raft(terms=1), crashes=1).assert_holds()`."""
+"""Check a model from Python: `splitbrain.check(Raft(terms=1), crashes=1).assert_holds()`.
+
+The modules that record, draw or save a run are imported late. They take longer to load than a small
+check that holds takes to run.
+"""
 
 import inspect
 import warnings
 from collections.abc import Iterable, Sequence
 from pathlib import Path
-from typing import Any, get_args
+from typing import TYPE_CHECKING, Any, get_args
 
 import attrs
 
@@ -18,21 +22,18 @@ from splitbrain.checks.planner import named_reductions, options_of, refuse, requ
 from splitbrain.checks.vacuity import NO_STEP
 from splitbrain.errors import UsageError
 from splitbrain.host.signals import deferring_termination
-from splitbrain.host.undo import restoring
+from splitbrain.host.undo import collect_garbage_rarely, restoring
 from splitbrain.loading.ignored_settings import setting_remarks
 from splitbrain.loading.registry import Model, model_of
-from splitbrain.runs.accept_advice import advice_for_call, has_findings
-from splitbrain.runs.comparison import record_compared
-from splitbrain.runs.controls import Control, Controls, control_plan
-from splitbrain.runs.saved_findings import hunt_with_findings
 from splitbrain.search.api import DEFAULT_WALKS, ENDLESS, Limits, Search
 from splitbrain.search.monitor import Verdict
 from splitbrain.search.request import Engine, SearchRequest, Until
 from splitbrain.spec.properties import Property
 from splitbrain.spec.protocol import Protocol
-from splitbrain.traces.notebook import fragment
-from splitbrain.traces.text import trace_text
-from splitbrain.traces.trace import Trace
+
+if TYPE_CHECKING:
+    from splitbrain.runs.controls import Controls
+    from splitbrain.traces.trace import Trace
 
 
 @attrs.frozen(repr=False)
@@ -45,7 +46,7 @@ class CheckReport:
 
     #: All details of the search.
     report: Report
-    _controls: Controls | None = None
+    _controls: "Controls | None" = None
     #: How to accept the findings of a hunt that has saved some.
     _accept_advice: str = ""
 
@@ -68,6 +69,7 @@ class CheckReport:
         """The verdicts and diagrams, for Jupyter."""
         from splitbrain.checks.assumptions import assumptions
         from splitbrain.checks.summary import headline, remarks
+        from splitbrain.traces.notebook import fragment
 
         report = self.report
         traces = [self._trace(run) for run in (*report.shown, report.endless) if run]
@@ -105,11 +107,13 @@ class CheckReport:
         return {result.property.name: result.verdict for result in self.report.results}
 
     @property
-    def traces(self) -> dict[str, Trace]:
+    def traces(self) -> "dict[str, Trace]":
         """The counterexamples by property name, shortest first."""
         return {r.property.name: self._trace(r) for r in self.report.decisive}
 
-    def _trace(self, result: Result) -> Trace:
+    def _trace(self, result: Result) -> "Trace":
+        from splitbrain.runs.comparison import record_compared
+
         return record_compared(self.report, result, self._controls)
 
     def assert_holds(self) -> None:
@@ -157,6 +161,8 @@ class CheckReport:
         if why and recovery and not (recovery.needs_all or reasons):
             warnings.warn(f"failover was not tested: {why}", stacklevel=2)
         if reasons:
+            from splitbrain.traces.text import trace_text
+
             traces = map(trace_text, self.traces.values())
             notes = [note for note in self.report.notes if note not in reasons]
             if self._accept_advice:
@@ -192,6 +198,7 @@ class CheckReport:
         if self.verdict is Verdict.VIOLATED:
             from splitbrain.checks.assumptions import NO_DETECTOR
             from splitbrain.checks.diagnosis.outages import outage_remarks
+            from splitbrain.traces.text import trace_text
 
             trace = trace_text(next(iter(self.traces.values())))
             advice = outage_remarks([(self.report, self.report.decisive[0])])
@@ -329,8 +336,12 @@ def check_model(
         plan = with_default_reductions(plan)
     controls = None if compare is None else _control(plan, compare)
     warn_of_met_goals(plan)
+    collect_garbage_rarely()
     with deferring_termination():
         if folder := _directory("findings", findings):
+            from splitbrain.runs.accept_advice import advice_for_call, has_findings
+            from splitbrain.runs.saved_findings import hunt_with_findings
+
             report = hunt_with_findings(plan, folder=folder)
             advice = ""
             if has_findings(report):
@@ -339,7 +350,9 @@ def check_model(
         return CheckReport(check(plan), controls)
 
 
-def _control(plan: Plan, fixed: Protocol) -> Controls:
+def _control(plan: Plan, fixed: Protocol) -> "Controls":
+    from splitbrain.runs.controls import Control, control_plan
+
     if not isinstance(fixed, Protocol):
         raise UsageError(f"compare: {fixed!r} is not an instance of a model, such as Raft(terms=1)")
     model = model_of(type(fixed))

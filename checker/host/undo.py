@@ -18,6 +18,12 @@ from typing import Any, ParamSpec, TypeVar
 P = ParamSpec("P")
 T = TypeVar("T")
 
+#: The thresholds of the garbage collector during a search. A search keeps most objects, and the
+#: default collection rate would cost a seventh of its time.
+SEARCH_THRESHOLDS = (100_000, 20, 100)
+#: Python's own first threshold, up to version 3.12 and after it.
+_DEFAULT_THRESHOLDS = (700, 2000)
+
 
 class _Log(threading.local):
     def __init__(self) -> None:
@@ -92,6 +98,14 @@ def pause_garbage_collection() -> None:
     if gc.isenabled():
         on_exit(gc.enable)
         gc.disable()
+
+
+def collect_garbage_rarely() -> None:
+    """Use `SEARCH_THRESHOLDS`, unless the program has chosen its own rate."""
+    thresholds = gc.get_threshold()
+    if thresholds[0] in _DEFAULT_THRESHOLDS:
+        on_exit(gc.set_threshold, *thresholds)
+        gc.set_threshold(*SEARCH_THRESHOLDS)
 
 
 def freeze_present_objects() -> None:
