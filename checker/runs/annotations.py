@@ -3,14 +3,14 @@
 import re
 from bisect import bisect_right
 from collections import defaultdict
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from itertools import pairwise
 
 import attrs
 
 from splitbrain.runs.culprits import culprits_of
 from splitbrain.runs.explanation import explain
-from splitbrain.runs.step_code import code_of
+from splitbrain.runs.step_code import StepCode, code_of
 from splitbrain.search.hunt.recovery.stalls import first_stall
 from splitbrain.search.monitor import Monitor
 from splitbrain.search.runs import Run
@@ -30,10 +30,20 @@ LONGEST = 60
 _NUMBER = re.compile(r"(?<![a-z0-9])[0-9]+")
 
 
-def annotated(trace: Trace, system: System, prop: Property | None, run: Run) -> Trace:
-    """The trace with its explanation, and what its kind of property can say about the steps."""
+def annotated(
+    trace: Trace,
+    system: System,
+    prop: Property | None,
+    run: Run,
+    code: Iterable[StepCode] | None = None,
+) -> Trace:
+    """The trace with its explanation, and what its kind of property can say about the steps.
+
+    Args:
+        code: See `code_of`.
+    """
     trace = attrs.evolve(trace, explanation=explain(system, prop, run, trace.trap))
-    trace = attrs.evolve(trace, code=code_of(system, run))
+    trace = attrs.evolve(trace, code=code_of(system, run, code))
     if isinstance(prop, Linearizability):
         return _with_operations(trace, system, prop, run)
     if not isinstance(prop, Refinement):

@@ -2,6 +2,7 @@
 
 from collections.abc import Callable, Iterator
 from contextlib import suppress
+from functools import cache, lru_cache
 from types import CodeType
 from typing import Any, NamedTuple
 
@@ -91,10 +92,16 @@ def _replies(
     return replies
 
 
+@lru_cache(maxsize=1)
+def _test_of_modules(model: type) -> Callable[[str], bool]:
+    """Whether a module is the user's. Finding that out takes longer than a traced call."""
+    return cache(ownership_of(model).is_users)
+
+
 @restoring
 def execute(system: System, call: MethodCall, *, with_spans: bool = False) -> Execution:
     """Make a call of a system's model under a tracer."""
-    ownership = ownership_of(type(system.protocol))
+    is_users = _test_of_modules(type(system.protocol))
 
     def is_of_model(module: str, code: CodeType) -> bool:
         # attrs and dataclasses generate special methods in the module of their class.
@@ -102,7 +109,7 @@ def execute(system: System, call: MethodCall, *, with_spans: bool = False) -> Ex
             return False
         if module.startswith("splitbrain.models."):
             return True
-        return ownership.is_users(module)
+        return is_users(module)
 
     execution = trace_lines(is_of_model, with_spans=with_spans)
     # A run may end in the step on which the model fails.

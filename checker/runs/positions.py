@@ -9,6 +9,7 @@ import attrs
 
 from splitbrain.runs.events import EventTest, event_of
 from splitbrain.runs.recording import Recorder
+from splitbrain.runs.step_code import StepCode, code_of_step
 from splitbrain.search.runs import Run
 from splitbrain.semantics.outages import MESSAGE_LOST
 from splitbrain.semantics.state import Action, ClusterState, Move
@@ -195,6 +196,12 @@ class Position:
         return self.recorder.step(
             last.origin.state, last.action, self.state, last.origin.choice(last)
         )
+
+    @cached_property
+    def code(self) -> StepCode:
+        """The code of the last step. The explorer asks for it again with each step that follows."""
+        assert self.last
+        return code_of_step(self.recorder.system, self.last.origin.state, self.last.action)
 
 
 def retrace(starts: Iterable[Position], run: Run) -> Position | None:

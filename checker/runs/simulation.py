@@ -388,9 +388,11 @@ class Simulation:
         if name and name not in decided:
             raise UsageError(f"the end of the run neither violates nor reaches {name}")
         prop = next((p for p in self.plan.properties if p.name == name), None)
-        steps = tuple(position.recorded for position in self._position.path())
+        path = self._position.path()
+        steps = tuple(position.recorded for position in path)
         trace = trace_with(self.plan, steps, prop, decided.get(name, ""))
-        return annotated(trace, self.system, prop, self.run)
+        code = (position.code for position in path[1:])
+        return annotated(trace, self.system, prop, self.run, code)
 
     # -- stepping --------------------------------------------------------------------------
 

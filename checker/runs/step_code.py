@@ -1,6 +1,7 @@
 """Finds the source code that each step of a user's model has run."""
 
 import inspect
+from collections.abc import Iterable
 from contextlib import suppress
 from functools import lru_cache
 from itertools import pairwise
@@ -13,30 +14,45 @@ from attrs import evolve
 
 from splitbrain.host.undo import restoring
 from splitbrain.runs.explanation import time_limit
-from splitbrain.runs.handler_calls import MethodCall, call_of, execute
+from splitbrain.runs.handler_calls import call_of, execute
 from splitbrain.search.runs import Run
 from splitbrain.search.sources import is_shipped
+from splitbrain.semantics.state import Action, ClusterState
 from splitbrain.semantics.system import System
 from splitbrain.semantics.watchdog import Stopped
 from splitbrain.traces.trace import Listing
 
+#: The listing of a step's handler, and those of the functions that it has called.
+StepCode = tuple[Listing, ...]
+
 
 @restoring
-def code_of(system: System, run: Run) -> dict[int, tuple[Listing, ...]]:
-    """For each step with a handler, its listing and those of the functions that it has called."""
-    code: dict[int, tuple[Listing, ...]] = {}
+def code_of(
+    system: System, run: Run, steps: Iterable[StepCode] | None = None
+) -> dict[int, StepCode]:
+    """The code of each step that has a handler, by the number of the step.
+
+    Args:
+        steps: Yields `code_of_step` for each step, if the caller keeps those results.
+    """
+    if steps is None:
+        steps = (code_of_step(system, before, action) for (_, before), (action, _) in pairwise(run))
+    code: dict[int, StepCode] = {}
     if is_shipped(type(system.protocol)) or not system.subject.has_plain_states:
         return code
     # The model may have failed in this run, and must not cost the counterexample.
     with suppress(Stopped, Exception), time_limit():
-        for number, ((_, before), (action, _)) in enumerate(pairwise(run), 1):
-            call = call_of(system, before, action)
-            if call and (listings := _listings(system, call)):
+        for number, listings in enumerate(steps, 1):
+            if listings:
                 code[number] = listings
     return code
 
 
-def _listings(system: System, call: MethodCall) -> tuple[Listing, ...]:
+def code_of_step(system: System, before: ClusterState, action: Action) -> StepCode:
+    """Repeat a step under a tracer. The result is empty if the step has no handler."""
+    call = call_of(system, before, action)
+    if call is None:
+        return ()
     execution = execute(system, call)
     # A lambda or a comprehension has code of its own, but stands in its function's listing.
     functions = [code for code in execution.modules if code.co_name.isidentifier()]
