@@ -11,7 +11,7 @@ In these cases the property is true of each part of the cluster, and no further 
 
 from collections.abc import Collection, Iterable, Iterator
 from contextlib import suppress
-from functools import cached_property
+from functools import cache, cached_property, lru_cache
 from random import Random
 from typing import Any
 
@@ -25,7 +25,7 @@ from splitbrain.spec.majority import running_in, side_of
 from splitbrain.spec.properties import Observation, Property, Situation
 from splitbrain.spec.protocol import Protocol
 from splitbrain.spec.subject import subject_of
-from splitbrain.spec.values import Id, is_record
+from splitbrain.spec.values import Exact, Id, is_record
 
 Views = tuple[Any, ...]
 #: A view, with its process.
@@ -34,6 +34,8 @@ Template = tuple[Id, Any]
 #: The runs without faults that show what progress looks like, and the most steps of each.
 HEALTHY_RUNS = 5
 HEALTHY_STEPS = 60
+#: The most lists of copied views that are kept.
+KEPT_COPIES = 1 << 12
 
 
 class ConflictTest:
@@ -43,6 +45,8 @@ class ConflictTest:
         self._prop = prop
         self._protocol = protocol
         self._ids = tuple(protocol.processes())
+        # Copying a view takes longer than evaluating a property, and few views serve all states.
+        self._copies = lru_cache(KEPT_COPIES)(_copies_for)
 
     def sides(self, world: Situation) -> list[frozenset[Id]]:
         """Each running process, with those to which its links work both ways."""
@@ -105,8 +109,9 @@ class ConflictTest:
         """The clusters in which the running outsiders of a role all copy one view."""
         outsiders = [id for id in running_in(seen.world, self._ids) if id not in side]
         for owner, view in self._templates(seen):
-            copies = {id: with_id(view, id) for id in outsiders if id.kind == owner.kind}
-            yield self._replacing(seen.views, copies)
+            ids = tuple(id for id in outsiders if id.kind == owner.kind)
+            copies = self._copies(Exact([view]), ids)
+            yield self._replacing(seen.views, dict(zip(ids, copies, strict=True)))
 
     def _holds_with_others_reset(self, side: frozenset[Id], seen: Observation) -> bool:
         running = running_in(seen.world, self._ids)
@@ -119,10 +124,9 @@ class ConflictTest:
 
     def _is_repaired_by_more(self, templates: Iterable[Template], seen: Observation) -> bool:
         """Whether one further node, or a majority of further nodes, can make the property true."""
-        first_number = max(id.number for id in self._ids) + 1
         for owner, view in templates:
-            for count in (1, len(self._ids) + 1):
-                more = [with_id(view, Id(owner.kind, first_number + n)) for n in range(count)]
+            majority = self._copies(Exact([view]), _further_ids(owner.kind, self._ids))
+            for more in (majority[:1], majority):
                 # In one place only, they might just displace `nodes[0]` or `nodes[-1]`.
                 clusters = (*seen.views, *more), (*more, *seen.views)
                 if all(self._is_true(seen._replace(views=views)) for views in clusters):
@@ -187,6 +191,19 @@ class ConflictTest:
                     _, state = random.choice(moves)
                     views |= dict.fromkeys(zip(self._ids, system.views(state), strict=False))
         return [*views]
+
+
+@cache
+def _further_ids(kind: str, processes: tuple[Id, ...]) -> tuple[Id, ...]:
+    """New ids of one kind, which outnumber the processes by one."""
+    first_number = max(id.number for id in processes) + 1
+    return tuple(Id(kind, first_number + n) for n in range(len(processes) + 1))
+
+
+def _copies_for(key: Exact, ids: tuple[Id, ...]) -> Views:
+    """The only view in `key`, as each of these processes would have it."""
+    (view,) = key
+    return tuple(with_id(view, id) for id in ids)
 
 
 def with_id(view: Any, id: Id) -> Any:
