@@ -50,7 +50,7 @@ def link_states(
 
     Args:
         visited: Any worker's shard. All are equally large.
-        size: The number of links. Those for which there is no room are only counted.
+        size: The number of links. There must be room for one more for each successor.
     """
     n = tables.n
     free = escapes.free
@@ -77,6 +77,7 @@ def link_states(
         if is_held:
             escapes.held[at] = 1
             rests = False
+        end = size
         for k in range(states.begins[x], states.ends[x]):
             if successors.actions[k] == outage_loss:
                 continue
@@ -90,12 +91,18 @@ def link_states(
                 if free[after]:
                     free[at] = 1
                     break
-                if size < links.shape[0]:
-                    links[size, 0], links[size, 1] = at, escapes.latest[after]
-                    escapes.latest[after] = size
-                size += 1
+                links[end, 1] = after
+                end += 1
         if rests:
             free[at] = 1
+        if free[at]:
+            # Most states are free, and their links would only take memory.
+            continue
+        for link in range(size, end):
+            after = links[link, 1]
+            links[link, 0], links[link, 1] = at, escapes.latest[after]
+            escapes.latest[after] = link
+        size = end
     return size
 
 

@@ -1,6 +1,6 @@
 """The unsettled states of a complete search: see `splitbrain.search.settling`.
 
-States are expanded again. This takes 10 bytes per state and 8 per stored edge.
+Each state is expanded once more. This takes 10 bytes per state and 8 per stored edge.
 """
 
 from collections.abc import Callable
@@ -68,23 +68,19 @@ def _escapes(search: TableSearch) -> escapes.Escapes:
         latest=latest,
         links=Block("int32", 0, 2),
     )
-
-    def link(marks: escapes.Escapes) -> int:
-        size = 0
-        for part in expansion.expand_again(lambda begin, end: 0 in bytes(free.flat[begin:end])):
-            size = escapes.link_states(
-                workspace.tables.storage.arrays, part.worker.scratch.fields, store.rows, part.states(),
-                expansion.buffers.successors, expansion.buffers.keys, store.shards()[0], marks, size,
-            )  # fmt: skip
-            look(workspace)
-        return size
-
-    # The first pass frees most states, and counts more links than the second can need for the rest.
-    link_count = link(marks)
-    if link_count >= _MOST_LINKS:
-        raise MemoryError
-    marks = marks.replace(links=Block("int32", link_count, 2))
-    link(marks)
+    link_count = 0
+    for part in expansion.expand_again():
+        needed = link_count + expansion.buffers.used
+        if needed >= _MOST_LINKS:
+            raise MemoryError
+        if needed > len(marks.links):
+            links = Block("int32", workspace.capacities.grown(len(marks.links), needed), 2)
+            marks = marks.replace(links=marks.links.part(0, link_count).copy_to(links))
+        link_count = escapes.link_states(
+            workspace.tables.storage.arrays, part.worker.scratch.fields, store.rows, part.states(),
+            expansion.buffers.successors, expansion.buffers.keys, store.shards()[0], marks, link_count,
+        )  # fmt: skip
+        look(workspace)
     escapes.spread_escapes(marks, Block("int32", store.size))
     return marks
 
