@@ -127,6 +127,26 @@ def test_a_small_check_with_a_text_report_imports_no_application(tmp_path):
     assert not modules & (spared | {"numpy", "llvmlite", "yaml", "networkx", "graphviz"})
 
 
+def test_a_check_from_python_starts_like_the_command(tmp_path):
+    write_model(tmp_path)
+    program = """\
+import gc, sys, ring
+from splitbrain import api
+from splitbrain.host.undo import SEARCH_THRESHOLDS
+default = gc.get_threshold()
+seen = []
+api.check = lambda plan, check=api.check: seen.append(gc.get_threshold()) or check(plan)
+api.check_model(ring.Ring(), crashes=0, engine="reference").assert_holds()
+assert seen == [SEARCH_THRESHOLDS] and gc.get_threshold() == default
+print(*sys.modules)
+"""
+    done = subprocess.run(
+        [sys.executable, "-c", program], cwd=tmp_path, capture_output=True, text=True, check=False
+    )
+    assert done.returncode == 0, done.stderr
+    assert not {*done.stdout.split()} & (packages("runs traces.trace") | {"rich", "graphviz"})
+
+
 def test_a_settings_file_loads_only_its_system():
     config = f"--config={ROOT}/examples/elasticsearch-unsafe.yml"
     modules = imported_by("check", "elasticsearch", config, "--engine=reference", "--max-states=1")

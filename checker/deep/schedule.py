@@ -30,7 +30,7 @@ from splitbrain.deep.variations import unvaried_bounds
 from splitbrain.deep.walks import Walks
 from splitbrain.deep.wording import majority_notes
 from splitbrain.errors import UsageError
-from splitbrain.host.undo import freeze_present_objects, restoring
+from splitbrain.host.undo import collect_garbage_rarely, freeze_present_objects, restoring
 from splitbrain.search.api import Limits
 from splitbrain.search.request import SearchRequest
 from splitbrain.semantics.stop_reason import StopReason
@@ -77,6 +77,7 @@ def deep_table(space: Space, effort: Effort, listener: DeepListener) -> Table:
     # The tables of a search are in reference cycles, so garbage collections follow the searches.
     # Freezing the present objects makes those collections faster.
     freeze_present_objects()
+    collect_garbage_rarely()
     with ExitStack() as stack:
         return _Schedule(stack, space, effort, listener).run()
 

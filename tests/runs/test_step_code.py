@@ -10,6 +10,7 @@ from splitbrain import check
 from splitbrain.catalogue.catalogue import plan_of_bug, read
 from splitbrain.loading.entry_points import entry_points
 from splitbrain.loading.registry import find
+from splitbrain.runs import positions
 from splitbrain.runs.handler_calls import call_of
 from splitbrain.runs.simulation import Simulation
 from splitbrain.semantics.storage import memory
@@ -146,3 +147,15 @@ def test_the_page_shows_source_as_text_and_the_writes_of_a_field(file, page):  #
     assert page.locator(".ran:visible").count() == 3
     page.click(".field:visible:text('is_odd')")
     assert page.locator(".row.writes").count() == 0
+
+
+def test_a_simulation_traces_each_step_once(monkeypatch):
+    traced = []
+    monkeypatch.setattr(positions, "code_of_step", lambda *step: traced.append(step) or ())
+    simulation = Simulation(Voting())
+    for _ in range(2):
+        simulation.step(simulation.enabled()[0])
+        simulation.trace()
+    assert [step[1:] for step in traced] == [
+        (before, action) for (_, before), (action, _) in pairwise(simulation.run)
+    ]
