@@ -56,6 +56,8 @@ class Met(Record):
     tags: int
     marks: Int8_1D
     restarts: int  # whether restarts count as fault-free steps
+    #: Whether every fault and request changes the world, so that all other steps are fault-free.
+    faults_change_world: int
 
 
 class Sweep(Record):
@@ -209,7 +211,7 @@ def mark_ahead(
 
 @inlined
 def mark_parent(tables: Tables, met: Met, sweep: Sweep, at: int) -> None:
-    """Pass the mark of a state to its parent if the step is fault-free. That needs no expansion."""
+    """Pass the mark of a state to its parent if the step keeps the world. That needs no expansion."""
     marks = met.marks
     mark = sweep.mark
     parent = max(met.parents[at], 0)
@@ -287,8 +289,9 @@ def sweep_back(
             left = mark_ahead(tables, scratch, met, keys, sweep, left, others)
             if left < 0:
                 return
-        for at in range(last, first - 1, -1):
-            mark_parent(tables, met, sweep, at)
+        if met.faults_change_world:
+            for at in range(last, first - 1, -1):
+                mark_parent(tables, met, sweep, at)
 
 
 @kernel

@@ -80,6 +80,9 @@ class IndexedStates:
             r.index_states(keys, begin, end, numbers, tags)
             self._look()
         self._layout = layout
+        system = workspace.system
+        # The loss of a message in an outage spends no budget.
+        spends_budget = system.environment.budget.is_finite and not system.outages.remove_messages
         self._met = r.Met(
             rows=rows,
             parents=workspace.store.parents,
@@ -88,6 +91,7 @@ class IndexedStates:
             tags=tags,
             marks=marks,
             restarts=restarts,
+            faults_change_world=int(spends_budget),
         )
 
     def _look(self) -> None:
