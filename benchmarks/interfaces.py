@@ -126,11 +126,12 @@ FEATURES = (
     _check("at_rest, set network", "at_rest", (2, 3), entries="{n}", **_RESTART),
     Feature(
         "deep",
-        (2, 3),
+        # In Python, a bound that has its default value would not stay fixed.
+        (3, 4),
         "check backups.py --nodes 2 --set entries={n} --deep --workers 1",
         "splitbrain.deep_check(backups.Backups(nodes=2, entries={n}), workers=1).verdict",
         # The states of the base scope, which the report omits.
-        size=lambda report: {2: 25, 3: 137}[report["base"]["knobs"].get("entries", 2)],
+        size=lambda report: {3: 137, 4: 801}[report["base"]["knobs"]["entries"]],
     ),
     Feature(
         "hunt",
