@@ -101,7 +101,8 @@ def _test_of_modules(model: type) -> Callable[[str], bool]:
 @restoring
 def execute(system: System, call: MethodCall, *, with_spans: bool = False) -> Execution:
     """Make a call of a system's model under a tracer."""
-    is_users = _test_of_modules(type(system.protocol))
+    model: type = type(system.protocol)
+    is_users = _test_of_modules(model)
 
     def is_of_model(module: str, code: CodeType) -> bool:
         # attrs and dataclasses generate special methods in the module of their class.
