@@ -23,7 +23,8 @@ class PassSchedule:
     """That of one pass. A checkpoint stores its fields."""
 
     number: int = 1
-    min_states: int = MIN_STATES
+    #: The states of the pass before it.
+    refuted_states: int = 0
     #: The states at the latest test. If the engine changes, the levels up to there are repeated.
     tested_states: int = 0
     runs_to_end: bool = False
@@ -39,11 +40,7 @@ class PassSchedule:
         if not dead.is_refuted():
             self.sound_levels = len(totals)
             return False
-        if states < self.min_states:
+        if states < max(MIN_STATES, GROWTH * self.refuted_states):
             return False
         self.runs_to_end = not dead.look_ahead()
         return not self.runs_to_end
-
-    def next_pass(self, refuted_states: int) -> "PassSchedule":
-        """The schedule after a refuted pass."""
-        return PassSchedule(self.number + 1, max(MIN_STATES, GROWTH * refuted_states))

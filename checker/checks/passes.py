@@ -86,7 +86,7 @@ def search_in_passes(task: Task) -> SearchResult:
             result = _undecided(task, found, StopReason("memory"))
         if result:
             return _with_decisions(result, kept)
-        schedule = schedule.next_pass(exploration.counts.distinct)
+        schedule = PassSchedule(schedule.number + 1, exploration.counts.distinct)
         stage.move_on()
         task.tally.next_reason = "the last pass left out a message that matters"
         task.tally.begin_pass()
