@@ -315,11 +315,18 @@ def test_an_unbounded_model_gets_its_bound_and_no_other_scope(command):
     assert "splitbrain check" not in command.out
 
 
-def test_an_unfinished_search_offers_a_hunt_and_a_smaller_scope(command):
+def test_a_smaller_bound_comes_before_a_dropped_fault(command):
+    assert command("check", "paxos", "--set=ballots=2", "--crashes=1", "--depth=1") == 20
+    assert "--crashes=1" in offered(command)
+    assert "such as one that needs ballots above 1:" in table_of(command.out)
+
+
+def test_an_unfinished_search_offers_a_hunt_and_a_smaller_scope_with_its_fault(command):
     options = "--nodes=5", "--set=minimum_master_nodes=3", "--depth=1"
     assert command("check", "elasticsearch", *options) == 20
     assert "--search hunt" in command.out and "splitbrain prove" not in command.out
     assert "A smaller scope can lose a bug" in table_of(command.out)
+    assert "--partitions 0" not in command.out
 
 
 @pytest.mark.parametrize("model", ["elasticsearch", "elasticsearch-zen2"])

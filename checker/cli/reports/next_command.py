@@ -99,10 +99,7 @@ def _further_search(report: Report, words: list[str]) -> NextStep | None:
 
 
 def _smaller_scopes(plan: Plan, options: Mapping[str, Any]) -> Iterator[list[_SmallerScope]]:
-    """Yield the scopes that are one step smaller, and then as a last resort that with two nodes.
-
-    If no trial tells them apart, the first is offered, so those that lack a kind of fault come last.
-    """
+    """Yield groups of scopes that are one step smaller. A later group is more likely to lose a bug."""
     nodes = plan.protocol.nodes
     names = [name for name, times in plan.environment.budget.plain().items() if times]
     budgets = [_with_smaller_budget(plan, name) for name in names]
@@ -110,8 +107,8 @@ def _smaller_scopes(plan: Plan, options: Mapping[str, Any]) -> Iterator[list[_Sm
         *(scope for scope in budgets if scope.changes[scope.name]),
         *_with_smaller_bounds(plan, options),
         *_with_fewer_nodes(plan, options, range(nodes - 1, _FEW_NODES - 1, -1)),
-        *(scope for scope in budgets if not scope.changes[scope.name]),
     ]
+    yield [scope for scope in budgets if not scope.changes[scope.name]]
     if nodes >= _FEW_NODES:
         yield [*_with_fewer_nodes(plan, options, [_FEW_NODES - 1])]
 
