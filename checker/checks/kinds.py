@@ -1,6 +1,7 @@
 """The kinds of search. The planner chooses one, which runs and describes its scope and coverage."""
 
 from collections.abc import Collection, Iterator, Mapping
+from functools import partial
 from typing import Any, NamedTuple
 
 import attrs
@@ -99,8 +100,15 @@ class BreadthFirst(Exhaustive):
         if stopped and not task.needs_passes:
             # The deepest level may be incomplete.
             steps = found.exploration.counts.depth - (0 if stopped.kind == "depth" else 1)
-            task.cover(lambda prop: not prop.is_progress, found.monitor, steps)
+            task.cover(partial(is_decided_by_levels, plan), found.monitor, steps)
         return found
+
+
+def is_decided_by_levels(plan: Plan, prop: Property) -> bool:
+    """Whether each violation shows in the level of its last step. Crashes may need further searches."""
+    budget = plan.environment.budget
+    has_outages = budget.has_crashes or budget.rollouts
+    return not (prop.is_progress or (prop.kind == "at_rest" and has_outages))
 
 
 class UniformWalks(SearchKind):

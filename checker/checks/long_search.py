@@ -14,7 +14,7 @@ from splitbrain.checks.auto_reduction import with_reductions
 from splitbrain.checks.combinations import CHECKPOINT, CLUSTER, SPILL
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.planner import plan_searches
-from splitbrain.checks.position import stored_stage
+from splitbrain.checks.position import stored_descriptions
 from splitbrain.errors import AssumptionError, UsageError
 from splitbrain.search.checkpoint import DEFAULT_INTERVAL_SECONDS, CheckpointPolicy
 from splitbrain.search.model_code import ModelCode
@@ -65,14 +65,44 @@ def _lost_reductions(plan: Plan, options: Collection[str]) -> dict[str, str]:
     return {name: why for name, why in dropped.items() if name in in_memory}
 
 
+def without_checkpoints(plan: Plan) -> Plan:
+    """The plan of a further search, which may still spill."""
+    sharding = plan.request.sharding and evolve(plan.request.sharding, fallback=None)
+    return plan.searched(checkpoints=None, sharding=sharding)
+
+
+def with_next_checkpoint(plan: Plan) -> Plan:
+    """The plan whose checkpoints go to a subdirectory. A resumed check continues the one in there."""
+    policy = plan.request.checkpoints
+    if policy is None:
+        return plan
+    directory = policy.directory / policy.NEXT
+    if not directory.exists():
+        policy.stage.created.append(directory)
+    _create(directory)
+    has_stored = policy.resume and policy.part(directory, 0).exists()
+    policy = evolve(policy, directory=directory, resume=has_stored)
+    if has_stored:
+        policy = _resuming(policy)
+    else:
+        from splitbrain.table.search.checkpoint_files import require_room
+
+        require_room(directory)
+    return plan.searched(checkpoints=policy)
+
+
 def discard_interim_checkpoint(plan: Plan) -> None:
     """At the end of a check, remove a checkpoint that was neither due nor left by a limit."""
     policy = plan.request.checkpoints
-    if policy and policy.stage.has_written and policy.stage.is_interim and not policy.resume:
+    if policy and policy.stage.is_interim and not policy.resume:
         from splitbrain.table.search.checkpoint_files import Chain
 
-        with suppress(OSError, UsageError), closing(Chain(policy.directory)) as chain:
-            chain.remove()
+        for directory in policy.stage.directories:
+            with suppress(OSError, UsageError), closing(Chain(directory)) as chain:
+                chain.remove()
+        for directory in reversed(policy.stage.created):
+            with suppress(OSError):
+                directory.rmdir()
 
 
 def _sharding(plan: Plan, spill: Path | None, cluster: str | None) -> Sharding | None:
@@ -166,7 +196,8 @@ def _resuming(policy: CheckpointPolicy) -> CheckpointPolicy:
         with part.reading():
             why = policy.why_outdated(part.meta)
             if not why:
-                return evolve(policy, stage=stored_stage(part.meta))
+                policy.stage.resume(stored_descriptions(part.meta))
+                return policy
     else:
         why = policy.why_outdated({})  # There is only OLD_FILE.
     directory = old / policy.RESTARTED

@@ -8,8 +8,8 @@ import attrs
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.planner import PlannedSearch
 from splitbrain.checks.tally import Tally
-from splitbrain.search.request import SYMMETRY
-from splitbrain.search.stage import SEARCH, Stage
+from splitbrain.search.request import DEAD_MESSAGES, SYMMETRY
+from splitbrain.search.stage import SEARCH
 from splitbrain.semantics.beginnings import process_ids
 
 #: The names in a `Stage` of a check's `Position`, and of that of its attempt on a set network.
@@ -26,10 +26,8 @@ class Position:
     reduce_when_large: list[str] = attrs.Factory(list)
     #: As in `Plan`, by name.
     found_groups: list[list[str]] = attrs.Factory(list)
-    #: The properties that the current search leaves out, because an earlier one has decided them.
-    decided: list[str] = attrs.Factory(list)
     #: The others are as in `SearchSequence` and its `Tally`.
-    dropped: dict[str, str] = attrs.Factory(dict)
+    dropped: list[str] = attrs.Factory(list)
     automatic: list[str] = attrs.Factory(list)
     failed_shortcuts: list[str] = attrs.Factory(list)
     turns: dict[str, float | None] | None = None
@@ -54,6 +52,12 @@ class Position:
             **decisions,
         )
 
+    def unusable(self, plan: Plan) -> dict[str, str]:
+        """The reductions that the resumed check does without, with the reason."""
+        named = plan.request.reduce & {SYMMETRY, DEAD_MESSAGES}
+        names = {*self.dropped} | (named - {*self.reduce, *self.reduce_when_large})
+        return dict.fromkeys(sorted(names), "the stored search began without it")
+
     def restore(self, plan: Plan, tally: Tally) -> Plan:
         """The plan at this position, without any reduction that the user's options exclude."""
         tally.rewind(self.earlier_states, 0)
@@ -73,8 +77,8 @@ class Position:
         )
 
 
-def stored_stage(meta: Mapping[str, Any]) -> Stage:
-    """The stage in the header of a checkpoint. Raises TypeError or LookupError if it is damaged."""
+def stored_descriptions(meta: Mapping[str, Any]) -> dict[str, Any]:
+    """The `Stage` in the header of a checkpoint. Raises TypeError or LookupError if it is damaged."""
     stored = meta.get("stage")
     if not stored:
         # Version 1 has a single search, whose only reduction can be symmetry.
@@ -84,7 +88,7 @@ def stored_stage(meta: Mapping[str, Any]) -> Stage:
             SEARCH: {"reductions": [SYMMETRY] if symmetry else []},
         }
     positions = {name: Position(**stored[name]) for name in (CHECK, ATTEMPT) if name in stored}
-    return Stage({**stored, **positions})
+    return {**stored, **positions}
 
 
 def describe_search(plan: Plan, search: PlannedSearch) -> dict[str, Any]:

@@ -7,8 +7,6 @@ import attrs
 from splitbrain.checks.engines import SearchResult
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.task import Task
-from splitbrain.search.graphs import breadth_first
-from splitbrain.search.monitor import Monitor
 from splitbrain.search.runs import Run
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.spec.refinement import Refinement
@@ -29,34 +27,16 @@ def with_refinements(
             runs |= dict.fromkeys(monitor.on_start(state), start)
     if ends := runs and task.request.until == "violated":
         task = task.limited(attrs.evolve(task.request.limits, states=1, walks=1))
-    # Cached tables do not record whether the mapped state has changed, and nor does a checkpoint.
+    # Cached tables do not record whether the mapped state has changed.
     found = run(plan, task._replace(unsaved=None))
     exploration = found.exploration
-    stopped = found.exploration.stopped
     found.monitor.decided |= monitor.decided
-    if task.request.checkpoints and exploration.complete:
-        open = [prop for prop in refinements if prop.name not in found.monitor.decided]
-        stopped = _find_changes(task, found.monitor.sharing(open))
+    task.tally.uncover(runs)
     exploration = attrs.evolve(
         exploration,
         runs=exploration.runs | runs,
         walked={name: steps for name, steps in exploration.walked.items() if name not in runs},
         systems={name: system for name, system in exploration.systems.items() if name not in runs},
-        stopped=StopReason("violated") if ends and not exploration.halted else stopped,
+        stopped=StopReason("violated") if ends and not exploration.halted else exploration.stopped,
     )
     return found._replace(exploration=exploration)
-
-
-def _find_changes(task: Task, monitor: Monitor) -> StopReason | None:
-    system = task.system
-    names = {prop.name for prop in monitor.properties}
-    for path, _ in breadth_first(
-        system.initial_states(), lambda path: system.successors(path.state)
-    ):
-        if names <= monitor.moved:
-            break
-        if stopped := task.watchdog.stop_reason():
-            return stopped
-        if path.parent:
-            monitor.on_step(path.parent.state, path.state)
-    return None

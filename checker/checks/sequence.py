@@ -13,6 +13,7 @@ from splitbrain.checks.dead_senders import (
 )
 from splitbrain.checks.field_inference import FieldInference
 from splitbrain.checks.likeness import Groups, GroupTest, find_groups
+from splitbrain.checks.long_search import with_next_checkpoint, without_checkpoints
 from splitbrain.checks.one_search import new_task, run_search
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.planner import PlannedSearch, may_try_set_network, plan_searches
@@ -63,44 +64,60 @@ class SearchSequence:
         """
         self._stage = plan.request.stage or Stage()
         self._name = ATTEMPT if is_over else CHECK
-        stored: Position | None = self._stage.stored.get(self._name)
-        if stored:
-            plan = stored.restore(plan, context.tally)
-        start = stored or Position(dropped=dict(unusable or {}), turns={})
         self._plan = plan
         self._context = context
         self._tally = context.tally
         self._is_over = is_over
-        #: None once an attempt on a set network has ended by itself.
-        self._turns = None if start.turns is None else Turns(self._tally, start.turns)
-        self._find_groups: Callable[[], Groups] = cache(
-            lambda: plan.found_groups or find_groups(plan)
-        )
         #: Those of the searches whose results were discarded.
         self._lost_seconds = Seconds()
-        schedule = plan_searches(plan, unusable=start.dropped)
-        self._waiting = _postponing(start.decided, schedule.searches)
-        self._dropped = schedule.dropped
-        self._undecidable = schedule.undecidable
         self._reports: list[Report] = []
-        #: The plain search that proved large, if it has run in this process, and its states.
+        #: The plain search that proved large, if it has run in this process.
         self._outgrown: Report | None = None
-        self._reduced_after = start.reduced_after
-        #: The reductions that the check has added since then.
-        self._automatic = frozenset(start.automatic)
         #: The declarations of fields that a search has relied on in vain.
         self._incomplete_fields: dict[Declaration, str] = {}
         self._inference = FieldInference()
         #: The number of the pass in the latest report of progress.
         self._shown_pass = 0
+        stored: Position | None = self._stage.stored.get(self._name)
+        if stored:
+            self._resume(stored)
+        else:
+            self._begin(Position(turns={}), unusable or {})
+
+    def _resume(self, stored: Position) -> None:
+        unusable = stored.unusable(self._plan)
+        self._plan = stored.restore(self._plan, self._tally)
+        self._begin(stored, unusable)
+
+    def _begin(self, start: Position, unusable: Mapping[str, str]) -> None:
+        plan = self._plan
+        #: None once an attempt on a set network has ended by itself.
+        self._turns = None if start.turns is None else Turns(self._tally, start.turns)
+        self._find_groups: Callable[[], Groups] = cache(
+            lambda: plan.found_groups or find_groups(plan)
+        )
+        #: The states of the plain search that proved large, and the reductions added since then.
+        self._reduced_after = start.reduced_after
+        self._automatic = frozenset(start.automatic)
         self._failed_shortcuts = {p for p in plan.properties if p.name in start.failed_shortcuts}
+        schedule = plan_searches(plan, unusable=unusable)
+        self._dropped = schedule.dropped
+        self._undecidable = schedule.undecidable
+        # A check may have no property.
+        self._waiting = schedule.searches
+        if self._reports:
+            self._schedule(schedule.searches)
 
     def run(self) -> Report:
         with self._stage.describing(self._name, self._position):
-            if self._name == CHECK and ATTEMPT in self._stage.stored:
-                self._try_set_network()
-            while self._waiting and not (self._reports and _ends_check(self._reports[-1])):
-                self._run_next()
+            while self._goes_on():
+                report_count = len(self._reports)
+                if self._name == CHECK and ATTEMPT in self._stage.stored:
+                    self._try_set_network()
+                else:
+                    self._run_next()
+                if len(self._reports) > report_count and self._goes_on():
+                    self._keep_checkpoint()
         report = merged(self._plan, self._reports, self._dropped, self._undecidable)
         return attrs.evolve(
             report,
@@ -109,13 +126,23 @@ class SearchSequence:
             reduced_after=self._reduced_after,
         )
 
+    def _goes_on(self) -> bool:
+        return bool(self._waiting) and not (self._reports and _ends_check(self._reports[-1]))
+
+    def _keep_checkpoint(self) -> None:
+        """A checkpoint has no verdicts, so that of a search with a result must not be replaced."""
+        if self._name == ATTEMPT:
+            self._plan = without_checkpoints(self._plan)
+            return
+        self._plan = with_next_checkpoint(self._plan)
+        if stored := self._stage.stored.get(CHECK):
+            self._resume(stored)
+
     def _position(self) -> dict[str, Any]:
-        searched = self._waiting[0].properties
         position = Position.of(
             self._plan,
             self._tally,
-            decided=[prop.name for prop in self._plan.properties if prop not in searched],
-            dropped=self._dropped,
+            dropped=sorted(self._dropped),
             automatic=sorted(self._automatic),
             failed_shortcuts=sorted(prop.name for prop in self._failed_shortcuts),
             turns=self._turns.describe() if self._turns else None,
@@ -243,9 +270,8 @@ class SearchSequence:
     def _seek_goals(self, plan: Plan) -> Report:
         """Check reachability properties alone, for which a hunt does not look."""
         # The checkpoint belongs to the attempt.
-        sharding = plan.request.sharding and attrs.evolve(plan.request.sharding, fallback=None)
-        plan = plan.searched(checkpoints=None, sharding=sharding)
-        return SearchSequence(plan, self._context._replace(scouts=None), self._dropped).run()
+        context = self._context._replace(scouts=None)
+        return SearchSequence(without_checkpoints(plan), context, self._dropped).run()
 
     def _drop_found_groups(self) -> None:
         """Go on without a symmetry that the model has not declared. That is no error."""
@@ -344,16 +370,6 @@ class SearchSequence:
         for search in searches:
             if rest := tuple(prop for prop in search.properties if prop not in done):
                 self._waiting.append(search._replace(properties=rest))
-
-
-def _postponing(names: Sequence[str], searches: list[PlannedSearch]) -> list[PlannedSearch]:
-    """The searches of a resumed check. A checkpoint has no verdicts, so these properties come last."""
-    if not names:
-        return searches
-    (search,) = searches
-    first = tuple(prop for prop in search.properties if prop.name not in names)
-    last = tuple(prop for prop in search.properties if prop.name in names)
-    return [search._replace(properties=first), search._replace(properties=last)]
 
 
 def _may_refute_symmetry(search: PlannedSearch, error: Exception) -> bool:

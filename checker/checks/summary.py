@@ -9,6 +9,7 @@ from splitbrain.checks.diagnosis.inactivity import few, inactivity
 from splitbrain.checks.diagnosis.stuck_messages import stuck_message
 from splitbrain.checks.diagnosis.unchanged_fields import unchanged_field_remarks
 from splitbrain.checks.diagnosis.unrun_lines import unrun_lines
+from splitbrain.checks.kinds import is_decided_by_levels
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.report import Report, Result
 from splitbrain.checks.vacuity import MET_AT_START, NO_STEP, why_infallible
@@ -117,7 +118,7 @@ def coverage(report: Report) -> Iterator[str]:
 
 
 def _why_uncovered(report: Report, undecided: Sequence[Property]) -> str:
-    if all(prop.is_progress or prop.kind == "reachable" for prop in undecided):
+    if not any(is_decided_by_levels(report.plan, p) for p in undecided if p.kind != "reachable"):
         return "properties of progress need all states"
     if not report.kind.finds_shortest:
         return "only --search bfs visits the short ones first"

@@ -75,6 +75,12 @@ class Tally:
         self.current_work = 0
         self.counts = Counts()
 
+    def uncover(self, names: Iterable[str]) -> None:
+        """Withdraw what `cover` has recorded for these properties."""
+        for name in names:
+            self.covered_steps.pop(name, None)
+            self.covered_if_symmetric.pop(name, None)
+
     def cover(self, names: Iterable[str], steps: int, *, uses_symmetry: bool) -> None:
         covered = self.covered_if_symmetric if uses_symmetry else self.covered_steps
         for name in sorted(names):

@@ -151,7 +151,9 @@ class Task(NamedTuple):
         model = system.model_cache
         # With one-way cuts, some effects of these polls are not explored.
         omits_steps = system.environment.has_one_way_cuts and undeclared_polls(model.table)
-        if omits_steps or not system.subject.nodes_are_processes:
+        # A checkpoint that is not loaded has not told the monitor its violations.
+        is_unread = self.request.stage and self.request.stage.is_unread
+        if omits_steps or is_unread or not system.subject.nodes_are_processes:
             return
         names = {prop.name for prop in self.properties if kinds(prop)} - monitor.decided.keys()
         if self.replaced and not model.views_have_own_ids():

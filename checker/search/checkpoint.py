@@ -43,6 +43,8 @@ class CheckpointPolicy:
     OLD_FILE: ClassVar[str] = "checkpoint.npz"
     #: The subdirectory for the checkpoints of a search that had to start again.
     RESTARTED: ClassVar[str] = "restarted"
+    #: That for the searches after one that has decided some of the properties.
+    NEXT: ClassVar[str] = "next"
 
     directory: Path
     identity: Mapping[str, Any]

@@ -2,6 +2,7 @@
 
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
+from pathlib import Path
 from time import monotonic
 from typing import Any
 
@@ -10,23 +11,31 @@ SEARCH = "search"
 
 
 class Stage:
-    """All searches of a stored check share this, and each of them replaces the checkpoint of the last.
+    """All searches of a stored check share this. Each replaces the checkpoint of one without a result.
 
     Each layer above the engine describes its own position as JSON, under a name. A resumed check goes
     straight to that position. No verdict is stored: the resumed search is confirmed like any other.
     """
 
-    def __init__(self, stored: Mapping[str, Any] | None = None) -> None:
+    def __init__(self) -> None:
         #: The descriptions in the checkpoint, until the check leaves the search that they describe.
-        self.stored = dict(stored or {})
+        self.stored: Mapping[str, Any] = {}
         self.has_moved_on = False
         self.is_loaded = False
         #: The `time.monotonic` value of the last write, or of the start.
         self.saved_at = monotonic()
-        self.has_written = False
+        #: Those in which this process has written or loaded a checkpoint.
+        self.directories: set[Path] = set()
+        #: The subdirectories that it has created.
+        self.created: list[Path] = []
         #: Whether each write was at the end of a pass, in case a limit ends what follows it.
         self.is_interim = True
         self._describers: dict[str, Callable[[], Any]] = {}
+
+    def resume(self, stored: Mapping[str, Any]) -> None:
+        """Let the next search continue a checkpoint with these descriptions."""
+        self.stored = stored
+        self.has_moved_on = self.is_loaded = False
 
     @property
     def is_unread(self) -> bool:

@@ -245,8 +245,9 @@ def test_an_interrupted_search_has_not_verified_its_symmetry():
     [
         (["--depth=3"], "covered: all runs of up to 3 steps; none violates a property"),
         (["--search=dfs", "--max-states=30"], "covered: no length of runs, because only --search"),
+        (["--reduce", "--no-symmetry", "--max-states=20"], "covered: all runs of up to 2 steps"),
         (
-            ["--reduce", "--no-symmetry", "--max-states=20"],
+            ["--reduce", "--no-symmetry", "--network=set", "--max-states=5"],
             "covered: no length of runs, because only a complete",
         ),
     ],

@@ -17,6 +17,8 @@ from splitbrain.search.api import Limits
 from splitbrain.search.request import REDUCTIONS, SearchRequest
 from splitbrain.search.sharding import Sharding
 from splitbrain.semantics.dead_messages import DeadMessages
+from splitbrain.semantics.stop_reason import StopReason
+from splitbrain.semantics.watchdog import Stopped
 from tests.oracle.comparison import eagerly  # noqa: F401
 from tests.oracle.witnesses import N1, N2, Bit, Node, Pair, is_first
 from tests.support.interruptions import interrupted_checks, stage_of, verdicts
@@ -133,6 +135,37 @@ def test_an_attempt_on_a_set_network_resumes(spills, tmp_path):
         assert (resumed.verdict, resumed.tally.states) == ("holds", whole.tally.states)
 
 
+@sb.invariant(over="process")
+def never_counts(view):
+    return not view.x
+
+
+def test_a_resumed_check_keeps_the_results_of_its_earlier_searches(tmp_path, monkeypatch):
+    monkeypatch.setattr(SizeTest, "is_large", lambda self, totals: len(totals) > 1)
+    plan = plan_of(Counting(), never_counts, stays_small, reduce=(), until="decided")
+    plan = plan.searched(reduce_when_large=frozenset(REDUCTIONS))
+    whole, resumptions = interrupted_checks(plan, tmp_path)
+    assert stage_of(tmp_path / "saved" / "next")["search"]["properties"] == ["stays_small"]
+    for _, resumed in resumptions:
+        assert verdicts(resumed) == {"never_counts": "violated", "stays_small": "holds"}
+        assert resumed.tally.states == whole.tally.states
+
+
+class Anything:
+    def initial(self):
+        yield False
+
+    def allows(self, old, new):
+        return True
+
+
+@pytest.mark.parametrize(("least", "verdict"), [(1, "holds"), (9, "vacuous")])
+def test_a_refinement_has_moved_if_it_did_before_the_checkpoint(least, verdict, tmp_path):
+    refinement = sb.refines(Anything, lambda views: sum(view.x for view in views) >= least)
+    _, resumptions = interrupted_checks(plan_of(Counting(), refinement, reduce=()), tmp_path)
+    assert {resumed.verdict for _, resumed in resumptions} == {verdict}
+
+
 def stored(directory, **options):
     return sb.check(WakesLate(), **options, resume=directory)
 
@@ -190,6 +223,8 @@ def covered(model, prop, states, reduce=("dead-messages",)):
 
 @frozen
 class NeverListens(WakesLate):
+    properties = (stays_small, never_counts)
+
     @sb.upon(Bit)
     def receive(self, s, msg):
         return Outcome(s)
@@ -199,6 +234,27 @@ def test_a_pass_covers_the_levels_before_its_refutation():
     # The counterexample has five steps, and the fourth shows that the bit was not dead.
     assert covered(WakesLate(ticks=30), never_gets_1, 20) == 3
     assert covered(NeverListens(ticks=30), never_gets_1, 20) == 18
+
+
+def test_a_checkpoint_that_is_not_loaded_covers_nothing(tmp_path, monkeypatch):
+    options = {"reduce": ["dead-messages"], "go_on": True}
+    sb.check(NeverListens(ticks=30), **options, max_states=20, checkpoint=tmp_path)
+
+    def stop(*_):
+        raise Stopped(StopReason("time", 1))
+
+    monkeypatch.setattr("splitbrain.table.search.checkpoint.Checkpoint._replay", stop)
+    resumed = sb.check(NeverListens(ticks=30), **options, resume=tmp_path)
+    assert resumed.verdicts["never_counts"] == "undetermined"
+    assert not resumed.report.tally.covered_steps
+
+
+@pytest.mark.parametrize(("crashes", "steps"), [(0, True), (1, False)])
+def test_the_levels_do_not_cover_quiescent_states_after_a_crash(crashes, steps):
+    prop = sb.at_rest()(lambda views: views[0].y == 0)
+    plan = plan_of(Counting(), prop, reduce=(), limits=Limits(states=9))
+    report = check(evolve(plan, environment=sb.Environment(budget=sb.Budget(crashes=crashes))))
+    assert bool(report.tally.covered_steps) is steps
 
 
 @frozen

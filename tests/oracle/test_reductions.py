@@ -285,7 +285,7 @@ def test_a_reduced_search_resumes_from_any_checkpoint(kind, spills, models, tmp_
         for stage, resumed in resumptions:
             assert verdicts(resumed) == verdicts(whole), (case.seed, stage)
             # Passes also learn from tracing a run, which a checkpoint does not repeat.
-            if not (stage["check"]["decided"] or whole.exploration.runs):
+            if not whole.exploration.runs:
                 assert resumed.tally.states == whole.tally.states, (case.seed, stage)
 
 

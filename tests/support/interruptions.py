@@ -7,9 +7,10 @@ from unittest import mock
 from attrs import evolve
 
 from splitbrain.checks.check import check
-from splitbrain.checks.position import stored_stage
+from splitbrain.checks.position import stored_descriptions
 from splitbrain.search.checkpoint import CheckpointPolicy
 from splitbrain.search.model_code import ModelCode
+from splitbrain.search.stage import Stage
 from splitbrain.table.search.checkpoint_files import Chain, read_last
 
 
@@ -40,7 +41,8 @@ def interrupted_checks(plan, folder, most=None):
         whole = check(plan.searched(checkpoints=policy))
     resumptions = []
     for copy in copies[:: len(copies) // most + 1 if most else 1]:
-        stage = stored_stage(read_last(copy).meta)
+        stage = Stage()
+        stage.resume(stored_descriptions(read_last(copy).meta))
         resuming = evolve(policy, directory=copy, every=1e9, resume=True, stage=stage)
         stored = stage_of(copy)
         with mock.patch("os.fsync"):

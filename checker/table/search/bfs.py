@@ -16,6 +16,7 @@ from splitbrain.search.projection import projected
 from splitbrain.search.runs import Run
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.watchdog import Stopped
+from splitbrain.spec.refinement import Refinement
 from splitbrain.table.kernels.bfs import count_actions
 from splitbrain.table.kernels.evaluate import STEPS
 from splitbrain.table.search.base import SearchContext, Workspace
@@ -90,7 +91,7 @@ class TableBreadthFirst:
         if self._checkpoint is not None and self._checkpoint.resumes:
             place = self._checkpoint.load()
             self.head, self.level, self.level_end = (place[name] for name in PLACE)
-            if self.workspace.symmetry:
+            if self._needs_all_evaluations:
                 self._repeat_evaluations(self.head)
         else:
             self._enter_initial()
@@ -111,8 +112,14 @@ class TableBreadthFirst:
             self._save(is_interim=stopped is None or stopped.kind in _ENDS_OF_PASSES)
         return stopped
 
+    @property
+    def _needs_all_evaluations(self) -> bool:
+        """Only the calls of this process verify a symmetry, or show that a refinement has moved."""
+        has_refinement = any(isinstance(p, Refinement) for p in self.workspace.monitor.properties)
+        return has_refinement or self.workspace.symmetry is not None
+
     def _repeat_evaluations(self, expanded: int) -> None:
-        """Call the properties again, because only the calls of this process verify a symmetry.
+        """After resuming, call the properties again.
 
         Args:
             expanded: How many of the stored states have had their steps evaluated.

@@ -171,7 +171,7 @@ class Checkpoint:
         }
         log = Block.from_values("int64", workspace.tables.log[misses : moment.misses])
         self._append(meta, log, states, moment.size)
-        stage.has_written = True
+        stage.directories.add(self._policy.directory)
         stage.is_interim &= is_interim
         self._written = moment.size, moment.misses, moment.events
 
@@ -192,6 +192,7 @@ class Checkpoint:
             place = self._restore(self._parts)
         counts.phase = phase
         self._policy.stage.is_loaded = True
+        self._policy.stage.directories.add(self._policy.directory)
         return place
 
     def _restore(self, parts: list[CheckpointPart]) -> dict[str, int]:

@@ -78,8 +78,7 @@ class PagedCheckpoint(Checkpoint):
 
     def _files_of_earlier_search(self) -> set[Path]:
         """The files of the pages that an earlier search or pass of this check has listed."""
-        stage = self._policy.stage
-        if not (stage.has_written or stage.is_loaded) or not self.exists():
+        if self.directory not in self._policy.stage.directories:
             return set()
         pages = (page for part in read_parts(self.directory) for page in _pages(part))
         return {_extents(page)[0].file.path for page in pages}

@@ -187,7 +187,7 @@ class ShardedSearch(WindowedSearch):
         assert self._checkpoint is not None
         self.detach()
         self._place = Place(**self._checkpoint.load())
-        if self.workspace.symmetry:
+        if self._needs_all_evaluations:
             for page in self._windows():
                 expanded = min(max(self._place.head - page.first, 0), page.count)
                 self._repeat_evaluations(expanded)
