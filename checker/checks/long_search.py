@@ -71,6 +71,14 @@ def without_checkpoints(plan: Plan) -> Plan:
     return plan.searched(checkpoints=None, sharding=sharding)
 
 
+def has_next_checkpoint(plan: Plan) -> bool:
+    """Whether a resumed check had gone on from the search that its checkpoint has."""
+    policy = plan.request.checkpoints
+    return bool(
+        policy and policy.resume and policy.part(policy.directory / policy.NEXT, 0).exists()
+    )
+
+
 def with_next_checkpoint(plan: Plan) -> Plan:
     """The plan whose checkpoints go to a subdirectory. A resumed check continues the one in there."""
     policy = plan.request.checkpoints
@@ -80,7 +88,7 @@ def with_next_checkpoint(plan: Plan) -> Plan:
     if not directory.exists():
         policy.stage.created.append(directory)
     _create(directory)
-    has_stored = policy.resume and policy.part(directory, 0).exists()
+    has_stored = has_next_checkpoint(plan)
     policy = evolve(policy, directory=directory, resume=has_stored)
     if has_stored:
         policy = _resuming(policy)

@@ -13,7 +13,11 @@ from splitbrain.checks.dead_senders import (
 )
 from splitbrain.checks.field_inference import FieldInference
 from splitbrain.checks.likeness import Groups, GroupTest, find_groups
-from splitbrain.checks.long_search import with_next_checkpoint, without_checkpoints
+from splitbrain.checks.long_search import (
+    has_next_checkpoint,
+    with_next_checkpoint,
+    without_checkpoints,
+)
 from splitbrain.checks.one_search import new_task, run_search
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.planner import PlannedSearch, may_try_set_network, plan_searches
@@ -135,8 +139,15 @@ class SearchSequence:
             self._plan = without_checkpoints(self._plan)
             return
         self._plan = with_next_checkpoint(self._plan)
-        if stored := self._stage.stored.get(CHECK):
-            self._resume(stored)
+        stored = self._stage.stored
+        # An attempt also has goals of its own.
+        names = {prop.name for prop in self._plan.properties}
+        waiting = {prop.name for prop in self._waiting[0].properties}
+        if stored and names & {*stored[SEARCH]["properties"]} == waiting:
+            self._resume(stored[CHECK])
+        else:
+            # Under other limits, the search before it may have decided other properties.
+            self._stage.move_on()
 
     def _position(self) -> dict[str, Any]:
         position = Position.of(
@@ -297,7 +308,8 @@ class SearchSequence:
         )
         if size_test:
             task.system.model_cache.keeps_calls = size_test.expects_reuse
-            task = task._replace(is_large=size_test.is_large)
+            has_ended = self._stage.is_unread and has_next_checkpoint(plan)
+            task = task._replace(is_large=(lambda _: True) if has_ended else size_test.is_large)
         elif self._turns and self._may_take_turns(search):
             task = task._replace(is_large=partial(self._turns.ends_ordinary, task.symmetry))
         if plan.found_groups and plan.request.symmetry:

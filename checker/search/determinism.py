@@ -78,19 +78,24 @@ class Copies:
         return lambda value: build(self.each(parts(value))) if parts else value
 
 
-def ask_again(system: System, monitor: Monitor) -> None:
+def ask_again(system: System, monitor: Monitor) -> bool:
     """Repeat the search's calls to the model, in reverse order.
 
     Raises ModelError if a result differs. Beyond a small number the calls are sampled evenly, so
     that this takes a fraction of the search's time.
+
+    Returns whether a copy has changed a result by its class. That may hide a dependence on its order.
     """
+    sees_class = False
     copies = Copies()
     for prop, words in reversed([*system.bound_results.items(), *monitor.values.items()]):
         ask = partial(holds, system, monitor, prop)
         where = partial(place, prop.function)
         for copy, watched, args in _share(list(words)):
             word = words[args] is True
-            _compare(system, ask, args, word, copies if copy else None, where, watched)
+            sees_class |= _compare(
+                system, ask, args, word, copies if copy else None, where, watched
+            )
     calls = system.model_cache.all_calls()
     known = [len(call.results) for call in calls]
     for call in reversed(calls):
@@ -101,11 +106,14 @@ def ask_again(system: System, monitor: Monitor) -> None:
         for copy, watched, (*args, word) in _share(found, least):
             where = partial(place_of, system, call, args)
             word = behaviour(system, word)
-            _compare(system, ask, args, word, copies if copy else None, where, watched)
+            sees_class |= _compare(
+                system, ask, args, word, copies if copy else None, where, watched
+            )
     for call, count in zip(calls, known, strict=True):
         # A handler calls its guard, whose results for copies are memoised too.
         while len(call.results) > count:
             call.results.popitem()
+    return sees_class
 
 
 def _share(calls: Sequence[Any], least: int = COPIED_CALLS) -> Iterator[tuple[bool, bool, Any]]:
@@ -132,13 +140,18 @@ def _compare(
     copies: Copies | None,
     where: Callable[[], str],
     watched: bool,
-) -> None:
-    """Raise ModelError if the result has changed, or if a watched call reads a clock."""
+) -> bool:
+    """Raise ModelError if the result has changed, or if a watched call reads a clock.
+
+    Returns whether the result is the same only if `type` hides the class of a copied set.
+    """
+    has_failed = False
     given = copies.each(args) if copies else args
     with noticed() if watched else nullcontext(set[str]()) as chances:
         try:
             again = ask(*given)
         except ModelError:
+            has_failed = True
             again = _with_plain_classes(system, ask, args) if copies else _NO_RESULT
             if again is _NO_RESULT:
                 raise
@@ -149,7 +162,7 @@ def _compare(
             " random.Random(seed)"
         )
     if again == word:
-        return
+        return has_failed
     shown = ", ".join(map(str, args))
     for _ in range(COPIED_CALLS):
         later = ask(*args)
@@ -160,7 +173,7 @@ def _compare(
                 f" calls\n  called with {shown}\n  at first {word}\n  later {later}"
             )
     if copies and _with_plain_classes(system, ask, args) == word:
-        return
+        return True
     raise ModelError(
         f"{where()} depends on the order in which Python iterates over a set, or on the identity of a"
         " value (is, id()), which differ between runs: use sorted(...) and ==\n"

@@ -207,7 +207,7 @@ class Symmetry:
                     renamed_key = tuple(map(id, args))
                     there = known.get(renamed_key)
                     if there is None:
-                        there = known[renamed_key] = (*args, call.unrecorded(*args))
+                        there = known[renamed_key] = (*args, call.once(*args))
                         batch.append((renamed_key, there))
                         agenda.unrecorded += 1
                 given = there[-1]

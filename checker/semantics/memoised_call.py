@@ -82,17 +82,8 @@ class MemoisedCall:
         """Whether every call so far is in `results` or `sampled`."""
         return self._every == 1
 
-    def unrecorded(self, *args: Any) -> Any:
-        """Call with arguments that no search has needed."""
-        try:
-            return self.compute(*args)
-        except CallError as error:
-            error.about(self, args)
-            raise
-
     def once(self, *args: Any) -> Any:
-        """Call without memoising the result, for a caller that tabulates it. A sample is kept."""
-        # `unrecorded`, inlined, because this is the most frequent call of a plain search.
+        """Call without memoising the result, for a caller that keeps it itself. A sample is kept."""
         try:
             result = self.compute(*args)
         except CallError as error:

@@ -115,8 +115,6 @@ class Reordered(frozenset[Any]):
     """A frozenset that iterates in another order, to test whether a model depends on it."""
 
     __slots__ = ()
-    # A model that asks for the class does not thereby depend on the order.
-    __class__ = frozenset  # type: ignore[assignment]
 
     def __iter__(self) -> Iterator[Any]:
         return iter(SET_ORDER.get()([*frozenset.__iter__(self)]))
@@ -239,7 +237,7 @@ def same(first: Any, second: Any) -> bool:
     if first is second:
         return True
     cls = first.__class__
-    if cls is not second.__class__:
+    if cls is not second.__class__ and {cls, second.__class__} != {frozenset, Reordered}:
         return is_plain_form(first, second) or is_plain_form(second, first)
     return first == second if cls in _LEAVES else _comparison(cls)(first, second)
 

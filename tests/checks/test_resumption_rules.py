@@ -151,6 +151,16 @@ def test_a_resumed_check_keeps_the_results_of_its_earlier_searches(tmp_path, mon
         assert resumed.tally.states == whole.tally.states
 
 
+def test_a_search_that_had_given_way_ends_there_again(tmp_path, monkeypatch):
+    plan = plan_of(Counting(), never_counts, stays_small, reduce=(), until="decided")
+    plan = plan.searched(reduce_when_large=frozenset(REDUCTIONS))
+    # As at a limit on memory, which the resumed checks do not have.
+    gives_way = iter([False, True])
+    monkeypatch.setattr(SizeTest, "is_large", lambda self, totals: next(gives_way, False))
+    whole, resumptions = interrupted_checks(plan, tmp_path)
+    assert resumptions[-1][1].reductions == whole.reductions == ["symmetry"]
+
+
 class Anything:
     def initial(self):
         yield False

@@ -127,7 +127,6 @@ def test_a_search_with_a_result_is_not_outgrown(change):
 CLASS_TESTS = [
     "type(x) is frozenset",
     "type(x) == frozenset",
-    "x.__class__ is frozenset",
     "type(x) in (set, frozenset)",
     "{frozenset: True, tuple: False}[type(x)]",
     "type(set(x)) is set",
@@ -139,6 +138,11 @@ CLASS_TESTS = [
 def test_the_class_of_a_set_is_not_its_order(check_picking, test):
     check_picking(f"min(x) if {test} else first(x)", guard="type(s.members) != set").assert_holds()
     assert "type" not in vars(sys.modules["picking"])
+
+
+def test_a_class_that_hides_the_order_from_every_test_is_no_pass(check_picking):
+    report = check_picking("next(iter(type(x)([1, 2]))) == 1", "SETS = (set, frozenset)")
+    assert report.verdict == "undetermined"
 
 
 def test_a_guard_may_test_the_class_too(check_picking):

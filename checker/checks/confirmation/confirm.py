@@ -34,6 +34,10 @@ _UNTESTED_ORDER = (
     "the model may depend on the order of a set, which could not be tested ({error}): define the model"
     " in a file, and vary it by parameters or a subclass instead of a patch"
 )
+_ORDER_BEHIND_CLASS = (
+    "the model may depend on the order of a set, which could not be tested because it uses the"
+    " type() of a set: write isinstance(x, frozenset) and frozenset(x) instead"
+)
 
 
 @attrs.define
@@ -63,8 +67,8 @@ def confirm(plan: Plan, task: Task, found: SearchResult) -> Confirmed:
         for name in (name for name in exploration.walked if name not in exploration.systems):
             exploration.runs[name] = repeated(task.system, exploration.runs[name])
         if not (_reports_only_runs(task, exploration) or _is_known_deterministic(task)):
-            ask_again(task.system, found.monitor)
-            _verify_set_order(task, found.monitor, confirmed)
+            sees_class = ask_again(task.system, found.monitor)
+            _verify_set_order(task, found.monitor, confirmed, sees_class=sees_class)
         if exploration.complete:
             check_fields(plan.properties, task.system.model_cache.views_seen())
         for prop in plan.properties:
@@ -170,7 +174,10 @@ def _report_verification(task: Task, counts: Counts, verified_calls: int, known_
         task.progress(counts)
 
 
-def _verify_set_order(task: Task, monitor: Monitor, confirmed: Confirmed) -> None:
+def _verify_set_order(
+    task: Task, monitor: Monitor, confirmed: Confirmed, *, sees_class: bool
+) -> None:
+    """sees_class: the result of `ask_again`."""
     model = task.system.protocol
     # Skip shipped code, which the slow tests check, and save these imports.
     if (
@@ -194,6 +201,9 @@ def _verify_set_order(task: Task, monitor: Monitor, confirmed: Confirmed) -> Non
         except (TransferError, OSError) as error:
             if may_have_sets(model):
                 confirmed.doubt = _UNTESTED_ORDER.format(error=error)
+        # Hash seeds do not change the order of integers.
+        if sees_class:
+            confirmed.doubt = _ORDER_BEHIND_CLASS
 
 
 def confirm_subject(system: System, found: SearchResult, confirmed: Confirmed) -> tuple[str, ...]:

@@ -128,14 +128,16 @@ class _Coverage:
 
     def confirm(self, batches: Iterable[tuple[MemoisedCall, list[Arguments]]]) -> None:
         """Repeat those of these calls that can reach a function with an unrun line."""
-        names = {code.co_name for module, code in self.executed if self.unrun(module, code)}
-        if not names:
-            return
-        handlers = self._handlers_reaching(names)
-        for call, calls in batches:
-            if handlers is not None:
-                calls = [each for each in calls if self._runs_one_of(handlers, call, each)]
-            self.repeat(call, calls)
+        waiting = [*batches]
+        names = set[str]()
+        # A repeated call may enter a further function with such a line.
+        while new := {c.co_name for m, c in self.executed if self.unrun(m, c)} - names:
+            names |= new
+            handlers = self._handlers_reaching(new)
+            for call, calls in waiting:
+                if handlers is not None:
+                    calls = [each for each in calls if self._runs_one_of(handlers, call, each)]
+                self.repeat(call, calls)
 
     def _handlers_reaching(self, functions: set[str]) -> set[str] | None:
         cls = type(self._model.protocol)
