@@ -140,7 +140,8 @@ def test_the_class_of_a_set_is_not_its_order(check_picking, test):
     assert "type" not in vars(sys.modules["picking"])
 
 
-def test_a_class_that_hides_the_order_from_every_test_is_no_pass(check_picking):
+def test_a_class_that_hides_the_order_from_every_test_is_no_pass(check_picking, monkeypatch):
+    monkeypatch.setattr(hash_seeds, "verify_with_seeds", lambda *_: "no seed changes the order")
     report = check_picking("next(iter(type(x)([1, 2]))) == 1", "SETS = (set, frozenset)")
     assert report.verdict == "undetermined"
 
@@ -163,7 +164,7 @@ def test_so_does_the_repetition_on_reversed_sets(check_picking, monkeypatch, tes
 
 
 def test_a_class_that_makes_sets_follows_the_order(check_picking):
-    with pytest.raises(ModelError, match="the result depends on the order"):
+    with pytest.raises(ModelError, match="depends on the order in which"):
         check_picking("next(map(tuple, map(x.__class__, [(1, 2)])))")
 
 

@@ -52,6 +52,8 @@ class Confirmed:
     notes: tuple[str, ...] = ()
     #: Why the search may have omitted steps, so that no property of all runs holds.
     doubt: str = ""
+    #: The result of `ask_again`.
+    sees_set_class: bool = False
 
 
 def confirm(plan: Plan, task: Task, found: SearchResult) -> Confirmed:
@@ -67,8 +69,8 @@ def confirm(plan: Plan, task: Task, found: SearchResult) -> Confirmed:
         for name in (name for name in exploration.walked if name not in exploration.systems):
             exploration.runs[name] = repeated(task.system, exploration.runs[name])
         if not (_reports_only_runs(task, exploration) or _is_known_deterministic(task)):
-            sees_class = ask_again(task.system, found.monitor)
-            _verify_set_order(task, found.monitor, confirmed, sees_class=sees_class)
+            confirmed.sees_set_class = ask_again(task.system, found.monitor)
+            _verify_set_order(task, found.monitor, confirmed)
         if exploration.complete:
             check_fields(plan.properties, task.system.model_cache.views_seen())
         for prop in plan.properties:
@@ -174,10 +176,7 @@ def _report_verification(task: Task, counts: Counts, verified_calls: int, known_
         task.progress(counts)
 
 
-def _verify_set_order(
-    task: Task, monitor: Monitor, confirmed: Confirmed, *, sees_class: bool
-) -> None:
-    """sees_class: the result of `ask_again`."""
+def _verify_set_order(task: Task, monitor: Monitor, confirmed: Confirmed) -> None:
     model = task.system.protocol
     # Skip shipped code, which the slow tests check, and save these imports.
     if (
@@ -202,7 +201,7 @@ def _verify_set_order(
             if may_have_sets(model):
                 confirmed.doubt = _UNTESTED_ORDER.format(error=error)
         # Hash seeds do not change the order of integers.
-        if sees_class:
+        if confirmed.sees_set_class:
             confirmed.doubt = _ORDER_BEHIND_CLASS
 
 
