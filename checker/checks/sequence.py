@@ -107,7 +107,7 @@ class SearchSequence:
         schedule = plan_searches(plan, unusable=unusable)
         self._dropped = schedule.dropped
         self._undecidable = schedule.undecidable
-        # A check may have no property.
+        # `_schedule` would drop the only search of a check without properties.
         self._waiting = schedule.searches
         if self._reports:
             self._schedule(schedule.searches)

@@ -170,21 +170,25 @@ def test_a_choice_of_symmetry_keeps_the_other_reductions(early, command, option,
     assert ("symmetry" in reductions) is is_symmetric
 
 
-def test_a_search_that_cannot_begin_again_stays_plain(early, command, tmp_path):
+def test_a_search_that_cannot_begin_again_stays_plain(early, command):
     assert check(Dials(), search="dfs").distinct == 5**3
-    assert check(Dials(), checkpoint=tmp_path / "python").distinct == 5**3
-    for option in ("--search=dfs", f"--checkpoint={tmp_path / 'command'}"):
-        assert command.json("check", DIALS, option)["distinct"] == 5**3
+    assert command.json("check", DIALS, "--search=dfs")["distinct"] == 5**3
 
 
-@pytest.mark.parametrize("option", ["--from", "--spill", "--cluster", "--search hunt", "--reduce"])
+@pytest.mark.parametrize("option", ["checkpoint", "spill"])
+def test_a_stored_search_begins_again_too(early, command, tmp_path, option):
+    assert check(Dials(), **{option: tmp_path / "python"}).distinct == 35
+    assert command.json("check", DIALS, f"--{option}={tmp_path / 'command'}")["distinct"] == 35
+
+
+@pytest.mark.parametrize("option", ["--from", "--search hunt", "--reduce"])
 def test_the_default_is_off_where_its_option_is_refused(option):
     plan = check(Dials(nodes=1), reduce=False).report.plan
     assert with_default_reductions(plan).request.reduce_when_large == ALL
     assert with_default_reductions(plan, [option]) == plan
 
 
-@pytest.mark.parametrize("option", ["--reduce", "--no-reduce", "--search=hunt", "--spill=saved"])
+@pytest.mark.parametrize("option", ["--reduce", "--no-reduce", "--search=hunt"])
 def test_a_contradicting_option_is_refused(command, option):
     assert command(*PAXOS, "--auto-reduce", option) == 2
     assert "--auto-reduce cannot be combined with" in command.err

@@ -57,11 +57,8 @@ def test_both_engines_remove_the_same_messages():
     assert reports[0].searches[0].passes > 1 and reports[0].verdict == "holds"
 
 
-@pytest.mark.parametrize(
-    "options", [{"depth": 5}, {"search": "random", "walks": 2}, {"checkpoint": "saved"}]
-)
-def test_some_searches_keep_all_messages(options, tmp_path, monkeypatch):
-    monkeypatch.chdir(tmp_path)
+@pytest.mark.parametrize("options", [{"depth": 5}, {"search": "random", "walks": 2}])
+def test_some_searches_keep_all_messages(options):
     assert set(check(Paxos(ballots=1), reduce=True, **options).reductions) <= {"symmetry"}
 
 

@@ -439,9 +439,9 @@ def test_phases_are_told_of(
     monkeypatch.setattr(Ticker, "tick", note)
     scope = ("check", RAFT, "--set", "max_term=1", "--symmetry", "--engine", "reference")
     assert command(*scope) == 0
-    assert phases == ["checking symmetry"]
+    assert phases == ["checking the model", "checking symmetry"]
     assert command(*scope, "--set", "broken=true", f"--out={tmp_path / 'x.json'}") == 12
-    assert phases[1:] == ["checking symmetry", "writing"]
+    assert phases[2:] == ["checking the model", "checking symmetry", "writing"]
 
 
 def test_a_picture_that_needs_graphviz_is_refused_before_the_search(

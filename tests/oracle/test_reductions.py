@@ -265,7 +265,8 @@ def test_a_search_that_finishes_sees_the_same_vectors(kind, reduction, models):
 
 
 @pytest.mark.usefixtures("eagerly")
-@pytest.mark.parametrize("models", iterations(release=2, soak=200))
+@pytest.mark.release(ci=1)
+@pytest.mark.parametrize("models", iterations(1, soak=200))
 @pytest.mark.parametrize("spills", [False, True], ids=["in-memory", "spilled"])
 @pytest.mark.parametrize(
     "kind",
@@ -290,7 +291,7 @@ def test_a_reduced_search_resumes_from_any_checkpoint(kind, spills, models, tmp_
 
 
 @pytest.mark.usefixtures("eagerly")
-@pytest.mark.parametrize("models", iterations(release=20, soak=1000))
+@pytest.mark.parametrize("models", iterations(2, release=20, soak=1000))
 @pytest.mark.parametrize("network", ["bag", "fifo"])
 def test_no_pass_covers_the_length_of_a_counterexample(network, models, monkeypatch):
     claims = []

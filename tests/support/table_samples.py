@@ -118,7 +118,8 @@ def told(answer: tuple[Exploration, Monitor]) -> dict[str, Any]:
     exploration, monitor = answer
     verdicts = {p.name: monitor.verdict(p, exploration.complete) for p in monitor.properties}
     return {
-        **attrs.asdict(exploration.counts),
+        # A check records the levels, and a bare engine does not.
+        **attrs.asdict(exploration.counts, filter=lambda field, _: field.name != "totals"),
         "complete": exploration.complete,
         "stopped": exploration.stopped,
         "runs": exploration.runs,
