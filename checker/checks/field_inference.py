@@ -4,6 +4,8 @@ A guess is as untrusted as a declaration: `splitbrain.semantics.merged_views` te
 If it is wrong, the search begins again, first with the missing fields and then with whole views.
 """
 
+from collections.abc import Mapping
+
 import attrs
 
 from splitbrain.checks.task import Task
@@ -24,20 +26,21 @@ STATES_PER_CALL = 50
 class FieldInference:
     """The guesses of one check. They are kept by name, because each search has its own bounds."""
 
-    def __init__(self) -> None:
+    def __init__(self, corrections: Mapping[str, Fields] | None) -> None:
+        """corrections: those before a checkpoint; None if its search has made no guesses."""
         #: The fields that a first guess lacked; None if there is to be no further guess.
-        self._corrections: dict[str, Fields] = {}
+        self.corrections = None if corrections is None else dict(corrections)
 
     def guesses(self, task: Task) -> dict[Declaration, tuple[str, ...]]:
         """The fields to assume in a search."""
         candidates = [each for each in _candidates(task) if each.fields is None]
-        if not candidates:
+        if not candidates or self.corrections is None:
             return {}
         classes = _view_classes(task.system)
         stored = {name for cls in classes for name in attrs.fields_dict(cls)}
         guesses = {}
         for declaration in candidates:
-            missed = self._corrections.get(declaration.name, ())
+            missed = self.corrections.get(declaration.name, ())
             if missed is None:
                 continue
             references = task.system.merged_views.references(declaration, classes)
@@ -51,12 +54,16 @@ class FieldInference:
 
     def correct(self, error: WrongGuessError) -> None:
         """Learn from a search that must begin again."""
-        is_repeated = error.name in self._corrections
-        self._corrections[error.name] = None if is_repeated else error.missed
+        assert self.corrections is not None
+        is_repeated = error.name in self.corrections
+        self.corrections[error.name] = None if is_repeated else error.missed
 
 
 def review_guess(task: Task, declaration: Declaration, calls: int, gain: float) -> None:
     """Raise WrongGuessError if a guess merges few views, and its calls cost more than a new search."""
+    if task.request.stage and task.request.stage.is_unread:
+        # The stored search has passed its reviews, and its states are not counted yet.
+        return
     search_cost = task.tally.counts.distinct / STATES_PER_CALL + len(task.system.model_cache.value)
     if gain < TESTED_CALL_COST and calls > search_cost:
         raise WrongGuessError(declaration.name, None)
@@ -66,8 +73,8 @@ def _candidates(task: Task) -> list[Declaration]:
     """The functions on which a guess saves more than testing it costs."""
     system = task.system
     request = task.request
-    # A walk repeats few views. A stored search, or one of real code, is too long to begin again.
-    if request.takes_walks or request.is_stored or not system.subject.is_pure:
+    # A walk repeats few views, and a search of real code is too long to begin again.
+    if request.takes_walks or not system.subject.is_pure:
         return []
     asked = [each for prop in task.properties for each in (prop, prop.about) if each]
     if request.symmetry or DEFERRED_REPLIES in task.reductions:
@@ -75,6 +82,9 @@ def _candidates(task: Task) -> list[Declaration]:
         readers = [each for each in (*asked, *system.constraints) if not each.blind]
         # Few states have the same messages.
         return [*(each for each in readers if "messages" not in each.words), *system.folds]
+    if request.is_stored:
+        # Only with symmetry does a resumed search test its guesses on the stored states again.
+        return []
     if is_shipped_check(system.protocol, task.properties):
         # The table cache has their results.
         return []

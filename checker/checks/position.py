@@ -11,6 +11,8 @@ from splitbrain.checks.tally import Tally
 from splitbrain.search.request import DEAD_MESSAGES, SYMMETRY
 from splitbrain.search.stage import SEARCH
 from splitbrain.semantics.beginnings import process_ids
+from splitbrain.semantics.system import System
+from splitbrain.spec.locality import Fields
 
 #: The names in a `Stage` of a check's `Position`, and of that of its attempt on a set network.
 CHECK, ATTEMPT = "check", "attempt"
@@ -30,6 +32,7 @@ class Position:
     dropped: list[str] = attrs.Factory(list)
     automatic: list[str] = attrs.Factory(list)
     failed_shortcuts: list[str] = attrs.Factory(list)
+    field_corrections: dict[str, Fields] | None = None
     turns: dict[str, float | None] | None = None
     reduced_after: int | None = None
     earlier_states: int = 0
@@ -91,13 +94,14 @@ def stored_descriptions(meta: Mapping[str, Any]) -> dict[str, Any]:
     return {**stored, **positions}
 
 
-def describe_search(plan: Plan, search: PlannedSearch) -> dict[str, Any]:
+def describe_search(plan: Plan, search: PlannedSearch, system: System) -> dict[str, Any]:
     """All that gives the stored states their meaning, besides the identity of the check."""
     return {
         "reductions": sorted(search.reductions),
         "groups": _names(plan.groups) if SYMMETRY in search.reductions else [],
         "scope": {name: str(value) for name, value in plan.scope().items()},
         "properties": [prop.name for prop in search.properties],
+        "fields": {each.name: [*names] for each, names in system.merged_views.inferred.items()},
     }
 
 

@@ -79,14 +79,13 @@ class SearchSequence:
         self._outgrown: Report | None = None
         #: The declarations of fields that a search has relied on in vain.
         self._incomplete_fields: dict[Declaration, str] = {}
-        self._inference = FieldInference()
         #: The number of the pass in the latest report of progress.
         self._shown_pass = 0
         stored: Position | None = self._stage.stored.get(self._name)
         if stored:
             self._resume(stored)
         else:
-            self._begin(Position(turns={}), unusable or {})
+            self._begin(Position(turns={}, field_corrections={}), unusable or {})
 
     def _resume(self, stored: Position) -> None:
         unusable = stored.unusable(self._plan)
@@ -104,6 +103,7 @@ class SearchSequence:
         self._reduced_after = start.reduced_after
         self._automatic = frozenset(start.automatic)
         self._failed_shortcuts = {p for p in plan.properties if p.name in start.failed_shortcuts}
+        self._inference = FieldInference(start.field_corrections)
         schedule = plan_searches(plan, unusable=unusable)
         self._dropped = schedule.dropped
         self._undecidable = schedule.undecidable
@@ -156,6 +156,7 @@ class SearchSequence:
             dropped=sorted(self._dropped),
             automatic=sorted(self._automatic),
             failed_shortcuts=sorted(prop.name for prop in self._failed_shortcuts),
+            field_corrections=self._inference.corrections,
             turns=self._turns.describe() if self._turns else None,
             reduced_after=self._reduced_after,
         )
@@ -172,6 +173,7 @@ class SearchSequence:
             report = self._run_search(shortcuts, size_test)
         except WrongGuessError as error:
             self._inference.correct(error)
+            self._stage.move_on()
             # How far that search came depends on its workers, so no report counts it.
             self._tally.rewind(earlier_states, earlier_work)
             self._name_repetition()
@@ -320,7 +322,8 @@ class SearchSequence:
         # A symmetry is verified only on the representatives.
         merged_views.is_relied_on = task.symmetry is not None
         try:
-            with self._stage.describing(SEARCH, cache(partial(describe_search, plan, search))):
+            describe = cache(partial(describe_search, plan, search, task.system))
+            with self._stage.describing(SEARCH, describe):
                 return run_search(plan, search, task, self._inference)
         except Exception:
             # The check may continue, although this has refuted the symmetry.

@@ -248,7 +248,7 @@ def test_a_limit_during_the_guess_leaves_the_check_undetermined():
     assert verdict(KINDS["step"](), Endless) == "undetermined"
 
 
-def test_a_stored_search_never_begins_again(guesses, tmp_path):
+def test_a_stored_search_without_symmetry_makes_no_guess(guesses, tmp_path):
     assert verdict(KINDS["step"](), checkpoint=tmp_path) == "holds"
     assert guesses == [[]]
 

@@ -161,6 +161,25 @@ def test_a_search_that_had_given_way_ends_there_again(tmp_path, monkeypatch):
     assert resumptions[-1][1].reductions == whole.reductions != []
 
 
+def test_a_wrong_guess_of_fields_stays_corrected_after_a_checkpoint(tmp_path):
+    @sb.invariant()
+    def is_uneven(views):
+        # No guess has a field whose name is computed.
+        return {getattr(view, "X".lower()) for view in views} != {3}
+
+    @frozen
+    class Noisy(Counting):
+        @sb.timeout(when=lambda s: not s.y)
+        def hum(self, s):
+            return Outcome(evolve(s, y=1))
+
+    plan = plan_of(Noisy(), is_uneven, reduce=["symmetry"])
+    whole, resumptions = interrupted_checks(plan, tmp_path, most=4)
+    assert resumptions[-1][0]["check"]["field_corrections"]
+    for _, resumed in resumptions:
+        assert (resumed.verdict, resumed.tally.states) == ("violated", whole.tally.states)
+
+
 class Anything:
     def initial(self):
         yield False

@@ -105,7 +105,7 @@ def rejected_clusters(directory):
 
 
 def interrupted(directory):
-    model, options = TwoPhase(nodes=8), {"properties": ("consistent",)}
+    model, options = TwoPhase(nodes=8), {"properties": ("consistent",), "reduce": False}
     commit = Coordinator._commit
 
     def commit_and_signal(self, waves):

@@ -191,6 +191,7 @@ class Checkpoint:
         with self._parts[-1].reading():
             place = self._restore(self._parts)
         counts.phase = phase
+        counts.distinct = self._size()
         self._policy.stage.is_loaded = True
         self._policy.stage.directories.add(self._policy.directory)
         return place
