@@ -197,7 +197,7 @@ def test_a_field_that_is_computed_from_ids_hides_no_asymmetry(engine, state, fie
 
 
 def test_a_second_wrong_guess_gives_whole_views():
-    inference = FieldInference()
+    inference = FieldInference({})
     inference.correct(WrongGuessError("claim", ("noise",)))
     inference.correct(WrongGuessError("claim", ("spare",)))
     assert inference._corrections == {"claim": None}
