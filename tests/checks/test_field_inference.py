@@ -200,7 +200,7 @@ def test_a_second_wrong_guess_gives_whole_views():
     inference = FieldInference({})
     inference.correct(WrongGuessError("claim", ("noise",)))
     inference.correct(WrongGuessError("claim", ("spare",)))
-    assert inference._corrections == {"claim": None}
+    assert inference.corrections == {"claim": None}
 
 
 @engines
