@@ -14,8 +14,10 @@ from splitbrain.semantics.beginnings import process_ids
 from splitbrain.semantics.system import System
 from splitbrain.spec.locality import Fields
 
-#: The names in a `Stage` of a check's `Position`, and of that of its attempt on a set network.
-CHECK, ATTEMPT = "check", "attempt"
+#: The name of a check's `Position` in a `Stage`.
+CHECK = "check"
+#: The name of the `Position` of its attempt on a set network.
+ATTEMPT = "attempt"
 
 
 @attrs.frozen(kw_only=True)

@@ -15,9 +15,11 @@ MIN_LEVELS = 6
 #: The three levels are this share of all levels apart.
 SPACING = 1 / 12
 #: The exponents of the two Richards curves; 1 is the logistic curve.
-ABRUPT, LONG_TAILED = 1.0, 0.5
+ABRUPT = 1.0
+LONG_TAILED = 0.5
 #: The factors on the states that remain under each curve. benchmarks.md says how often they suffice.
-LOW_MARGIN, HIGH_MARGIN = 0.5, 2.0
+LOW_MARGIN = 0.5
+HIGH_MARGIN = 2.0
 #: If the upper end would be more than this many times the states so far, no end is in sight.
 MAX_GROWTH = 50
 
