@@ -211,7 +211,7 @@ def stored_knobs(knobs: Mapping[str, Any], model: Model) -> dict[str, Any]:
     """A trace's parameters, with the rules of its release for those that were added later."""
     if all(knob.name in knobs for knob in model.knobs() if knob.name != "nodes"):
         return dict(knobs)
-    from splitbrain.compat.added import released_values
+    from splitbrain.migrations.added import released_values
 
     return {**released_values(model.protocol, knobs), **knobs}
 

@@ -83,7 +83,7 @@ class Model:
         try:
             self.values(values)
         except UsageError:
-            from splitbrain.compat.knobs import translate
+            from splitbrain.migrations.knobs import translate
 
             variants, values = translate(self.protocol, values)
             if variants:
@@ -202,7 +202,7 @@ def find_with_settings(name: str, settings: Sequence[str]) -> tuple[Model, Seque
         return model, settings  # The caller reports malformed and repeated arguments.
     model, new = model.upgrade(old)
     if new != old:
-        from splitbrain.compat.knobs import print_notice
+        from splitbrain.migrations.knobs import print_notice
 
         print_notice(old, model.name, new)
     return model, [f"{knob}={value}" for knob, value in new.items()]
@@ -271,7 +271,7 @@ def _bug(model: Model, entry: EntryPoint, name: str) -> Model:
     for cls in classes:
         if cls.__name__ == name:
             return Model(f"{model.name}:{name}", _checked(cls))
-    from splitbrain.compat.variants import combine
+    from splitbrain.migrations.variants import combine
 
     if combined := combine(model.protocol, name):  # type: ignore[arg-type]
         return Model(f"{model.name}:{name}", combined)
@@ -447,7 +447,7 @@ def _module(path: Path) -> ModuleType:
         what = f"{type(error).__name__}: {error}{import_advice(error)}"
         raise ModelError(f"{_place_in(path, error)}: the file cannot be loaded: {what}") from error
     if old := re.search(rf"^(?:from|import) ({'|'.join(OLD_PACKAGES)})\b".encode(), text, re.M):
-        from splitbrain.compat.modules import print_import_notice
+        from splitbrain.migrations.modules import print_import_notice
 
         print_import_notice(path, old[1].decode())
     _modules[whole] = (text, module)

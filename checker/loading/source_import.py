@@ -32,7 +32,7 @@ class _SourceFinder:
         # Editable installs have finders of their own, after the standard one.
         spec = find_later_spec(self, name, path, target)
         if name.partition(".")[0] in OLD_PACKAGES:
-            from splitbrain.compat.modules import alias_spec
+            from splitbrain.migrations.modules import alias_spec
 
             spec = alias_spec(name, spec)
         if spec and type(spec.loader) is SourceFileLoader and not is_library_file(spec.loader.path):

@@ -86,7 +86,7 @@ def _own_reader(model: Model) -> Reader | None:
     # An instance method of this name is one of the model's rules.
     if not callable(hook) or "self" in signature(hook).parameters:
         return None
-    from splitbrain.compat.configuration import as_reader
+    from splitbrain.migrations.configuration import as_reader
 
     return as_reader(model.name, hook)
 

@@ -6,8 +6,8 @@ import sys
 import pytest
 
 from splitbrain import Id
-from splitbrain.compat.modules import MODULES, RENAMED
-from splitbrain.compat.view import View, ballots_never_fall
+from splitbrain.migrations.modules import MODULES, RENAMED
+from splitbrain.migrations.view import View, ballots_never_fall
 
 
 @pytest.fixture
@@ -25,20 +25,22 @@ def python(source):
 def test_a_script_needs_one_import(project):
     (project / "models").mkdir()
     everything = "".join(f"from {name} import *\n" for name in MODULES)
-    assert python(f"import splitbrain.compat.imports, script\n{everything}") == "violated"
+    assert python(f"import splitbrain.migrations.imports, script\n{everything}") == "violated"
 
 
 def test_lazy_moved_and_renamed_names_are_found(project):
     names = ["checker.invariant", "traces.story.action_text", *RENAMED]
     imports = "".join("from {} import {}\n".format(*name.rsplit(".", 1)) for name in names)
-    assert python(f"import splitbrain.compat.imports\n{imports}print(Cell.__name__)") == "LaneCell"
+    assert (
+        python(f"import splitbrain.migrations.imports\n{imports}print(Cell.__name__)") == "LaneCell"
+    )
 
 
 def test_the_users_own_modules_win(project):
     (project / "checker.py").write_text("OWNER = 'user'\n")
     (project / "models").mkdir()
     (project / "models/__init__.py").touch()
-    source = "import splitbrain.compat.imports, checker, importlib.util as util\n"
+    source = "import splitbrain.migrations.imports, checker, importlib.util as util\n"
     assert python(source + "print(checker.OWNER, util.find_spec('models.raft'))") == "user None"
 
 
@@ -48,7 +50,7 @@ def test_ordinary_runs_do_not_load_compat(project):
     source += (
         "assert run('check examples/lease.py'.split()) == run(['replay', 'leaders.json']) == 0\n"
     )
-    assert python(source + "print('splitbrain.compat' in sys.modules)").endswith("False")
+    assert python(source + "print('splitbrain.migrations' in sys.modules)").endswith("False")
 
 
 def test_the_trace_of_a_subclass_records_removed_values(project, command):
@@ -75,7 +77,7 @@ def test_consensus_properties_read_the_old_fields():
 
 def test_a_plan_takes_search_options(project):
     script = (project / "script.py").read_text().replace("]))", "]), 'dfs', limits=Limits(2))")
-    imports = "import splitbrain.compat.imports\nfrom checker.reference import Limits\n"
+    imports = "import splitbrain.migrations.imports\nfrom checker.reference import Limits\n"
     assert python(imports + script) == "undetermined"
 
 

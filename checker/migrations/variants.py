@@ -8,8 +8,8 @@ from typing import Any
 
 from attrs import frozen
 
-from splitbrain.compat.removed import KNOBS
 from splitbrain.errors import UsageError
+from splitbrain.migrations.removed import KNOBS
 from splitbrain.spec.protocol import Protocol
 
 #: Overrides for the old knob values that have no class in a model's `bugs.py`.

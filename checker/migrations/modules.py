@@ -9,9 +9,9 @@ from pathlib import Path
 from types import ModuleType
 from typing import Any
 
-from splitbrain.compat.knobs import with_old_knobs
-from splitbrain.compat.removed import KNOBS
-from splitbrain.compat.variants import shipped_bases
+from splitbrain.migrations.knobs import with_old_knobs
+from splitbrain.migrations.removed import KNOBS
+from splitbrain.migrations.variants import shipped_bases
 from splitbrain.spec.protocol import Protocol
 
 _TRACES = (
@@ -25,7 +25,7 @@ MODULES = {
     "checker.checking": ".checks.check .checks.plan",
     "checker.cli": ".cli",
     "checker.cli.main": ".cli.main",
-    "checker.configuration": ".compat.configuration .configuration.settings",
+    "checker.configuration": ".migrations.configuration .configuration.settings",
     "checker.environment": ".semantics.environment",
     "checker.errors": ".errors",
     "checker.network": ".semantics.network .spec.protocol",
@@ -48,17 +48,17 @@ MODULES = {
     "properties.atomic_commit": ".properties.atomic_commit",
     "properties.broadcast": ".properties.broadcast",
     "properties.commit": ".properties.commit",
-    "properties.consensus": ".compat.view .properties.consensus",
+    "properties.consensus": ".migrations.view .properties.consensus",
     "properties.election": ".properties.election .properties.fencing .properties.membership",
     "properties.replication": ".properties.replication .properties.reads",
-    "properties.views": ".compat.view",
+    "properties.views": ".migrations.view",
     "traces": "",
     **{f"traces.{name}": f".traces.{name}" for name in _TRACES.split()},
     "traces.story": ".traces.story .traces.cells .traces.actions",
 }
 #: Old function or class -> its current module and name.
 RENAMED = {
-    "checker.checking.Plan": (".compat.plan", "plan_with_options"),
+    "checker.checking.Plan": (".migrations.plan", "plan_with_options"),
     "checker.checking.chosen": (".checks.plan", "select_properties"),
     "checker.checking.world": (".checks.plan", "change_environment"),
     "traces.itf_reader.Node": (".traces.itf_reader", "ItfNode"),
@@ -94,7 +94,7 @@ def print_import_notice(file: Path, package: str) -> None:
 def _is_checkout(spec: ModuleSpec) -> bool:
     """Whether a package is one of splitbrain's own source directories, found in a clone."""
     places = spec.submodule_search_locations or ()
-    return any((Path(place).parent / "checker/compat/removed.py").is_file() for place in places)
+    return any((Path(place).parent / "checker/migrations/removed.py").is_file() for place in places)
 
 
 class _AliasLoader(Loader):

@@ -7,9 +7,9 @@ from typing import Any, Literal, get_args
 
 import attrs
 
-from splitbrain.compat.removed import KNOBS, METHODS
-from splitbrain.compat.variants import combine, shipped_bases
 from splitbrain.errors import ModelError, UsageError
+from splitbrain.migrations.removed import KNOBS, METHODS
+from splitbrain.migrations.variants import combine, shipped_bases
 from splitbrain.spec.knobs import Knob, check_value, knobs_of, parse_value
 from splitbrain.spec.protocol import Protocol, handlers
 
