@@ -4,20 +4,28 @@
 
 It writes OUT/n1.jsonl and so on, with each server's changes of role and its votes. The logs must
 begin when the cluster is first started.
+
+An etcd candidate becomes a follower when a majority rejects it. The model's candidate instead waits
+for its next timeout, so that change of role is omitted.
 """
 
 import json
 import re
 import sys
+from itertools import pairwise
 from pathlib import Path
 
 ROLE = re.compile(r"(\w+) became (follower|candidate|leader) at term (\d+)")
 VOTE = re.compile(r"(\w+) \[.*\] cast MsgVote for (\w+) \[.*\] at term (\d+)")
+TALLY = re.compile(r"\w+ has received \d+ MsgVoteResp votes and (\d+) vote rejections")
 
 
 def events(records, names):
     """etcd bootstraps a cluster in term 1, and the model in term 0."""
-    for record in records:
+    for previous, record in pairwise([{"msg": ""}, *records]):
+        tally = TALLY.fullmatch(previous["msg"])
+        if tally and int(tally[1]) > len(names) / 2 and "became follower" in record["msg"]:
+            continue
         if found := ROLE.fullmatch(record["msg"]):
             state = {"role": found[2]}
         elif found := VOTE.fullmatch(record["msg"]):

@@ -51,6 +51,25 @@ def test_the_log_of_real_etcd_servers_is_accepted(command, tmp_path):
     VALIDATOR.validate(found)
 
 
+def test_a_split_vote_of_etcd_is_accepted(command, tmp_path):
+    split_vote = [
+        "became follower at term 1",
+        "became candidate at term 2",
+        "has received 1 MsgVoteResp votes and 1 vote rejections",
+        "has received 1 MsgVoteResp votes and 2 vote rejections",
+        "became follower at term 2",
+        "became candidate at term 3",
+    ]
+    logs = [
+        write(
+            tmp_path / f"{name}.log", [{"ts": "", "msg": f"{name} {text}"} for text in split_vote]
+        )
+        for name in ("e1", "e2", "e3")
+    ]
+    found = command.json("validate", "raft", *convert(tmp_path, logs), *SCOPE)
+    assert (found["exit_code"], found["matched"]) == (0, 9)
+
+
 def test_the_run_replays_on_the_model(command, tmp_path):
     assert command("validate", "raft", *FILES, *SCOPE, "--out", tmp_path / "run.trace") == 0
     assert command("replay", tmp_path / "run.trace") == 0
