@@ -12,13 +12,14 @@ from typing import TYPE_CHECKING, Any, get_args
 
 import attrs
 
-from splitbrain.checks.check import Report, Result, check
+from splitbrain.checks.check import check
 from splitbrain.checks.default_reductions import with_default_reductions
 from splitbrain.checks.diagnosis.met_goals import warn_of_met_goals
 from splitbrain.checks.gate import gate
 from splitbrain.checks.long_search import with_storage
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.planner import named_reductions, options_of, refuse, requested_plan
+from splitbrain.checks.report import Report, Result
 from splitbrain.checks.vacuity import NO_STEP
 from splitbrain.errors import UsageError
 from splitbrain.host.signals import deferring_termination
@@ -59,11 +60,8 @@ class CheckReport:
         return f"<{self.verdict}: {', '.join([*broken, *details])}>"
 
     def __bool__(self) -> bool:
-        """Always true, as in earlier releases, so a report that does not hold warns."""
-        if self.verdict is not Verdict.HOLDS:
-            advice = "but every report is true as a condition: call assert_holds(), or read verdict"
-            warnings.warn(f"the result is {self.verdict}, {advice}", stacklevel=2)
-        return True
+        """Raises TypeError, so that `assert report` cannot pass on a violation."""
+        raise TypeError("a report has no truth value: call assert_holds(), or read its verdict")
 
     def _repr_html_(self) -> str:
         """The verdicts and diagrams, for Jupyter."""
@@ -169,22 +167,6 @@ class CheckReport:
                 notes.append(self._accept_advice)
             raise AssertionError("\n".join([*reasons, *traces, *notes]))
 
-    def raise_if_violated(self) -> None:
-        """Deprecated: use `CheckReport.assert_holds`. This passes on vacuous and undetermined
-        results.
-
-        Raises:
-            AssertionError: A property is violated.
-        """
-        advice = (
-            "raise_if_violated() passes on vacuous and undetermined results: use assert_holds()"
-        )
-        if self.verdict in (Verdict.VACUOUS, Verdict.UNDETERMINED):
-            warnings.warn(f"the result is {self.verdict}, but {advice}", stacklevel=2)
-        else:
-            warnings.warn(advice, DeprecationWarning, stacklevel=2)
-        self._raise_violation()
-
     def _warn_of_doubts(self) -> None:
         """A test that passes prints no report."""
         from splitbrain.checks.summary import unlisted_text
@@ -192,7 +174,7 @@ class CheckReport:
         if text := unlisted_text(self.report.plan):
             warnings.warn(text, stacklevel=3)
         for text in (*self.report.warnings, *setting_remarks(self.report.plan.protocol)):
-            _remark(text, stacklevel=3)
+            warnings.warn(text, stacklevel=3)
 
     def _raise_violation(self) -> None:
         if self.verdict is Verdict.VIOLATED:
@@ -205,15 +187,6 @@ class CheckReport:
             if self.report.plan.lacks_detector:
                 advice.append(NO_DETECTOR.sentence)
             raise AssertionError("\n".join([trace, *advice]))
-
-
-def _remark(text: str, stacklevel: int) -> None:
-    """Warn, but never raise: a correct test of an earlier release may treat warnings as errors."""
-    try:
-        warnings.warn(text, stacklevel=stacklevel + 1)
-    except UserWarning as warning:
-        caller = inspect.stack(context=0)[stacklevel]
-        warnings.showwarning(warning, UserWarning, caller.filename, caller.lineno)
 
 
 @restoring

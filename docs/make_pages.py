@@ -83,7 +83,7 @@ def bugs(model: Model) -> str:
     groups: dict[str, list[str]] = {kind: [] for kind in KINDS}
     for bug in rows.bugs:
         item = f"- {code(rows.full_name(bug))}: {bug.title}"
-        if references := ", ".join(map(_reference, rows.references(bug))):
+        if references := ", ".join(map(_reference, bug.ids)):
             item += f" ({references})"
         groups.setdefault(bug.kind or "other-bug", []).append(f"{item}\n")
     return "\n".join(

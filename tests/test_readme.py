@@ -10,8 +10,7 @@ from pathlib import Path
 import pytest
 
 from splitbrain.catalogue.catalogue import read
-from splitbrain.checks.check import EXIT, STUCK
-from splitbrain.checks.report import UNREPEATED
+from splitbrain.checks.report import EXIT, STUCK, UNREPEATED
 from splitbrain.cli.commands.lint import FOUND
 from splitbrain.cli.failure import KINDS
 from splitbrain.cli.main import READER_GONE

@@ -17,6 +17,7 @@ from splitbrain.checks.planner import named_reductions
 from splitbrain.errors import SplitbrainError, UsageError, did_you_mean
 from splitbrain.loading.entry_points import kebab
 from splitbrain.loading.registry import Model
+from splitbrain.migrations.parameters import replace_removed
 from splitbrain.search.request import DEAD_MESSAGES, DEFERRED_REPLIES, SYMMETRY, SearchRequest
 from splitbrain.traces.versions import version_problem
 
@@ -31,8 +32,6 @@ KINDS = {
 }
 #: Those of a scope with `reduce`, on which its stored counts depend.
 _COUNTED_REDUCTIONS = frozenset({SYMMETRY, DEAD_MESSAGES, DEFERRED_REPLIES})
-#: Ids in shipped catalogues that mean nothing outside this project.
-_INTERNAL_ID = re.compile(r"(2PC|BUL|E|ES|K|MPX|PAX|RAFT|RC|RS)-\d.*|[a-z0-9-]+")
 
 R = TypeVar("R", "Scope", "Bug")
 AnyRow = TypeVar("AnyRow", bound="Scope | Bug")
@@ -152,13 +151,6 @@ class Catalogue:
         """The name of a row among those of all models, such as `raft/two-terms`."""
         return f"{self.system}/{row.name}"
 
-    def references(self, row: Scope | Bug) -> tuple[str, ...]:
-        """The ids of a row that are printed. The others are only accepted as aliases."""
-        if not self.model.protocol.__module__.startswith("splitbrain.models."):
-            return row.ids
-        public = (id for id in row.ids if not _INTERNAL_ID.fullmatch(id))
-        return tuple(dict.fromkeys(id.replace("EUREKA-", "Netflix/eureka#") for id in public))
-
     def stored_trace(self, bug: Bug) -> Path:
         """The path of a bug's stored counterexample."""
         path = self.path.parent / "counterexamples" / f"{bug.name}.trace"
@@ -229,7 +221,7 @@ def find_row(
     found = []
     known = [*others]
     for catalogue, row in rows:
-        names = (catalogue.full_name(row), row.name, *row.ids, *catalogue.references(row))
+        names = (catalogue.full_name(row), row.name, *row.ids)
         known += names
         # The number alone also matches owner/project#31801 or KAFKA-10527.
         numbers = (number for id in row.ids for number in re.findall(r"[#-]([0-9]+)$", id))
@@ -284,7 +276,8 @@ def _row(path: Path, kind: type[R], row: Mapping[str, Any]) -> R:
 def plan_of_scope(model: Model, scope: Scope) -> Plan:
     if scope.variant:
         model = model.variant(scope.variant)
-    protocol = model.build(scope.set)
+    model, values = replace_removed(model, scope.set)
+    protocol = model.build(values)
     return Plan(
         model,
         protocol,
@@ -308,8 +301,9 @@ def model_of_bug(model: Model, bug: Bug, control: bool = False) -> Model:
 
 def plan_of_bug(model: Model, bug: Bug, control: bool = False) -> Plan:
     """The broken run of a bug, or its control: the same scope with the correct rule."""
-    model = model_of_bug(model, bug, control)
-    protocol = model.build({**bug.set, **bug.control} if control else bug.set)
+    stored = {**bug.set, **bug.control} if control else bug.set
+    model, values = replace_removed(model_of_bug(model, bug, control), stored)
+    protocol = model.build(values)
     environment = requested_environment(protocol, bug.world)
     reduce = named_reductions(control and bug.reduce)
     # The broken run shows that the model acts, and a fix may forbid its very first step.

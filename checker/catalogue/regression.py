@@ -10,14 +10,16 @@ from splitbrain.catalogue.catalogue import (
     Bug,
     Catalogue,
     Scope,
+    model_of_bug,
     plan_of_bug,
     plan_of_scope,
     read,
 )
 from splitbrain.catalogue.fixes import fix_of
 from splitbrain.catalogue.pool import result_of, submit_all, worker_pool
-from splitbrain.checks.check import Report, check
+from splitbrain.checks.check import check
 from splitbrain.checks.planner import plan_searches
+from splitbrain.checks.report import Report
 from splitbrain.errors import ModelError, SplitbrainError, UsageError
 from splitbrain.loading.registry import find
 from splitbrain.runs import recording
@@ -175,15 +177,16 @@ def _stored(catalogue: Catalogue, row: Bug) -> tuple[str, ...]:
     try:
         schedule = read_trace(path)
         plan = plan_of_bug(catalogue.model, row)
+        model = model_of_bug(catalogue.model, row)
         # A file may have moved since; its class has the same name.
-        if schedule.model.rpartition(":")[2] != plan.model.name.rpartition(":")[2]:
-            return (f"{path.name} is a trace of {schedule.model}, not of {plan.model.name}",)
+        if schedule.model.rpartition(":")[2] != model.name.rpartition(":")[2]:
+            return (f"{path.name} is a trace of {schedule.model}, not of {model.name}",)
         if isinstance(schedule, Schedule):
-            made = plan_of(schedule, plan.model)
-            outcome = rerun(schedule, plan.model).outcome
+            made = plan_of(schedule, model)
+            outcome = rerun(schedule, model).outcome
         else:
-            made = recording.plan_of(schedule, plan.model)
-            outcome = recording.replayed(schedule, plan.model)
+            made = recording.plan_of(*recording.upgraded(schedule, model))
+            outcome = recording.replayed(schedule, model)
     except (TraceError, UsageError) as error:
         return (f"{path.name}: {error}",)
     if not outcome.ok:

@@ -16,11 +16,7 @@ from splitbrain.checks.long_search import discard_interim_checkpoint
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.planner import plan_searches
 from splitbrain.checks.report import (
-    EXIT,
-    STUCK,
     Report,
-    Result,
-    Seconds,
 )
 from splitbrain.checks.sequence import SearchSequence, Shared
 from splitbrain.checks.tally import Tally
@@ -30,8 +26,6 @@ from splitbrain.search.monitor import Verdict
 from splitbrain.search.portfolio import Scouts
 from splitbrain.search.request import SYMMETRY
 from splitbrain.search.scout import Helpers, Scout
-
-__all__ = ["EXIT", "STUCK", "Report", "Result", "Seconds", "check"]
 
 
 def check(plan: Plan, progress: Progress | None = None, begun: float | None = None) -> Report:

@@ -11,9 +11,9 @@ so the copies can mislead in both directions:
 The second also happens with a live sender, unless the links are lossy: a transport resends a
 message only until it has arrived.
 
-Fading crashes add the states without the message. A check begins without them, so that it has the
-counts, the traces and the checkpoints of earlier releases wherever its verdict was right. It omits them
-if its first search shows that no second copy can have an effect (`semantics/second_copies.py`).
+Fading crashes add the states without the message. A check begins without them, because that search is
+smaller. It omits them if its first search shows that no second copy can have an effect
+(`semantics/second_copies.py`).
 
 Each subset of the last copies has its own state, so that search can be huge. If only a restart makes a
 second copy matter, the check first tries lossy links, on which only the node that is down loses

@@ -16,6 +16,7 @@ from splitbrain.checks.plan import Plan
 from splitbrain.checks.planner import plan_searches
 from splitbrain.checks.position import stored_descriptions
 from splitbrain.errors import AssumptionError, UsageError
+from splitbrain.migrations.checkpoints import ReleasedCode
 from splitbrain.search.checkpoint import DEFAULT_INTERVAL_SECONDS, CheckpointPolicy
 from splitbrain.search.model_code import ModelCode
 from splitbrain.search.sharding import Sharding
@@ -164,12 +165,13 @@ def _checkpoints(
         return None
     if checkpoint and resume and checkpoint.resolve() != resume.resolve():
         raise UsageError(f"--resume also writes checkpoints to {resume}: omit --checkpoint")
-    code = ModelCode(type(plan.protocol))
+    settings = identity(plan)
+    code = ReleasedCode(type(plan.protocol), settings["knobs"])
     code.digests()
     defaults = {knob.name: str(knob.default) for knob in plan.model.knobs() if knob.name != "nodes"}
     policy = CheckpointPolicy(
         directory,
-        identity(plan),
+        settings,
         code,
         every or DEFAULT_INTERVAL_SECONDS,
         resume is not None,

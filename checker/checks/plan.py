@@ -207,15 +207,6 @@ class Plan:
         return {"nodes": self.protocol.nodes, **environment, **budget}
 
 
-def stored_knobs(knobs: Mapping[str, Any], model: Model) -> dict[str, Any]:
-    """A trace's parameters, with the rules of its release for those that were added later."""
-    if all(knob.name in knobs for knob in model.knobs() if knob.name != "nodes"):
-        return dict(knobs)
-    from splitbrain.migrations.added import released_values
-
-    return {**released_values(model.protocol, knobs), **knobs}
-
-
 def change_environment(base: Environment | None, changes: Mapping[str, Any]) -> Environment:
     """An environment with some of its rules or budgets changed, by name. Raises UsageError."""
     base = base or Environment()

@@ -9,8 +9,8 @@ import attrs
 from splitbrain.checks.diagnosis.met_goals import warn_of_met_goals
 from splitbrain.checks.grades import Grade
 from splitbrain.checks.planner import requested_plan
-from splitbrain.deep.ledger import DeepListener
 from splitbrain.deep.next_steps import next_steps
+from splitbrain.deep.progress import DeepListener
 from splitbrain.deep.schedule import deep_table, effort_of, refuse_unsuitable
 from splitbrain.deep.space import Space
 from splitbrain.deep.table import Table

@@ -29,8 +29,6 @@ from splitbrain.host.signals import on_interrupt
 from splitbrain.search.monitor import Verdict
 from splitbrain.spec.protocol import handlers
 
-__all__ = ["DeepListener", "Effort", "Ledger"]
-
 #: The most work for the second search of the base scope; see `retries.py`.
 BASE_RETRY_WORK = 150_000
 

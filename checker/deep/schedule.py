@@ -6,7 +6,7 @@ from typing import NamedTuple
 
 import attrs
 
-from splitbrain.checks.check import Report, check
+from splitbrain.checks.check import check
 from splitbrain.checks.link_caveats import (
     CLEAN_CRASHES,
     NO_LOSS,
@@ -15,6 +15,7 @@ from splitbrain.checks.link_caveats import (
     spared_messages,
 )
 from splitbrain.checks.plan import Plan
+from splitbrain.checks.report import Report
 from splitbrain.deep.beyond_declarations import search_beyond_declarations
 from splitbrain.deep.coverage import caveats
 from splitbrain.deep.episodes import Episodes

@@ -12,9 +12,9 @@ from typing import NoReturn
 
 import attrs
 
-from splitbrain.checks.check import Report
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.planner import is_allowed
+from splitbrain.checks.report import Report
 from splitbrain.errors import UsageError
 from splitbrain.runs.continuation import check_from
 from splitbrain.runs.recording import record

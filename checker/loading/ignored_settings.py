@@ -29,8 +29,6 @@ _UNAMBIGUOUS = {
     "crashes", "drops", "lost_disks", "damaged_disks", "failed_disks",
     "network", "timing", "detector", "cuts", "links", "crash_mode",
 }  # fmt: skip
-#: A program of 0.9.0, which had no such setting, may have a constant of this name.
-_NEVER_REFUSED = {"crash_mode"}
 
 
 class IgnoredSetting(NamedTuple):
@@ -123,8 +121,6 @@ def ignored_settings(
         # A test in another file may choose between the environments of a class.
         is_alternative = is_fault_model and "environment" in vars(owner)
         is_mistake = is_certain and use == "unread" and not is_alternative
-        if name in _NEVER_REFUSED:
-            is_mistake = False
         text = f"{owner.__name__}.{name} {advice_for(model, own, name, value)}"
         yield IgnoredSetting(name, value, owner, text, is_mistake)
 

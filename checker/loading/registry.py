@@ -1,10 +1,8 @@
 """Finds models, by entry point or as `path/to/file.py:Class`, and instantiates them."""
 
 import inspect
-import re
-import shlex
 import sys
-from collections.abc import Mapping, Sequence
+from collections.abc import Mapping
 from pathlib import Path
 from types import ModuleType
 from typing import Any
@@ -27,7 +25,7 @@ from splitbrain.loading.entry_points import EntryPoint, entry_points, find_entry
 from splitbrain.loading.lock_files import guarding, guarding_constructor, module_files
 from splitbrain.loading.products import models_meant
 from splitbrain.loading.scope import has_fixed_processes
-from splitbrain.loading.source_import import OLD_PACKAGES, install_finder
+from splitbrain.loading.source_import import install_finder
 from splitbrain.spec.knobs import Knob, check_value, knobs_of, parse_value
 from splitbrain.spec.locations import class_location, has_location
 from splitbrain.spec.missing_imports import import_advice
@@ -75,20 +73,6 @@ class Model:
         """A subclass from `bugs.py`, or from the file of a user's model. Raises UsageError."""
         base = self.name.rpartition(":")[0] or self.name
         return attrs.evolve(find(f"{base}:{name}"), invariants=self.invariants)
-
-    def upgrade(self, values: Mapping[str, Any]) -> tuple["Model", Mapping[str, Any]]:
-        """Translate removed parameters into variants. Raises UsageError."""
-        if not self.protocol.__module__.startswith("splitbrain.models."):
-            return self, values
-        try:
-            self.values(values)
-        except UsageError:
-            from splitbrain.migrations.knobs import translate
-
-            variants, values = translate(self.protocol, values)
-            if variants:
-                return self.variant("+".join([*self.name.split(":")[1:], *variants])), values
-        return self, values
 
     def knobs(self) -> tuple[Knob, ...]:
         """The parameters, in the order of definition."""
@@ -194,20 +178,6 @@ def find(name: str) -> Model:
     return find_installed(name)
 
 
-def find_with_settings(name: str, settings: Sequence[str]) -> tuple[Model, Sequence[str]]:
-    """A model and its `--set NAME=VALUE` arguments, with removed parameters translated and reported."""
-    model = find(name)
-    old = dict(text.split("=", 1) for text in settings if "=" in text)
-    if len(old) < len(settings):
-        return model, settings  # The caller reports malformed and repeated arguments.
-    model, new = model.upgrade(old)
-    if new != old:
-        from splitbrain.migrations.knobs import print_notice
-
-        print_notice(old, model.name, new)
-    return model, [f"{knob}={value}" for knob, value in new.items()]
-
-
 def find_all(name: str) -> tuple[Model, ...]:
     """The model of this name, or all models that a file holds. Raises UsageError."""
     if name.endswith(".py") and (classes := _protocols_in(_module(Path(name)))):
@@ -237,16 +207,6 @@ def find_installed(name: str) -> Model:
     return _bug(model, entry, variant) if colon else model
 
 
-def find_named_by_trace(file: str, name: str) -> Model:
-    """The installed model that a trace names. Raises UsageError instead of executing a file."""
-    if ".py" in name:
-        raise UsageError(
-            f"{file} is a trace of {name}: replaying it would execute the code in that"
-            f" file. If you trust the file, add --model {shlex.quote(name)}"
-        )
-    return find_installed(name)
-
-
 def model_of(cls: type) -> Model:
     """The model of a class, under the name by which the command line finds it."""
     cls = _generated(cls)
@@ -271,10 +231,6 @@ def _bug(model: Model, entry: EntryPoint, name: str) -> Model:
     for cls in classes:
         if cls.__name__ == name:
             return Model(f"{model.name}:{name}", _checked(cls))
-    from splitbrain.migrations.variants import combine
-
-    if combined := combine(model.protocol, name):  # type: ignore[arg-type]
-        return Model(f"{model.name}:{name}", combined)
     names = [cls.__name__ for cls in classes]
     raise UsageError(
         f"{model.name} has no variant {name!r}{did_you_mean(name, names)}; it has"
@@ -446,10 +402,6 @@ def _module(path: Path) -> ModuleType:
     except (Exception, SystemExit) as error:
         what = f"{type(error).__name__}: {error}{import_advice(error)}"
         raise ModelError(f"{_place_in(path, error)}: the file cannot be loaded: {what}") from error
-    if old := re.search(rf"^(?:from|import) ({'|'.join(OLD_PACKAGES)})\b".encode(), text, re.M):
-        from splitbrain.migrations.modules import print_import_notice
-
-        print_import_notice(path, old[1].decode())
     _modules[whole] = (text, module)
     return module
 

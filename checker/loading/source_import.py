@@ -12,9 +12,6 @@ from typing import Any
 
 from splitbrain.spec.ownership import is_library_file
 
-#: The top-level packages of release 34e2fff.
-OLD_PACKAGES = {"checker", "models", "properties", "traces"}
-
 
 class SourceLoader(SourceFileLoader):
     """Compiles a module from its source."""
@@ -31,10 +28,6 @@ class _SourceFinder:
             return None
         # Editable installs have finders of their own, after the standard one.
         spec = find_later_spec(self, name, path, target)
-        if name.partition(".")[0] in OLD_PACKAGES:
-            from splitbrain.migrations.modules import alias_spec
-
-            spec = alias_spec(name, spec)
         if spec and type(spec.loader) is SourceFileLoader and not is_library_file(spec.loader.path):
             spec.loader = SourceLoader(name, spec.loader.path)
         return spec
@@ -55,7 +48,6 @@ _FINDER = _SourceFinder()
 def install_finder() -> None:
     """Compile all later imports from source, except libraries and splitbrain itself.
 
-    The names in OLD_PACKAGES also become importable, unless the user has such modules.
     This stays in effect, because a handler may import a module on its first call.
     """
     if _FINDER not in sys.meta_path:

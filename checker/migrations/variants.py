@@ -1,6 +1,7 @@
-"""Combinations of variants, written `model:First+Second`, as the removed knobs allowed."""
+"""Finds the model that a stored file names, which may combine variants as `model:First+Second`."""
 
 import re
+import shlex
 from collections.abc import Sequence
 from functools import cache
 from importlib import import_module
@@ -9,10 +10,11 @@ from typing import Any
 from attrs import frozen
 
 from splitbrain.errors import UsageError
-from splitbrain.migrations.removed import KNOBS
+from splitbrain.loading.registry import Model, find, find_installed
+from splitbrain.migrations.removed_parameters import REMOVED
 from splitbrain.spec.protocol import Protocol
 
-#: Overrides for the old knob values that have no class in a model's `bugs.py`.
+#: Overrides for the removed parameter values that have no class in a model's `bugs.py`.
 _RULES: dict[str, dict[str, dict[str, Any]]] = {
     "elasticsearch": {
         "CountsJoins": {"counts_joins": True},
@@ -31,12 +33,37 @@ _RULES: dict[str, dict[str, dict[str, Any]]] = {
 }
 
 
+def find_stored(name: str) -> Model:
+    """Like `find`, for a name under which a file may have been stored. Raises UsageError."""
+    if ".py" in name:
+        return find(name)
+    installed, _, variants = name.partition(":")
+    model = find_installed(installed)
+    try:
+        return find_installed(name)
+    except UsageError:
+        combined = combine(model.protocol, variants)  # type: ignore[arg-type]
+        if combined is None:
+            raise
+    return Model(f"{model.name}:{variants}", combined)
+
+
+def model_of_trace(file: str, name: str) -> Model:
+    """The installed model that a trace names. Raises UsageError instead of executing a file."""
+    if ".py" in name:
+        raise UsageError(
+            f"{file} is a trace of {name}: replaying it would execute the code in that"
+            f" file. If you trust the file, add --model {shlex.quote(name)}"
+        )
+    return find_stored(name)
+
+
 def shipped_bases(protocol: type[Protocol]) -> dict[str, type[Protocol]]:
     """The models of 34e2fff that a class derives from, most specific first, by package name."""
     found: dict[str, type[Protocol]] = {}
     for cls in protocol.__mro__:
         package = cls.__module__.removeprefix("splitbrain.models.").removesuffix(".model")
-        if cls.__module__.startswith("splitbrain.") and package in KNOBS:
+        if cls.__module__.startswith("splitbrain.") and package in REMOVED:
             found.setdefault(package, cls)
     return found
 
@@ -51,7 +78,7 @@ def combine(protocol: type[Protocol], names: str) -> type[Protocol] | None:
     _check_independent(variants)
     classes = dict.fromkeys([protocol, *variants])
     bases = [cls for cls in classes if sum(issubclass(other, cls) for other in classes) == 1]
-    # A derived model overrides the variants of its base model, as it overrode the rules with knobs.
+    # A derived model overrides the variants of its base model, as it overrode their parameters.
     bases.sort(key=lambda cls: -len(shipped_bases(cls)))
     name = "_".join([protocol.__name__, *names.split("+")])
     return _subclass(name, bases, {"__module__": bases[0].__module__})

@@ -11,8 +11,8 @@ from itertools import islice
 
 from attrs import evolve
 
-from splitbrain.checks.check import Report, Result
 from splitbrain.checks.plan import Plan, select_properties
+from splitbrain.checks.report import Report, Result
 from splitbrain.errors import CallError
 from splitbrain.host.undo import restoring
 from splitbrain.runs.controls import Control, Controls, changes_text, variant_text

@@ -5,9 +5,10 @@ from functools import cached_property
 
 import attrs
 
-from splitbrain.checks.check import Report, Result, check
+from splitbrain.checks.check import check
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.planner import options_of, refuse
+from splitbrain.checks.report import Report, Result
 from splitbrain.errors import ModelError, UnsoundError
 from splitbrain.runs.positions import Position, retrace
 from splitbrain.runs.recording import Recorder

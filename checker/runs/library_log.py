@@ -5,7 +5,7 @@ from bisect import bisect_right
 from pathlib import Path
 from weakref import WeakKeyDictionary
 
-from splitbrain.checks.check import Report, Result
+from splitbrain.checks.report import Report, Result
 from splitbrain.runs.recording import Recorder
 from splitbrain.search.hunt.recovery.stalls import first_stall
 from splitbrain.search.runs import Run

@@ -11,7 +11,7 @@ from itertools import pairwise
 
 from attrs import evolve
 
-from splitbrain.checks.check import Report, Result
+from splitbrain.checks.report import Report, Result
 from splitbrain.errors import CallError
 from splitbrain.host.undo import restoring
 from splitbrain.runs.claims import supported_claim

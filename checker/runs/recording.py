@@ -8,10 +8,11 @@ from typing import Any
 
 import attrs
 
-from splitbrain.checks.check import Report, Result
-from splitbrain.checks.plan import Plan, environment_with, select_properties, stored_knobs
+from splitbrain.checks.plan import Plan, environment_with, select_properties
+from splitbrain.checks.report import Report, Result
 from splitbrain.errors import CallError, UsageError
 from splitbrain.loading.registry import Model
+from splitbrain.migrations.parameters import upgrade_trace_parameters
 from splitbrain.runs.annotations import annotated, with_recovery
 from splitbrain.runs.claims import (
     culprits,
@@ -151,7 +152,7 @@ def plan_of(trace: Trace, model: Model) -> Plan:
 def upgraded(trace: Trace, model: Model) -> tuple[Trace, Model]:
     """The trace and its model, with removed knobs replaced by variants. Raises UsageError."""
     old = {name: None if value == NOTHING else value for name, value in trace.knobs.items()}
-    model, new = model.upgrade(stored_knobs(old, model))
+    model, new = upgrade_trace_parameters(model, old)
     if new == old:
         return trace, model
     knobs = {name: stored_value(value) for name, value in new.items()}

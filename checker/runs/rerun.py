@@ -6,9 +6,10 @@ from typing import NamedTuple
 
 import attrs
 
-from splitbrain.checks.plan import Plan, stored_knobs
+from splitbrain.checks.plan import Plan
 from splitbrain.errors import UsageError
 from splitbrain.loading.registry import Model
+from splitbrain.migrations.parameters import upgrade_trace_parameters
 from splitbrain.runs.comparison import compared
 from splitbrain.runs.controls import Controls
 from splitbrain.runs.library_log import log_of
@@ -46,7 +47,7 @@ def rerun(
     attempt = opener.best_attempt(partial(replay_schedule, schedule))
     system = attempt.system
     run = attempt.found.run
-    outcome = attrs.evolve(attempt.outcome, assumed=_assumed(schedule, attempt.plan))
+    outcome = attrs.evolve(attempt.outcome, assumed=_assumed(schedule, model, attempt.plan))
     if outcome.departs is not None:
         change = _first_change(Recorder(system, ()), run[: outcome.departs + 1], schedule.steps)
         outcome = attrs.evolve(outcome, why=outcome.why + change)
@@ -94,11 +95,12 @@ def _recorded(schedule: Schedule, attempt: ScheduleAttempt) -> Trace | None:
     return attrs.evolve(trace_of(plan, system, prop, "", run), ending="open")
 
 
-def _assumed(schedule: Schedule, plan: Plan) -> tuple[str, ...]:
+def _assumed(schedule: Schedule, model: Model, plan: Plan) -> tuple[str, ...]:
     """The settings that the schedule omits, other than budgets and cuts."""
     rules = [rule for rule in attrs.fields_dict(Environment) if rule not in ("budget", "cuts")]
     rules = [rule for rule in rules if rule in plan.scope()]
-    named = {*stored_knobs(schedule.knobs, plan.model), *schedule.world}
+    _, values = upgrade_trace_parameters(model, schedule.knobs)
+    named = {*values, *schedule.world}
     return tuple(name for name in ("nodes", *plan.knobs(), *rules) if name not in named)
 
 

@@ -13,8 +13,9 @@ from typing import Any
 
 import attrs
 
-from splitbrain.checks.check import Report, Result, check
+from splitbrain.checks.check import check
 from splitbrain.checks.plan import Plan
+from splitbrain.checks.report import Report, Result
 from splitbrain.errors import UsageError
 from splitbrain.runs.library_log import save_log
 from splitbrain.runs.recording import Recorder, record

@@ -20,7 +20,8 @@ from splitbrain.checks.plan import (
 )
 from splitbrain.errors import ModelError, StepError, UsageError, did_you_mean
 from splitbrain.loading.ignored_settings import check_settings
-from splitbrain.loading.registry import Model, find_named_by_trace, model_of
+from splitbrain.loading.registry import Model, model_of
+from splitbrain.migrations.variants import model_of_trace
 from splitbrain.runs.annotations import annotated
 from splitbrain.runs.opening import TraceOpener
 from splitbrain.runs.positions import Position, Step, retrace
@@ -173,7 +174,7 @@ class Simulation:
             name = os.fspath(trace)
             trace = schedules.read(name)
         if model is None:
-            model = find_named_by_trace(name, trace.model)
+            model = model_of_trace(name, trace.model)
         elif not isinstance(model, Model):
             model = model_of(model)
         end = None

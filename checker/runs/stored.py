@@ -6,8 +6,9 @@ from itertools import islice
 
 import attrs
 
-from splitbrain.checks.plan import Plan, environment_with, select_properties, stored_knobs
+from splitbrain.checks.plan import Plan, environment_with, select_properties
 from splitbrain.loading.registry import Model
+from splitbrain.migrations.parameters import upgrade_trace_parameters
 from splitbrain.runs.positions import Position, Step
 from splitbrain.search.livelock import COMING_TO_REST
 from splitbrain.semantics.environment import Budget
@@ -33,7 +34,8 @@ MOST_RUNS = 1_000
 
 def plan_of(schedule: Schedule, model: Model) -> Plan:
     """The plan under which the schedule was made. Raises UsageError if the model has changed."""
-    protocol = model.build(restored(model.protocol, stored_knobs(schedule.knobs, model)))
+    model, values = upgrade_trace_parameters(model, schedule.knobs)
+    protocol = model.build(restored(model.protocol, values))
     budgets = dict.fromkeys(attrs.fields_dict(Budget), 0)
     environment = environment_with(protocol, budgets | dict(schedule.world))
     plan = Plan(model, protocol, environment, _claimed(model, protocol, schedule))

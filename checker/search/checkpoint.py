@@ -92,7 +92,7 @@ class CheckpointPolicy:
         """Why the results in a checkpoint with this header may no longer be valid; "" if they are."""
         if meta.get("revision", 1) != self.revision:
             return "it was written by a release whose search rules differ"
-        changed = self.sources.find_change(meta["sources"], self.identity.get("knobs", {}))
+        changed = self.sources.find_change(meta["sources"])
         return f"the code of {changed} has changed or is missing" if changed else ""
 
     def find_difference(self, then: Mapping[str, Any]) -> str:

@@ -30,17 +30,12 @@ def code_digest(source: bytes) -> str:
 
     A file that is not Python source, such as an extension module, gets its `text_digest`.
     """
-    tree = _parse_behaviour(source)
+    tree = parse_behaviour(source)
     return text_digest(source if tree is None else _dump(tree).encode())
 
 
-def legacy_code_digest(source: bytes) -> str:
-    """The digest of the syntax tree that releases up to 0.5.0 stored on this version of Python."""
-    tree = _parse_behaviour(source)
-    return text_digest(source if tree is None else ast.dump(tree).encode())
-
-
-def _parse_behaviour(source: bytes) -> ast.Module | None:
+def parse_behaviour(source: bytes) -> ast.Module | None:
+    """The syntax tree without the parts that change no transition; None if it is not Python."""
     try:
         tree = ast.parse(source)
     except (SyntaxError, ValueError):

@@ -1,16 +1,13 @@
 """Digests of the code that defines a model, which tie a checkpoint to the model's behaviour."""
 
 import inspect
-import json
 import os
 from collections.abc import Mapping, Sequence
-from functools import cache
 from importlib.util import find_spec
 from pathlib import Path
-from typing import Any
 
 from splitbrain.host.files import relative
-from splitbrain.search.code_digest import code_digest, legacy_code_digest, text_digest
+from splitbrain.search.code_digest import code_digest, text_digest
 from splitbrain.search.moved_files import (
     LoadedFile,
     is_outside,
@@ -20,11 +17,8 @@ from splitbrain.search.moved_files import (
 )
 from splitbrain.search.sources import model_files
 
-_SHIPPED = "splitbrain:"
-#: With this parameter, the Raft model of 0.2.0 has other transitions than its successors.
-_CORRECTED = ("check_quorum", "True")
-#: If a subclass of Paxos overrides this method, it has other quorums in 0.10.0 than in other releases.
-_CORRECTED_OVERRIDE = "acceptors"
+#: It precedes the module of a shipped file. The name of any other file is a path.
+SHIPPED_PREFIX = "splitbrain:"
 
 
 class ModelCode:
@@ -49,19 +43,19 @@ class ModelCode:
             for name, file in self._files.items()
         }
 
-    def find_change(
-        self, stored: Mapping[str, Sequence[str]], knobs: Mapping[str, str] | None = None
-    ) -> str | None:
+    def find_change(self, stored: Mapping[str, Sequence[str]]) -> str | None:
         """The name of the first file whose code differs from the stored digests."""
         self._read_loaded_files()
-        definitions = [cls for cls in self._model.__mro__ if _CORRECTED_OVERRIDE in vars(cls)]
-        corrected = _CORRECTED in (knobs or {}).items() or len(definitions) > 1
         renamed = [file for name, file in self._files.items() if name not in stored]
         for name, digests in stored.items():
             source = self._source(name, renamed)
-            if source is None or not _is_compatible(name, source, digests, corrected):
-                return name.removeprefix(_SHIPPED)
+            if source is None or not self.behaves_like(name, source, digests):
+                return name.removeprefix(SHIPPED_PREFIX)
         return None
+
+    def behaves_like(self, name: str, source: bytes, stored: Sequence[str]) -> bool:
+        """Whether a file behaves like the version of it that had the stored digests."""
+        return code_digest(source) in stored or text_digest(source) in stored
 
     def is_model_named(self, name: str) -> bool:
         """Whether `PATH:Class` names this model, wherever it was installed at that time."""
@@ -85,7 +79,7 @@ class ModelCode:
                 continue
             path = Path(os.path.realpath(file))
             is_shipped = module.startswith("splitbrain.")
-            name = _SHIPPED + module if is_shipped else relative(path, self._folder)
+            name = SHIPPED_PREFIX + module if is_shipped else relative(path, self._folder)
             self._files[name] = LoadedFile(module, path, source)
 
     def _source(self, name: str, renamed: Sequence[LoadedFile]) -> bytes | None:
@@ -95,10 +89,10 @@ class ModelCode:
         if is_outside(name):
             return self._outside_source(name, renamed)
         # A handler may import a module only when it is called.
-        if not name.startswith(f"{_SHIPPED}splitbrain."):
+        if not name.startswith(f"{SHIPPED_PREFIX}splitbrain."):
             return _read(self._folder / name)
         try:
-            spec = find_spec(name.removeprefix(_SHIPPED))
+            spec = find_spec(name.removeprefix(SHIPPED_PREFIX))
         except ImportError:
             return None
         return _read(Path(spec.origin)) if spec and spec.origin else None
@@ -115,28 +109,3 @@ class ModelCode:
 
 def _read(file: Path) -> bytes | None:
     return file.read_bytes() if file.is_file() else None
-
-
-def _is_compatible(name: str, source: bytes, stored: Sequence[str], corrected: bool) -> bool:
-    """Whether a file behaves like the version of it that had the stored digests."""
-    code = code_digest(source)
-    if code in stored or text_digest(source) in stored or legacy_code_digest(source) in stored:
-        return True
-    if not name.startswith(_SHIPPED):
-        return False
-    released = _released_digests().get(name.removeprefix(_SHIPPED))
-    if released is None:
-        return False
-    compatible = {code}
-    if not corrected:
-        compatible.update(released.get("same_transitions", {}).get(code, ()))
-    # Only the text digest is comparable if an old release ran on another version of Python.
-    return any(released["code_of_text"].get(digest) in compatible for digest in stored)
-
-
-@cache
-def _released_digests() -> Any:
-    """The digests of released modules. `tests/compatibility/digests.py` writes and describes them."""
-    from importlib.resources import files
-
-    return json.loads(files("splitbrain.models").joinpath("released_digests.json").read_bytes())

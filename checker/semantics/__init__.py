@@ -44,11 +44,3 @@ hold that declaration, but the form that `checks/plan.py:select_properties` deri
 A reduction that changes the transition system declares what it hides (`reductions.py`), and is off if
 a property observes that. `watchdog.py` stops a search at a resource limit, even inside a handler.
 """
-
-from types import ModuleType
-
-from splitbrain.host.submodules import import_submodule
-
-
-def __getattr__(name: str) -> ModuleType:
-    return import_submodule(__name__, name)

@@ -34,11 +34,3 @@ and the check of a lock goes only by the location of a file.
 
 Users import all of this from `splitbrain`. `models/two_phase_commit/model.py` is a short example.
 """
-
-from types import ModuleType
-
-from splitbrain.host.submodules import import_submodule
-
-
-def __getattr__(name: str) -> ModuleType:
-    return import_submodule(__name__, name)

@@ -28,5 +28,5 @@ def _known_to_author(protocol: Protocol) -> Any:
 
 
 def _chooses(cls: type) -> bool:
-    # A released model keeps its defaults, also if it shares `promises` with another.
+    # A shipped model keeps its defaults, also if it shares `promises` with another.
     return "promises" in vars(cls) or cls.__module__.startswith("splitbrain.models.")

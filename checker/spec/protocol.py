@@ -23,7 +23,6 @@ from typing import (
     get_args,
     get_origin,
 )
-from warnings import warn
 
 import attrs
 
@@ -912,14 +911,6 @@ def _with_helpers(
         members = [vars(cls).get(name) for cls in protocol.__mro__]
         is_member = any(helper in (each, getattr(each, "__func__", None)) for each in members)
         if is_member:
-            continue
-        if takes_self and hasattr(protocol, name):
-            # Programs for earlier releases may rely on this lookup by name.
-            warn(
-                f"{protocol.__name__}.{name} overrides the function in {option}= of {attribute}:"
-                " rename one of them if they are unrelated",
-                stacklevel=1,
-            )
             continue
         # No method of the author can have this name.
         names[option] = f"{attribute}.{option}"

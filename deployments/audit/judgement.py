@@ -8,7 +8,7 @@ from operator import or_
 
 from attrs import evolve, field, frozen
 
-from splitbrain.checks.check import STUCK
+from splitbrain.checks.report import STUCK
 from splitbrain.configuration.declared import DECLARED, SETTINGS_FILE
 from splitbrain.configuration.diagnostics import AUDIT_AGAIN, Diagnostic, Place
 from splitbrain.configuration.health import Health

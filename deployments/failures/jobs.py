@@ -7,9 +7,10 @@ from typing import Any
 import attrs
 from attrs import field, frozen
 
-from splitbrain.checks.check import Report, check
+from splitbrain.checks.check import check
 from splitbrain.checks.plan import Plan, change_environment, select_properties
 from splitbrain.checks.planner import named_reductions
+from splitbrain.checks.report import Report
 from splitbrain.errors import ModelError, UsageError
 from splitbrain.loading.registry import Model, find
 from splitbrain.loading.scope import faults, objection, without_effect

@@ -11,8 +11,9 @@ from typing import Any
 
 import attrs
 
-from splitbrain.checks.check import EXIT, STUCK, Report, check
+from splitbrain.checks.check import check
 from splitbrain.checks.plan import Plan
+from splitbrain.checks.report import EXIT, STUCK, Report
 from splitbrain.configuration.conclusions import Choice, Configuration
 from splitbrain.failures.unspecified import Verdicts
 from splitbrain.search.api import Limits, Progress

@@ -1,7 +1,6 @@
 """Finds the installed systems."""
 
 from importlib import import_module, metadata
-from inspect import signature
 from types import ModuleType
 from typing import cast
 
@@ -82,13 +81,7 @@ def _own_reader(model: Model) -> Reader | None:
         may_extend = f"splitbrain.models.{name}.model" in modules
         if may_extend and issubclass(model.protocol, find_installed(name).protocol):
             return cast(Reader, import_module(module).READER)
-    hook = getattr(model.protocol, "configure", None)
-    # An instance method of this name is one of the model's rules.
-    if not callable(hook) or "self" in signature(hook).parameters:
-        return None
-    from splitbrain.migrations.configuration import as_reader
-
-    return as_reader(model.name, hook)
+    return None
 
 
 def has_table(model: Model) -> bool:

@@ -4,8 +4,8 @@ from collections.abc import Iterator, Mapping, Sequence
 
 from attrs import evolve, field, frozen
 
-from splitbrain.checks.check import EXIT, STUCK
 from splitbrain.checks.plan import Plan
+from splitbrain.checks.report import EXIT, STUCK
 from splitbrain.configuration.conclusions import Choice
 from splitbrain.configuration.diagnostics import Denial, Diagnostic
 from splitbrain.configuration.procedures import Procedure

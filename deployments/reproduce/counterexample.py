@@ -7,7 +7,7 @@ from attrs import frozen
 
 from splitbrain.checks.plan import Plan
 from splitbrain.errors import SplitbrainError, UsageError
-from splitbrain.loading.registry import find_installed
+from splitbrain.migrations.variants import find_stored
 from splitbrain.runs.recording import Recorder, plan_of, replayed, upgraded
 from splitbrain.runs.rerun import rerun
 from splitbrain.semantics.state import Action, ClusterState
@@ -40,7 +40,7 @@ def restore(stored: Schedule | Trace) -> Counterexample:
         raise UsageError(f"{stored.model} is a model file; only installed models have drivers")
     if not stored.property:
         raise UsageError("the trace is a run without a violation, so there is nothing to reproduce")
-    model = find_installed(stored.model)
+    model = find_stored(stored.model)
     trace, outcome = (
         rerun(stored, model) if isinstance(stored, Schedule) else (stored, replayed(stored, model))
     )

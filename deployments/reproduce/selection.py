@@ -3,7 +3,7 @@
 from attrs import evolve
 
 from splitbrain.errors import UsageError
-from splitbrain.loading.registry import find_installed
+from splitbrain.migrations.variants import model_of_trace
 from splitbrain.reproduce.counterexample import restore
 from splitbrain.reproduce.jobs import prepare
 from splitbrain.reproduce.servers import driver_for
@@ -21,7 +21,7 @@ def reproducible(trace: Trace) -> Trace | None:
     A trace with quiescent faults and without premature timeouts is preferred to the given one.
     """
     try:
-        model = find_installed(trace.model)
+        model = model_of_trace("the trace", trace.model)
         plan = plan_of(trace, model)
         driver = driver_for(model, plan.protocol)
         timely = evolve(plan, protocol=evolve(plan.protocol, **driver.timely))

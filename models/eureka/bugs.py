@@ -8,11 +8,11 @@ from typing import cast
 from attrs import evolve, frozen
 
 from splitbrain import Id, Outcome, Outcomes, meet
-from splitbrain.models.eureka.model import (
+from splitbrain.models.eureka.model import Eureka
+from splitbrain.models.eureka.state import (
     CANCEL,
     REGISTER,
     Entry,
-    Eureka,
     Instance,
     Life,
     Queue,

@@ -59,7 +59,6 @@ from splitbrain.models.eureka.state import (
     STATUS,
     Entry,
     Instance,
-    Kind,
     Life,
     Queue,
     Server,
@@ -69,23 +68,6 @@ from splitbrain.models.eureka.state import (
 )
 from splitbrain.properties import registration as promised
 from splitbrain.properties.views.registries import RegistryView
-
-__all__ = [
-    "CANCEL",
-    "HEARTBEAT",
-    "REGISTER",
-    "STATUS",
-    "Entry",
-    "Eureka",
-    "Instance",
-    "Kind",
-    "Life",
-    "Queue",
-    "Server",
-    "Task",
-    "overridden",
-    "without",
-]
 
 
 @tolerates(

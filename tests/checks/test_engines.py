@@ -9,8 +9,9 @@ from attrs import evolve
 
 from benchmarks.models.raft_election import RaftElection
 from splitbrain.checks import engines
-from splitbrain.checks.check import Report, check
+from splitbrain.checks.check import check
 from splitbrain.checks.plan import Plan
+from splitbrain.checks.report import Report
 from splitbrain.cli.main import run
 from splitbrain.errors import UsageError
 from splitbrain.loading.registry import Model

@@ -6,8 +6,9 @@ import pytest
 from attrs import evolve, frozen
 
 from splitbrain import Budget, Environment, Id, Outcome, Protocol, Send, durable, timeout, upon
-from splitbrain.checks.check import Report, check
+from splitbrain.checks.check import check
 from splitbrain.checks.plan import Plan
+from splitbrain.checks.report import Report
 from splitbrain.errors import ModelError
 from splitbrain.loading.registry import Model
 from splitbrain.runs.recording import record, replayed

@@ -8,7 +8,6 @@ from splitbrain.cli.guessed_commands import COMMAND_GUESSES
 from splitbrain.cli.main import cli
 from splitbrain.cli.options.model_options import choose
 from splitbrain.cli.reports.nearby_bugs import nearby_bugs
-from tests.compatibility.interface import flags as all_flags
 
 
 @pytest.mark.parametrize(
@@ -59,8 +58,17 @@ def test_advised_commands_exist(command):
         assert command(*form.split(), "--help") == 0, form
 
 
+def all_flags(command):
+    for option in command.params:
+        yield from (*option.opts, *option.secondary_opts)
+    if isinstance(command, click.Group):
+        context = click.Context(command)
+        for name in command.list_commands(context):
+            yield from all_flags(command.get_command(context, name))
+
+
 def test_advised_options_exist():
-    known = {"--help"}.union(*all_flags().values())
+    known = {"--help", *all_flags(cli)}
     words = {word for each in EQUIVALENTS for word in each.form.split()}
     assert {word for word in words if word.startswith("--") and "`" not in word} <= known
 

@@ -5,8 +5,6 @@ import sys
 
 import pytest
 
-from splitbrain.checks.source_import import OLD_PACKAGES
-from splitbrain.configuration.procedures import read_runbook
 from tests.compatibility.frozen import RELEASES
 from tests.locks.conftest import no_time_limits  # noqa: F401  Some programs are locks.
 from tests.locks.postgres.conftest import installed  # noqa: F401
@@ -25,15 +23,13 @@ def project(release, tmp_path, monkeypatch):
     """The working directory. Modules imported from it are forgotten afterwards."""
     folder = shutil.copytree(RELEASES / release / "project", tmp_path / "project")
     monkeypatch.chdir(folder)
-    names = {path.stem for path in (*folder.iterdir(), *folder.glob("my_raft/*.py"))} | OLD_PACKAGES
+    names = {path.stem for path in (*folder.iterdir(), *folder.glob("my_raft/*.py"))}
 
     def imported():
         return [name for name in sys.modules if name.partition(".")[0] in names]
 
     for name in imported():
         monkeypatch.delitem(sys.modules, name)
-    # It caches by the name of a package, which the projects of two releases may share.
-    read_runbook.cache_clear()
     yield folder
     for name in imported():
         del sys.modules[name]

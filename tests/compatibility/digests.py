@@ -1,14 +1,19 @@
-"""Write `models/released_digests.json`, by which checkpoints of earlier releases resume.
+"""Write `checker/migrations/released_digests.json`, by which checkpoints of earlier releases resume.
 
     python -m tests.compatibility.digests [FILE...]
 
 Each FILE is recorded as having the same transitions and tables as in the latest release, although
 its code differs. The command needs the Git history.
 
-For each released module of `models/` and `properties/`, the output has:
+Under `modules`, the output has for each released module of `models/` and `properties/`:
 
     code_of_text      the code digest of each released version, by the digest of its text
     same_transitions  for a code digest, those of the released versions that behave alike
+
+`corrected` is written by hand. It lists the uses of a model to which `same_transitions` does not apply:
+
+    parameters          With `check_quorum`, the Raft model of 0.2.0 has other transitions.
+    overridden_methods  A subclass of Paxos that overrides `acceptors` has other quorums in 0.10.0.
 """
 
 import argparse
@@ -34,7 +39,7 @@ RELEASES = (
     "a75c0728",
     "130c6fc9",
 )
-OUTPUT = ROOT / "models/released_digests.json"
+OUTPUT = ROOT / "checker/migrations/released_digests.json"
 
 
 def module_name(file: PurePath) -> str:
@@ -66,7 +71,8 @@ def main() -> None:
     parser = argparse.ArgumentParser(usage=__doc__)
     parser.add_argument("files", nargs="*", type=Path, metavar="FILE")
     files = parser.parse_args().files
-    modules = json.loads(OUTPUT.read_bytes())
+    digests = json.loads(OUTPUT.read_bytes())
+    modules = digests["modules"]
     for commit in RELEASES:
         for module, source in released_sources(commit).items():
             entry = modules.setdefault(module, {"code_of_text": {}})
@@ -79,7 +85,7 @@ def main() -> None:
         if module not in latest:
             parser.error(f"{file} is not a model or property of the latest release")
         record_same_transitions(modules[module], latest[module], file.read_bytes())
-    OUTPUT.write_text(json.dumps(modules, indent=1, sort_keys=True) + "\n", newline="\n")
+    OUTPUT.write_text(json.dumps(digests, indent=1, sort_keys=True) + "\n", newline="\n")
 
 
 if __name__ == "__main__":

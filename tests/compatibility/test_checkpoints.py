@@ -2,9 +2,9 @@
 
 import pytest
 
-from splitbrain.checks.registry import find
+from splitbrain.loading.registry import find
+from splitbrain.migrations.checkpoints import ReleasedCode
 from splitbrain.search.checkpoint import REVISION
-from splitbrain.search.model_code import ModelCode
 
 
 @pytest.mark.release(ci=1)
@@ -85,7 +85,7 @@ def test_a_checkpoint_of_0_3_0_resumes_without_starting_again(name, model, mode,
 def test_an_edit_with_the_same_transitions_outdates_no_checkpoint(model, released):
     """If this fails after an edit of a model's code, see "Edit a model" in CONTRIBUTING.md."""
     protocol = find(model).protocol
-    code = ModelCode(protocol)
+    code = ReleasedCode(protocol, {})
     (name,) = [name for name in code.digests() if name.endswith(protocol.__module__)]
     assert code.find_change({name: [released]}) is None
     assert code.find_change({name: [released[::-1]]}) == protocol.__module__
@@ -100,7 +100,7 @@ def test_an_edit_with_the_same_transitions_outdates_no_checkpoint(model, release
     ],
 )
 def test_only_the_corrected_module_of_zen_outdates_a_checkpoint(module, released, is_compatible):
-    code = ModelCode(find("elasticsearch").protocol)
+    code = ReleasedCode(find("elasticsearch").protocol, {})
     change = code.find_change({f"splitbrain:splitbrain.models.elasticsearch.{module}": [released]})
     assert (change is None) == is_compatible
 

@@ -1,6 +1,5 @@
-"""Files and programs of 0.10.0, the first release with abrupt crashes, `holds` and `--invariant`."""
+"""Files of 0.10.0, the first release with abrupt crashes, `holds` and `--invariant`."""
 
-import runpy
 import shlex
 
 import pytest
@@ -35,13 +34,6 @@ def test_a_stored_expression_is_evaluated_only_if_it_is_passed_again(file, proje
     assert (result["property"], result["steps"]) == ("invariant", 2)
 
 
-@pytest.mark.release(ci=4)
-@pytest.mark.parametrize("old", recorded(RELEASE, "counts.json"), ids=lambda old: old["command"])
-def test_a_plain_check_keeps_its_counts(old, project, command):
-    result = command.json(*old["command"].split(), "--workers", 1)
-    assert {key: result[key] for key in old["result"]} == old["result"]
-
-
 #: The arguments of `check` that wrote each checkpoint, without `--depth`.
 CHECKPOINTS = {
     "holds": "quorums.py:WithMajority --property ends_ready --crashes 2",
@@ -62,22 +54,3 @@ def test_a_checkpoint_resumes_without_starting_again(name, project, command):
     whole = command.json(*check)
     for key in ("verdict", "distinct", "transitions", "depth"):
         assert resumed[key] == whole[key]
-
-
-@pytest.mark.parametrize(
-    "name",
-    [
-        "crash_mode",
-        "from_trace",
-        "plug_in",
-        pytest.param("holds", marks=pytest.mark.release),
-        pytest.param("crash_stop", marks=pytest.mark.release),
-        pytest.param("deep_checks_have_abrupt_crashes", marks=pytest.mark.release),
-        pytest.param("max_crashes", marks=pytest.mark.release),
-        pytest.param("written_proof", marks=pytest.mark.release),
-    ],
-)
-def test_a_program_that_uses_the_new_api(name, project, monkeypatch):
-    monkeypatch.syspath_prepend(project)
-    program = runpy.run_path("new_api.py")
-    program[f"test_{name}"]()

@@ -1,13 +1,11 @@
 """Released deep checks keep their verdicts and files. Their scopes, counts and wording may change."""
 
 import json
-import runpy
 import shlex
 
 import pytest
 
 from tests.compatibility.frozen import recorded
-from tests.compatibility.interface import key_paths
 
 RELEASES = ["8e0d6be5", "1785a50b", "a75c0728"]
 
@@ -18,15 +16,17 @@ def table(release):
     return recorded(release, "project/deep/table.json")
 
 
-@pytest.mark.release(ci=3)
-@pytest.mark.parametrize("release", ["8e0d6be5"])
-@pytest.mark.parametrize(
-    "name", ["pass", "violation", "declared_limit", "all_properties", "invalid_argument"]
-)
-def test_a_program_that_calls_deep_check(name, project, monkeypatch):
-    monkeypatch.syspath_prepend(project)
-    program = runpy.run_path("deep_checks.py")
-    program[f"test_{name}"]()
+def key_paths(value, path=""):
+    """The path of every key in a JSON value."""
+    if isinstance(value, list):
+        return {found for item in value for found in key_paths(item, path)}
+    if isinstance(value, dict):
+        return {
+            found
+            for key, item in value.items()
+            for found in (f"{path}/{key}", *key_paths(item, f"{path}/{key}"))
+        }
+    return set()
 
 
 @pytest.mark.parametrize("release", RELEASES)

@@ -1,4 +1,4 @@
-"""A released folder of findings keeps its effect. test_programs.py has longer hunts with each."""
+"""A released folder of findings keeps its effect. test_commands.py has longer hunts with each."""
 
 import re
 import shlex

@@ -7,8 +7,9 @@ from attrs import evolve, frozen
 
 import splitbrain as sb
 from splitbrain.checks.grades import Grade
-from splitbrain.deep.ledger import DeepListener, Effort, Ledger
+from splitbrain.deep.ledger import Effort, Ledger
 from splitbrain.deep.points import Point, Points
+from splitbrain.deep.progress import DeepListener
 from splitbrain.deep.schedule import StageWork
 from splitbrain.deep.space import Space
 from splitbrain.deep.trials import Resources

@@ -7,7 +7,8 @@ import pytest
 
 from splitbrain import deep_check
 from splitbrain.deep import workers
-from splitbrain.deep.ledger import DeepListener, Effort, Ledger
+from splitbrain.deep.ledger import Effort, Ledger
+from splitbrain.deep.progress import DeepListener
 from splitbrain.deep.shrinking import GUESS_WORK
 from splitbrain.deep.trials import Resources, Trial, TrialOutcome, TrialResult, run_trial
 from splitbrain.errors import ModelError

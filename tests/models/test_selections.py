@@ -4,11 +4,11 @@ import pytest
 from attrs import frozen
 
 from splitbrain import check
+from splitbrain.migrations.checkpoints import ReleasedCode
 from splitbrain.models.consul.model import Consul
 from splitbrain.models.consul_reads.model import ConsulReads
 from splitbrain.models.kafka.model import Kafka
 from splitbrain.models.kafka_failover.model import KafkaFailover
-from splitbrain.search.model_code import ModelCode
 from splitbrain.semantics.handlers import ModelCache
 from splitbrain.spec.protocol import handlers
 from tests.tiers.markers import SOAK
@@ -67,4 +67,4 @@ def test_a_subclass_receives_whole_replies(model):
 def test_the_selections_outdated_no_checkpoint():
     """If this fails after an edit of a model's code, see "Edit a model" in CONTRIBUTING.md."""
     stored = {f"splitbrain:splitbrain.models.{name}": [text] for name, text in RELEASED.items()}
-    assert ModelCode(Kafka).find_change(stored) is None
+    assert ReleasedCode(Kafka, {}).find_change(stored) is None

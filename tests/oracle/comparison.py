@@ -4,8 +4,9 @@ from typing import NamedTuple
 
 import pytest
 
-from splitbrain.checks.check import Report, check
+from splitbrain.checks.check import check
 from splitbrain.checks.plan import Plan, change_environment
+from splitbrain.checks.report import Report
 from splitbrain.checks.turns import Turns
 from splitbrain.loading.registry import Model
 from splitbrain.search.api import Limits

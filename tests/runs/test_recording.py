@@ -14,8 +14,9 @@ from splitbrain import (
     timeout,
 )
 from splitbrain.catalogue.catalogue import plan_of_bug, read
-from splitbrain.checks.check import Report, check
+from splitbrain.checks.check import check
 from splitbrain.checks.plan import Plan, change_environment, select_properties
+from splitbrain.checks.report import Report
 from splitbrain.loading.registry import Model, find
 from splitbrain.runs.claims import culprits
 from splitbrain.runs.recording import Recorder, record, replayed

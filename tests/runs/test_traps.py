@@ -6,8 +6,9 @@ import pytest
 from attrs import evolve, frozen
 
 from splitbrain import Budget, Environment, Id, Outcome, Outcomes, Protocol, eventually, timeout
-from splitbrain.checks.check import Report, check
+from splitbrain.checks.check import check
 from splitbrain.checks.plan import Plan, select_properties
+from splitbrain.checks.report import Report
 from splitbrain.loading.registry import Model, find
 from splitbrain.runs.claims import supported_claim
 from splitbrain.runs.recording import record, replayed

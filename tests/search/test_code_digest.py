@@ -5,9 +5,10 @@ from pathlib import Path
 
 import pytest
 
+from splitbrain.migrations import checkpoints
 from splitbrain.models.raft import model as raft
-from splitbrain.search import model_code, verified
-from splitbrain.search.code_digest import code_digest, legacy_code_digest, text_digest
+from splitbrain.search import verified
+from splitbrain.search.code_digest import code_digest, text_digest
 from tests.compatibility.digests import record_same_transitions
 
 #: The syntax for which `ast.dump` differs between versions of Python.
@@ -37,7 +38,7 @@ def raft_file(tmp_path, monkeypatch):
 
 def resumes(digest, **knobs):
     stored = {f"splitbrain:{raft.__name__}": [digest]}
-    return model_code.ModelCode(raft.Raft).find_change(stored, knobs) is None
+    return checkpoints.ReleasedCode(raft.Raft, knobs).find_change(stored) is None
 
 
 @pytest.mark.smoke
@@ -52,7 +53,7 @@ def test_different_code_has_different_digests():
 
 
 @pytest.mark.parametrize(
-    "digest", [RAFT_0_2_0, RAFT_0_5_0, code_digest(RAFT), legacy_code_digest(RAFT)]
+    "digest", [RAFT_0_2_0, RAFT_0_5_0, code_digest(RAFT), checkpoints.digest_of_0_5_0(RAFT)]
 )
 def test_only_an_edit_of_code_outdates_a_checkpoint(raft_file, digest):
     raft_file.write_bytes(COMMENTED)
@@ -68,9 +69,9 @@ def test_a_checkpoint_from_before_the_correction_of_check_quorum_is_outdated(raf
 
 
 def test_an_edit_recorded_as_having_the_same_transitions_resumes(raft_file, monkeypatch):
-    modules = copy.deepcopy(model_code._released_digests())
-    monkeypatch.setattr(model_code, "_released_digests", lambda: modules)
-    record_same_transitions(modules[raft.__name__], RAFT, EDITED)
+    digests = copy.deepcopy(checkpoints._released_digests())
+    monkeypatch.setattr(checkpoints, "_released_digests", lambda: digests)
+    record_same_transitions(digests["modules"][raft.__name__], RAFT, EDITED)
     raft_file.write_bytes(EDITED)
     assert resumes(RAFT_0_2_0)
     assert resumes(RAFT_0_5_0)

@@ -9,9 +9,10 @@ import pytest
 from attrs import evolve, frozen
 
 from splitbrain import Id, Outcome, Outcomes, Protocol, timeout
-from splitbrain.checks.check import Report, check
+from splitbrain.checks.check import check
 from splitbrain.checks.diagnosis.growth import growing
 from splitbrain.checks.plan import Plan
+from splitbrain.checks.report import Report
 from splitbrain.loading.registry import Model, find
 from splitbrain.search.api import Limits
 from splitbrain.search.monitor import Verdict

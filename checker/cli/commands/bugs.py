@@ -83,7 +83,7 @@ def bugs(ctx: click.Context, model: str | None, as_json: bool) -> int:
         for bug in catalogue.bugs:
             # Start the line with the whole name, so that it is easy to copy.
             reproduces = "reproduces" if bug.reproduced_on else ""
-            tags = filter(None, (bug.kind, *catalogue.references(bug), reproduces))
+            tags = filter(None, (bug.kind, *bug.ids, reproduces))
             ids = "".join(f" · {escape(tag)}" for tag in tags)
             name = f"[bold]{escape(catalogue.full_name(bug))}[/]"
             console.print(f"{name}  [dim]{counted(bug.depth, 'steps')}{ids}[/]")
@@ -170,7 +170,7 @@ def _print_answer(answer: BugAnswer, query: BugQuery) -> None:
 def _print_row(catalogue: Catalogue, bug: Bug, missing: Sequence[str] = ()) -> None:
     line = f"{catalogue.full_name(bug)}  {bug.title}"
     fixes = [f"fixed in {' and '.join(bug.fixed_in)}"] if bug.fixed_in else []
-    if tags := ", ".join(filter(None, (*catalogue.references(bug), *fixes))) or bug.kind:
+    if tags := ", ".join(filter(None, (*bug.ids, *fixes))) or bug.kind:
         line += f" ({tags})"
     if missing:
         line += f" [no match for: {', '.join(missing)}]"
@@ -205,7 +205,7 @@ def show_bug(
     facts = Table.grid(padding=(0, 2, 0, 0))
     if bug.kind:
         facts.add_row("kind", f"{bug.kind}: {KINDS[bug.kind]}")
-    if references := catalogue.references(bug):
+    if references := bug.ids:
         facts.add_row("tickets", escape(", ".join(references)))
     facts.add_row("source", escape(bug.source))
     if bug.fixed_in:
@@ -243,7 +243,7 @@ def bug_facts(catalogue: Catalogue, bug: Bug) -> dict[str, Any]:
     return {
         "name": catalogue.full_name(bug),
         "ids": list(bug.ids),
-        "references": list(catalogue.references(bug)),
+        "references": list(bug.ids),
         "kind": bug.kind or None,
         "model": catalogue.model.name,
         "title": bug.title,

@@ -14,12 +14,13 @@ from typing import TYPE_CHECKING, Any
 import attrs
 import click
 
-from splitbrain.checks.check import Report, check
+from splitbrain.checks.check import check
 from splitbrain.checks.default_reductions import with_default_reductions
 from splitbrain.checks.diagnosis.met_goals import warn_of_met_goals
 from splitbrain.checks.gate import gate
 from splitbrain.checks.long_search import with_storage
 from splitbrain.checks.plan import Plan
+from splitbrain.checks.report import Report
 from splitbrain.cli.click_extensions import Command
 from splitbrain.cli.failure import listing_all_errors
 from splitbrain.cli.options.check_arguments import CheckArguments, parse_arguments
@@ -43,7 +44,8 @@ from splitbrain.cli.reports.long_check import LongCheck
 from splitbrain.cli.reports.pictures import beside, write_pictures
 from splitbrain.cli.reports.progress import Ticker
 from splitbrain.errors import ModelError, UsageError
-from splitbrain.loading.registry import find_with_settings
+from splitbrain.loading.registry import find
+from splitbrain.migrations.variants import find_stored
 from splitbrain.search.checkpoint import DEFAULT_INTERVAL_SECONDS
 from splitbrain.search.request import SearchRequest
 
@@ -176,7 +178,8 @@ def _choose(arguments: CheckArguments) -> tuple[Selection, Search]:
             selected, search = _continued(arguments.start, options, arguments.request)
         else:
             request = attrs.evolve(arguments.request, is_deep=arguments.deep)
-            selected = choose(**options, request=request)
+            find_model = find_stored if arguments.storage.resume else find
+            selected = choose(**options, request=request, find_model=find_model)
             search = check
         if arguments.compare:
             controls = named_control(selected.plan, arguments.compare, selected.controls)
@@ -332,7 +335,7 @@ def _has_failure_table(options: dict[str, Any]) -> bool:
     from splitbrain.failures.systems import has_table
 
     with redirect_stdout(sys.stderr):
-        return has_table(find_with_settings(options["model"], options["settings"])[0])
+        return has_table(find(options["model"]))
 
 
 def _fill_failure_table(arguments: CheckArguments, compilation: "Compilation | None") -> int:

@@ -36,8 +36,8 @@ from splitbrain.cli.reports.table_parts import (
 )
 from splitbrain.cli.reports.verdict import print_assumptions, print_verdict_line
 from splitbrain.deep.findings import DeepFinding
-from splitbrain.deep.ledger import DeepListener
 from splitbrain.deep.next_steps import next_steps
+from splitbrain.deep.progress import DeepListener
 from splitbrain.deep.rows import DeepRow
 from splitbrain.deep.schedule import (
     deep_table,
@@ -260,11 +260,7 @@ def _facts(table: Table, pictures: Pictures, traces: dict[DeepFinding, Trace]) -
 
 def _scope_facts(space: Space, scope: TrialScope) -> dict[str, Any]:
     plan = space.plan(scope)
-    rules = plan.scope()
-    if plan.environment.has_abrupt_crashes:
-        # Programs for 0.9.0 read this key wherever an outage may lose messages.
-        rules.setdefault("links", plan.environment.links)
-    return {"knobs": plan.knobs(), "scope": rules}
+    return {"knobs": plan.knobs(), "scope": plan.scope()}
 
 
 def _row_facts(table: Table, row: DeepRow, findings: list[DeepFinding]) -> dict[str, Any]:

@@ -13,8 +13,9 @@ from attrs import evolve, frozen
 from splitbrain.audit.checking import judge
 from splitbrain.audit.judgement import Audit, Judgement
 from splitbrain.audit.plain import table_data
-from splitbrain.checks.check import Report, check
+from splitbrain.checks.check import check
 from splitbrain.checks.plan import Plan, environment_with
+from splitbrain.checks.report import Report
 from splitbrain.cli.options.configured import prepare_files, select_search, selection_of
 from splitbrain.cli.output import print_json
 from splitbrain.cli.reports.answers import unspecified
@@ -31,7 +32,7 @@ from splitbrain.failures.jobs import option_text
 from splitbrain.failures.preparation import Check
 from splitbrain.failures.searcher import SECONDS, Searcher
 from splitbrain.failures.table import FailureTable, Finding
-from splitbrain.loading.registry import Model, find_with_settings
+from splitbrain.loading.registry import Model, find
 from splitbrain.search.request import SearchRequest
 from splitbrain.table.native.cache import Compilation
 
@@ -55,8 +56,10 @@ def check_deployment(
 ) -> int:
     """Print the failure table of the named files, and return the exit code."""
     with redirect_stdout(sys.stderr), StatusLine("filling the failure table") as status:
-        model, settings = find_with_settings(options["model"], options["settings"])
-        prepared, secrets = prepare_files(model, options["config"], options["nodes"], settings)
+        model = find(options["model"])
+        prepared, secrets = prepare_files(
+            model, options["config"], options["nodes"], options["settings"]
+        )
         with Searcher(request, request.workers, status.refresh, compilation) as searcher:
             on_error = partial(_show_early, status, secrets)
             judgement = secrets.mask(judge(prepared, searcher, policy, on_error))
@@ -121,8 +124,7 @@ def _rerun_command(options: Mapping[str, Any], table_check: Check, finding: Find
         extra = min(({k: v for k, v in wanted.items() if c.get(k) != v} for c in cases), key=len)
         nodes = extra.pop("nodes", options["nodes"])
         given = [*options["settings"], *(f"{k}={option_text(v)}" for k, v in extra.items())]
-        model, settings = find_with_settings(options["model"], given)
-        selected = select_search(model, files, nodes, settings, plan)
+        selected = select_search(find(options["model"]), files, nodes, given, plan)
         if any(case.plan.values() == wanted for case in selected.cases):
             words = ["splitbrain", "check", options["model"]]
             for flag, values in (("--config", files), ("--nodes", [nodes]), ("--set", given)):

@@ -24,7 +24,7 @@ from splitbrain.cli.options.search_options import SecondsType
 from splitbrain.cli.output import json_option, print_json
 from splitbrain.cli.reports.status import StatusLine
 from splitbrain.errors import UsageError
-from splitbrain.loading.registry import find_with_settings
+from splitbrain.loading.registry import find
 from splitbrain.proofs import Counterexample, ProofReport, Scope, Verdict, prove
 from splitbrain.proofs.api import select_property
 from splitbrain.traces.characters import printable
@@ -120,8 +120,8 @@ def prove_command(
         require_expendable(Path(out).with_suffix(".smt2"), inputs)
     # Keep the model's own output out of the result.
     with redirect_stdout(sys.stderr), StatusLine() as status:
-        found, remaining = find_with_settings(model, settings)
-        knobs = given_knobs(found, remaining, nodes)
+        found = find(model)
+        knobs = given_knobs(found, settings, nodes)
         protocol = found.build({knob: value for knob, (value, _) in knobs.items()})
         if "nodes" in knobs and select_property(protocol, name).kind == "invariant":
             option = "--nodes" if nodes else "--set nodes="

@@ -19,7 +19,8 @@ from splitbrain.cli.options.model_options import named_inputs, writable_place
 from splitbrain.cli.output import json_option, print_json
 from splitbrain.errors import UsageError
 from splitbrain.loading.expressions import invariant_of
-from splitbrain.loading.registry import Model, find, find_named_by_trace
+from splitbrain.loading.registry import Model
+from splitbrain.migrations.variants import find_stored, model_of_trace
 from splitbrain.runs.recording import plan_of, replayed, upgraded
 from splitbrain.runs.rerun import explained, rerun
 from splitbrain.runs.stored import plan_of as plan_of_schedule
@@ -81,7 +82,7 @@ def replay(
         writable_place(name, named_inputs(model, trace))
     stored = read(trace)
     with redirect_stdout(sys.stderr):
-        found = find(model) if model else find_named_by_trace(trace, stored.model)
+        found = find_stored(model) if model else model_of_trace(trace, stored.model)
     found = _with_invariant(found, stored, invariant)
     with_log = not (quiet or as_json)
     controls = (

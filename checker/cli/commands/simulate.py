@@ -9,7 +9,7 @@ from typing import Any
 import click
 from rich.markup import escape
 
-from splitbrain.checks.check import EXIT
+from splitbrain.checks.report import EXIT
 from splitbrain.cli.click_extensions import Command
 from splitbrain.cli.failure import attempt, failure_of
 from splitbrain.cli.options.model_options import (

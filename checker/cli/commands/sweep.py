@@ -16,9 +16,10 @@ from attrs import evolve
 
 from splitbrain.catalogue.grid import Grid, GridPoint
 from splitbrain.checks.assumptions import caveats
-from splitbrain.checks.check import EXIT, Report, check
+from splitbrain.checks.check import check
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.planner import further_reductions, named_reductions
+from splitbrain.checks.report import EXIT, Report
 from splitbrain.checks.scope_words import scope_line, searched_plan
 from splitbrain.checks.summary import unlisted_text
 from splitbrain.cli.click_extensions import Command
@@ -50,7 +51,6 @@ from splitbrain.loading.registry import Model, find
 from splitbrain.search.api import Progress
 from splitbrain.search.monitor import Verdict
 from splitbrain.search.request import SearchRequest
-from splitbrain.semantics.environment import LOSS_RULES
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.traces.assumptions import prose
 from splitbrain.traces.files import write_whole
@@ -117,12 +117,9 @@ def sweep(over: tuple[str, ...], out: tuple[str, ...], as_json: bool, **options:
     return code or max(failures, default=0)
 
 
-def _option(name: str, model: Model) -> str | None:
+def _option(name: str) -> str | None:
     """Return the option of the environment that an axis names, if it names one."""
     option = name.replace("-", "_")
-    # A model that is older than these options may have a parameter of the same name.
-    if option in LOSS_RULES and any(knob.name == option for knob in model.knobs()):
-        return None
     return option if option in (*BUDGETS, *GROUPS["Environment"]) else None
 
 
@@ -130,7 +127,7 @@ def _axes(over: Sequence[str], options: Mapping[str, Any]) -> dict[str, list[str
     model = find(options["model"])
     axes = {}
     for name, text in split_assignments(over, "--over"):
-        option = _option(name, model)
+        option = _option(name)
         if name in axes or (option and options[option] is not None):
             raise UsageError(f"{name} is given twice")
         axes[name] = list(dict.fromkeys(v for part in text.split(",") for v in _values(name, part)))
@@ -156,7 +153,7 @@ def _plan(
     """Return the plan of one point, or the error with which the model rejects it."""
     chosen = dict(options)
     for name, value in values.items():
-        if option := _option(name, model):
+        if option := _option(name):
             chosen[option] = Times().convert(value, None, None)
         else:
             chosen["settings"] = (*chosen["settings"], f"{name}={value}")

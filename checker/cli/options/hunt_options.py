@@ -8,7 +8,7 @@ from typing import Any, NamedTuple, TypeVar
 import attrs
 import click
 
-from splitbrain.checks.check import Report
+from splitbrain.checks.report import Report
 from splitbrain.errors import UsageError
 from splitbrain.search.request import SearchRequest
 

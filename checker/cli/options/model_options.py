@@ -25,7 +25,7 @@ from splitbrain.cli.options.selection import Selection, split_assignments
 from splitbrain.configuration.scenarios import QUESTIONS
 from splitbrain.errors import ConfigurationError, UsageError
 from splitbrain.loading.expressions import check_names, invariants_of
-from splitbrain.loading.registry import Model, find_with_settings
+from splitbrain.loading.registry import Model, find
 from splitbrain.search.request import SearchRequest
 from splitbrain.semantics.environment import CUTS
 from splitbrain.traces.faults import FAULTS
@@ -196,6 +196,7 @@ def choose(
     all_properties: bool,
     request: SearchRequest | None = None,
     invariants: Sequence[str] = (),
+    find_model: Callable[[str], Model] = find,
     **changes: Any,
 ) -> Selection:
     """The plan that the options ask for. Raises UsageError, ConfigurationError."""
@@ -211,7 +212,7 @@ def choose(
         rules = rules_of(bug, rules)
         if not (properties or all_properties or invariants):
             properties = [bug.property]
-    found, settings = find_with_settings(model, settings)
+    found = find_model(model)
     given_invariants = invariants_of(invariants, found.protocol)
     if not all_properties:
         properties = (*properties, *(prop.name for prop in given_invariants))

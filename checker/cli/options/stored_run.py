@@ -10,7 +10,7 @@ from splitbrain.cli.options.model_options import check_invariants, given_knobs, 
 from splitbrain.cli.options.selection import Selection
 from splitbrain.errors import UsageError
 from splitbrain.loading.expressions import invariants_of
-from splitbrain.loading.registry import find_with_settings
+from splitbrain.migrations.variants import find_stored
 from splitbrain.runs.simulation import Simulation
 from splitbrain.spec.stored_values import restored
 from splitbrain.traces import schedule
@@ -33,9 +33,7 @@ def stored_run(
     """
     if config:
         raise UsageError(f"{file} has the parameters of its run: omit --config")
-    found = None
-    if model is not None:
-        found, settings = find_with_settings(model, settings)
+    found = None if model is None else find_stored(model)
     # A search from here must not inherit the views of an earlier release from the stored claim.
     simulation = Simulation.from_stored(file, found, prefers_claim=False)
     found = simulation.plan.model

@@ -4,11 +4,11 @@ from typing import TYPE_CHECKING, NamedTuple
 
 import click
 
-from splitbrain.checks.check import Report
 from splitbrain.checks.combinations import SPILL
 from splitbrain.checks.gate import Gate
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.planner import is_allowed
+from splitbrain.checks.report import Report
 from splitbrain.checks.vacuity import is_idle
 from splitbrain.cli.click_extensions import WORDS
 from splitbrain.cli.options.check_arguments import CheckArguments

@@ -7,7 +7,6 @@ from typing import Any
 
 import attrs
 
-from splitbrain.checks.check import Report, Result
 from splitbrain.checks.client_views import skipped_view_remarks
 from splitbrain.checks.diagnosis.inactivity import inactivity
 from splitbrain.checks.diagnosis.stuck_messages import stuck_message
@@ -19,6 +18,7 @@ from splitbrain.checks.link_caveats import (
     blind_to_loss,
 )
 from splitbrain.checks.plan import Plan
+from splitbrain.checks.report import Report, Result
 from splitbrain.checks.summary import unlisted_properties
 from splitbrain.cli.failure import failure_of
 from splitbrain.cli.options.selection import Selection

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Any
 import attrs
 import click
 
-from splitbrain.checks.check import Report, Result
+from splitbrain.checks.report import Report, Result
 from splitbrain.cli.failure import CommandFailure, failure_of
 from splitbrain.search.livelock import COMING_TO_REST
 from splitbrain.search.monitor import Verdict

@@ -11,9 +11,9 @@ from rich.markup import escape
 from rich.table import Table
 from rich.text import Text
 
-from splitbrain.checks.check import Report, Result
 from splitbrain.checks.gate import Gate
 from splitbrain.checks.kinds import Figures
+from splitbrain.checks.report import Report, Result
 from splitbrain.checks.scope_words import bounding_knobs, is_fault_free, size_text
 from splitbrain.checks.summary import headline, remarks
 from splitbrain.cli.options.selection import Selection

@@ -9,13 +9,13 @@ from attrs import evolve
 import splitbrain
 from splitbrain import Id, Outcome, ids
 from splitbrain.models.eureka.bugs import RemembersCancels
-from splitbrain.models.eureka.model import (
+from splitbrain.models.eureka.model import Eureka
+from splitbrain.models.eureka.state import (
     CANCEL,
     HEARTBEAT,
     REGISTER,
     STATUS,
     Entry,
-    Eureka,
     Instance,
     Life,
     Queue,

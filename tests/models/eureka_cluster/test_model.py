@@ -8,7 +8,8 @@ from splitbrain.catalogue.catalogue import Scope, read
 from splitbrain.cli.reports import progress
 from splitbrain.loading.registry import find
 from splitbrain.models.eureka import bugs
-from splitbrain.models.eureka.model import Entry, Eureka
+from splitbrain.models.eureka.model import Eureka
+from splitbrain.models.eureka.state import Entry
 from splitbrain.models.eureka_cluster.model import EurekaCluster
 from splitbrain.semantics.system import System
 

@@ -8,7 +8,7 @@ A voter gives its only vote to the first who asks, and keeps it on disk. Try
 
 from attrs import evolve, frozen
 
-from checker import (
+from splitbrain import (
     Budget,
     Environment,
     Id,
@@ -22,8 +22,8 @@ from checker import (
     to,
     upon,
 )
-from properties.election import a_leader_is_elected, one_leader
-from properties.views import View
+from splitbrain.properties.election import a_leader_is_elected, one_leader
+from splitbrain.properties.views.leaders import LeaderView
 
 
 @frozen
@@ -87,5 +87,5 @@ class MajorityVote(Protocol):
         """Back after a crash, with what is on disk."""
         return Outcome(s if self.durable_vote else evolve(s, voted=None))
 
-    def view(self, s: Node) -> View:
-        return View(id=s.id, leads=s.leads)
+    def view(self, s: Node) -> LeaderView:
+        return LeaderView(id=s.id, leads=s.leads)

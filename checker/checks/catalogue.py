@@ -1,3 +1,0 @@
-"""The path of `splitbrain.catalogue.catalogue` up to release 0.3.0."""
-
-from splitbrain.catalogue.catalogue import *  # noqa: F403

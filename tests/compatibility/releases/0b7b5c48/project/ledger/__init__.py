@@ -1,1 +1,0 @@
-"""A package with two models, a system and a driver."""

@@ -1,3 +1,0 @@
-members: [a, b, c]
-log.fsync: false
-fencing: true

@@ -1,1 +1,0 @@
-"""The procedures of a plug-in."""
