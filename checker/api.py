@@ -41,8 +41,8 @@ if TYPE_CHECKING:
 class CheckReport:
     """The result of `check`.
 
-    In a test, call `CheckReport.assert_holds`. `assert report` tests nothing, because every report
-    is true. In Jupyter, a report displays its verdicts and diagrams.
+    In a test, call `CheckReport.assert_holds`. A report has no truth value, so `assert report` raises
+    `TypeError`. In Jupyter, a report displays its verdicts and diagrams.
     """
 
     #: All details of the search.

@@ -14,11 +14,9 @@ def test_kind_is_optional_validated_and_shown(command, ring, tmp_path):
     assert command("bugs", "--model", ring) == 30 and "reported-bug" in command.err
 
 
-def test_internal_ids_are_accepted_but_not_printed(command):
-    assert command("bugs", "show", "raft-5", "--model", "raft") == 0
-    assert "RAFT-5" not in command.out and "microsoft/CCF#5991" in command.out
-    for name in ("EUREKA-802", "Netflix/eureka#802"):
-        assert command("bugs", "show", name) == 0 and "Netflix/eureka#802" in command.out
+def test_a_bug_is_found_by_its_ticket(command):
+    assert command("bugs", "show", "Netflix/eureka#802") == 0
+    assert "Netflix/eureka#802" in command.out
 
 
 def test_third_party_ids_are_always_printed(command, ring, tmp_path):

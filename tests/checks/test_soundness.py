@@ -148,10 +148,12 @@ def test_assert_holds_rejects_every_other_verdict():
     ):
         with pytest.raises(AssertionError, match=verdict):
             report.assert_holds()
-        with pytest.warns(UserWarning, match=f"{verdict}.*assert_holds"):
-            report.raise_if_violated()
-    with pytest.deprecated_call(), pytest.raises(AssertionError, match="low"):
-        check(Counting(most=3)).raise_if_violated()
+
+
+@pytest.mark.parametrize("most", [1, 3])
+def test_a_report_is_no_condition(most):
+    with pytest.raises(TypeError, match="assert_holds"):
+        assert check(Counting(most=most))
 
 
 @pytest.mark.parametrize(

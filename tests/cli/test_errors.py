@@ -58,12 +58,18 @@ from tests.support.cli_samples import Command, write_model
         (["check", "bully", "--network", "set", "--drops", "1"], "a set network includes loss"),
         (["check", "no/such.py:Ring"], "no/such.py: No such file or directory"),
         (["check", "no/such.py"], "no/such.py: No such file or directory"),
-        (["bugs", "show", "BUL-01"], "unknown bug 'BUL-01' (did you mean \"BUL-1\"?)"),
         (
-            ["bugs", "--model", "bully", "show", "BUL-1", "--model", "raft"],
+            ["bugs", "show", "KAFKA-46233"],
+            "unknown bug 'KAFKA-46233' (did you mean \"KAFKA-4623\"?)",
+        ),
+        (
+            ["bugs", "--model", "bully", "show", "restart", "--model", "raft"],
             "--model is given twice",
         ),
-        (["regress", "BUL-1", "bully/bul-1"], "bully/late-victory-followed is named twice"),
+        (
+            ["regress", "late_victory_followed", "bully/late-victory-followed"],
+            "bully/late-victory-followed is named twice",
+        ),
         (["regress", "restart"], "several rows: write bully/restart or elasticsearch/restart or "),
         (["regress", "buly"], "unknown row or model 'buly' (did you mean \"bully\"?)"),
         (["regress", "--junit", "no/such/dir.xml"], "there is no directory no/such"),

@@ -47,7 +47,6 @@ PRINTED_BY = {
     "checker/runs/merged_graph.py": ("graph",),
     "checker/runs/saved_findings.py": ("check",),
     "checker/runs/validation.py": ("validate",),
-    "checker/compat/configuration.py": READERS[1:],
     "models/*": RUNS,
     "traces/comparison_text.py": ("check",),
     "traces/text.py": ("check",),

@@ -309,6 +309,6 @@ def test_the_number_of_an_issue_is_enough(command: Command) -> None:
 
 
 def test_the_command_of_a_real_bug_names_its_world(command: Command) -> None:
-    assert command("bugs", "show", "BUL-4") == 0
+    assert command("bugs", "show", "bully/leader-on-each-side") == 0
     broken = next(line for line in command.out.splitlines() if line.startswith("  splitbrain "))
     assert command(*shlex.split(broken.partition(" --out ")[0])[1:]) == 12

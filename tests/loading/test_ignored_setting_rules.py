@@ -127,11 +127,6 @@ def test_a_namesake_does_not_hide_a_setting(model, other, capsys):
     assert "Own.crash_mode does not set the fault model" in capsys.readouterr().err
 
 
-def test_a_parameter_named_links_can_be_swept(model, file, command):
-    model("links: int = 2")
-    assert command("sweep", file, "--over", "links=1,2") == 0
-
-
 @pytest.mark.parametrize(
     ("body", "wanted"),
     [
@@ -216,11 +211,11 @@ def test_any_attribute_that_nothing_reads_is_named_once(model, capsys, body):
     assert capsys.readouterr().err.count(f"Own.{name} has no effect") == 1
 
 
-def test_a_test_that_passes_shows_the_remark_although_warnings_are_errors(model):
+def test_a_test_that_passes_shows_the_remark(model):
     fine = "@invariant()\ndef fine(nodes): return all(node.requests < 2 for node in nodes)"
     with warnings.catch_warnings(action="ignore"):
         own = model("properties = (fine,)\npartitions = 12", f"{fine}\nidle = 1 is 1")
-    with warnings.catch_warnings(record=True, action="error") as shown:
+    with warnings.catch_warnings(record=True, action="always") as shown:
         sb.check(own).assert_holds()
     (remark,) = shown
     assert "Own.partitions does not set" in str(remark.message)

@@ -186,6 +186,6 @@ class Labelled(Stream):
     crash_mode = "abrupt"
 
 
-def test_an_attribute_that_is_older_than_the_rule_only_gets_a_warning(capsys):
-    sb.check(Labelled(), **SENDER).assert_holds()
-    assert "does not set the fault model" in capsys.readouterr().err
+def test_a_crash_mode_outside_the_environment_is_refused():
+    with pytest.raises(sb.ModelError, match=r"Labelled\.crash_mode"):
+        sb.check(Labelled(), **SENDER)

@@ -158,7 +158,7 @@ def test_each_poll_keeps_its_own_reply_function():
     assert replies == [1, 2, "other"]
 
 
-def test_a_method_that_hides_the_given_reply_gets_a_warning():
+def test_an_unrelated_method_of_the_same_name_does_not_replace_the_given_reply():
     def answer(self, s):
         return 1
 
@@ -168,6 +168,5 @@ def test_a_method_that_hides_the_given_reply_gets_a_warning():
             return ()
 
     Hiding.answer = lambda self, s: 2
-    with pytest.warns(UserWarning, match=r"Hiding\.answer overrides the function in reply= of ask"):
-        [handler] = handlers(Hiding)
-    assert handler.reply == "answer"
+    [handler] = handlers(Hiding)
+    assert getattr(Hiding(), handler.reply)(None) == 1
