@@ -35,7 +35,7 @@ PRINTED_BY = {
     "checker/table/*": SEARCHES,
     "checker/search/symmetry.py": (*SEARCHES, "graph"),
     "checker/search/*": SEARCHES,
-    "checker/loading/registry.py": ("replay", "explore"),
+    "checker/migrations/variants.py": ("replay", "explore"),
     "checker/loading/expressions.py": ("check",),
     "checker/deep/*": ("check",),
     "checker/locks/deepening.py": ("check",),

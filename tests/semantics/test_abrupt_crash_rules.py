@@ -7,6 +7,7 @@ from attrs import evolve, frozen
 
 import splitbrain as sb
 from splitbrain.checks.plan import environment_with
+from splitbrain.errors import ModelError
 from splitbrain.traces.messages import flights
 from splitbrain.traces.text import trace_text
 from tests.support import streams
@@ -187,5 +188,5 @@ class Labelled(Stream):
 
 
 def test_a_crash_mode_outside_the_environment_is_refused():
-    with pytest.raises(sb.ModelError, match=r"Labelled\.crash_mode"):
+    with pytest.raises(ModelError, match=r"Labelled\.crash_mode"):
         sb.check(Labelled(), **SENDER)
