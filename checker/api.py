@@ -191,7 +191,7 @@ class CheckReport:
 
         if text := unlisted_text(self.report.plan):
             warnings.warn(text, stacklevel=3)
-        for text in (*self.report.warnings, *setting_remarks(self.report.plan.protocol)):
+        for text in setting_remarks(self.report.plan.protocol):
             _remark(text, stacklevel=3)
 
     def _raise_violation(self) -> None:

@@ -10,7 +10,6 @@ from splitbrain.checks.crashed_nodes import without_crashed_nodes
 from splitbrain.checks.dead_senders import (
     settle_dead_senders,
 )
-from splitbrain.checks.earlier_form import compared_with_earlier_form
 from splitbrain.checks.likeness import find_groups_in_time
 from splitbrain.checks.long_search import discard_interim_checkpoint
 from splitbrain.checks.plan import Plan
@@ -43,6 +42,7 @@ def check(plan: Plan, progress: Progress | None = None, begun: float | None = No
     reduction was requested for an asymmetric model.
     """
     begun = monotonic() if begun is None else begun
+    plan.subject.check_declarations(plan.properties)
     search = partial(_run_searches, progress=progress, begun=begun)
 
     def search_all_copies(plan: Plan) -> Report:
@@ -55,8 +55,9 @@ def check(plan: Plan, progress: Progress | None = None, begun: float | None = No
         raise
     if not _can_go_on(report):
         discard_interim_checkpoint(plan)
-    plan = attrs.evolve(plan, environment=report.plan.environment)
-    return compared_with_earlier_form(plan, report, partial(_run_searches, progress=progress))
+    # Real code may have shown the classes of its views only now.
+    plan.subject.check_declarations(plan.properties)
+    return report
 
 
 def _can_go_on(report: Report) -> bool:
@@ -68,10 +69,9 @@ def _can_go_on(report: Report) -> bool:
     return exploration.halted or not verdicts or Verdict.UNDETERMINED in verdicts
 
 
-def _run_searches(plan: Plan, progress: Progress | None, begun: float | None = None) -> Report:
+def _run_searches(plan: Plan, progress: Progress | None, begun: float) -> Report:
     # The planner refuses options before anything is built.
     plan_searches(plan)
-    begun = monotonic() if begun is None else begun
     # A build does not count against the time limit.
     begun += plan.subject.prepare(since=begun)
     is_resumed = plan.request.checkpoints and plan.request.checkpoints.resume

@@ -128,8 +128,6 @@ class Report:
     #: If reductions were added automatically, the states of the plain search before that.
     reduced_after: int | None = None
     tally: Tally = attrs.field(factory=Tally, eq=False)
-    #: Why a pass may be wrong, which a test that passes must show too.
-    warnings: tuple[str, ...] = ()
 
     def only_violations(self) -> "Report":
         """This report of one search, as if it had checked only the violated properties."""

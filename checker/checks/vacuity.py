@@ -8,7 +8,7 @@ from splitbrain.search.monitor import Monitor
 from splitbrain.semantics.event_names import handler_label
 from splitbrain.semantics.storage import FLUSH
 from splitbrain.semantics.system import System
-from splitbrain.spec.properties import Property, folds_of
+from splitbrain.spec.properties import Property
 
 NO_STEP = "no handler of the model ever took a step"
 MET_AT_START = (
@@ -48,9 +48,7 @@ def why_infallible(system: System, prop: Property) -> str:
 
     for finding in chain(lost_explanations(type(system.protocol), prop), missed_ids(system, prop)):
         return f"{finding.file}:{finding.line}: {finding.text}"
-    mistyped = system.subject.form_evidence.mistyped_keys
-    names = [prop.name, *(fold.name for fold in folds_of([prop]))]
-    return next((mistyped[name] for name in names if name in mistyped), "")
+    return ""
 
 
 def _lacks_terms(system: System) -> bool:

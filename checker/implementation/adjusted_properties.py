@@ -12,7 +12,7 @@ from splitbrain.spec.properties import Property
 
 #: These compare a crashed node's disk with its last memory, because a restart would go back to it.
 _ACROSS_CRASHES = ("terms_never_fall", "ballots_never_fall")
-#: How `election_safety` ends its explanation if the views have no term. Traces of 0.7.0 store it.
+#: How `election_safety` ends its explanation if the views have no term.
 _WITHOUT_TERM = " in term None"
 _ADVICE = (
     ", and report no term. Without terms, check one_leader if two leaders must never overlap, and"
@@ -28,7 +28,7 @@ def adjusted(prop: Property, budget: Budget) -> Property:
     return with_advice_on_terms(prop)
 
 
-def current_wording(reason: str) -> str:
+def with_term_advice(reason: str) -> str:
     """An explanation, with the properties that apply if it lacks a term."""
     if reason.endswith(f" both lead{_WITHOUT_TERM}"):
         return reason.removesuffix(_WITHOUT_TERM) + _ADVICE
@@ -36,13 +36,13 @@ def current_wording(reason: str) -> str:
 
 
 def with_advice_on_terms(prop: Property) -> Property:
-    """The property with the same verdicts, and explanations in the `current_wording`."""
+    """The property with the same verdicts, and explanations from `with_term_advice`."""
     if not (prop.is_shipped and prop.name == "election_safety"):
         return prop
 
     def advising(views: Any) -> bool | str:
         result = prop.function(views)
-        return current_wording(result) if isinstance(result, str) else result
+        return with_term_advice(result) if isinstance(result, str) else result
 
     return _with_function(prop, advising, prop.fields)
 

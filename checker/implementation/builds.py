@@ -16,7 +16,7 @@ from weakref import WeakKeyDictionary
 from splitbrain.errors import ModelError
 from splitbrain.host.processes import child
 from splitbrain.implementation.locations import member_folder
-from splitbrain.implementation.parameters import is_own_member
+from splitbrain.implementation.parameters import is_command
 from splitbrain.spec.subject import SKIP_BUILD_VARIABLE
 
 #: How many of the last lines of output the error of a failed build repeats.
@@ -37,16 +37,10 @@ _finished = WeakKeyDictionary[type, _Build]()
 
 def ensure_built(adapter: Any, location: str) -> None:
     """Build the driver, unless this process or its parent has done so. Raises ModelError."""
-    if not adapter.build_command or adapter in _finished or os.environ.get(SKIP_BUILD_VARIABLE):
+    is_built = adapter in _finished or os.environ.get(SKIP_BUILD_VARIABLE)
+    if is_built or not is_command(adapter.build_command):
         return
     begun = monotonic()
-    if is_own_member(adapter, "build_command"):
-        _show(
-            f"warning: {location}: build_command is not a list of words, so the driver is not built."
-            ' To build it, write build_command = ["cargo", "build"]'
-        )
-        _finished[adapter] = _Build(begun, begun)
-        return
     command = [os.fspath(word) for word in adapter.build_command]
     folder = member_folder(adapter, "build_command")
     prefix = f"{location}: the build {shlex.join(command)}"

@@ -20,7 +20,7 @@ from splitbrain.spec.options import Option
 from splitbrain.spec.protocol import ASSUMPTION, declared_handlers
 from splitbrain.spec.recovery import DEFAULT_ROUNDS, WAIVABLE_STAGES, Recovery
 from splitbrain.spec.values import Id
-from splitbrain.spec.view_forms import PRESENT, ViewForm
+from splitbrain.spec.view_forms import ViewForm
 
 
 @attrs.frozen(eq=False)
@@ -36,8 +36,10 @@ class Declarations:
     events: Sequence[DeclaredEvent]
     recovery: Recovery | None
     clients: SequentialObject | None
-    #: A runtime may have another than the present one, to read an earlier release's files.
-    view_form: ViewForm = PRESENT
+    #: See `Harness.view_form`.
+    view_form: ViewForm = attrs.Factory(ViewForm)
+    #: The classes of the views that any runtime of this process has built for the adapter.
+    view_classes: set[type] = attrs.Factory(set)
 
     @property
     def error_prefix(self) -> str:

@@ -21,8 +21,8 @@ from splitbrain.spec.recovery import Recovery
 #: The sets of node names of which a quorum needs a majority. A joint configuration has two.
 Configuration = frozenset[frozenset[str]]
 
-#: Part of every reason that counts voters. It distinguishes them from those in traces of 0.5.0.
-_VOTERS_CLAUSE = "; the voters are "
+#: Part of every reason that counts voters. Stored traces are recognised by it.
+VOTERS_CLAUSE = "; the voters are "
 
 
 class PastVoters(NamedTuple):
@@ -40,10 +40,6 @@ class VoterDurability(Property):
 
     #: The shipped property, which counts all nodes.
     original: Property
-
-    def as_stored(self, reason: str) -> Property:
-        """The rule under which a stored trace with this reason was found."""
-        return self if _VOTERS_CLAUSE in reason else self.original
 
 
 def counting_voters(properties: tuple[Any, ...], recovery: Recovery | None) -> tuple[Any, ...]:
@@ -118,7 +114,7 @@ def _reason(index: int, entry: Any, holders: Sequence[str], candidates: set[Conf
         holding = f"only {' and '.join(holders)} have"
     voters = " or ".join(sorted(map(_configuration_text, candidates)))
     term = entry[0]
-    return f"entry {index} of term {term} is committed, and {holding} it{_VOTERS_CLAUSE}{voters}"
+    return f"entry {index} of term {term} is committed, and {holding} it{VOTERS_CLAUSE}{voters}"
 
 
 def _configuration_text(configuration: Configuration) -> str:

@@ -1,7 +1,6 @@
 """The default text of a message in traces: `request_vote(term 1, candidate n2)`.
 
-Stored traces identify messages by this text, so it must not change. Those of earlier releases have
-JSON text as a cut string, and later ones have its fields.
+Stored traces identify messages by this text, so it must not change.
 """
 
 import json

@@ -22,7 +22,6 @@ from splitbrain.spec.clients import linearizability
 from splitbrain.spec.events import DiskLost, Restart
 from splitbrain.spec.harness import Harness
 from splitbrain.spec.protocol import (
-    LATER_METHODS,
     Cluster,
     Envelope,
     Handler,
@@ -212,7 +211,8 @@ def _variant_handlers(
 
 
 #: The names by which a model is run, which an adapter cannot give to its events and parameters.
-_RESERVED_NAMES = {*dir(AdapterModel), "id", "clock", "model"} - {"nodes", *LATER_METHODS}
+#: A replay does not call `search_advice`; see `Subject.check_declarations`.
+_RESERVED_NAMES = {*dir(AdapterModel), "id", "clock", "model"} - {"nodes", "search_advice"}
 
 
 @cache

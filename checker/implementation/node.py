@@ -24,7 +24,7 @@ MAX_PANIC_LINE_CHARACTERS = 300
 class Message:
     """A message as the engine sees it. The real one, its *payload*, is not part of any state."""
 
-    #: Its text in the traces of earlier releases. Stored runs depend on the order that it gives.
+    #: Its label, with any JSON as a cut string. Stored runs depend on the order that it gives.
     label: str
     #: Identifies its content.
     digest: str = attrs.field(repr=False)

@@ -23,13 +23,26 @@ def is_command(command: Any) -> bool:
     return all(isinstance(word, str | os.PathLike) for word in command)
 
 
-def is_own_member(adapter: Any, name: str) -> bool:
-    """Whether an adapter has its own use for a name that `Subprocess` gained after release 0.5.0."""
-    if name == "build_command":
-        return adapter.build_command not in (None, (), []) and not is_command(adapter.build_command)
-    if name == "process_per_node":
-        return not isinstance(adapter.process_per_node, int)
-    return False
+def misused_members(adapter: Any) -> dict[str, str]:
+    """The problem with each option of `Subprocess` whose value has another type.
+
+    A new check refuses these. A replay needs neither option, and takes them for the adapter's own.
+    """
+    if not any("build_command" in vars(cls) for cls in _our_bases(adapter)):
+        return {}
+    problems = {}
+    if adapter.build_command not in (None, (), []) and not is_command(adapter.build_command):
+        problems["build_command"] = (
+            'build_command is not a list of words: write build_command = ["cargo", "build"], or'
+            " rename it"
+        )
+    if not isinstance(adapter.process_per_node, int):
+        problems["process_per_node"] = "process_per_node is not True or False: rename it"
+    return problems
+
+
+def _our_bases(adapter: type) -> list[type]:
+    return [cls for cls in adapter.__mro__ if cls.__module__.startswith(__package__)]
 
 
 def parameter_types(adapter: type, error_prefix: str) -> dict[str, Any]:
@@ -41,10 +54,8 @@ def parameter_types(adapter: type, error_prefix: str) -> dict[str, Any]:
             f"{error_prefix}: cannot resolve an annotation: {error}{import_advice(error)}"
         ) from error
     # An adapter may annotate a member of our base classes, such as `reply_timeout`.
-    base_members: set[str] = set()
-    for cls in adapter.__mro__:
-        if cls.__module__.startswith(__package__):
-            base_members.update(name for name in vars(cls) if not is_own_member(adapter, name))
+    base_members = {name for cls in _our_bases(adapter) for name in vars(cls)}
+    base_members.difference_update(misused_members(adapter))
     types = {}
     for name, hint in hints.items():
         is_class_variable = ClassVar in (hint, get_origin(hint))

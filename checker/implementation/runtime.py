@@ -8,7 +8,6 @@ from splitbrain.implementation.caches import BoundedCache
 from splitbrain.implementation.clients import NodeClients
 from splitbrain.implementation.cluster import ClusterSetup
 from splitbrain.implementation.declarations import Declarations
-from splitbrain.implementation.earlier_views.both_forms import BothForms
 from splitbrain.implementation.node import CodeNode, Input, InputHistory, Observation
 from splitbrain.spec.values import Id
 
@@ -40,7 +39,6 @@ class Runtime(ABC):
         self.declarations = declarations
         self.varies_draws = varies_draws
         self.clients = NodeClients(declarations.clients)
-        self.both_forms = BothForms()
         #: The steps that have failed. The engine repeats a failed call to find its trace, and must
         #: not wait again for a driver that hangs.
         self.failures = BoundedCache[CallError]()

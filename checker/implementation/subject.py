@@ -1,42 +1,35 @@
 """The capabilities of real code, through which the other packages use this one."""
 
-from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from contextlib import contextmanager
-from functools import cached_property, partial, wraps
 from typing import Any
 
 import attrs
 
-from splitbrain.errors import UnsoundError
+from splitbrain.errors import ModelError, UnsoundError
 from splitbrain.implementation.adjusted_properties import (
     adjusted,
-    current_wording,
-    with_advice_on_terms,
 )
 from splitbrain.implementation.cluster import ClusterSetup
+from splitbrain.implementation.comparisons.functions import check_comparisons
 from splitbrain.implementation.declarations import Declarations
 from splitbrain.implementation.driver_runtime import DriverRuntime
 from splitbrain.implementation.driver_walk import DriverWalk
-from splitbrain.implementation.durability import VoterDurability
-from splitbrain.implementation.earlier_views.both_forms import field_combinations
-from splitbrain.implementation.earlier_views.stored_views import is_field_stored_as
 from splitbrain.implementation.histories import HistoryTable
 from splitbrain.implementation.inputs import exported_lines
 from splitbrain.implementation.key_test import check_keys
 from splitbrain.implementation.live_nodes import LiveNodes
 from splitbrain.implementation.live_run import LiveRun
 from splitbrain.implementation.logged_run import collect_log
-from splitbrain.implementation.parameters import default_bounds
-from splitbrain.implementation.shapes import field_types
+from splitbrain.implementation.parameters import default_bounds, misused_members
 from splitbrain.implementation.steps import Local, StepTable
 from splitbrain.spec.harness import Harness
 from splitbrain.spec.panics import is_panic_name, no_panic
 from splitbrain.spec.properties import Property
 from splitbrain.spec.protocol import Handler, Protocol
-from splitbrain.spec.recovery import RECOVERS, Recovery, is_recovers_name, recovers
+from splitbrain.spec.recovery import is_recovers_name, recovers
 from splitbrain.spec.stored_values import check_storable
 from splitbrain.spec.subject import Subject
-from splitbrain.spec.view_forms import UNTYPED, FormEvidence, ViewForm
 
 #: The behaviours that no search of real code covers.
 UNEXPLORED = "threads, crashes within an event, and other iteration orders of sets and maps"
@@ -57,7 +50,6 @@ class RealCode(Subject):
     has_plain_states = False
     is_pure = False
     can_export = True
-    has_earlier_labels = True
     supplied_faults = ("restart", "disk-lost")
     failure = "a failure in the code"
     model: Any
@@ -66,6 +58,7 @@ class RealCode(Subject):
         super().__init__(model)
         self._declarations: Declarations = model.__adapter__
         self.harness = model.__harness__
+        self.recovery = self._declarations.recovery
         self.clients = self._declarations.clients
         # Reading the attribute itself would create a runtime.
         self.merges_states = not isinstance(vars(model).get("__steps__"), LiveNodes)
@@ -74,33 +67,6 @@ class RealCode(Subject):
     def written_class(model: Any) -> type:
         adapter: type = model.__adapter__.adapter
         return adapter
-
-    @cached_property
-    def recovery(self) -> Recovery | None:  # type: ignore[override]
-        """The adapter's, with functions that get the views in the form that they expect."""
-        declared = self._declarations.recovery
-        if declared is None:
-            return None
-        functions: dict[str, Any] = {}
-        for name in ("goal", "voters", "learners"):
-            if function := getattr(declared, name):
-                functions[name] = self._recovery_function(function, is_goal=name == "goal")
-        return attrs.evolve(declared, **functions)
-
-    def _recovery_function(
-        self, function: Callable[..., Any], *, is_goal: bool
-    ) -> Callable[..., Any]:
-        @wraps(function)
-        def evaluated(argument: Any) -> Any:
-            result = function(argument)
-            # A generator of nodes raises only when it is read.
-            return list(result) if isinstance(result, Iterator) and not is_goal else result
-
-        @wraps(function)
-        def in_expected_form(argument: Any) -> Any:
-            return self.form_aware(evaluated, RECOVERS.name, returns_verdict=is_goal)(argument)
-
-        return in_expected_form
 
     @property
     def _steps(self) -> StepTable:
@@ -196,36 +162,12 @@ class RealCode(Subject):
     def checked_property(self, prop: Property, budget: Any) -> Property:
         return adjusted(prop, budget)
 
-    def current_wording(self, reason: str) -> str:
-        return current_wording(reason)
-
-    def stored_property(self, prop: Property, reason: str) -> Property:
-        if isinstance(prop, VoterDurability):
-            return prop.as_stored(reason)
-        return with_advice_on_terms(prop)
-
-    def form_aware(
-        self, function: Callable[..., Any], name: str, *, returns_verdict: bool = True
-    ) -> Callable[..., Any]:
-        return partial(self._steps.runtime.both_forms.call, function, name, returns_verdict)
-
-    @property
-    def form_evidence(self) -> FormEvidence:
-        return self._steps.runtime.both_forms.evidence
-
-    def earlier_view_forms(self, views: Sequence[Any]) -> Iterator[ViewForm]:
-        yield UNTYPED
-        mappings = {
-            f"{cls.__name__}.{name}"
-            for cls in map(type, views)
-            for name, field_type in field_types(cls).items()
-            if field_type.shape.kind is Mapping
-        }
-        for fields in filter(None, field_combinations(sorted(mappings))):
-            yield ViewForm(untyped_fields=frozenset(fields))
-
-    def is_field_stored_as(self, field: Any, stored: Any) -> bool:
-        return is_field_stored_as(field, stored)
+    def check_declarations(self, properties: Sequence[Property]) -> None:
+        """The class of an `Implementation`'s views is known only once a node has started."""
+        super().check_declarations(properties)
+        for problem in misused_members(self._declarations.adapter).values():
+            raise ModelError(f"{self._declarations.error_prefix}.{problem}")
+        check_comparisons(self._declarations, properties)
 
     @contextmanager
     def requiring_keys(self) -> Iterator[None]:
@@ -251,9 +193,6 @@ class RealCode(Subject):
     def raising_line(self, panic: str) -> str:
         steps = self._steps
         return steps.raising_lines.get(panic, "") if isinstance(steps, LiveNodes) else ""
-
-    def with_earlier_label(self, message: Any) -> Any:
-        return attrs.evolve(message, expanded_label="")
 
     def library_log(self, run: Any) -> Mapping[int, Sequence[str]]:
         return collect_log(self._steps, run)

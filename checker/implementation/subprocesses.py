@@ -10,7 +10,7 @@ from splitbrain.implementation.builds import forget_build
 from splitbrain.implementation.declarations import Declarations
 from splitbrain.implementation.driver_runtime import DriverRuntime
 from splitbrain.implementation.node_processes import NodeProcessRuntime
-from splitbrain.implementation.parameters import is_command, is_own_member
+from splitbrain.implementation.parameters import is_command
 from splitbrain.implementation.runtime import Runtime
 from splitbrain.spec.protocol import Protocol
 from splitbrain.spec.values import is_dataclass, is_record, remedy
@@ -88,7 +88,7 @@ class Subprocess(Adapter):
     @classmethod
     def __runtime__(cls, declarations: Declarations, varies_draws: bool) -> Runtime:
         _check_members(cls, declarations.location)
-        if cls.process_per_node and not is_own_member(cls, "process_per_node"):
+        if isinstance(cls.process_per_node, int) and cls.process_per_node:
             return NodeProcessRuntime(declarations, varies_draws)
         return DriverRuntime(declarations, varies_draws)
 

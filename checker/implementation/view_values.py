@@ -5,33 +5,11 @@ false. Traces store and print each of them as the plain value of its base class,
 """
 
 import operator
-import re
 from ast import literal_eval
-from collections.abc import Iterator, Set
-from functools import cached_property
 from typing import Any
 
 from splitbrain.spec.frozen_dict import FrozenDict
 from splitbrain.spec.values import Id
-
-
-class DirectUses:
-    """Counts the operations that had another meaning up to 0.7.0; see `both_forms.py`."""
-
-    count = 0
-
-
-class NumberedUses:
-    """Counts the reads of mappings that have a key such as 1 or "1"; see `both_forms.py`."""
-
-    count = 0
-
-
-def is_numeral(key: object) -> bool:
-    """Whether a key is an integer, or the text of one."""
-    if type(key) is str:
-        return bool(re.fullmatch(r"0|-?[1-9][0-9]{0,30}", key))
-    return type(key) is int
 
 
 class _Equality:
@@ -96,34 +74,7 @@ class Entries(FrozenDict[Any, Any]):  # type: ignore[misc]
 
     _is_frozen_dict = True
 
-    @cached_property
-    def is_numbered(self) -> bool:
-        return any(is_numeral(key) for key, _ in self._pairs)
-
-    def _note_read(self) -> None:
-        if self.is_numbered:
-            NumberedUses.count += 1
-
-    def keys(self) -> Any:
-        self._note_read()
-        return super().keys()
-
-    def items(self) -> Any:
-        self._note_read()
-        return super().items()
-
-    def __iter__(self) -> Iterator[Any]:
-        self._note_read()
-        return super().__iter__()
-
-    def __eq__(self, other: object) -> bool:
-        self._note_read()
-        return super().__eq__(other)
-
-    __hash__ = FrozenDict.__hash__
-
     def __getitem__(self, wanted: Any) -> Any:
-        self._note_read()
         if super().__contains__(wanted):
             return super().__getitem__(wanted)
         for key, value in self._pairs:
@@ -138,8 +89,11 @@ class Entries(FrozenDict[Any, Any]):  # type: ignore[misc]
             return default
 
     def __contains__(self, item: object) -> bool:
-        # Adapters for earlier releases look for pairs.
-        return item in tuple(self.keys()) or item in self._pairs
+        if item in tuple(self.keys()):
+            return True
+        if item in self._pairs:
+            raise TypeError(f"{item!r} is a pair of a mapping, and `in` tests keys: write .items()")
+        return False
 
     def __repr__(self) -> str:
         return repr(dict(self._pairs))
@@ -149,27 +103,6 @@ class PairEntries(Entries):  # type: ignore[misc]
     """Such a mapping outside a record, which traces store as a set of pairs."""
 
     _is_frozen_dict = True
-
-    def __hash__(self) -> int:
-        # A set of frozensets does not find it, and a cached function would hide its iteration.
-        DirectUses.count += 1
-        return super().__hash__()
-
-    def __iter__(self) -> Iterator[Any]:
-        DirectUses.count += 1
-        return super().__iter__()
-
-    def __or__(self, other: Any) -> Any:
-        # Two sets of pairs kept both values of a key.
-        DirectUses.count += 1
-        return super().__or__(other)
-
-    def __eq__(self, other: object) -> bool:
-        # Adapters for earlier releases compare it with pairs.
-        if isinstance(other, Set):
-            self._note_read()
-            return self.stored_form == other
-        return super().__eq__(other)
 
     @property
     def stored_form(self) -> frozenset[Any]:
@@ -240,31 +173,15 @@ class BytesText(_Equality, str):
         return str.__eq__(self, other)
 
     def __len__(self) -> int:
-        DirectUses.count += 1
         return len(bytes(self))
 
     def __bool__(self) -> bool:
         return bool(bytes(self))
 
     def __iter__(self) -> Any:
-        DirectUses.count += 1
         return iter(bytes(self))
 
     def __getitem__(self, index: Any) -> Any:
         if isinstance(index, slice):
-            # Adapters for earlier releases cut the text.
-            return BytesTextSlice(str.__getitem__(self, index))
-        DirectUses.count += 1
+            raise TypeError("the bytes of a view cannot be sliced: slice bytes(field) instead")
         return bytes(self)[index]
-
-
-class BytesTextSlice(_Equality, str):
-    """A part of that text, which no longer says which bytes it stands for."""
-
-    __slots__ = ()
-    __hash__ = str.__hash__
-
-    def __eq__(self, other: object) -> bool:
-        if isinstance(other, bytes):
-            raise TypeError("a slice of a view's bytes is text: slice bytes(field) instead")
-        return str.__eq__(self, other)

@@ -1,7 +1,7 @@
 """Builds the views and results of real code from its ordinary data, and turns them into JSON."""
 
 import marshal
-from collections.abc import Collection, Mapping, Set
+from collections.abc import Collection, Mapping
 from enum import Enum
 from functools import cache
 from typing import Any
@@ -10,15 +10,12 @@ import attrs
 
 from splitbrain.implementation.caches import BoundedCache
 from splitbrain.implementation.conversion import UNCHANGED_TYPES, Converter
-from splitbrain.implementation.earlier_views.earlier_enums import reading_of
 from splitbrain.implementation.log_capture import warn
 from splitbrain.implementation.shapes import UNDECLARED, AnnotationShape, FieldType, field_types
 from splitbrain.implementation.view_values import Number
-from splitbrain.loading.unlisted import users_modules
 from splitbrain.spec.locations import class_location
-from splitbrain.spec.properties import Property
 from splitbrain.spec.values import Id, inspect, order_key, value_type
-from splitbrain.spec.view_forms import PRESENT, ViewForm
+from splitbrain.spec.view_forms import ViewForm
 
 #: Later versions of `marshal` write references, so that equal data can give different bytes.
 MARSHAL_VERSION = 2
@@ -26,7 +23,6 @@ MARSHAL_VERSION = 2
 NEW_FIELD_ADVICE = "to add a field, declare it in a subclass that has the decorator @attrs.frozen"
 
 _WITHOUT_NODES = Converter({})
-_UNTYPED_SET = AnnotationShape(Set)
 
 
 class ViewBuilder:
@@ -36,9 +32,10 @@ class ViewBuilder:
     converted once, and the engine then recognises it by identity instead of reading it again.
     """
 
-    def __init__(self, adapter: type = object, form: ViewForm = PRESENT) -> None:
-        self._adapter = adapter
-        self._form = form
+    def __init__(self, form: ViewForm | None = None, classes: set[type] | None = None) -> None:
+        """classes: gets the class of each view."""
+        self._form = form or ViewForm()
+        self._classes = set() if classes is None else classes
         self._parts = BoundedCache[Any]()
         #: By the number of nodes.
         self._converters: dict[int, Converter] = {}
@@ -46,9 +43,12 @@ class ViewBuilder:
     def build(self, cls: type, fields: Mapping[str, Any], ids: Mapping[str, Id]) -> Any:
         """An instance of a view class. Raises ModelError or TypeError for unsuitable fields."""
         if len(ids) not in self._converters:
-            self._converters[len(ids)] = Converter(ids, converts_records=not self._form.is_untyped)
+            self._converters[len(ids)] = Converter(
+                ids, converts_records=self._form.converts_records
+            )
         converter = self._converters[len(ids)]
-        types = _types_in(self._adapter, cls, self._form)
+        self._classes.add(cls)
+        types = _types_in(cls, self._form)
         values = dict(fields)
         for name, data in fields.items():
             # The constructor reports a name that is not a field.
@@ -105,31 +105,11 @@ class ViewBuilder:
 
 
 @cache
-def _types_in(adapter: type, cls: type, form: ViewForm) -> dict[str, FieldType]:
-    """The types of a view's fields, without the annotations that this form or the adapter ignores."""
-    types = dict(field_types(cls))
-    for name, field_type in types.items():
-        shape = field_type.shape
-        if shape.kind in (bool, int):
-            continue
-        is_untyped = form.is_untyped or f"{cls.__name__}.{name}" in form.untyped_fields
-        if is_untyped or (shape.kind is Enum and _is_compared_with_text(adapter, cls, name)):
-            # 0.7.0 read this one annotation, because JSON has no sets.
-            untyped = _UNTYPED_SET if shape.cls is frozenset else UNDECLARED
-            types[name] = field_type._replace(shape=untyped)
-    return types
-
-
-@cache
-def _is_compared_with_text(adapter: type, cls: type, enum_field: str) -> bool:
-    listed = [*getattr(adapter, "properties", ())]
-    listed += getattr(adapter, "optional_properties", None) or ()
-    properties = [prop for prop in listed if isinstance(prop, Property)]
-    modules = users_modules((*adapter.__mro__, cls), properties) if properties else []
-    reading = reading_of(modules, cls, enum_field, field_types(cls)[enum_field].shape.cls)
-    if reading.warning:
-        warn(reading.warning)
-    return reading.needs_earlier_form
+def _types_in(cls: type, form: ViewForm) -> dict[str, FieldType]:
+    return {
+        name: field_type._replace(shape=form.shape_of(cls, name, field_type.shape))
+        for name, field_type in field_types(cls).items()
+    }
 
 
 def _has_names(value: Any, shape: AnnotationShape, ids: Mapping[str, Id]) -> bool:

@@ -33,7 +33,7 @@ from splitbrain.spec.locations import class_location, has_location
 from splitbrain.spec.missing_imports import import_advice
 from splitbrain.spec.options import options_of
 from splitbrain.spec.properties import Property
-from splitbrain.spec.protocol import LATER_METHODS, Protocol, declared_handlers, handlers
+from splitbrain.spec.protocol import Protocol, declared_handlers, handlers
 from splitbrain.spec.signatures import check_signatures
 from splitbrain.spec.subject import subject_class
 from splitbrain.spec.values import MAX_NODES, is_dataclass
@@ -336,7 +336,8 @@ def _check_parameters(cls: type[Protocol]) -> None:
                 f" parameter: write {name} = ... without one"
             )
     for field in attrs.fields(cls):
-        if inspect.isfunction(vars(Protocol).get(field.name)) and field.name not in LATER_METHODS:
+        # A replay does not call `search_advice`; see `Subject.check_declarations`.
+        if inspect.isfunction(vars(Protocol).get(field.name)) and field.name != "search_advice":
             raise ModelError(
                 f"{class_location(cls)}: the parameter {cls.__name__}.{field.name} shadows a method of"
                 " Protocol: rename it"

@@ -56,7 +56,7 @@ class TextCheck:
         results = [convert(member) for member in type(value)]
         texts = filter(_is_text, literal if is_container(literal) else [literal])
         for text in sorted(texts):
-            meant = _spelled_member(text, type(value))
+            meant = spelled_member(text, type(value))
             if meant is not None and text not in results:
                 raise TypeError(f"the {form} of {meant!r} is {convert(meant)!r}, and not {text!r}")
 
@@ -81,14 +81,15 @@ class TextCheck:
         members = enum.__members__
         if any(isinstance(member, str) and member == text for member in members.values()):
             return False
-        if _spelled_member(text, enum) is not None:
+        if spelled_member(text, enum) is not None:
             return True
         # A field of the type `str` may hold a StrEnum as well as any other text.
         may_be_text = issubclass(enum, str) or enum.__name__ in self.mixed_enums
         return text in self.literals and not may_be_text
 
 
-def _spelled_member(text: str, enum: type[Enum]) -> Enum | None:
+def spelled_member(text: str, enum: type[Enum]) -> Enum | None:
+    """The member whose name, value or printed form is this text, in any case."""
     for name, member in enum.__members__.items():
         spellings = name, f"{enum.__name__}.{name}", str(member), str(member.value)
         if text.casefold() in map(str.casefold, spellings):
@@ -171,9 +172,7 @@ def _compared_members(left: Iterable[Any], right: Iterable[Any]) -> Iterator[_Pa
 
 
 def _members(collection: Iterable[Any]) -> list[Any]:
-    # Iterating a mapping of real code directly would count as a use of its earlier form.
-    members = collection.keys() if isinstance(collection, Mapping) else collection
-    return [member for member in members if type(member) not in _PLAIN]
+    return [member for member in collection if type(member) not in _PLAIN]
 
 
 def _is_text(value: Any) -> bool:

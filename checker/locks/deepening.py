@@ -6,10 +6,11 @@ from time import monotonic
 import attrs
 
 from splitbrain.checks.check import check
+from splitbrain.checks.grades import Grade
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.report import Report, Result
 from splitbrain.errors import ModelError, UsageError
-from splitbrain.locks.fault_table import Cell, FaultTable, Grade, Row
+from splitbrain.locks.fault_table import Cell, FaultTable, Row
 from splitbrain.locks.faults import FAULTS, LOST_SESSION, STALLED_SESSION, Fault
 from splitbrain.locks.graph import Graph
 from splitbrain.locks.model import LockModel, least_late_starts

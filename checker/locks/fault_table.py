@@ -4,7 +4,7 @@ from collections.abc import Iterator
 
 from attrs import define, field
 
-from splitbrain.checks.grades import Grade as Grade
+from splitbrain.checks.grades import Grade
 from splitbrain.checks.report import EXIT
 from splitbrain.errors import INTERRUPTED
 from splitbrain.locks.faults import Fault

@@ -15,7 +15,6 @@ from splitbrain.semantics.merged_views import MergedViews
 from splitbrain.semantics.storage import FLUSH
 from splitbrain.spec.properties import Fold, Property
 from splitbrain.spec.protocol import Envelope, Handler, Protocol
-from splitbrain.spec.subject import subject_of
 from splitbrain.spec.values import Id
 
 #: The relative frequencies of events. Each walk picks one of the values for each.
@@ -82,7 +81,7 @@ class InstanceWalker:
     ) -> None:
         self.model = model
         self._cache = ModelCache(model, "write-back" if write_back else "write-through")
-        self._histories = Histories(self._cache, folds, MergedViews(), subject_of(model))
+        self._histories = Histories(self._cache, folds, MergedViews())
         self._random = random
         self.processes = self._cache.ids
         self._index = {id: at for at, id in enumerate(self.processes)}

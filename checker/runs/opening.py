@@ -14,6 +14,9 @@ from splitbrain.errors import ModelError
 from splitbrain.search.hunt.baseline import is_same_explanation
 from splitbrain.search.repeating import FRESH_NODE_TRIES
 from splitbrain.semantics.system import System
+from splitbrain.spec.properties import Property
+from splitbrain.spec.protocol import Protocol
+from splitbrain.spec.subject import subject_of
 from splitbrain.traces.plain import MODEL_ERROR
 from splitbrain.traces.replay import Replay
 from splitbrain.traces.schedule import Schedule
@@ -90,12 +93,14 @@ class TraceOpener:
             yield replay_on(fresh, next(fresh.replay_systems()))
 
     def _in_earlier_form(self, replay_on: ReplayOn[Found]) -> Attempt[Found] | None:
-        """An attempt with the views of an earlier release, if the failed ones depended on the form."""
-        subject = self.plan.subject
-        if not subject.form_evidence.ambiguous:
+        """An attempt on real code with the views of an earlier release."""
+        # Views matter only to a claim.
+        if not (self.plan.subject.can_export and self.plan.properties):
             return None
+        from splitbrain.migrations.view_forms import earlier_view_forms
+
         system = self.plan.system()
-        for form in subject.earlier_view_forms(system.views(next(system.initial_states()))):
+        for form in earlier_view_forms(system.views(next(system.initial_states()))):
             earlier = self.plan.with_view_form(form)
             try:
                 attempt = best_of(self._attempts(earlier, earlier.replay_systems(), replay_on))
@@ -113,6 +118,15 @@ class TraceOpener:
         if not (outcome.ok and outcome.claim):
             return False
         return is_same_explanation(outcome.claim.reason, self._stored_reason)
+
+
+def as_stored(prop: Property, model: Protocol, reason: str) -> Property:
+    """A property as it was defined when a trace with this reason was stored."""
+    if not subject_of(model).can_export:
+        return prop
+    from splitbrain.migrations.adapter_runs import stored_property
+
+    return stored_property(prop, reason)
 
 
 def best_of(attempts: Iterable[Attempt[Found]]) -> Attempt[Found]:

@@ -21,7 +21,7 @@ from splitbrain.runs.claims import (
     supported_claim,
 )
 from splitbrain.runs.events import Events, event_of
-from splitbrain.runs.opening import Attempt, TraceOpener, best_of
+from splitbrain.runs.opening import Attempt, TraceOpener, as_stored, best_of
 from splitbrain.runs.unseen import unseen_fields
 from splitbrain.search.failure import NO_FAILURE
 from splitbrain.search.livelock import COMING_TO_REST
@@ -34,7 +34,6 @@ from splitbrain.spec.harness import Harness
 from splitbrain.spec.properties import Fold, Property, folds_of
 from splitbrain.spec.protocol import Envelope, Protocol
 from splitbrain.spec.stored_values import restored, stored_value
-from splitbrain.spec.subject import subject_of
 from splitbrain.traces import trace as plain_trace
 from splitbrain.traces.actions import envelope_text
 from splitbrain.traces.changes import STILL_ON_DISK
@@ -171,7 +170,7 @@ def _claimed(model: Model, protocol: Protocol, trace: Trace) -> tuple[Property, 
     last = trace.steps[-1].action
     if trace.property != MODEL_ERROR or last is None:
         [prop] = select_properties(protocol, [trace.property], invariants=model.invariants)
-        return (subject_of(protocol).stored_property(prop, trace.reason),)
+        return (as_stored(prop, protocol, trace.reason),)
     if last.kind == "property":
         return select_properties(protocol, [last.name], invariants=model.invariants)
     if last.kind != "history":
@@ -271,7 +270,7 @@ class Recorder:
     @cached_property
     def versions(self) -> tuple["Recorder", ...]:
         """The recorders that may have written a stored trace, this one first."""
-        if self.system.subject.has_earlier_labels:
+        if self.system.subject.can_export:
             return self, _EarlierRecorder(self.system, ())
         return (self,)
 
@@ -447,7 +446,7 @@ class Recorder:
                     for name in shown
                     if name not in ("type", "id", "up", "panic_details", "client_events")
                 }
-                if like:
+                if like and self.system.subject.can_export:
                     fields |= self._earlier_fields(view, fields, like.processes.get(str(id), {}))
             else:
                 fields = {**plain(memory(local))}
@@ -481,12 +480,14 @@ class Recorder:
         self, view: Any, fields: Mapping[str, Any], stored: Mapping[str, Any]
     ) -> dict[str, Any]:
         """The stored fields that differ from those of a view only in their form."""
+        from splitbrain.migrations.stored_views import is_field_stored_as
+
         return {
             name: stored[name]
             for name in fields.keys() & stored.keys()
             if fields[name] != stored[name]
             and hasattr(view, name)
-            and self.system.subject.is_field_stored_as(getattr(view, name), stored[name])
+            and is_field_stored_as(getattr(view, name), stored[name])
         }
 
     def _plain_view(self, view: Any) -> Any:
@@ -500,7 +501,9 @@ class _EarlierRecorder(Recorder):
     """Writes messages with the labels of earlier releases."""
 
     def _envelope(self, envelope: Envelope) -> plain_trace.Envelope:
-        message = self.system.subject.with_earlier_label(envelope.message)
+        from splitbrain.migrations.adapter_runs import with_earlier_label
+
+        message = with_earlier_label(envelope.message)
         return super()._envelope(attrs.evolve(envelope, message=message))
 
 

@@ -165,18 +165,23 @@ def _traces_in(folder: Path) -> list[Path]:
 
 
 def _read(path: Path, plan: Plan, is_accepted: bool) -> SavedRun:
+    # Imported late, because a model has no saved runs.
+    from splitbrain.migrations.adapter_runs import current_wording
+    from splitbrain.migrations.view_forms import earlier_view_forms
+
     schedule = load(read_text(path), str(path))
     settings = _settings(schedule, plan)
     follow = partial(_follow, schedule, plan)
     return SavedRun(
         str(path),
         schedule.property,
-        plan.subject.current_wording(schedule.reason),
+        current_wording(schedule.reason),
         schedule.symptom,
         settings,
         follow,
         is_accepted,
         schedule.length,
+        earlier_view_forms,
     )
 
 

@@ -8,6 +8,7 @@ import attrs
 
 from splitbrain.checks.plan import Plan, environment_with, select_properties, stored_knobs
 from splitbrain.loading.registry import Model
+from splitbrain.runs.opening import as_stored
 from splitbrain.runs.positions import Position, Step
 from splitbrain.search.livelock import COMING_TO_REST
 from splitbrain.semantics.environment import Budget
@@ -17,7 +18,6 @@ from splitbrain.spec.panics import is_panic_name
 from splitbrain.spec.properties import Property
 from splitbrain.spec.protocol import Protocol
 from splitbrain.spec.stored_values import restored
-from splitbrain.spec.subject import subject_of
 from splitbrain.traces.matching import is_event, is_outcome, is_start
 from splitbrain.traces.partitions import pairs_in_label
 from splitbrain.traces.plain import MODEL_ERROR
@@ -48,7 +48,7 @@ def _claimed(model: Model, protocol: Protocol, schedule: Schedule) -> tuple[Prop
         return ()
     if schedule.property != MODEL_ERROR:
         [prop] = select_properties(protocol, [schedule.property], invariants=model.invariants)
-        return (subject_of(protocol).stored_property(prop, schedule.reason),)
+        return (as_stored(prop, protocol, schedule.reason),)
     # If a property or a history fails, the last step names it.
     words = {*re.findall(r"\w+", schedule.steps[-1])}
     for prop in select_properties(protocol, (), "all", model.invariants):

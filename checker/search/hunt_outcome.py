@@ -1,10 +1,11 @@
 """The inputs and results of a hunt that other searches do not have."""
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Any, NamedTuple
 
 from splitbrain.search.runs import Run
 from splitbrain.semantics.system import System
+from splitbrain.spec.view_forms import ViewForm
 
 
 class SavedRun(NamedTuple):
@@ -20,6 +21,8 @@ class SavedRun(NamedTuple):
     follow: Callable[[System], tuple[Run, str]]
     is_accepted: bool
     length: int
+    #: For the views of a cluster, the other forms in which its explanation may have printed them.
+    view_forms: Callable[[Sequence[Any]], Iterable[ViewForm]]
 
 
 class Unrepeated(NamedTuple):

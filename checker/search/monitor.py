@@ -17,7 +17,6 @@ from splitbrain.semantics.watchdog import calls_model
 from splitbrain.spec.locality import combined, instances
 from splitbrain.spec.properties import Event, Fold, Observation, Property, Situation
 from splitbrain.spec.refinement import Refinement
-from splitbrain.spec.subject import Subject
 from splitbrain.spec.values import Exact, same_items
 
 
@@ -66,7 +65,6 @@ class Monitor:
     ) -> None:
         """folds: the system's history variables, in the order in which states store them."""
         self.system = system
-        self._subject: Subject | None = getattr(system, "subject", None)
         self.properties = tuple(properties)
         self.decided: dict[str, str] = {}
         self.non_vacuous: set[str] = set()
@@ -371,8 +369,6 @@ class Monitor:
             function = self.function_of(prop)
             if prop.on_change and merged_views.sees_changes(prop):
                 function = prop.on_change
-            if self._subject and not prop.is_shipped:
-                function = self._subject.form_aware(function, prop.name)
             # A refinement gets the real views of an initial state, and None before them.
             if merged_views.fields(prop) is None or args[0] is None:
                 result = function(*args)

@@ -13,20 +13,14 @@ from splitbrain.semantics.merged_views import Declaration, IncompleteFieldsError
 from splitbrain.semantics.process_views import UNSEEN
 from splitbrain.semantics.watchdog import calls_model
 from splitbrain.spec.properties import Fold
-from splitbrain.spec.subject import Subject
 
 
 class Histories:
     """Updates the histories of a state when the view of a process changes."""
 
     def __init__(
-        self,
-        model_cache: ModelCache,
-        folds: tuple[Fold, ...],
-        merged_views: MergedViews,
-        subject: Subject,
+        self, model_cache: ModelCache, folds: tuple[Fold, ...], merged_views: MergedViews
     ) -> None:
-        self._subject = subject
         self.folds = folds
         self._model_cache = model_cache
         self._merged_views = merged_views
@@ -101,11 +95,8 @@ class Histories:
 
     def _remember(self, fold: Fold, before: Any, after: Any, seen: Any) -> Any:
         clusters = () if before is None else (before,), (after,)
-        update = fold.update
-        if not fold.is_shipped:
-            update = self._subject.form_aware(update, fold.name, returns_verdict=False)
         try:
-            result = self._merged_views.call(fold, partial(_updated, update), clusters, seen)
+            result = self._merged_views.call(fold, partial(_updated, fold.update), clusters, seen)
         except (ModelError, IncompleteFieldsError):
             raise
         except FAULTS as error:

@@ -109,7 +109,7 @@ class System:
         #: That of a hunt, for work that may outlast its time limit.
         self.watchdog: Watchdog | None = None
         self.merged_views = MergedViews()
-        self.histories = Histories(self.model_cache, folds, self.merged_views, self.subject)
+        self.histories = Histories(self.model_cache, folds, self.merged_views)
         self._steps = Steps(
             environment,
             self.model_cache,

@@ -4,7 +4,7 @@ from typing import Any, Literal
 
 import attrs
 
-from splitbrain.spec.view_forms import PRESENT, ViewForm
+from splitbrain.spec.view_forms import ViewForm
 
 #: The version of the recovery phase that new hunts use.
 NEWEST_RECOVERY = 4
@@ -23,8 +23,8 @@ class Harness:
     recovery: int = 1
     #: The version of the processes and choices of a lock. A trace stores only the choices taken.
     locks: int = 1
-    #: No trace stores this, so a replay tries the earlier forms if it has a reason to.
-    view_form: ViewForm = PRESENT
+    #: How views are converted. No trace stores this, so a replay may try several forms.
+    view_form: ViewForm = attrs.Factory(ViewForm)
 
     def stored(self) -> dict[str, Any]:
         """The value of `harness` in a trace file. It is empty for the defaults."""

@@ -859,10 +859,6 @@ class Protocol(Generic[State]):
         return tuple(id for id in self.processes() if id != s.id)
 
 
-#: The methods whose names a program of an earlier release may use for its own parameters and events.
-LATER_METHODS = ("search_advice",)
-
-
 def declared_handlers(protocol: type, attempt: Attempt = STOP_AT_FIRST) -> tuple[Handler, ...]:
     """The decorated methods of a class, those of a base class first, in the order of definition."""
     found: dict[str, tuple[Handler, ...]] = {}

@@ -1,17 +1,19 @@
 """The capabilities of the subject of a check, which is a model or real code."""
 
-from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
 from contextlib import AbstractContextManager, nullcontext
+from inspect import ismethod, signature
 from typing import Any
 
 import attrs
 
+from splitbrain.errors import ModelError
 from splitbrain.spec.harness import Harness
+from splitbrain.spec.locations import class_location
 from splitbrain.spec.objects import SequentialObject
 from splitbrain.spec.properties import Property
 from splitbrain.spec.protocol import Handler, Protocol, handlers
 from splitbrain.spec.recovery import Recovery
-from splitbrain.spec.view_forms import FormEvidence, ViewForm
 
 #: The greatest amount above its default at which a walk of real code can restrict a `bound`.
 HEADROOM = 4
@@ -43,8 +45,6 @@ class Subject:
     clients: SequentialObject | None = None
     #: The rules under which real code runs. `attrs.evolve` on a model resets them.
     harness = Harness()
-    #: Whether `with_earlier_label` can change a message.
-    has_earlier_labels = False
 
     def __init__(self, model: Protocol[Any]) -> None:
         self.model = model
@@ -105,37 +105,15 @@ class Subject:
         """The form in which a property is checked under a `Budget` of faults."""
         return prop
 
-    def current_wording(self, reason: str) -> str:
-        """The explanation of a stored trace, as a check would word it now."""
-        return reason
-
-    def stored_property(self, prop: Property, reason: str) -> Property:
-        """A property as it was defined when a trace with this reason was stored."""
-        return prop
-
-    def form_aware(
-        self, function: Callable[..., Any], name: str, *, returns_verdict: bool = True
-    ) -> Callable[..., Any]:
-        """A user's function of views, which may have been written for an earlier `ViewForm`.
-
-        Args:
-            name: That of its property or history.
-            returns_verdict: Whether any result but True means false.
-        """
-        return function
-
-    @property
-    def form_evidence(self) -> FormEvidence:
-        """What the calls of such functions have shown so far."""
-        return FormEvidence()
-
-    def earlier_view_forms(self, views: Sequence[Any]) -> Iterable[ViewForm]:
-        """The other forms in which a release may have converted these views."""
-        return ()
-
-    def is_field_stored_as(self, field: Any, stored: Any) -> bool:
-        """Whether an earlier release has written the field of a view as this plain data."""
-        return False
+    def check_declarations(self, properties: Sequence[Property]) -> None:
+        """Raise ModelError for a mistake that stops a new check, but not the replay of a trace."""
+        advice = self.model.search_advice
+        if not ismethod(advice) or signature(advice).parameters:
+            cls = self.written_class(type(self.model))
+            raise ModelError(
+                f"{class_location(cls, 'search_advice')}: {cls.__name__}.search_advice shadows a"
+                " method of Protocol: rename it"
+            )
 
     def hunt_scope(
         self, given: Collection[str]
@@ -160,10 +138,6 @@ class Subject:
     def raising_line(self, panic: str) -> str:
         """The source line that identifies a panic without a message, such as a bare `assert`."""
         return ""
-
-    def with_earlier_label(self, message: Any) -> Any:
-        """A message as the traces of earlier releases have it."""
-        return message
 
     def library_log(self, run: Any) -> Mapping[int, Sequence[str]]:
         """The printable lines that the code logs when a run is repeated, by step."""

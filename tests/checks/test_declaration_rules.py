@@ -348,20 +348,19 @@ def test_a_hunt_takes_further_walks_for_evidence(command, write):
 
 @pytest.mark.release(readme=3, ci=5)
 @pytest.mark.parametrize(
-    ("owns", "is_earlier_form"),
+    ("owns", "exit_code"),
     [
-        ('"db" in v.jobs', False),
-        ('any(job == "db" for job in v.jobs)', False),
-        ('("db", 1) in v.jobs', False),
-        ('any(job == "db" for job, _ in v.jobs)', True),
-        ('any(job == "db" for job, _ in v.jobs | v.jobs)', True),
-        ('v.jobs >= {("db", 1)}', True),
+        ('"db" in v.jobs', 12),
+        ('any(job == "db" for job in v.jobs)', 12),
+        ('("db", 1) in v.jobs', 75),
+        ('any(job == "db" for job, _ in v.jobs)', 75),
+        ('any(job == "db" for job, _ in v.jobs | v.jobs)', 75),
+        ('v.jobs >= {("db", 1)}', 75),
     ],
 )
-def test_a_mapping_is_read_as_the_property_expects(command, write, owns, is_earlier_form):
+def test_a_mapping_is_not_read_as_pairs(command, write, owns, exit_code):
     prop = f"@invariant\ndef one_owner(views):\n    return sum({owns} for v in views) < 2"
-    assert command("check", write(prop, "properties = [one_owner]", WORKER)) == 12
-    assert ("reads View.jobs as a set of pairs" in command.err) == is_earlier_form
+    assert command("check", write(prop, "properties = [one_owner]", WORKER)) == exit_code
 
 
 def test_a_restart_that_does_nothing_is_no_step(command, write):

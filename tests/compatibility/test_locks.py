@@ -1,6 +1,4 @@
-"""Released programs that check a lock still run, and their traces replay."""
-
-from importlib import import_module
+"""The stored traces of locks replay."""
 
 import pytest
 
@@ -40,24 +38,3 @@ def test_a_stored_run_shows_the_same_violation(release, name, project, command, 
     result = command.json("replay", file, "--model", stored.model)
     assert result["replays"], result["reason"]
     assert result["property"] == stored.property
-
-
-@pytest.mark.parametrize("release", ["894fc0d9"])
-def test_contenders_share_the_globals_of_their_file(project, monkeypatch):
-    monkeypatch.syspath_prepend(project)
-    import_module("shared_globals").test_only_long_work_overlaps()
-
-
-@pytest.mark.release(ci=1)
-@pytest.mark.parametrize("release", FILES)
-def test_the_generated_test_passes(project, monkeypatch):
-    monkeypatch.syspath_prepend(project)
-    import_module("test_my_lock").test_each_fault()
-
-
-@pytest.mark.release("ten seconds")
-@pytest.mark.usefixtures("installed")
-@pytest.mark.parametrize("release", ["b48d6fca"])
-def test_the_generated_test_for_postgres_passes(project, monkeypatch):
-    monkeypatch.syspath_prepend(project)
-    import_module("test_my_job").test_each_fault()

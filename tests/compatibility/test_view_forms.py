@@ -9,6 +9,7 @@ from splitbrain import Simulation, invariant
 from splitbrain.loading.registry import find
 from splitbrain.runs.recording import replayed
 from splitbrain.runs.rerun import rerun
+from splitbrain.search.hunt.baseline import is_same_explanation
 from splitbrain.traces.schedule import read
 from tests.compatibility.frozen import archived
 
@@ -29,9 +30,11 @@ def model(release, adapter, tmp_path, monkeypatch):
     for name, text in FILES[release].items():
         (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
         (tmp_path / name).write_text(text, encoding="utf-8")
+    # The upgrade step for a property that unpacks the pairs of a mapping.
+    edit(tmp_path / "unpacking.py", "count in view.data)", "count in view.data.items())")
     monkeypatch.chdir(tmp_path)
     yield re.search(r'^model = "(.*)"', FILES[release][f"{adapter}.trace"], re.MULTILINE)[1]
-    for module in ("forms", "unpacking"):
+    for module in ("forms", "unpacking", "texts"):
         sys.modules.pop(module, None)
 
 
@@ -125,4 +128,38 @@ def test_other_properties_of_a_simulation_get_the_present_form(adapter, model):
 @only_in_earlier_form
 def test_a_check_from_a_trace_keeps_the_present_form(adapter, model, command):
     assert command("check", model, "--from", f"{adapter}.trace", "--workers", 1) == 0
-    assert "views of release 0.7.0" in " ".join(command.out.split())
+
+
+TEXT_COMPARISON = """
+from forms import Role, invariant, worker
+
+@invariant
+def one_owner(views):
+    owners = [view for view in views if view.data == "owner"]
+    return len(owners) < 2 or f"two nodes own the job: {owners[0].data!r}"
+
+Texts = worker("Texts", Role, "owner", (one_owner,))
+"""
+
+
+@pytest.mark.parametrize(("release", "adapter"), [("b48d6fca", "Member")])
+def test_a_trace_replays_although_its_property_compares_an_enum_with_text(model, tmp_path, command):
+    (tmp_path / "texts.py").write_text(TEXT_COMPARISON)
+    edit(tmp_path / "Member.trace", "one_idle_at_most", "one_owner")
+    edit(tmp_path / "Member.trace", "have the role", "own the job:")
+    assert command("replay", "Member.trace", "--model", "texts.py:Texts") == 0, command.out
+    assert command("check", "texts.py:Texts", "--workers", 1) == 75
+
+
+@pytest.mark.parametrize(
+    ("first", "second", "is_same"),
+    [
+        ("has {('a', 1), ('b', {2, 3})}", "has {('b', {3, 2}), ('a', 1)}", True),
+        ("from committed to aborted", "from aborted to committed", False),
+        ("has {('a', 'b')}", "has {('b', 'a')}", False),
+        ("has a, b :-)", "has b, a :-)", False),
+        ("has {a, b", "has {b, a", False),
+    ],
+)
+def test_explanations_may_differ_only_in_the_order_of_sets(first, second, is_same):
+    assert is_same_explanation(first, second) == is_same

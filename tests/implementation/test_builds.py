@@ -112,14 +112,14 @@ def test_a_failed_build_never_runs_an_old_driver(check, command, tmp_path, build
         "build_command: str = 'cargo build'",
         "def build_command(self): ...",
         "@timeout(times=1)\n    def build_command(self): ...",
+        "process_per_node: str = 'no'",
+        "search_advice: int = 1",
     ],
 )
-def test_an_adapter_of_0_5_0_keeps_its_own_build_command(command, tmp_path, member):
-    (tmp_path / "driver.py").write_text(DRIVER)
-    (tmp_path / "own.py").write_text(f"{ADAPTER}\n    {member}\n    search_advice: int = 1\n")
-    options = ["--set=build_command=make"] if ": str" in member else []
-    assert command("check", tmp_path / "own.py", "--workers=1", *HUNT, *options) == 20
-    assert command.err.count("not a list of words, so the driver is not built") == 1
+def test_a_reserved_name_is_refused(command, tmp_path, member):
+    (tmp_path / "own.py").write_text(f"{ADAPTER}\n    {member}\n")
+    assert command("check", tmp_path / "own.py", "--workers=1", *HUNT) == 75
+    assert "rename it" in command.err
 
 
 @pytest.mark.parametrize("is_isolated", [True, False])

@@ -124,11 +124,14 @@ def test_declared_bytes_have_the_items_of_bytes(converted):
     assert bytes(data)[1:] == b"a"
 
 
-def test_a_slice_of_bytes_is_text_that_is_not_compared_with_bytes(converted):
-    data = converted(bytes, b"abc")
-    assert data[2:-1] == "abc"
+def test_bytes_are_not_sliced_as_text(converted):
     with pytest.raises(TypeError, match=r"slice bytes\(field\)"):
-        assert data[:2] != b"ab"
+        assert converted(bytes, b"abc")[:2] != b"ab"
+
+
+def test_a_pair_is_not_silently_missing_from_a_mapping(converted):
+    with pytest.raises(TypeError, match=r"write \.items\(\)"):
+        assert ("job", 1) not in converted(dict, {"job": 1})
 
 
 def test_the_parts_of_a_field_follow_their_annotations(converted):

@@ -193,8 +193,9 @@ def test_a_view_of_another_family_is_named():
     "member",
     ["search_advice: int = 1", "search_advice = 'ask'", "def search_advice(self, s): ..."],
 )
-def test_a_model_of_0_5_0_keeps_its_own_search_advice(command, tmp_path, member):
+def test_search_advice_is_a_reserved_name(command, tmp_path, member):
     file = tmp_path / "advised.py"
     imports = "from attrs import frozen\nfrom tests.support.counting import Counting"
     file.write_text(f"{imports}\n@frozen\nclass Advised(Counting):\n    {member}\n")
-    assert command("check", f"{file}:Advised", "--max-states=2") == 20
+    assert command("check", f"{file}:Advised", "--max-states=2") == 75
+    assert "Advised.search_advice shadows a method of Protocol" in command.err

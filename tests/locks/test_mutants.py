@@ -8,7 +8,7 @@ from random import Random
 import pytest
 import redis.asyncio
 
-from splitbrain.locks.fault_table import Grade
+from splitbrain.checks.grades import Grade
 from splitbrain.stores import Redis
 from tests.locks.support import SMALLEST, program
 

@@ -7,9 +7,10 @@ import pytest
 from attrs import evolve
 
 from splitbrain import check
+from splitbrain.checks.grades import Grade
 from splitbrain.errors import ModelError
 from splitbrain.locks import deepening
-from splitbrain.locks.fault_table import COLUMNS, Cell, FaultTable, Grade, Row
+from splitbrain.locks.fault_table import COLUMNS, Cell, FaultTable, Row
 from splitbrain.locks.faults import FAULTS
 from splitbrain.locks.state import LockState, Symptoms, Timing
 from splitbrain.search.failure import Failure

@@ -6,7 +6,7 @@ import time
 import pytest
 from attrs import evolve
 
-from splitbrain.locks.fault_table import Grade
+from splitbrain.checks.grades import Grade
 from splitbrain.spec.harness import Harness
 from splitbrain.spec.subject import subject_of
 from splitbrain.stores import Plain

@@ -74,7 +74,6 @@ def hunt(
     if stopped and stopped.kind == "time" and coordinator.team.has_hung_worker:
         stopped = attrs.evolve(stopped, during=stopped.during or HUNG_WORKER)
     task.tally.current_work = coordinator.statistics.work
-    task.system.subject.form_evidence.ambiguous |= coordinator.statistics.ambiguous
     watch.changed |= coordinator.team.changed_fields
     watch.record(task.tally)
 

@@ -179,7 +179,6 @@ def _take_walks(job: HuntJob, first_walk: int, stride: int, output: TextIO) -> N
         if found or is_due or hunter.is_long(number + stride):
             failures = [found[each.name].failure for each in confirmed]
             message = "".join(failure.message for failure in failures if failure)
-            hunter.statistics.ambiguous |= hunter.testbed({}).system.subject.form_evidence.ambiguous
             report = WorkerReport(
                 number, confirmed, message, unrepeated, hunter.statistics, hunter.take_sightings()
             )

@@ -12,7 +12,7 @@ from rich.console import Console
 from rich.table import Table
 from rich.text import Text
 
-from splitbrain.checks.grades import result_word
+from splitbrain.checks.grades import Grade, result_word
 from splitbrain.cli.options.selection import Selection
 from splitbrain.cli.output import print_json
 from splitbrain.cli.reports.pictures import Pictures
@@ -26,7 +26,7 @@ from splitbrain.cli.reports.table_parts import (
 )
 from splitbrain.cli.reports.text_report import COLOURS
 from splitbrain.cli.reports.verdict import print_verdict_line
-from splitbrain.locks.fault_table import COLUMNS, Cell, FaultTable, Grade
+from splitbrain.locks.fault_table import COLUMNS, Cell, FaultTable
 from splitbrain.locks.scope import PAUSE_CAVEAT, bounds_text
 from splitbrain.search.monitor import Verdict
 from splitbrain.traces import itf

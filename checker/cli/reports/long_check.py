@@ -3,7 +3,6 @@
 import sys
 from collections.abc import Iterator, Mapping
 from contextlib import redirect_stdout
-from inspect import ismethod, signature
 from time import monotonic
 from typing import TYPE_CHECKING, Any, NamedTuple
 
@@ -40,11 +39,7 @@ class LongCheck:
 
     def hint(self) -> str:
         """The model's own advice."""
-        member = self._plan.protocol.search_advice
-        # A model that is older than this method may use its name for a parameter or a handler.
-        if not ismethod(member) or signature(member).parameters:
-            return ""
-        advice = member()
+        advice = self._plan.protocol.search_advice()
         return advice if isinstance(advice, str) else ""
 
     def diagnose(self, counts: Counts) -> None:

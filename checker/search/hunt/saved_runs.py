@@ -75,7 +75,7 @@ def _replay_once(hunter: Hunter, saved: SavedRun) -> SavedRunResult:
     found = hunter.replay(testbed, run, claimed)
     for name, finding in found.items():
         is_same = _is_saved_failure(hunter, saved, name, finding)
-        if is_same or _was_saved_in_earlier_form(hunter, saved, name, finding):
+        if is_same or _was_saved_in_other_form(hunter, saved, name, finding):
             return SavedRunResult(ReplayOutcome.SAME_FAILURE, {name: finding})
     if found := hunter.replay(testbed, run, [prop.name for prop in hunter.properties]):
         return SavedRunResult(ReplayOutcome.OTHER_FAILURE, found)
@@ -86,15 +86,13 @@ def _replay_once(hunter: Hunter, saved: SavedRun) -> SavedRunResult:
     return SavedRunResult(ReplayOutcome.NO_FAILURE, {})
 
 
-def _was_saved_in_earlier_form(
-    hunter: Hunter, saved: SavedRun, name: str, finding: Finding
-) -> bool:
-    """Whether the failure is the saved one if its explanation prints the views as a release did."""
+def _was_saved_in_other_form(hunter: Hunter, saved: SavedRun, name: str, finding: Finding) -> bool:
+    """Whether the failure is the saved one if its explanation prints the views in another form."""
     present = finding.testbed.system
     subject = present.subject
-    # The other properties may raise in an earlier form.
+    # The other properties may raise in that form.
     claimed = [prop for prop in hunter.properties if prop.name in _claimed_names(hunter, saved)]
-    for form in subject.earlier_view_forms(present.views(finding.run[0][1])):
+    for form in saved.view_forms(present.views(finding.run[0][1])):
         model = subject.with_harness(attrs.evolve(subject.harness, view_form=form))
         system = System.checking(model, present.environment, claimed)
         try:

@@ -56,8 +56,6 @@ class Statistics:
     read_outcomes: set[str] = attrs.field(factory=set)
     #: The parameters that differed from their default in some walk.
     varied: set[str] = attrs.field(factory=set)
-    #: See `FormEvidence`. Only workers report it here.
-    ambiguous: set[str] = attrs.field(factory=set)
     #: Digests of the local states that were reached. They are the same in every process.
     local_states: set[int] = attrs.field(factory=set)
 
@@ -97,5 +95,4 @@ class Statistics:
         self.has_seen_delivery |= other.has_seen_delivery
         self.read_outcomes.update(other.read_outcomes)
         self.varied.update(other.varied)
-        self.ambiguous.update(other.ambiguous)
         self.local_states.update(other.local_states)

@@ -188,8 +188,7 @@ class Examination:
                 length = len(walk.trail)
                 stage = QuickRecovery(walk, case.roles, case.ending).missing_stage(is_brief=True)
                 suspicions.append(Suspicion(self._suspicion.name, stage, length))
-        subject = case.roles.system.subject
-        suspicions += Screening(walk, self._properties, subject=subject).suspicions
+        suspicions += Screening(walk, self._properties).suspicions
         self.cost += len(walk.trail) + SAMPLE_COST * (len(walk.samples) + 1)
         if walk.failure:
             self.cost += self._max_cost if walk.failure.is_hang else RESTART_COST

@@ -108,8 +108,7 @@ class Sampler:
             # A panic or a failure may have appeared in the examination of any property.
             names = all_names
         wanted = [prop for prop in self._testbeds.properties if prop.name in names]
-        subject = case.roles.system.subject
-        screening = Screening(case.walk, wanted, case.length, case.history_length, subject)
+        screening = Screening(case.walk, wanted, case.length, case.history_length)
         suspicions = [each for each in screening.suspicions if each.name not in known]
         if statistics:
             self._latest.clear()

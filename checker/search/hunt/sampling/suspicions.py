@@ -4,7 +4,7 @@ Each sample is a true state, but history variables and step properties miss the 
 samples. A suspicion can therefore be false, and a violation can go unnoticed.
 """
 
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Any, NamedTuple
 
 from splitbrain.search.failure import NO_FAILURE
@@ -17,7 +17,6 @@ from splitbrain.spec.clients import Linearizability, anomaly, quick_verdict
 from splitbrain.spec.panics import panic_group
 from splitbrain.spec.properties import Fold, Property
 from splitbrain.spec.refinement import Refinement
-from splitbrain.spec.subject import Subject
 
 #: The most partial orders that the test of one sampled history visits.
 MAX_ORDERS = 1_000
@@ -50,10 +49,8 @@ class Screening:
         properties: Iterable[Property],
         length: int = NO_LIMIT,
         history_length: int = NO_LIMIT,
-        subject: Subject | None = None,
     ) -> None:
         """The lengths are those of the trail and the history before the recovery phase."""
-        self._subject = subject
         self._walk_length = length
         self._history_length = history_length
         self.suspicions: list[Suspicion] = []
@@ -135,7 +132,7 @@ class Screening:
         for fold, before in self._histories.items():
             seen = before
             for old, new in changes:
-                seen = _result_of(self._function_of(fold), seen, old, new)
+                seen = _result_of(fold.update, seen, old, new)
             self._histories[fold] = seen
             if seen != before:
                 fields.add(fold.name)
@@ -173,14 +170,7 @@ class Screening:
     ) -> Any:
         values = [histories.get(fold, fold.initial) for fold in prop.folds]
         views = map(tuple, clusters[: prop.views])
-        return _result_of(self._function_of(prop), *views, *values)
-
-    def _function_of(self, declaration: Property | Fold) -> Callable[..., Any]:
-        is_property = isinstance(declaration, Property)
-        function = declaration.function if isinstance(declaration, Property) else declaration.update
-        if self._subject is None or declaration.is_shipped:
-            return function
-        return self._subject.form_aware(function, declaration.name, returns_verdict=is_property)
+        return _result_of(prop.function, *views, *values)
 
 
 def _folds_of(prop: Property) -> tuple[Any, ...]:
