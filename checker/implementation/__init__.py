@@ -37,5 +37,6 @@ under which the code ran.
 
 **Confirmation.** Before a report, `live_run.py` repeats each counterexample on fresh nodes, which stay
 alive for the whole run. Before "holds", `key_test.py` also tests that inputs which lead to the same key
-lead to the same behaviour.
+lead to the same behaviour. `comparisons/` refuses a property that compares a field of a view with a
+value that it can never equal.
 """

@@ -129,3 +129,15 @@ def test_a_process_for_each_node_separates_global_state(check, tmp_path, is_isol
     assert (outcome == 20) == is_isolated
     gc.collect()
     assert_ended(tmp_path / "pids")
+
+
+def test_a_trace_replays_with_parameters_that_have_reserved_names(command, tmp_path):
+    members = {"build_command: str": "make", "process_per_node: str": "no", "search_advice: int": 1}
+    lines = [f"    {member} = {value!r}\n" for member, value in members.items()]
+    (tmp_path / "driver.py").write_text(DRIVER)
+    (tmp_path / "own.py").write_text("".join([ADAPTER, *lines]))
+    (tmp_path / "run.trace").write_text(
+        'model = "own.py:Node"\n'
+        'set = {build_command = "ninja", process_per_node = "yes", search_advice = 2}\n\n1 n1 tick\n'
+    )
+    assert command("replay", tmp_path / "run.trace", "--model", tmp_path / "own.py") == 0
