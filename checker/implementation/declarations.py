@@ -38,8 +38,6 @@ class Declarations:
     clients: SequentialObject | None
     #: See `Harness.view_form`.
     view_form: ViewForm = attrs.Factory(ViewForm)
-    #: The classes of the views that any runtime of this process has built for the adapter.
-    view_classes: set[type] = attrs.Factory(set)
 
     @property
     def error_prefix(self) -> str:

@@ -62,7 +62,7 @@ class ObjectRuntime(Runtime):
         self.has_drawn = False
         #: Why the last state without a key could not be read.
         self.missing_key_reason = ""
-        self._view_builder = ViewBuilder(declarations.view_form, declarations.view_classes)
+        self._view_builder = ViewBuilder(declarations.adapter, declarations.view_form)
         self._views = BoundedCache[Any]()
         self._digests = BoundedCache[str]()
         self._messages = BoundedCache[Message]()

@@ -88,7 +88,7 @@ class ReplyDecoder:
     def __init__(self, declarations: Declarations) -> None:
         self._declarations = declarations
         self._has_guards = any(event.when or event.limit for event in declarations.events)
-        self._view_builder = ViewBuilder(declarations.view_form, declarations.view_classes)
+        self._view_builder = ViewBuilder(declarations.adapter, declarations.view_form)
         self._replies = BoundedCache[Reply]()
         self._views = BoundedCache[tuple[Any, bytes]]()
         self._sends = BoundedCache[Sent]()

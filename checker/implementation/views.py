@@ -32,10 +32,9 @@ class ViewBuilder:
     converted once, and the engine then recognises it by identity instead of reading it again.
     """
 
-    def __init__(self, form: ViewForm | None = None, classes: set[type] | None = None) -> None:
-        """classes: gets the class of each view."""
+    def __init__(self, adapter: type = object, form: ViewForm | None = None) -> None:
+        self._classes = view_classes(adapter)
         self._form = form or ViewForm()
-        self._classes = set() if classes is None else classes
         self._parts = BoundedCache[Any]()
         #: By the number of nodes.
         self._converters: dict[int, Converter] = {}
@@ -102,6 +101,12 @@ class ViewBuilder:
         item_shape = shape.item(0)
         items = [self._part(converter, item, item_shape, has_ids, 1) for item in data]
         return converter.sequence(items, shape)
+
+
+@cache
+def view_classes(adapter: type) -> set[type]:
+    """The classes of the views that this process has built for an adapter. Builders add to it."""
+    return set()
 
 
 @cache

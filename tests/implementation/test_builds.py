@@ -137,7 +137,7 @@ def test_a_trace_replays_with_parameters_that_have_reserved_names(command, tmp_p
     (tmp_path / "driver.py").write_text(DRIVER)
     (tmp_path / "own.py").write_text("".join([ADAPTER, *lines]))
     (tmp_path / "run.trace").write_text(
-        'model = "own.py:Node"\n'
+        'model = "own.py:Node"\ndefault = {}\nworld = {}\n'
         'set = {build_command = "ninja", process_per_node = "yes", search_advice = 2}\n\n1 n1 tick\n'
     )
     assert command("replay", tmp_path / "run.trace", "--model", tmp_path / "own.py") == 0

@@ -17,13 +17,14 @@ from splitbrain.implementation.comparisons.inferred_types import (
     type_of_constant,
 )
 from splitbrain.implementation.declarations import Declarations
+from splitbrain.implementation.views import view_classes
 from splitbrain.spec.properties import Fold, Property
 from splitbrain.spec.values import is_record
 
 
 def check_comparisons(declarations: Declarations, properties: Iterable[Property]) -> None:
     """Raise ModelError for the first impossible comparison with a view of a known class."""
-    classes = set(declarations.view_classes)
+    classes = set(view_classes(declarations.adapter))
     driver_view = getattr(declarations.adapter, "view_class", None)
     if isinstance(driver_view, type) and is_record(driver_view):
         classes.add(driver_view)
