@@ -31,6 +31,7 @@ from splitbrain.implementation.comparisons.mismatches import (
 from splitbrain.implementation.shapes import field_types
 from splitbrain.loading.source import closure_of, tree_of
 from splitbrain.spec.ownership import BY_LOCATION, Owner
+from splitbrain.spec.values import Id
 
 _SET_METHODS = ("isdisjoint", "issubset", "issuperset", "intersection", "difference")
 
@@ -44,6 +45,8 @@ class Inference:
     """
 
     def __init__(self, views: Sequence[type], records: Sequence[type]) -> None:
+        # An attribute has a type only if all classes that may own it agree.
+        records = [*records, Id]
         self._owners = {Kind.VIEW: views, Kind.RECORD: records, Kind.UNKNOWN: [*views, *records]}
         self._results: dict[Any, Inferred] = {}
         #: The functions that are being examined, so that a recursion ends.
