@@ -13,6 +13,7 @@ from pathlib import Path
 from benchmarks.recall.faults import VARIABLE, Fault
 from benchmarks.recall.simulator import SIMULATED_LIBRARY
 from benchmarks.tools import ROOT
+from splitbrain.cli.commands.projects import SHARED_GO_FILES
 
 #: The folder of each library's adapters, below examples/implementations.
 FOLDERS = {"etcd": "etcd_raft/store", "hashicorp": "hashicorp_raft", "raft-rs": "raft_rs"}
@@ -32,6 +33,7 @@ def build(library: str, faults: list[Fault], checkout: Path, builds: Path) -> Pa
     for name in Path(FOLDERS[library]).parts[0], "starters":
         source = checkout / "examples/implementations" / name
         shutil.copytree(source, examples / name, ignore=ignored, dirs_exist_ok=True)
+    _complete_go_threads(examples / "starters")
     folder = examples / FOLDERS[library]
     _compile(library, faults, folder, builds)
     # The declared build lacks the faults, and `cargo run` would add time at each start of the driver.
@@ -59,6 +61,12 @@ def exit_on_tool_error() -> Iterator[None]:
         sys.exit(f"{error}\n{error.stderr}")
     except OSError as error:
         sys.exit(str(error))
+
+
+def _complete_go_threads(starters: Path) -> None:
+    for pattern in SHARED_GO_FILES:
+        for path in (starters / "go/harness").glob(pattern):
+            shutil.copy(path, starters / "go_threads/harness")
 
 
 def _compile(library: str, faults: list[Fault], folder: Path, builds: Path) -> None:

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from tests.support.places import ROOT
-from tests.support.toolchains import ENVIRONMENT, require, run
+from tests.support.toolchains import ENVIRONMENT, require, run, write_harness
 
 STARTER = ROOT / "examples/implementations/starters/go_threads"
 START = {"type": "start"}
@@ -20,7 +20,7 @@ RESTART = "--crashes=1", "--restarts=1"
 def folder(tmp_path_factory):
     folder = tmp_path_factory.mktemp("go") / "node"
     shutil.copytree(Path(__file__).with_name("go_harness"), folder)
-    shutil.copytree(STARTER / "harness", folder / "harness")
+    write_harness("go-threads", folder)
     shutil.copy(STARTER / "go.mod", folder)
     require(["go", "list", "testing/synctest"], folder)
     result = run(["go", "build", "-o", "driver", "."], folder)

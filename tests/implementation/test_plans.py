@@ -2,9 +2,11 @@
 
 import json
 import shutil
+from pathlib import Path
 
 import pytest
 
+from splitbrain.cli.commands.projects import harness_files
 from splitbrain.loading.transfer import MARK
 from tests.support.places import ROOT
 from tests.support.plans import take_no_stepwise_walks
@@ -26,11 +28,16 @@ BUGS = """
 
 def test_both_harnesses_for_go_have_the_same_interpreter():
     plain, threaded = (
-        {path.name: path.read_bytes() for path in STARTERS.glob(f"{name}/harness/plan_*.go")}
-        for name in ("go", "go_threads")
+        {
+            path.name: text
+            for path, text in harness_files(kind, Path()).items()
+            if path.match("plan_*.go")
+        }
+        for kind in ("go", "go-threads")
     )
     assert plain
     assert plain == threaded
+    assert not any(STARTERS.glob("go_threads/harness/plan_*.go"))
 
 
 @pytest.fixture(scope="module")

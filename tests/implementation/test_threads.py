@@ -19,7 +19,7 @@ from splitbrain.loading.transfer import MARK
 from splitbrain.search.repeating import FRESH_NODE_TRIES
 from tests.support.places import ROOT
 from tests.support.processes import HUNG, assert_ended
-from tests.support.toolchains import ENVIRONMENT, copy_example, require, run
+from tests.support.toolchains import ENVIRONMENT, copy_example, require, run, write_harness
 
 EXAMPLES = ROOT / "examples/implementations"
 STARTER = EXAMPLES / "starters/go_threads"
@@ -189,16 +189,13 @@ def edit(folder, old, new):
     (folder / "election.go").write_text(text.replace(old, new))
 
 
-def copy(name, tmp_path):
-    built = shutil.ignore_patterns("driver", "overlay", "*.jsonl")
-    return shutil.copytree(EXAMPLES / name, tmp_path / name, ignore=built)
-
-
 @pytest.fixture
 def starter(tmp_path, monkeypatch):
     # The tests build it themselves, with various options and with Go's cache.
     monkeypatch.setenv("SPLITBRAIN_SKIP_BUILD", "1")
-    folder = copy("starters/go_threads", tmp_path)
+    built = shutil.ignore_patterns("driver", "overlay", "*.jsonl")
+    folder = shutil.copytree(STARTER, tmp_path / "starter", ignore=built)
+    write_harness("go-threads", folder)
     require(["go", "list", "testing/synctest"], folder)
     return folder
 
@@ -298,8 +295,10 @@ def test_the_overlay_makes_select_and_small_maps_repeatable(starter, monkeypatch
 
 
 @pytest.fixture
-def hashicorp(starter, tmp_path):
-    folder = copy("hashicorp_raft", tmp_path)
+def hashicorp(tmp_path, monkeypatch):
+    monkeypatch.setenv("SPLITBRAIN_SKIP_BUILD", "1")
+    folder = copy_example("hashicorp_raft", tmp_path)
+    require(["go", "list", "testing/synctest"], folder)
     require(["go", "mod", "download"], folder)
     return folder
 
@@ -324,10 +323,11 @@ def test_hashicorp_raft_is_built_with_the_overlay_or_a_warning(
     for name, (original, _) in runpy.run_path(str(STARTER / "overlay.py"))["EDITS"].items():
         (runtime / name).write_text(original)
     (tmp_path / "go").write_text(f"""#!/bin/sh
-        case "$*" in
+        [ "$1" = env ] || read -r overlay < "${{2#-overlay=}}"
+        case "$1 $overlay" in
         env*) echo {version}; echo "{tmp_path}";;
-        *-overlay=*) echo overlaid > driver; exit {overlay_exit_code};;
-        *) echo plain > driver;;
+        *plan_ops.go*select.go*) echo overlaid > driver; exit {overlay_exit_code};;
+        *plan_ops.go*) echo plain > driver;;
         esac""")
     (tmp_path / "go").chmod(0o755)
     monkeypatch.setitem(ENVIRONMENT, "PATH", str(tmp_path))

@@ -6,6 +6,7 @@ import subprocess
 
 import pytest
 
+from splitbrain.cli.commands.projects import harness_files
 from tests.support.places import ROOT
 
 #: Go's build cache is under XDG_CACHE_HOME, which the tests point at /dev/null.
@@ -30,6 +31,13 @@ def require(command, folder):
         stop(f"needs {command[0]}: {error.strerror}")
     if result.returncode:
         stop(f"{' '.join(command)} failed: {(result.stdout + result.stderr)[-500:]}")
+
+
+def write_harness(kind, folder):
+    """Give a folder the harness that `splitbrain new --adapter KIND` writes."""
+    for path, text in harness_files(kind, folder).items():
+        path.parent.mkdir(parents=True, exist_ok=True)
+        path.write_text(text, encoding="utf-8")
 
 
 def copy_example(name, parent):

@@ -14,6 +14,8 @@ HARNESS = "harness"
 MANIFEST = "manifest.json"
 #: In a clone, a starter's folder may also have the results of builds and hunts.
 _SOURCE_SUFFIXES = (".go", ".java", ".mod", ".py", ".rs", ".toml", ".xml")
+#: The files of the harness in `go` that complete the harness in `go_threads`.
+SHARED_GO_FILES = ("debug.go", "plan_*.go")
 _BUILD_RESULTS = {
     "python": (),
     "go": ("/driver", "/overlay/"),
@@ -72,7 +74,10 @@ def harness_files(kind: str, folder: Path) -> dict[Path, str]:
     """The text of each file of a project's harness. Raises UsageError if that kind has none."""
     if kind not in PROJECTS or not PROJECTS[kind].harness_of:
         raise UsageError(f"{folder}: an adapter of the kind {kind} has no harness to refresh")
-    texts = _sources(f"{PROJECTS[kind].harness_of}/{HARNESS}", "*", "*/*")
+    starter = PROJECTS[kind].harness_of
+    texts = _sources(f"{starter}/{HARNESS}", "*", "*/*")
+    if starter == "go_threads":
+        texts |= _sources(f"go/{HARNESS}", *SHARED_GO_FILES)
     digests = {name: _digest(text) for name, text in texts.items()}
     texts[MANIFEST] = json.dumps({"adapter": kind, "files": digests}, indent=2) + "\n"
     return {folder / HARNESS / name: text for name, text in texts.items()}

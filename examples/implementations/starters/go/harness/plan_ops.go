@@ -2,7 +2,7 @@ package harness
 
 // A plan is a list of ops, by which the checker takes many steps of a walk in one request. The files
 // plan_*.go port splitbrain's search/hunt/plans/interpreter.py, and must make the same draws in the
-// same order. They are identical in both harnesses for Go; walk_host.go connects them to this one.
+// same order. Both harnesses for Go use them; walk_host.go connects them to this one.
 
 import (
 	"math"
