@@ -20,6 +20,7 @@ def types(session: nox.Session) -> None:
     """Check types and the import contracts, which both need a regular install."""
     session.install(".[test,ci]")
     session.run("mypy")
+    session.run("python", "-m", "tests.types.manual")
     session.run("lint-imports", "--no-cache")
 
 

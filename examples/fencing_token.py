@@ -62,6 +62,7 @@ class Locking(Coordinated):
 
     @timeout(when=lambda s: s.token is not None and not s.done)
     def write(self, s: Client, storage: Storage) -> Outcomes:
+        assert s.token is not None
         late = self.fencing and any(token > s.token for token in storage.tokens)
         tokens = storage.tokens if late else (*storage.tokens, s.token)
         return Outcome(evolve(s, done=True), storage=evolve(storage, tokens=tokens))

@@ -5,6 +5,8 @@ from typing import Any, ClassVar
 from splitbrain.implementation.declarations import Declarations
 from splitbrain.implementation.model import generate_model
 from splitbrain.implementation.runtime import Runtime
+from splitbrain.semantics.environment import Environment
+from splitbrain.spec.properties import Property
 from splitbrain.spec.protocol import Protocol, declared_handlers
 
 
@@ -16,11 +18,11 @@ class Adapter:
     #: The name of this node: "n1", "n2" and so on.
     id: str
     #: The default fault model, an `Environment`.
-    environment: ClassVar[Any] = None
+    environment: ClassVar[Environment | None] = None
     #: The properties to check, over the views.
-    properties: ClassVar[tuple[Any, ...]] = ()
+    properties: ClassVar[tuple[Property, ...]] = ()
     #: Further properties, which are checked only if they are named.
-    optional_properties: ClassVar[tuple[Any, ...]] = ()
+    optional_properties: ClassVar[tuple[Property, ...]] = ()
 
     @classmethod
     def model(cls, **parameters: Any) -> Protocol:

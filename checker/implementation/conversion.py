@@ -94,7 +94,7 @@ class Converter:
             return Pairs(self._items(data, shape, has_ids, depth))
         if shape.item(1) == UNDECLARED:
             shape = AnnotationShape(Mapping, items=(shape.item(0), AS_GIVEN))
-        pairs = []
+        pairs: list[Any] = []
         for key, value in data:
             # JSON has only text as keys.
             if shape.item(0).kind is int and re.fullmatch(r"-?[0-9]+", str(key)):

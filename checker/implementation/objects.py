@@ -2,7 +2,7 @@
 
 from collections.abc import Callable, Collection
 from inspect import isasyncgenfunction, iscoroutinefunction, isgeneratorfunction
-from typing import Any, ClassVar
+from typing import TYPE_CHECKING, Any, ClassVar
 
 from splitbrain.errors import ModelError
 from splitbrain.implementation.adapter import Adapter
@@ -74,6 +74,13 @@ class Implementation(Adapter):
     clock: Clock
     #: The names of the attributes, at any depth, that are not state.
     ignore: ClassVar[tuple[str, ...]] = ()
+
+    if TYPE_CHECKING:
+        # The runtime gives these to each node of an adapter that has `clients`.
+
+        def answer(self, id: str, result: Any) -> None: ...
+
+        def refuse(self, id: str) -> None: ...
 
     def __init__(
         self, id: str, peers: list[str], disk: dict[Any, Any], send: Callable[[str, Any], None]

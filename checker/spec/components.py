@@ -14,7 +14,7 @@ A component has its own local state and `Id`, and never crashes. A handler takes
 import inspect
 from collections.abc import Callable
 from functools import cache
-from typing import Any, NamedTuple, TypeVar
+from typing import Any, NamedTuple, TypeVar, overload
 
 from splitbrain.errors import ModelError
 from splitbrain.spec.roles import method_of
@@ -42,7 +42,15 @@ class Share(NamedTuple):
     needed: bool
 
 
-def shared(cut: bool | Callable[..., Any] = True) -> Callable[[F], F]:
+@overload
+def shared(cut: bool = True) -> Callable[[F], F]: ...
+
+
+@overload
+def shared(method: F, /) -> F: ...
+
+
+def shared(cut: bool | Callable[..., Any] = True) -> Callable[..., Any]:
     """Declare a shared component, such as a store that handlers read and write in one step.
 
     The method takes `(self, id)`, and returns the initial state or a tuple of alternatives. A

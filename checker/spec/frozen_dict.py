@@ -1,6 +1,7 @@
 """The mapping that states and messages can contain."""
 
-from typing import Any, NoReturn, Self, TypeVar, cast, final
+from collections.abc import Iterable, Mapping
+from typing import TYPE_CHECKING, Any, NoReturn, Self, TypeVar, cast, final, overload
 
 from immutabledict import immutabledict
 
@@ -8,6 +9,7 @@ from splitbrain.spec.values import order_key
 
 K = TypeVar("K")
 V = TypeVar("V")
+T = TypeVar("T")
 
 
 @final
@@ -31,23 +33,62 @@ class FrozenDict(immutabledict[K, V]):
     # The engines memoise by identity, and `items()` makes new tuples on each call.
     _pairs: tuple[tuple[K, V], ...]
 
-    def __new__(cls, /, *args: Any, **named: Any) -> Self:
+    @overload
+    def __new__(cls, items: Mapping[K, V] | Iterable[tuple[K, V]] = ..., /) -> Self: ...
+
+    @overload
+    def __new__(
+        cls, items: Mapping[str, V] | Iterable[tuple[str, V]] = ..., /, **named: V
+    ) -> "FrozenDict[str, V]": ...
+
+    def __new__(cls, /, *args: Any, **named: Any) -> "FrozenDict[Any, Any]":
         # Equal mappings are one state, so they must iterate alike.
         pairs = sorted(dict(*args, **named).items(), key=lambda pair: order_key(pair[0]))
         mapping = cast(Self, super().__new__(cls, pairs))
         mapping._pairs = tuple(pairs)
         return mapping
 
+    @overload
+    def get(self, key: K, /) -> V | None: ...
+
+    @overload
+    def get(self, key: K, /, default: V) -> V: ...
+
+    @overload
+    def get(self, key: K, /, default: T) -> V | T: ...
+
     def get(self, key: K, default: Any = None) -> Any:
         # The inherited method catches a KeyError, which takes longer than a typical handler.
         return self._dict.get(key, default)
 
-    def __or__(self, other: Any) -> Self:
+    def __or__(self, other: Mapping[K, V]) -> Self:
         return cast(Self, super().__or__(other))
 
-    def __ior__(self, other: Any) -> Self:
+    def __ior__(self, other: Mapping[K, V]) -> Self:
         return self.__or__(other)
 
     def update(self, *args: Any, **named: Any) -> NoReturn:
         # The library returns a copy, which code that was written for a dict would ignore.
         raise TypeError("a FrozenDict cannot change: make a new one with mapping | {key: value}")
+
+    if TYPE_CHECKING:
+        # The inherited methods return this class, but their annotations name the base class.
+
+        def set(self, key: K, value: V) -> Self: ...
+
+        def discard(self, key: K) -> Self: ...
+
+        def delete(self, key: K) -> Self: ...
+
+        def copy(self) -> Self: ...
+
+        @overload  # type: ignore[override]
+        @classmethod
+        def fromkeys(cls, seq: Iterable[K]) -> "FrozenDict[K, Any | None]": ...
+
+        @overload
+        @classmethod
+        def fromkeys(cls, seq: Iterable[K], value: V) -> "FrozenDict[K, V]": ...
+
+        @classmethod
+        def fromkeys(cls, seq: Iterable[K], value: Any = None) -> "FrozenDict[K, Any]": ...

@@ -1,7 +1,7 @@
 """`option`: a parameter of an adapter whose value a hunt may choose."""
 
 import sys
-from typing import Any, NamedTuple
+from typing import Any, NamedTuple, TypeVar
 
 import attrs
 
@@ -12,6 +12,8 @@ OPTION = "splitbrain_option"
 #: The same in the model that is generated from the adapter, where `OPTION` is refused.
 MODEL_OPTION = "splitbrain_model_option"
 
+T = TypeVar("T")
+
 
 class Option(NamedTuple):
     """The arguments of one call of `option`."""
@@ -21,7 +23,7 @@ class Option(NamedTuple):
     location: str
 
 
-def option(*values: Any) -> Any:
+def option(*values: T) -> T:
     """Declare a parameter of an adapter that a hunt varies, as in
     `pre_vote: bool = option(False, True)`.
 

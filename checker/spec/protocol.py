@@ -15,6 +15,7 @@ from typing import (
     Annotated,
     Any,
     ClassVar,
+    Concatenate,
     Generic,
     Literal,
     NamedTuple,
@@ -22,6 +23,7 @@ from typing import (
     Union,
     get_args,
     get_origin,
+    overload,
 )
 from warnings import warn
 
@@ -62,6 +64,7 @@ BODY = "__splitbrain_body__"
 ASSUMPTION = "splitbrain_assumption"
 
 F = TypeVar("F", bound=Callable[..., Any])
+T = TypeVar("T")
 if TYPE_CHECKING:
     # `typing.TypeVar` supports defaults only from Python 3.13.
     from typing_extensions import TypeVar as TypeVariable
@@ -162,9 +165,17 @@ _set_state, _set_sends, _set_note, _set_sync, _set_others, _set_label = (
 )
 
 
-#: The result of a handler: one `Outcome`, a tuple of alternatives, or `()` if the event is
+#: The result of a handler: one `Outcome`, a list or tuple of alternatives, or `()` if the event is
 #: disabled.
-Outcomes = Outcome | tuple[Outcome, ...]
+Outcomes = Outcome | tuple[Outcome, ...] | list[Outcome]
+#: A handler. It may also yield its outcomes, and the handler of an adapter has none.
+H = TypeVar("H", bound=Callable[..., Outcomes | Iterator[Outcome] | None])
+#: The handler of a poll. Its third parameter tells it from a `reply`.
+PollH = TypeVar(
+    "PollH", bound=Callable[Concatenate[Any, Any, Any, ...], Outcomes | Iterator[Outcome]]
+)
+#: The `when` or `limit` of a handler.
+Guard = Callable[..., bool]
 
 
 @attrs.frozen(cache_hash=True, unsafe_hash=True)
@@ -360,6 +371,19 @@ def _annotated_message(method: Callable[..., Any]) -> Any:
     )
 
 
+@overload
+def upon(
+    *events: type | UnionType | Sequence[type],
+    anonymous: bool = False,
+    fairness: Fair = "weak",
+    link: Link | None = None,
+) -> Callable[[H], H]: ...
+
+
+@overload
+def upon(method: H, /) -> H: ...
+
+
 def upon(
     *events: Any,
     anonymous: bool = False,
@@ -367,7 +391,7 @@ def upon(
     link: Link | None = None,
     when: None = None,
     limit: None = None,
-) -> Callable[[F], F]:
+) -> Callable[..., Any]:
     """Declare the handler of a message, with the signature `(self, s, msg, src)`.
 
     If the handler omits `src`, states that differ only in the message's sender are merged, unless
@@ -428,12 +452,25 @@ def upon(
     )
 
 
+@overload
 def timeout(
+    when: Guard | None = None,
+    limit: Guard | None = None,
+    times: int | str | None = None,
+    fairness: Fair = "weak",
+) -> Callable[[H], H]: ...
+
+
+@overload
+def timeout(method: H, /) -> H: ...
+
+
+def timeout(  # type: ignore[misc]
     when: Callable[..., bool] | None = None,
     limit: Callable[..., bool] | None = None,
     times: int | str | None = None,
     fairness: Fair = "weak",
-) -> Callable[[F], F]:
+) -> Callable[..., Any]:
     """Declare a timer or another local event, with the signature `(self, s)`.
 
     In an adapter, the method and its guards take `self` without `s`.
@@ -458,7 +495,15 @@ def timeout(
     )
 
 
-def request(when: Callable[..., bool] | None = None) -> Callable[[F], F]:
+@overload
+def request(when: Guard | None = None) -> Callable[[H], H]: ...
+
+
+@overload
+def request(method: H, /) -> H: ...
+
+
+def request(when: Callable[..., bool] | None = None) -> Callable[..., Any]:  # type: ignore[misc]
     """Declare a client request, with the signature `(self, s)`. Each spends `Budget.requests`.
 
     Args:
@@ -470,6 +515,21 @@ def request(when: Callable[..., bool] | None = None) -> Callable[[F], F]:
     return _Decorator(lambda name: [Handler("request", name, when=when)], first=when)
 
 
+@overload
+def poll(method: PollH, /) -> PollH: ...
+
+
+@overload
+def poll(
+    reply: Callable[..., Any] | None = None,
+    when: Guard | None = None,
+    limit: Guard | None = None,
+    fairness: Fair = "weak",
+    link: Link | None = None,
+    select: Callable[..., Any] | None = None,
+) -> Callable[[H], H]: ...
+
+
 def poll(
     reply: Callable[..., Any] | None = None,
     when: Callable[..., bool] | None = None,
@@ -477,7 +537,7 @@ def poll(
     fairness: Fair = "weak",
     link: Link | None = None,
     select: Callable[..., Any] | None = None,
-) -> Callable[[F], F]:
+) -> Callable[..., Any]:
     """Declare a round of requests and replies as one step, with the signature `(self, s, replies)`.
 
     `replies` maps each peer that is up, not paused and reachable in both directions to its reply.
@@ -538,13 +598,27 @@ def not_inherited(select: F) -> F:
     return select
 
 
+@overload
 def meet(
+    when: Guard | None = None,
+    limit: Guard | None = None,
+    reply: Callable[..., Any] | None = None,
+    fairness: Fair = "weak",
+    link: Link | None = None,
+) -> Callable[[H], H]: ...
+
+
+@overload
+def meet(method: H, /) -> H: ...
+
+
+def meet(  # type: ignore[misc]
     when: Callable[..., bool] | None = None,
     limit: Callable[..., bool] | None = None,
     reply: Callable[..., Any] | None = None,
     fairness: Fair = "weak",
     link: Link | None = None,
-) -> Callable[[F], F]:
+) -> Callable[..., Any]:
     """Declare a joint step of two processes, with the signature `(self, s, t)`.
 
     `t` is the local state of any peer that is up, not paused and reachable in both directions. The
@@ -582,7 +656,7 @@ def _mark_bound(method: F) -> F:
     return method
 
 
-def setting(name: str, default: Any) -> Any:
+def setting(name: str, default: T) -> T:
     """Declare a parameter that stands for a setting of the real system.
 
     Args:
@@ -593,6 +667,14 @@ def setting(name: str, default: Any) -> Any:
         An attrs field.
     """
     return attrs.field(default=default, metadata={SETTING: name})
+
+
+@overload
+def bound() -> Callable[[F], F]: ...
+
+
+@overload
+def bound(default: T) -> T: ...
 
 
 def bound(default: Any = attrs.NOTHING) -> Any:
@@ -613,6 +695,14 @@ def bound(default: Any = attrs.NOTHING) -> Any:
     if isfunction(default):
         return _mark_bound(default)
     return attrs.field(default=default, metadata={BOUND: True})
+
+
+@overload
+def assumes() -> Callable[[F], F]: ...
+
+
+@overload
+def assumes(method: F, /) -> F: ...
 
 
 @optional_parentheses
@@ -749,14 +839,14 @@ class Protocol(Generic[State]):
         """Return the ids of all processes in a fixed order. The default is `ids("n", self.nodes)`."""
         return ids("n", self.nodes)
 
-    def initial(self, id: Id) -> State | tuple[State, ...]:
+    def initial(self, id: Id) -> State | tuple[State, ...] | list[State]:
         """Define how a process starts.
 
         Args:
             id: The process.
 
         Returns:
-            Its local state, or a tuple of alternatives that are all explored.
+            Its local state, or a list or tuple of alternatives that are all explored.
         """
         raise ModelError(f"{type(self).__name__} has no method initial(self, id): add one")
 
@@ -768,7 +858,7 @@ class Protocol(Generic[State]):
         """
         return ()
 
-    def boot(self, id: Id) -> State | tuple[State, ...]:
+    def boot(self, id: Id) -> State | tuple[State, ...] | list[State]:
         """Define the values of the volatile fields after a crash.
 
         The default is `initial(id)`. Override it if the model starts with a running cluster.
@@ -777,7 +867,7 @@ class Protocol(Generic[State]):
             id: The process.
 
         Returns:
-            A local state with those values, or a tuple of alternatives.
+            A local state with those values, or a list or tuple of alternatives.
         """
         return self.initial(id)
 
@@ -889,11 +979,13 @@ def declared_handlers(protocol: type, attempt: Attempt = STOP_AT_FIRST) -> tuple
 
 
 def _resolved(protocol: type, name: str, handler: Handler) -> Handler:
+    # The event of an adapter has no `s`: its first parameter is a `target` or an `operation`.
+    is_adapter = hasattr(protocol, "__protocol__")
     return handler._replace(
         name=handler.name if hasattr(protocol, handler.name) else name,
         when=_overridden(protocol, handler.when),
         limit=_overridden(protocol, handler.limit),
-        roles=roles_of(protocol, name),
+        roles=() if is_adapter else roles_of(protocol, name),
         met=roles_of(protocol, name, 1) if handler.kind == "meet" and not handler.reply else (),
         shares=shares_of(protocol, name),
     )

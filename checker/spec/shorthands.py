@@ -7,25 +7,25 @@ from typing import Any, ParamSpec, Protocol, TypeVar, overload
 P = ParamSpec("P")
 T = TypeVar("T")
 T_co = TypeVar("T_co", covariant=True)
+F = TypeVar("F")
+F_contra = TypeVar("F_contra", contravariant=True)
 #: A handler or its name.
 Named = str | Callable[..., Any]
 
 
-class OptionalCall(Protocol[P, T_co]):
+class OptionalCall(Protocol[P, F_contra, T_co]):
     """A decorator that can be used with or without arguments."""
 
     __name__: str
 
     @overload
-    def __call__(
-        self, *args: P.args, **named: P.kwargs
-    ) -> Callable[[Callable[..., Any]], T_co]: ...
+    def __call__(self, *args: P.args, **named: P.kwargs) -> Callable[[F_contra], T_co]: ...
 
     @overload
-    def __call__(self, function: Callable[..., Any], /) -> T_co: ...
+    def __call__(self, function: F_contra, /) -> T_co: ...
 
 
-def optional_parentheses(factory: Callable[P, Callable[[Any], T]]) -> OptionalCall[P, T]:
+def optional_parentheses(factory: Callable[P, Callable[[F], T]]) -> OptionalCall[P, F, T]:
     """Make `@factory` mean `@factory()`. The factory must take only keyword arguments."""
 
     @wraps(factory)

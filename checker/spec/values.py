@@ -24,7 +24,7 @@ from enum import Enum, Flag
 from functools import cache, lru_cache, partial
 from itertools import count
 from operator import attrgetter, eq
-from typing import Any, Generic, NamedTuple, NoReturn, TypeVar
+from typing import Any, Generic, NamedTuple, NoReturn, TypeVar, overload
 
 import attrs
 
@@ -75,6 +75,14 @@ def ids(kind: str, count: int) -> tuple[Id, ...]:
     if count > MAX_NODES:
         raise ModelError(f"the role {kind!r} cannot have more than {MAX_NODES:,} processes")
     return tuple(Id(kind, number) for number in range(1, count + 1))
+
+
+@overload
+def durable(*, kw_only: bool = False) -> Any: ...
+
+
+@overload
+def durable(default: T, *, kw_only: bool = False) -> T: ...
 
 
 def durable(default: Any = attrs.NOTHING, *, kw_only: bool = False) -> Any:

@@ -78,10 +78,10 @@ def record(folder, elections):
         for server in servers.values():
             server.kill()
             server.wait()
-        for name, log in logs.items():
+        for name, path in logs.items():
             lines = [
                 line
-                for line in log.read_text(encoding="utf-8").splitlines(True)
+                for line in path.read_text(encoding="utf-8").splitlines(True)
                 if line.endswith("}\n")
             ]
             kept = [line for line in lines if "raft/" in json.loads(line).get("caller", "")]

@@ -224,7 +224,7 @@ class MongodbPv0(ReplicaSet[Member]):
             return "its own vote is still leased to another candidate"
         return "too many votes are still leased to another candidate"
 
-    @bound()  # type: ignore[untyped-decorator]
+    @bound()
     def few_elections(self, views: guarantees.Views) -> bool:
         return all(view.serving <= self.elections for view in views)
 
