@@ -58,7 +58,7 @@ Further modules:
   the order of the reference engine, so every engine reports the same exception.
 - `work.py` counts a search's work.
 
-"Holds" rests on `Exploration.complete` and `verified.py`, on `merged_views.py` and `references.py`
-in `semantics/`, and on `passes.py`, `shortcuts.py` and `confirmation/confirm.py` in `checks/`.
-There, `verdicts.py` and `vacuity.py` may withdraw it.
+A pass rests on `Exploration.complete`, `verified.py`, `semantics/merged_views.py`,
+`semantics/references.py`, `checks/passes.py`, `checks/shortcuts.py` and
+`checks/confirmation/confirm.py`. `checks/verdicts.py` and `checks/vacuity.py` may withdraw it.
 """
