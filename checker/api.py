@@ -159,7 +159,7 @@ class CheckReport:
         if why and recovery and not (recovery.needs_all or reasons):
             warnings.warn(f"failover was not tested: {why}", stacklevel=2)
         if reasons:
-            from splitbrain.traces.text import trace_text
+            from splitbrain.traces.text.trace_text import trace_text
 
             traces = map(trace_text, self.traces.values())
             notes = [note for note in self.report.notes if note not in reasons]
@@ -180,7 +180,7 @@ class CheckReport:
         if self.verdict is Verdict.VIOLATED:
             from splitbrain.checks.assumptions import NO_DETECTOR
             from splitbrain.checks.diagnosis.outages import outage_remarks
-            from splitbrain.traces.text import trace_text
+            from splitbrain.traces.text.trace_text import trace_text
 
             trace = trace_text(next(iter(self.traces.values())))
             advice = outage_remarks([(self.report, self.report.decisive[0])])

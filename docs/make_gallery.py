@@ -11,10 +11,10 @@ from splitbrain.catalogue.fixes import fix_of
 from splitbrain.cli.commands.bugs import bug_facts
 from splitbrain.loading.registry import find
 from splitbrain.runs.rerun import rerun
-from splitbrain.traces import schedule
-from splitbrain.traces.drawing import draw
+from splitbrain.traces.diagrams.drawing import draw
+from splitbrain.traces.diagrams.svg import to_svg
+from splitbrain.traces.formats import schedule
 from splitbrain.traces.render import render
-from splitbrain.traces.svg import to_svg
 from splitbrain.traces.trace import Trace
 
 PAGES = Path(__file__).resolve().parent

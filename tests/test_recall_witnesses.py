@@ -7,7 +7,7 @@ from benchmarks.recall.rows import plan_of
 from benchmarks.recall.witnesses import RUNS, objection, outside_scope
 from benchmarks.tools import ROOT
 from splitbrain.loading.registry import find
-from splitbrain.traces.schedule import read
+from splitbrain.traces.formats.schedule import read
 
 
 def test_each_set_aside_fault_has_a_witness():

@@ -14,7 +14,7 @@ def trace_html(trace: Trace) -> str:
 
 def fragment(macro: str, *arguments: Any) -> str:
     """Render a macro of `notebook.html`."""
-    from splitbrain.traces.html import templates
+    from splitbrain.traces.diagrams.html import templates
 
     module = templates().get_template("notebook.html").make_module({"image": _image})
     return str(getattr(module, macro)(*arguments))
@@ -24,8 +24,8 @@ def _image(trace: Trace) -> str:
     """A data URL. Unlike inline SVG, an image shares no styles with the page or other diagrams."""
     from base64 import b64encode
 
-    from splitbrain.traces.drawing import draw
-    from splitbrain.traces.svg import to_svg
+    from splitbrain.traces.diagrams.drawing import draw
+    from splitbrain.traces.diagrams.svg import to_svg
 
     title = trace.model.rpartition(".py:")[2].removeprefix("__main__:")
     svg = to_svg(draw(evolve(trace, model=title)))
@@ -33,7 +33,7 @@ def _image(trace: Trace) -> str:
 
 
 def _text(trace: Trace) -> str:
-    from splitbrain.traces.text import trace_text
+    from splitbrain.traces.text.trace_text import trace_text
 
     return trace_text(trace)
 

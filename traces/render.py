@@ -7,17 +7,17 @@ from shutil import which
 import graphviz
 from attrs import evolve
 
-from splitbrain.traces import itf, jsonl, schedule
-from splitbrain.traces.dot import image, to_dot
-from splitbrain.traces.drawing import draw
+from splitbrain.traces.diagrams.dot import image, to_dot
+from splitbrain.traces.diagrams.drawing import draw
+from splitbrain.traces.diagrams.html import to_html
+from splitbrain.traces.diagrams.mermaid import to_mermaid
+from splitbrain.traces.diagrams.pinned import graph
+from splitbrain.traces.diagrams.svg import to_svg
 from splitbrain.traces.errors import TraceError
-from splitbrain.traces.files import write_whole
-from splitbrain.traces.html import to_html
-from splitbrain.traces.mermaid import to_mermaid
-from splitbrain.traces.pinned import graph
-from splitbrain.traces.signatures import TEXT_FOOTER, signed_pdf, signed_png
-from splitbrain.traces.svg import to_svg
-from splitbrain.traces.text import trace_text
+from splitbrain.traces.formats import itf, jsonl, schedule
+from splitbrain.traces.formats.files import write_whole
+from splitbrain.traces.formats.signatures import TEXT_FOOTER, signed_pdf, signed_png
+from splitbrain.traces.text.trace_text import trace_text
 from splitbrain.traces.trace import Trace
 
 

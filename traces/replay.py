@@ -5,7 +5,7 @@ from typing import Any, Generic, Protocol, TypeVar
 
 from attrs import frozen
 
-from splitbrain.traces.itf_values import is_nested, nested
+from splitbrain.traces.formats.itf_values import is_nested, nested
 from splitbrain.traces.plain import is_record, short
 from splitbrain.traces.trace import Action, Claim, Envelope, State, Trace
 

@@ -3,7 +3,7 @@
 A trace holds nothing but strings, numbers and containers of them, in the encoding of the Informal
 Trace Format (`plain`), so that it can be stored, drawn and compared without its model at hand. Its
 origin (model, parameters, scope, property) is stored beside the steps; everything else in a diagram
-is derived from these (`splitbrain.traces.story`).
+is derived from these (`splitbrain.traces.wording.story`).
 """
 
 import builtins
@@ -135,7 +135,7 @@ class Step:
     action: Action | None
     state: State
     #: The label that distinguishes this outcome of the event, or this initial state, from the
-    #: others; "" if there is only one (`splitbrain.traces.schedule`).
+    #: others; "" if there is only one (`splitbrain.traces.formats.schedule`).
     choice: str = ""
     #: The (lane, field) pairs whose change in this step no view shows.
     unseen: tuple[tuple[str, str], ...] = ()

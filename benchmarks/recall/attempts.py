@@ -21,8 +21,8 @@ from splitbrain.runs.recording import record
 from splitbrain.runs.rerun import rerun
 from splitbrain.search.api import ENDLESS, Limits
 from splitbrain.search.request import SearchRequest
+from splitbrain.traces.formats.schedule import dump, load
 from splitbrain.traces.plain import MODEL_ERROR
-from splitbrain.traces.schedule import dump, load
 from splitbrain.traces.trace import Trace
 
 #: The outcomes of `without_fault` with which a finding counts.

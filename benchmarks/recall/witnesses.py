@@ -20,7 +20,7 @@ from splitbrain.loading.registry import Model, find
 from splitbrain.runs.rerun import rerun
 from splitbrain.runs.stored import plan_of
 from splitbrain.search.request import SearchRequest
-from splitbrain.traces.schedule import Schedule, load
+from splitbrain.traces.formats.schedule import Schedule, load
 
 RUNS = Path(__file__).with_name("scripted_runs")
 

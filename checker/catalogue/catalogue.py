@@ -19,7 +19,7 @@ from splitbrain.loading.entry_points import kebab
 from splitbrain.loading.registry import Model
 from splitbrain.migrations.parameters import replace_removed
 from splitbrain.search.request import DEAD_MESSAGES, DEFERRED_REPLIES, SYMMETRY, SearchRequest
-from splitbrain.traces.versions import version_problem
+from splitbrain.traces.formats.versions import version_problem
 
 #: The format version. A catalogue without a `version` key has version 1.
 VERSION = 1

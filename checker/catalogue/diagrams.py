@@ -9,13 +9,13 @@ from attrs import field, frozen
 
 from splitbrain.catalogue.catalogue import Bug, Catalogue, Row
 from splitbrain.catalogue.regression import RowResult
-from splitbrain.traces.drawing import draw
-from splitbrain.traces.files import require_expendable, write_whole
-from splitbrain.traces.html import templates, to_html
+from splitbrain.traces.diagrams.drawing import draw
+from splitbrain.traces.diagrams.html import templates, to_html
+from splitbrain.traces.diagrams.svg import to_svg
+from splitbrain.traces.formats.files import require_expendable, write_whole
 from splitbrain.traces.naming import without_folder
-from splitbrain.traces.scope import counted
-from splitbrain.traces.svg import to_svg
 from splitbrain.traces.trace import Trace
+from splitbrain.traces.wording.scope import counted
 
 INDEX = "index.html"
 #: A longer report on several systems starts with them collapsed, as its table of contents.

@@ -30,8 +30,8 @@ from splitbrain.search.monitor import Verdict
 from splitbrain.search.request import DEFERRED_REPLIES
 from splitbrain.search.verified import digest
 from splitbrain.traces.errors import TraceError
-from splitbrain.traces.schedule import Schedule, dump
-from splitbrain.traces.schedule import read as read_trace
+from splitbrain.traces.formats.schedule import Schedule, dump
+from splitbrain.traces.formats.schedule import read as read_trace
 from splitbrain.traces.trace import Trace
 
 

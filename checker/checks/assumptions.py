@@ -20,9 +20,9 @@ from splitbrain.search.failure import NO_FAILURE
 from splitbrain.search.monitor import Verdict
 from splitbrain.semantics.system import System
 from splitbrain.spec.properties import Property, assumptions_of, bounds_of
-from splitbrain.traces.assumptions import Assumption, in_order
 from splitbrain.traces.faults import BY_BUDGET
-from splitbrain.traces.scope import absent_faults, listed, scope_assumptions
+from splitbrain.traces.wording.assumptions import Assumption, in_order
+from splitbrain.traces.wording.scope import absent_faults, listed, scope_assumptions
 
 NO_DETECTOR = Assumption(
     "assumes", "no node notices a fault, although the model handles Suspect", "--detector perfect"

@@ -28,7 +28,7 @@ from splitbrain.spec.harness import NEWEST_RECOVERY
 from splitbrain.spec.properties import Property
 from splitbrain.spec.protocol import Protocol, handlers
 from splitbrain.spec.recovery import RECOVERS
-from splitbrain.traces.scope import counted
+from splitbrain.traces.wording.scope import counted
 
 
 class Figures(NamedTuple):

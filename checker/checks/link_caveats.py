@@ -12,8 +12,8 @@ import attrs
 from splitbrain.checks.plan import Plan
 from splitbrain.semantics.shares import is_unlimited
 from splitbrain.spec.properties import Property, assumptions_of
-from splitbrain.traces.assumptions import Assumption
-from splitbrain.traces.scope import listed
+from splitbrain.traces.wording.assumptions import Assumption
+from splitbrain.traces.wording.scope import listed
 
 NO_LOSS = Assumption("not checked", "messages lost in a crash or a partition", "--links lossy")
 NO_OTHER_LOSS = Assumption(

@@ -23,7 +23,7 @@ from splitbrain.search.sharding import Sharding
 from splitbrain.spec.majority import claimed_crashes, declared_voters
 from splitbrain.spec.properties import Property
 from splitbrain.spec.views import users_fields
-from splitbrain.traces.scope import listed
+from splitbrain.traces.wording.scope import listed
 
 
 def with_storage(

@@ -14,7 +14,13 @@ from splitbrain.spec.knobs import Knob
 from splitbrain.spec.properties import bounds_of
 from splitbrain.spec.stored_values import stored_value
 from splitbrain.traces.plain import short
-from splitbrain.traces.scope import amount, budget_words, listed, may_model_a_crash, scope_text
+from splitbrain.traces.wording.scope import (
+    amount,
+    budget_words,
+    listed,
+    may_model_a_crash,
+    scope_text,
+)
 
 #: The comment of a parameter that is a maximum for the whole cluster. Other numbers may be exact.
 _MAXIMUM = r"(?i)(the )?(highest|maximum)\b(?!.*\b(per|each|a process)\b)"

@@ -39,7 +39,7 @@ from splitbrain.search.stage import SEARCH, Stage
 from splitbrain.semantics.merged_views import Declaration, IncompleteFieldsError, WrongGuessError
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.system import System
-from splitbrain.traces.scope import listed
+from splitbrain.traces.wording.scope import listed
 
 
 class Shared(NamedTuple):

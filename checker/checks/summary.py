@@ -18,7 +18,7 @@ from splitbrain.search.request import SYMMETRY
 from splitbrain.search.sources import is_shipped
 from splitbrain.spec.default_properties import default_properties
 from splitbrain.spec.properties import Property
-from splitbrain.traces.scope import amount, counted, listed
+from splitbrain.traces.wording.scope import amount, counted, listed
 
 #: More properties than this are counted instead of named.
 _MAX_NAMED_PROPERTIES = 3

@@ -25,7 +25,7 @@ from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.system import System
 from splitbrain.spec.properties import Property
 from splitbrain.spec.refinement import Refinement
-from splitbrain.traces.scope import counted
+from splitbrain.traces.wording.scope import counted
 
 _LOST_REPLIES = (
     "a one-way cut can deliver a request of {poll} and lose its reply, which was not explored:"

@@ -59,7 +59,7 @@ class CommandFailure(NamedTuple):
         # Imported lazily, because Rich is slow to load.
         from rich.markup import escape
 
-        from splitbrain.traces.console import open_console
+        from splitbrain.traces.text.console import open_console
 
         console = open_console(stderr=True, soft_wrap=True)
         if self.exit_code == INTERRUPTED:

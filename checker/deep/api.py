@@ -25,7 +25,7 @@ from splitbrain.search.request import REDUCTIONS, SearchRequest
 from splitbrain.spec.properties import Property
 from splitbrain.spec.protocol import Protocol
 from splitbrain.spec.shorthands import name_of
-from splitbrain.traces.text import trace_text
+from splitbrain.traces.text.trace_text import trace_text
 from splitbrain.traces.trace import Trace
 
 

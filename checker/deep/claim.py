@@ -20,7 +20,7 @@ from splitbrain.spec.locations import class_location
 from splitbrain.spec.majority import claimed_crashes, declared_name, is_known_voter, process_names
 from splitbrain.spec.properties import Property
 from splitbrain.spec.tolerance import CRASH_RECOVERY, CRASH_STOP, FAILURE_MODELS, declared_tolerance
-from splitbrain.traces.scope import amount
+from splitbrain.traces.wording.scope import amount
 
 _FAULTS = {fault.name: fault for fault in FAULTS}
 _CRASHES = _FAULTS["crashes"]

@@ -17,8 +17,8 @@ from splitbrain.deep.wording import TEXT_WORDS, RowWords, changes_in, cluster_te
 from splitbrain.spec.knobs import value_text
 from splitbrain.spec.majority import Quorum, claimed_crashes
 from splitbrain.spec.properties import Property
-from splitbrain.traces.assumptions import Assumption, Kind
-from splitbrain.traces.scope import amount, listed
+from splitbrain.traces.wording.assumptions import Assumption, Kind
+from splitbrain.traces.wording.scope import amount, listed
 
 _FAULT_NAMES = {OWN_FAULTS.name, "max_crashes", "max_restarts", *(fault.name for fault in FAULTS)}
 #: For each of these grades, the words that say what its rows leave open.

@@ -10,7 +10,7 @@ from splitbrain.deep.variations import is_lowered
 from splitbrain.search.failure import NO_FAILURE
 from splitbrain.semantics.outages import MESSAGE_LOST
 from splitbrain.spec.majority import asks_for_progress, declared_name
-from splitbrain.traces.scope import listed
+from splitbrain.traces.wording.scope import listed
 
 _LOSSES_SECTION = (
     'The manual says when that can happen: "Lost messages" in docs/authors/deep-check.md.'

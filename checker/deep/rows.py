@@ -11,7 +11,7 @@ from splitbrain.deep.findings import DeepFinding
 from splitbrain.deep.space import TrialScope
 from splitbrain.deep.trials import Trial, TrialOutcome, TrialResult, Undecided
 from splitbrain.traces.faults import BY_BUDGET, FAULTS
-from splitbrain.traces.scope import listed
+from splitbrain.traces.wording.scope import listed
 
 BASE = "base"
 COMBINATIONS = "combinations"

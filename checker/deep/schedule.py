@@ -36,7 +36,7 @@ from splitbrain.search.api import Limits
 from splitbrain.search.request import SearchRequest
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.spec.majority import declared_name
-from splitbrain.traces.assumptions import Assumption
+from splitbrain.traces.wording.assumptions import Assumption
 
 
 class StageWork(NamedTuple):

@@ -18,8 +18,8 @@ from splitbrain.deep.trials import Undecided
 from splitbrain.deep.wording import JSON_WORDS, RowWords, failure_text, row_detail
 from splitbrain.errors import INTERRUPTED, ModelError
 from splitbrain.search.monitor import Verdict
-from splitbrain.traces.assumptions import Assumption, in_order, prose
-from splitbrain.traces.scope import amount, listed
+from splitbrain.traces.wording.assumptions import Assumption, in_order, prose
+from splitbrain.traces.wording.scope import amount, listed
 
 Conclusion = Literal["passed", "violated", "error", "vacuous", "undetermined"]
 

@@ -15,7 +15,7 @@ from splitbrain.semantics.shares import is_unlimited
 from splitbrain.spec.knobs import Knob, value_text
 from splitbrain.spec.protocol import handlers
 from splitbrain.spec.tolerance import declared_tolerance
-from splitbrain.traces.scope import amount
+from splitbrain.traces.wording.scope import amount
 
 #: The changes to the number of nodes. They include an even number and a larger quorum.
 NODE_CHANGES = (-1, 1, 2)

@@ -18,7 +18,7 @@ from splitbrain.spec.knobs import value_text
 from splitbrain.spec.majority import Quorum
 from splitbrain.spec.properties import Property
 from splitbrain.spec.protocol import Protocol
-from splitbrain.traces.scope import amount, budget_words, counted, listed
+from splitbrain.traces.wording.scope import amount, budget_words, counted, listed
 
 
 class RowWords(NamedTuple):

@@ -10,7 +10,7 @@ from splitbrain.runs.simulation import Simulation
 from splitbrain.spec.properties import Property
 from splitbrain.traces.faults import ENDS
 from splitbrain.traces.naming import rename_text
-from splitbrain.traces.story import Story
+from splitbrain.traces.wording.story import Story
 
 #: The number of partitions or initial states that the page offers.
 MOST_OFFERED = 512

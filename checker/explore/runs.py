@@ -12,10 +12,10 @@ from splitbrain.errors import CallError, StepError
 from splitbrain.runs.comparison import compared
 from splitbrain.runs.controls import Controls
 from splitbrain.runs.simulation import Simulation
-from splitbrain.traces.drawing import Diagram
+from splitbrain.traces.diagrams.drawing import Diagram
 from splitbrain.traces.naming import rename, role_names, with_roles
-from splitbrain.traces.story import story
 from splitbrain.traces.trace import Step, Trace
+from splitbrain.traces.wording.story import story
 
 #: The index of the initial state, then the index of each step among the enabled ones.
 Path = tuple[int, ...]

@@ -21,8 +21,8 @@ from splitbrain.runs.recording import record
 from splitbrain.search.api import HUNTING, Counts
 from splitbrain.search.monitor import Verdict
 from splitbrain.search.runs import Run
-from splitbrain.traces.scope import amount
 from splitbrain.traces.trace import Trace
+from splitbrain.traces.wording.scope import amount
 
 #: The state limit of the first search.
 SMALL = 10_000

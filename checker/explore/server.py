@@ -16,14 +16,14 @@ from splitbrain.explore import panels
 from splitbrain.explore.runs import MOST_STEPS, Path, Runs, parse_path, path_text
 from splitbrain.explore.searches import ExplorerSearch, Searches
 from splitbrain.search.api import Limits
-from splitbrain.traces import schedule
-from splitbrain.traces.drawing import draw
+from splitbrain.traces.diagrams.drawing import draw
+from splitbrain.traces.diagrams.html import changed_fields, step_details, templates, to_html
+from splitbrain.traces.diagrams.svg import to_svg
 from splitbrain.traces.errors import TraceError
-from splitbrain.traces.html import changed_fields, step_details, templates, to_html
+from splitbrain.traces.formats import schedule
 from splitbrain.traces.naming import rename_text
-from splitbrain.traces.scope import amount
-from splitbrain.traces.story import with_senders
-from splitbrain.traces.svg import to_svg
+from splitbrain.traces.wording.scope import amount
+from splitbrain.traces.wording.story import with_senders
 
 #: The port may differ behind an SSH tunnel.
 HOSTS = ("127.0.0.1", "localhost", "::1")

@@ -26,7 +26,7 @@ from splitbrain.locks.state import LockState
 from splitbrain.runs.recording import record
 from splitbrain.search.monitor import Verdict
 from splitbrain.spec.properties import Property
-from splitbrain.traces.scope import listed
+from splitbrain.traces.wording.scope import listed
 
 #: The `Program.work` that a row may take at its least bounds, without which it has no result.
 REQUIRED_WORK = 2_500_000

@@ -10,7 +10,7 @@ from splitbrain.errors import INTERRUPTED
 from splitbrain.locks.faults import Fault
 from splitbrain.locks.state import Timing
 from splitbrain.search.monitor import Verdict
-from splitbrain.traces.text import trace_text
+from splitbrain.traces.text.trace_text import trace_text
 from splitbrain.traces.trace import Trace
 
 #: The heading of the column of each property.

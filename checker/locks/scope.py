@@ -5,7 +5,7 @@ from difflib import get_close_matches
 from splitbrain.locks.model import LockModel, late_starts_of
 from splitbrain.locks.polling import MAX_ATTEMPTS, MAX_FAILED_ATTEMPTS
 from splitbrain.locks.units import seconds_text
-from splitbrain.traces.scope import amount, listed
+from splitbrain.traces.wording.scope import amount, listed
 
 UNEXPLORED = (
     "not explored: longer runs, other random numbers, and switches between the threads of a"

@@ -21,7 +21,7 @@ from splitbrain.proofs.trusted.vocabulary import FieldLayout
 from splitbrain.semantics.environment import Environment
 from splitbrain.semantics.links import unanswered_meetings
 from splitbrain.spec.protocol import BOUND, Protocol, handlers
-from splitbrain.traces.scope import counted
+from splitbrain.traces.wording.scope import counted
 
 _ONE_WAY_CUTS = {"one-way", "into", "out-of"}
 _PARTITIONS: dict[CutLinks, str] = {

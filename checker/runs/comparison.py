@@ -29,11 +29,11 @@ from splitbrain.semantics.state import ClusterState
 from splitbrain.semantics.system import System
 from splitbrain.semantics.watchdog import Stopped
 from splitbrain.spec.properties import folds_of
-from splitbrain.traces.actions import action_text
-from splitbrain.traces.contrast import IMPOSSIBLE, Transition, contrast, state_contrast
 from splitbrain.traces.naming import without_fields
 from splitbrain.traces.plain import MODEL_ERROR, plain
 from splitbrain.traces.trace import Comparison, Difference, State, Trace
+from splitbrain.traces.wording.actions import action_text
+from splitbrain.traces.wording.contrast import IMPOSSIBLE, Transition, contrast, state_contrast
 
 #: The number of controls that are tried for one run.
 MOST_CONTROLS = 4

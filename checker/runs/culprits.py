@@ -4,8 +4,8 @@ import re
 from collections.abc import Sequence
 
 from splitbrain.runs.claims import culprits
-from splitbrain.traces.outline import has_outline
 from splitbrain.traces.trace import Trace
+from splitbrain.traces.wording.outline import has_outline
 
 #: Brackets without others inside, a quoted text, or a dotted name such as `n1.2`.
 _VALUE = re.compile(r"""[(\[{][^()\[\]{}]*[)\]}]|(?<!\w)'[^']*'|"[^"]*"|\b\w+(?:\.\w+)+""")

@@ -15,9 +15,9 @@ from splitbrain.semantics.state import Action, ClusterState, Move
 from splitbrain.semantics.system import System
 from splitbrain.spec.protocol import Envelope
 from splitbrain.traces import trace as plain
-from splitbrain.traces.contrast import Transition, distance, is_same_message
 from splitbrain.traces.messages import flights
 from splitbrain.traces.titles import titled
+from splitbrain.traces.wording.contrast import Transition, distance, is_same_message
 
 
 class Follower:

@@ -11,15 +11,15 @@ import networkx as nx
 
 from splitbrain.errors import UsageError
 from splitbrain.runs.state_graph import Graph
-from splitbrain.traces.actions import envelope_text
 from splitbrain.traces.characters import printable
-from splitbrain.traces.dot import image, quoted
-from splitbrain.traces.lines import broken
+from splitbrain.traces.diagrams.dot import image, quoted
+from splitbrain.traces.diagrams.picture import AMBER, CODE, FAINT, INK, RED, SLATE, WHITE
 from splitbrain.traces.partitions import label as cut_label
-from splitbrain.traces.picture import AMBER, CODE, FAINT, INK, RED, SLATE, WHITE
 from splitbrain.traces.plain import NOTHING, short
-from splitbrain.traces.scope import amount
 from splitbrain.traces.trace import Envelope
+from splitbrain.traces.wording.actions import envelope_text
+from splitbrain.traces.wording.lines import broken
+from splitbrain.traces.wording.scope import amount
 
 Attributes = Mapping[str, Any]
 #: The values in a state, by subject and field name.

@@ -12,8 +12,8 @@ from splitbrain.search.runs import Run
 from splitbrain.semantics.system import System
 from splitbrain.traces.characters import printable
 from splitbrain.traces.errors import TraceError
-from splitbrain.traces.files import remove_own, write_whole
-from splitbrain.traces.signatures import LOG_HEADER
+from splitbrain.traces.formats.files import remove_own, write_whole
+from splitbrain.traces.formats.signatures import LOG_HEADER
 from splitbrain.traces.trace import StepLog
 
 #: The log covers this many steps of a recovery phase, which can have thousands.

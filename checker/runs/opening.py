@@ -17,9 +17,9 @@ from splitbrain.semantics.system import System
 from splitbrain.spec.properties import Property
 from splitbrain.spec.protocol import Protocol
 from splitbrain.spec.subject import subject_of
+from splitbrain.traces.formats.schedule import Schedule
 from splitbrain.traces.plain import MODEL_ERROR
 from splitbrain.traces.replay import Replay
-from splitbrain.traces.schedule import Schedule
 from splitbrain.traces.trace import Trace
 
 Found = TypeVar("Found")

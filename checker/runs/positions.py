@@ -17,7 +17,7 @@ from splitbrain.semantics.world import Pair
 from splitbrain.spec.protocol import Envelope
 from splitbrain.spec.values import Id, same
 from splitbrain.traces import trace as plain
-from splitbrain.traces.schedule import with_choice
+from splitbrain.traces.formats.schedule import with_choice
 
 
 @attrs.frozen(repr=False)

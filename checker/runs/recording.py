@@ -36,15 +36,15 @@ from splitbrain.spec.properties import Fold, Property, folds_of
 from splitbrain.spec.protocol import Envelope, Protocol
 from splitbrain.spec.stored_values import restored, stored_value
 from splitbrain.traces import trace as plain_trace
-from splitbrain.traces.actions import envelope_text
 from splitbrain.traces.changes import STILL_ON_DISK
 from splitbrain.traces.faults import NETWORK_STEPS
-from splitbrain.traces.matching import IN_FLIGHT
+from splitbrain.traces.formats.matching import IN_FLIGHT
+from splitbrain.traces.formats.schedule import choices, differences, event_line
 from splitbrain.traces.plain import MODEL_ERROR, NOTHING, plain, short
 from splitbrain.traces.replay import Replay, replay, same_action, same_event
-from splitbrain.traces.schedule import choices, differences, event_line
 from splitbrain.traces.titles import titled
 from splitbrain.traces.trace import Claim, Ending, Trace, Trap
+from splitbrain.traces.wording.actions import envelope_text
 
 
 def record(report: Report, result: Result) -> Trace:

@@ -17,7 +17,7 @@ from splitbrain.spec.protocol import NAMED, Handler
 from splitbrain.spec.signatures import limit_takes_model, takes_model
 from splitbrain.spec.values import Id
 from splitbrain.traces.faults import FAULT_STEPS
-from splitbrain.traces.scope import listed
+from splitbrain.traces.wording.scope import listed
 
 _AT_BOUND = "the run is at a bound of the scope"
 

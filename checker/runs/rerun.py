@@ -20,8 +20,8 @@ from splitbrain.runs.simulation import Simulation
 from splitbrain.runs.stored import plan_of
 from splitbrain.search.runs import Run
 from splitbrain.semantics.environment import Environment
+from splitbrain.traces.formats.schedule import Schedule, dump, load
 from splitbrain.traces.replay import Replay
-from splitbrain.traces.schedule import Schedule, dump, load
 from splitbrain.traces.trace import Trace
 
 

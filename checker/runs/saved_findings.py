@@ -31,13 +31,13 @@ from splitbrain.spec.options import options_of
 from splitbrain.spec.protocol import Envelope
 from splitbrain.spec.recovery import is_recovers_name
 from splitbrain.spec.stored_values import is_stored_as
-from splitbrain.traces import jsonl
 from splitbrain.traces.characters import printable
 from splitbrain.traces.errors import TraceError
-from splitbrain.traces.files import read_text, require_expendable, write_whole
-from splitbrain.traces.matching import is_event
+from splitbrain.traces.formats import jsonl
+from splitbrain.traces.formats.files import read_text, require_expendable, write_whole
+from splitbrain.traces.formats.matching import is_event
+from splitbrain.traces.formats.schedule import Schedule, dump, load
 from splitbrain.traces.render import render
-from splitbrain.traces.schedule import Schedule, dump, load
 from splitbrain.traces.trace import Trace
 
 ACCEPTED = "accepted"

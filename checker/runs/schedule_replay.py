@@ -16,10 +16,10 @@ from splitbrain.search.runs import Run
 from splitbrain.semantics.state import Action
 from splitbrain.semantics.system import System
 from splitbrain.spec.properties import Property
-from splitbrain.traces.matching import is_event
+from splitbrain.traces.formats.matching import is_event
+from splitbrain.traces.formats.schedule import Schedule
 from splitbrain.traces.plain import MODEL_ERROR
 from splitbrain.traces.replay import Replay, differences
-from splitbrain.traces.schedule import Schedule
 from splitbrain.traces.trace import Claim, State
 
 

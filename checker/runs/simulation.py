@@ -43,9 +43,9 @@ from splitbrain.spec.properties import Property, folds_of
 from splitbrain.spec.protocol import Envelope, Protocol
 from splitbrain.spec.shorthands import Named, name_of
 from splitbrain.spec.values import Id
-from splitbrain.traces import schedule as schedules
+from splitbrain.traces.formats import schedule as schedules
+from splitbrain.traces.formats.schedule import Schedule
 from splitbrain.traces.notebook import trace_html
-from splitbrain.traces.schedule import Schedule
 from splitbrain.traces.trace import Trace
 
 #: A process, or its name in traces.
@@ -364,7 +364,7 @@ class Simulation:
                 of a liveness property is outstanding, and no fair step is enabled. The message has
                 the trace.
         """
-        from splitbrain.traces.text import trace_text
+        from splitbrain.traces.text.trace_text import trace_text
 
         for simulation in map(self.at, self._position.path()):
             if simulation.violations:

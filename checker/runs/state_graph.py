@@ -16,9 +16,9 @@ from splitbrain.semantics.state import Action as Label
 from splitbrain.semantics.state import ClusterState, Move
 from splitbrain.spec.properties import Property
 from splitbrain.spec.refinement import Refinement
-from splitbrain.traces.actions import action_text
 from splitbrain.traces.titles import titled
 from splitbrain.traces.trace import Action, Envelope, State
+from splitbrain.traces.wording.actions import action_text
 
 #: States are numbered in breadth-first order.
 Graph: TypeAlias = "nx.MultiDiGraph[int]"

@@ -19,10 +19,10 @@ from splitbrain.spec.panics import is_panic_name
 from splitbrain.spec.properties import Property
 from splitbrain.spec.protocol import Protocol
 from splitbrain.spec.stored_values import restored
-from splitbrain.traces.matching import is_event, is_outcome, is_start
+from splitbrain.traces.formats.matching import is_event, is_outcome, is_start
+from splitbrain.traces.formats.schedule import CUT, Schedule
 from splitbrain.traces.partitions import pairs_in_label
 from splitbrain.traces.plain import MODEL_ERROR
-from splitbrain.traces.schedule import CUT, Schedule
 
 #: The most enabled steps among which an error looks for similar ones.
 MAX_COMPARED_STEPS = 1_000

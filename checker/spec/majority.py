@@ -18,7 +18,7 @@ from splitbrain.spec.properties import Property, Situation
 from splitbrain.spec.protocol import Protocol
 from splitbrain.spec.tolerance import declared_tolerance
 from splitbrain.spec.values import Id
-from splitbrain.traces.scope import amount
+from splitbrain.traces.wording.scope import amount
 
 SUFFIX = "_with_majority"
 #: The most roles that may vote together, unless all do. It suits a primary, standbys and a witness.

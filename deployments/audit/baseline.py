@@ -16,7 +16,7 @@ from splitbrain.configuration.rules.causes import SHARED, SPECIFIC, UNREACHABLE
 from splitbrain.errors import UsageError, did_you_mean
 from splitbrain.host import ospath
 from splitbrain.host.ospath import Path
-from splitbrain.traces.versions import version_problem
+from splitbrain.traces.formats.versions import version_problem
 
 VERSION = 1
 KEYS = ("file", "cluster", "verdict", "reason")

@@ -12,7 +12,7 @@ from splitbrain.audit.judgement import Judgement
 from splitbrain.configuration.discovery.walking import OUTPUT_MANIFEST, manifest_entry, read_lines
 from splitbrain.errors import UsageError
 from splitbrain.host.ospath import Path
-from splitbrain.traces.files import require_expendable, write_whole
+from splitbrain.traces.formats.files import require_expendable, write_whole
 from splitbrain.traces.naming import rename
 from splitbrain.traces.render import render
 from splitbrain.traces.trace import Trace

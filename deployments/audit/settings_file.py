@@ -36,7 +36,7 @@ from splitbrain.failures.preparation import Target, parse_option
 from splitbrain.host import ospath
 from splitbrain.host.ospath import Path
 from splitbrain.traces.characters import printable
-from splitbrain.traces.versions import version_problem
+from splitbrain.traces.formats.versions import version_problem
 
 VERSION = 1
 #: The keys of the file, and of the tables in each of its values.

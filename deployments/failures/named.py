@@ -27,7 +27,7 @@ from splitbrain.failures.preparation import (
 from splitbrain.failures.systems import installed_systems, shipped_system, system_of
 from splitbrain.loading.registry import Model
 from splitbrain.traces.characters import printable
-from splitbrain.traces.files import require_expendable
+from splitbrain.traces.formats.files import require_expendable
 
 
 def prepare_named(

@@ -12,8 +12,8 @@ from splitbrain.runs.recording import Recorder, plan_of, replayed, upgraded
 from splitbrain.runs.rerun import rerun
 from splitbrain.semantics.state import Action, ClusterState
 from splitbrain.semantics.system import System
+from splitbrain.traces.formats.schedule import Schedule
 from splitbrain.traces.replay import replay
-from splitbrain.traces.schedule import Schedule
 from splitbrain.traces.trace import Claim, Trace
 
 

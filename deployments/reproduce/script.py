@@ -16,7 +16,7 @@ from splitbrain.reproduce.driver import Driver, Expected
 from splitbrain.reproduce.hosts import Link
 from splitbrain.semantics.state import Action, ClusterState
 from splitbrain.semantics.storage import memory
-from splitbrain.traces.schedule import event_line
+from splitbrain.traces.formats.schedule import event_line
 
 FAULTS = ("crash", "disk-lost", "cut", "pause", "terminate", "stop")
 REPAIRS = ("restart", "heal", "resume", "ready")

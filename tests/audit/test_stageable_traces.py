@@ -4,7 +4,7 @@ import re
 
 from splitbrain.reproduce.counterexample import restore
 from splitbrain.runs.quiescent import racing_steps
-from splitbrain.traces.schedule import read
+from splitbrain.traces.formats.schedule import read
 from tests.support.places import ROOT
 
 

@@ -25,7 +25,7 @@ from splitbrain.runs.rerun import rerun
 from splitbrain.search import verified
 from splitbrain.search.api import Counts, Limits
 from splitbrain.semantics.dead_messages import DeadMessages
-from splitbrain.traces.schedule import dump, load
+from splitbrain.traces.formats.schedule import dump, load
 from tests.support.counting import engines, variant
 from tests.support.one_property import stated
 

@@ -16,7 +16,7 @@ from splitbrain.runs.rerun import rerun
 from splitbrain.search.monitor import Verdict
 from splitbrain.search.request import Engine, SearchRequest
 from splitbrain.spec.properties import Property, history, invariant, reachable, step
-from splitbrain.traces import itf, schedule
+from splitbrain.traces.formats import itf, schedule
 
 
 @frozen

@@ -9,7 +9,7 @@ import pytest
 
 from splitbrain.cli.reports.progress import Ticker
 from splitbrain.search.api import Counts
-from splitbrain.traces.itf import read
+from splitbrain.traces.formats.itf import read
 from tests.support.cli_samples import Command, write_model
 from tests.support.clock import Clock
 from tests.support.verdicts import table_of

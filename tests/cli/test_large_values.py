@@ -7,7 +7,7 @@ import graphviz
 import pytest
 
 from splitbrain.spec.values import DEEPEST
-from splitbrain.traces.dot import quoted
+from splitbrain.traces.diagrams.dot import quoted
 from splitbrain.traces.plain import plain
 from tests.support.cli_samples import Command
 from tests.support.event_graphs import parsed

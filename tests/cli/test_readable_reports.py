@@ -55,7 +55,7 @@ def test_the_first_report_of_the_readme_has_at_most_40_lines(command, monkeypatc
 def test_a_drawn_run_is_abridged_only_if_it_is_long(command, monkeypatch, tmp_path):
     assert command(*ELECTION, "--out", tmp_path / "run.SVG") == 12
     assert "campaign" in command.out
-    monkeypatch.setattr("splitbrain.traces.text.SHORT_RUN", 7)
+    monkeypatch.setattr("splitbrain.traces.text.trace_text.SHORT_RUN", 7)
     assert command(*ELECTION, "--out", tmp_path / "run.SVG") == 12
     assert re.findall(r"(?m)^  step (\d+):", command.out) == ["3", "5", "8"]
     assert "campaign" not in command.out
@@ -67,7 +67,7 @@ def test_every_step_is_printed_on_request_or_without_a_diagram(
     options, command, monkeypatch, tmp_path
 ):
     monkeypatch.chdir(tmp_path)
-    monkeypatch.setattr("splitbrain.traces.text.SHORT_RUN", 7)
+    monkeypatch.setattr("splitbrain.traces.text.trace_text.SHORT_RUN", 7)
     (tmp_path / "folder.svg").mkdir()
     assert command(*ELECTION, "--out", *options) == 12
     assert "campaign" in command.out

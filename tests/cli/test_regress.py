@@ -7,7 +7,7 @@ from xml.etree import ElementTree
 
 import pytest
 
-from splitbrain.traces.schedule import read
+from splitbrain.traces.formats.schedule import read
 from tests.support.cli_samples import CATALOGUE, WITH_KEEPER, Command, write_catalogue, write_model
 
 

@@ -14,7 +14,7 @@ from splitbrain.runs.continuation import check_from
 from splitbrain.runs.recording import record
 from splitbrain.runs.rerun import rerun
 from splitbrain.search.api import Limits
-from splitbrain.traces import schedule
+from splitbrain.traces.formats import schedule
 from splitbrain.traces.render import render
 from tests.support.broken_model import BROKEN
 from tests.support.output_schema import VALIDATOR

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from splitbrain.traces.files import has_signature
+from splitbrain.traces.formats.files import has_signature
 from tests.support.cli_samples import write_catalogue, write_model
 from tests.support.places import ROOT
 from tests.support.processes import HUNG

@@ -8,8 +8,8 @@ import pytest
 from splitbrain.checks.scope_words import is_fault_free
 from splitbrain.cli.options.model_options import choose
 from splitbrain.semantics.environment import CUTS, Budget, Environment
-from splitbrain.traces.assumptions import Assumption, table_lines
-from splitbrain.traces.scope import scope_text
+from splitbrain.traces.wording.assumptions import Assumption, table_lines
+from splitbrain.traces.wording.scope import scope_text
 from tests.support.cli_samples import Command, write_model
 from tests.support.places import ROOT
 from tests.support.verdicts import next_step

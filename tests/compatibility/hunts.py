@@ -2,7 +2,7 @@
 
 from pathlib import Path
 
-from splitbrain.traces.schedule import read
+from splitbrain.traces.formats.schedule import read
 
 
 def assert_stay_accepted(folder, output):

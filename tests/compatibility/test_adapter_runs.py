@@ -6,7 +6,7 @@ import pytest
 
 from splitbrain import Simulation
 from splitbrain.loading.registry import find
-from splitbrain.traces import schedule
+from splitbrain.traces.formats import schedule
 from tests.compatibility.frozen import archived
 
 #: Each run as a schedule (.trace), an ITF trace (.json) and an exported run (.jsonl).

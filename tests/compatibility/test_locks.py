@@ -2,7 +2,7 @@
 
 import pytest
 
-from splitbrain.traces.schedule import load
+from splitbrain.traces.formats.schedule import load
 from tests.compatibility.frozen import archived
 
 #: Each run as a schedule (.trace), and some also as an ITF trace (.json).

@@ -10,7 +10,7 @@ from splitbrain.loading.registry import find
 from splitbrain.runs.recording import replayed
 from splitbrain.runs.rerun import rerun
 from splitbrain.search.hunt.baseline import is_same_explanation
-from splitbrain.traces.schedule import read
+from splitbrain.traces.formats.schedule import read
 from tests.compatibility.frozen import archived
 
 FILES = {release: archived(release, "view-forms.tar.xz") for release in ("b48d6fca", "8e0d6be5")}

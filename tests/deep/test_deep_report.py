@@ -6,7 +6,7 @@ from splitbrain.deep.coverage import coverage, pass_text
 from splitbrain.deep.rows import DeepRow, Shortfall
 from splitbrain.deep.trials import Trial, TrialResult, Undecided
 from splitbrain.deep.wording import JSON_WORDS, TEXT_WORDS, row_detail
-from splitbrain.traces.assumptions import prose
+from splitbrain.traces.wording.assumptions import prose
 from tests.support.elections import space_of
 from tests.support.quorums import ALL, RETRIES, write_pings
 

@@ -8,15 +8,15 @@ import pytest
 from splitbrain import check
 from splitbrain.loading.registry import find
 from splitbrain.runs.rerun import rerun
-from splitbrain.traces.dot import to_dot
-from splitbrain.traces.drawing import draw
-from splitbrain.traces.html import to_html
-from splitbrain.traces.mermaid import to_mermaid
+from splitbrain.traces.diagrams.dot import to_dot
+from splitbrain.traces.diagrams.drawing import draw
+from splitbrain.traces.diagrams.html import to_html
+from splitbrain.traces.diagrams.mermaid import to_mermaid
+from splitbrain.traces.diagrams.svg import to_svg
+from splitbrain.traces.formats.schedule import read
 from splitbrain.traces.render import render
-from splitbrain.traces.schedule import read
-from splitbrain.traces.story import story
-from splitbrain.traces.svg import to_svg
-from splitbrain.traces.text import trace_text
+from splitbrain.traces.text.trace_text import trace_text
+from splitbrain.traces.wording.story import story
 from tests.support.outlines import assert_true_outline, outline_texts
 from tests.support.pictures import assert_clean
 from tests.support.places import ROOT

@@ -7,7 +7,7 @@ from contextlib import ExitStack, contextmanager
 import pytest
 
 from splitbrain.cli.main import run
-from splitbrain.traces import schedule
+from splitbrain.traces.formats import schedule
 from tests.support.browser import LOOPBACK_ONLY, launched
 from tests.support.places import ROOT
 

@@ -15,7 +15,7 @@ from splitbrain.loading.registry import find
 from splitbrain.models.raft.model import Raft
 from splitbrain.runs.rerun import rerun
 from splitbrain.search.api import Limits
-from splitbrain.traces import schedule
+from splitbrain.traces.formats import schedule
 from tests.support.broken_model import BROKEN
 from tests.support.places import ROOT
 

@@ -9,8 +9,8 @@ from splitbrain import Implementation, Simulation, check, invariant, timeout
 from splitbrain.properties.views.leaders import LeaderView
 from splitbrain.spec.harness import NEWEST_RECOVERY, Harness
 from splitbrain.spec.subject import subject_of
-from splitbrain.traces import itf, schedule
 from splitbrain.traces.errors import TraceError
+from splitbrain.traces.formats import itf, schedule
 from splitbrain.traces.render import render
 from tests.implementation.echoes import Echo
 from tests.implementation.voters import Voter

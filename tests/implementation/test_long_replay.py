@@ -10,7 +10,7 @@ from splitbrain import Simulation
 from splitbrain.loading.registry import find
 from splitbrain.runs import saved_findings
 from splitbrain.runs.stored import plan_of
-from splitbrain.traces.schedule import read
+from splitbrain.traces.formats.schedule import read
 
 ROUNDS = 20
 ADAPTER = f"""

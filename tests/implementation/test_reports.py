@@ -11,8 +11,8 @@ from attrs import evolve
 from splitbrain import Implementation, check, timeout
 from splitbrain.properties.election import terms_never_fall
 from splitbrain.properties.views.leaders import LeaderView
-from splitbrain.traces.story import story
-from splitbrain.traces.summary import final_table, recovery_lines
+from splitbrain.traces.wording.story import story
+from splitbrain.traces.wording.summary import final_table, recovery_lines
 from tests.implementation import stores
 from tests.implementation.stores import Store
 from tests.support.cli_samples import Command

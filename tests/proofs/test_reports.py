@@ -8,7 +8,7 @@ import pytest
 from splitbrain.proofs import Verdict, attempt, prove
 from splitbrain.proofs.scope import describe_scope
 from splitbrain.proofs.trusted.encoding import encode
-from splitbrain.traces.text import trace_text
+from splitbrain.traces.text.trace_text import trace_text
 from tests.proofs.support import load
 from tests.support.output_schema import VALIDATOR
 

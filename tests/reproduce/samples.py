@@ -15,7 +15,7 @@ from splitbrain.reproduce.hosts import Hosts, unprivileged
 from splitbrain.reproduce.servers import attach, locate
 from splitbrain.reproduce.symptoms import lost_write, no_writer
 from splitbrain.reproduce.waiting import until, within
-from splitbrain.traces.schedule import read
+from splitbrain.traces.formats.schedule import read
 
 NAMESPACES = ("user", "net", "pid", "mnt")
 

@@ -8,7 +8,7 @@ import pytest
 
 from splitbrain.models.redis_sentinel import driver
 from splitbrain.reproduce import jobs, staging, symptoms, waiting
-from splitbrain.traces.schedule import dump
+from splitbrain.traces.formats.schedule import dump
 from tests.reproduce import conformance
 from tests.reproduce.samples import bug
 from tests.support.places import ROOT

@@ -5,7 +5,7 @@ import pytest
 from splitbrain.reproduce.counterexample import restore
 from splitbrain.reproduce.selection import reproducible
 from splitbrain.runs.quiescent import find_violation, racing_steps
-from splitbrain.traces.schedule import read
+from splitbrain.traces.formats.schedule import read
 from tests.reproduce.samples import bug
 
 SENTINEL = "redis-sentinel --nodes 1 --set quorum=1 --set replicas=1"

@@ -8,7 +8,7 @@ from splitbrain.errors import UsageError
 from splitbrain.reproduce.counterexample import restore
 from splitbrain.reproduce.jobs import control_of, prepare
 from splitbrain.reproduce.script import Milestone
-from splitbrain.traces import schedule
+from splitbrain.traces.formats import schedule
 from splitbrain.traces.render import render
 from tests.reproduce.samples import bug
 

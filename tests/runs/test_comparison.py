@@ -17,12 +17,12 @@ from splitbrain.loading.registry import find, model_of
 from splitbrain.runs.comparison import record_compared
 from splitbrain.runs.controls import Control, control_plan
 from splitbrain.runs.rerun import rerun
-from splitbrain.traces import itf, schedule
-from splitbrain.traces.dot import to_dot
-from splitbrain.traces.drawing import draw
-from splitbrain.traces.html import to_html
-from splitbrain.traces.picture import MAGENTA, RED
-from splitbrain.traces.text import trace_text
+from splitbrain.traces.diagrams.dot import to_dot
+from splitbrain.traces.diagrams.drawing import draw
+from splitbrain.traces.diagrams.html import to_html
+from splitbrain.traces.diagrams.picture import MAGENTA, RED
+from splitbrain.traces.formats import itf, schedule
+from splitbrain.traces.text.trace_text import trace_text
 from tests.runs.voting import Failing, VotesOnce, Voting
 
 

@@ -5,8 +5,8 @@ from attrs import evolve, frozen
 
 import splitbrain as sb
 from splitbrain.runs.culprits import mentioned
-from splitbrain.traces.legend import used_marks
-from splitbrain.traces.story import story
+from splitbrain.traces.diagrams.legend import used_marks
+from splitbrain.traces.wording.story import story
 
 NAMES = ("n1", "n2", "n3")
 

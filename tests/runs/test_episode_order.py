@@ -8,9 +8,9 @@ from splitbrain.checks.confirmation import reordering
 from splitbrain.cli.commands.regress import _reworded
 from splitbrain.errors import ModelError
 from splitbrain.search import episode_order
+from splitbrain.traces.formats.schedule import dump
 from splitbrain.traces.render import render
-from splitbrain.traces.schedule import dump
-from splitbrain.traces.story import story
+from splitbrain.traces.wording.story import story
 from tests.support.outlines import assert_true_outline
 
 HOPS = 6

@@ -11,11 +11,11 @@ from splitbrain.catalogue.fixes import catalogued_fixes
 from splitbrain.loading.registry import find
 from splitbrain.runs import conflict, explanation, needed_faults
 from splitbrain.runs.rerun import explained
-from splitbrain.traces.html import to_html
+from splitbrain.traces.diagrams.html import to_html
 from splitbrain.traces.render import render
-from splitbrain.traces.story import story
-from splitbrain.traces.summary import step_lines
-from splitbrain.traces.text import trace_text
+from splitbrain.traces.text.trace_text import trace_text
+from splitbrain.traces.wording.story import story
+from splitbrain.traces.wording.summary import step_lines
 from tests.support.counterexamples import stored_trace
 from tests.support.places import ROOT
 

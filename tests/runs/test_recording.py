@@ -23,7 +23,7 @@ from splitbrain.runs.recording import Recorder, record, replayed
 from splitbrain.search.api import Limits
 from splitbrain.search.request import SearchRequest
 from splitbrain.semantics.system import System
-from splitbrain.traces.itf import dump, load
+from splitbrain.traces.formats.itf import dump, load
 from splitbrain.traces.trace import Trace
 
 BROKEN = {"quorum": "off", "votes": "off"}

@@ -9,7 +9,7 @@ from splitbrain import Id, Outcome, Protocol, Send, check, invariant, step, time
 from splitbrain.loading.registry import Model
 from splitbrain.runs.recording import replayed
 from splitbrain.runs.rerun import rerun
-from splitbrain.traces import itf, schedule
+from splitbrain.traces.formats import itf, schedule
 
 
 class Put(NamedTuple):

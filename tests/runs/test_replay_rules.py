@@ -12,7 +12,7 @@ from splitbrain.loading.registry import find
 from splitbrain.runs.recording import replayed
 from splitbrain.runs.rerun import rerun
 from splitbrain.search.repeating import FRESH_NODE_TRIES
-from splitbrain.traces import schedule
+from splitbrain.traces.formats import schedule
 
 ADAPTER = """
 import scheduler

@@ -26,7 +26,7 @@ from splitbrain.runs.recording import record, trace_of
 from splitbrain.runs.rerun import Rerun, rerun
 from splitbrain.search.runs import Run
 from splitbrain.semantics.system import System
-from splitbrain.traces.schedule import Schedule, dump, load
+from splitbrain.traces.formats.schedule import Schedule, dump, load
 from splitbrain.traces.trace import Trace
 from tests.support.strategies import FEW, SOME, drawn, environments
 from tests.support.table_samples import Drawn, DrawnRoles, Local, few_values

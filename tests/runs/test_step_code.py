@@ -15,7 +15,7 @@ from splitbrain.runs.handler_calls import call_of
 from splitbrain.runs.simulation import Simulation
 from splitbrain.semantics.storage import memory
 from splitbrain.spec.protocol import Outcome
-from splitbrain.traces import itf, schedule
+from splitbrain.traces.formats import itf, schedule
 from splitbrain.traces.naming import rename, without_folder
 from splitbrain.traces.render import render
 from tests.runs.voting import Voting

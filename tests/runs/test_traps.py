@@ -14,7 +14,7 @@ from splitbrain.runs.claims import supported_claim
 from splitbrain.runs.recording import record, replayed
 from splitbrain.runs.rerun import rerun
 from splitbrain.spec.properties import at_rest, invariant, recoverable
-from splitbrain.traces import itf, schedule
+from splitbrain.traces.formats import itf, schedule
 from splitbrain.traces.trace import Claim, Trace, Trap
 
 

@@ -5,8 +5,8 @@ import pytest
 import splitbrain as sb
 from splitbrain.properties.messages import no_stuck_messages
 from splitbrain.runs import waiting
-from splitbrain.traces.story import story
-from splitbrain.traces.summary import final_table_lines
+from splitbrain.traces.wording.story import story
+from splitbrain.traces.wording.summary import final_table_lines
 from tests.support.lock_server import Unreleased, with_property
 
 

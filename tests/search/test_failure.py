@@ -26,7 +26,7 @@ from splitbrain.search.api import Limits
 from splitbrain.search.request import Until
 from splitbrain.spec.properties import at_rest, history, invariant, reachable, step
 from splitbrain.table.search import expansion
-from splitbrain.traces import itf
+from splitbrain.traces.formats import itf
 from splitbrain.traces.plain import MODEL_ERROR
 from tests.support.cli_samples import Command, write_model
 from tests.support.strategies import FEW, NUMBERS, drawn_from, environments

@@ -9,7 +9,7 @@ import splitbrain as sb
 from splitbrain.checks.plan import environment_with
 from splitbrain.errors import ModelError
 from splitbrain.traces.messages import flights
-from splitbrain.traces.text import trace_text
+from splitbrain.traces.text.trace_text import trace_text
 from tests.support import streams
 from tests.support.streams import (
     Atomic,

@@ -16,9 +16,9 @@ from splitbrain.runs.recording import record, replayed
 from splitbrain.runs.rerun import rerun
 from splitbrain.search.request import SearchRequest
 from splitbrain.spec.properties import invariant
-from splitbrain.traces import itf, schedule
-from splitbrain.traces.story import story
+from splitbrain.traces.formats import itf, schedule
 from splitbrain.traces.trace import Trace
+from splitbrain.traces.wording.story import story
 from tests.support.table_samples import Question, assert_agreement, expected
 from tests.support.toys import N1, N2, N3
 

@@ -11,7 +11,7 @@ import splitbrain as sb
 from splitbrain.deep.faults import FAULTS as DEEP_FAULTS
 from splitbrain.traces.faults import FAULTS
 from splitbrain.traces.render import render
-from splitbrain.traces.scope import amount
+from splitbrain.traces.wording.scope import amount
 from tests.support.counting import engines
 
 #: The options without which a budget cannot be spent.

@@ -7,7 +7,7 @@ from attrs import evolve, frozen
 
 import splitbrain as sb
 from splitbrain.traces.messages import flights
-from splitbrain.traces.text import trace_text
+from splitbrain.traces.text.trace_text import trace_text
 from tests.support import streams
 from tests.support.streams import (
     N1,

@@ -22,8 +22,8 @@ from splitbrain.semantics.handlers import ModelCache
 from splitbrain.semantics.storage import FLUSH, Unflushed, crashed, lag, memory, written
 from splitbrain.semantics.system import System
 from splitbrain.spec.properties import invariant
-from splitbrain.traces.itf import dump, load
-from splitbrain.traces.story import story
+from splitbrain.traces.formats.itf import dump, load
+from splitbrain.traces.wording.story import story
 from tests.support.cli_samples import Command
 from tests.support.table_samples import ALL, Drawn, Question, assert_agreement
 from tests.support.toys import N1, N2, Ticker, after, enabled, size, triangle, world

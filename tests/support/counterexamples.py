@@ -5,8 +5,8 @@ from pathlib import Path
 
 from splitbrain.loading.registry import find
 from splitbrain.runs.rerun import rerun
-from splitbrain.traces.files import read_text
-from splitbrain.traces.schedule import load
+from splitbrain.traces.formats.files import read_text
+from splitbrain.traces.formats.schedule import load
 from splitbrain.traces.trace import Trace
 from tests.support.places import ROOT
 

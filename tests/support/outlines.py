@@ -6,7 +6,7 @@ from splitbrain.traces.changes import value_text
 from splitbrain.traces.characters import printable
 from splitbrain.traces.naming import with_roles
 from splitbrain.traces.plain import NOTHING
-from splitbrain.traces.story import story
+from splitbrain.traces.wording.story import story
 
 
 def outline_texts(trace):

@@ -2,8 +2,8 @@
 
 from itertools import combinations, pairwise
 
-from splitbrain.traces import lettering
-from splitbrain.traces.picture import Label, Line, Picture
+from splitbrain.traces.diagrams import lettering
+from splitbrain.traces.diagrams.picture import Label, Line, Picture
 
 
 def overlap(one: Label, other: Label) -> bool:

@@ -1,7 +1,7 @@
 """The conditions of a verdict, for tests that search them."""
 
 from splitbrain.checks.assumptions import assumptions
-from splitbrain.traces.assumptions import prose
+from splitbrain.traces.wording.assumptions import prose
 
 
 def conditions(result):

@@ -5,14 +5,14 @@ import json
 import pytest
 from attrs import evolve
 
-from splitbrain.traces import itf
-from splitbrain.traces.drawing import draw
+from splitbrain.traces.diagrams.drawing import draw
+from splitbrain.traces.diagrams.legend import used_marks
 from splitbrain.traces.errors import TraceError
-from splitbrain.traces.legend import used_marks
+from splitbrain.traces.formats import itf
 from splitbrain.traces.naming import rename
 from splitbrain.traces.render import render
-from splitbrain.traces.story import story
 from splitbrain.traces.trace import ClientOperation, RecoveryPhase
+from splitbrain.traces.wording.story import story
 from tests.support.pictures import assert_clean
 from tests.support.traces_samples import SAMPLES, split_brain
 

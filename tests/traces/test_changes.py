@@ -4,8 +4,8 @@ import json
 
 import pytest
 
-from splitbrain.traces import itf
 from splitbrain.traces.changes import changes
+from splitbrain.traces.formats import itf
 from tests.support.traces_samples import split_brain
 
 

@@ -6,7 +6,7 @@ import attrs
 import pytest
 
 from splitbrain.runs.rerun import rerun
-from splitbrain.traces.schedule import dump, load
+from splitbrain.traces.formats.schedule import dump, load
 from tests.support.counterexamples import STORED, model_of, stored_trace
 
 

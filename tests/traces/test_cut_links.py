@@ -7,12 +7,12 @@ from hypothesis import strategies as st
 
 from splitbrain import Simulation
 from splitbrain.models.raft.model import Raft
-from splitbrain.traces import schedule
-from splitbrain.traces.drawing import draw
-from splitbrain.traces.html import to_html
-from splitbrain.traces.mermaid import to_mermaid
+from splitbrain.traces.diagrams.drawing import draw
+from splitbrain.traces.diagrams.html import to_html
+from splitbrain.traces.diagrams.mermaid import to_mermaid
+from splitbrain.traces.formats import schedule
 from splitbrain.traces.partitions import cut_links, partitions
-from splitbrain.traces.text import trace_text
+from splitbrain.traces.text.trace_text import trace_text
 from tests.support.pictures import assert_clean
 
 LANES = tuple("abcde")

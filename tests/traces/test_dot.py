@@ -5,7 +5,7 @@ from collections import defaultdict
 import networkx as nx
 import pytest
 
-from splitbrain.traces.dot import to_dot
+from splitbrain.traces.diagrams.dot import to_dot
 from splitbrain.traces.trace import Action, Envelope
 from tests.support.counterexamples import STORED, stored_trace
 from tests.support.event_graphs import parsed

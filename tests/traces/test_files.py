@@ -11,12 +11,12 @@ from typing import Any
 import pytest
 from hypothesis import given, settings
 
-from splitbrain.traces.drawing import draw
+from splitbrain.traces.diagrams.drawing import draw
+from splitbrain.traces.diagrams.pinned import graph
+from splitbrain.traces.diagrams.svg import to_svg
 from splitbrain.traces.errors import TraceError
-from splitbrain.traces.itf import dump, load, read
-from splitbrain.traces.pinned import graph
+from splitbrain.traces.formats.itf import dump, load, read
 from splitbrain.traces.render import render
-from splitbrain.traces.svg import to_svg
 from tests.support.processes import HUNG
 from tests.support.traces_samples import SAMPLES, Run, random_runs, split_brain
 

@@ -3,13 +3,13 @@
 import pytest
 from attrs import evolve
 
-from splitbrain.traces.console import plain_text
-from splitbrain.traces.drawing import draw
-from splitbrain.traces.folding import folded, without_idle_lanes
-from splitbrain.traces.story import story
-from splitbrain.traces.summary import SHORT_RUN
-from splitbrain.traces.text import StepListing
+from splitbrain.traces.diagrams.drawing import draw
+from splitbrain.traces.diagrams.folding import folded, without_idle_lanes
+from splitbrain.traces.text.console import plain_text
+from splitbrain.traces.text.trace_text import StepListing
 from splitbrain.traces.trace import Comparison, Difference, Explanation
+from splitbrain.traces.wording.story import story
+from splitbrain.traces.wording.summary import SHORT_RUN
 from tests.support.traces_samples import Run
 
 MARKED = Comparison("a fix", differences=(Difference(10, "n1", "this", "that"),), violates=False)

@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from splitbrain.traces.itf import dump, load, read
+from splitbrain.traces.formats.itf import dump, load, read
 from splitbrain.traces.plain import NOTHING, plain
 from tests.support.places import ROOT
 from tests.support.traces_samples import SAMPLES, Run

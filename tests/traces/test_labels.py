@@ -12,11 +12,11 @@ from splitbrain.checks.plan import Plan
 from splitbrain.loading.registry import Model
 from splitbrain.runs.recording import record
 from splitbrain.runs.rerun import rerun
-from splitbrain.traces import itf, schedule
+from splitbrain.traces.formats import itf, schedule
 from splitbrain.traces.naming import rename, role_names
-from splitbrain.traces.story import story
-from splitbrain.traces.text import trace_text, whole_trace
+from splitbrain.traces.text.trace_text import trace_text, whole_trace
 from splitbrain.traces.trace import Trace
+from splitbrain.traces.wording.story import story
 from tests.support.desk import Answer, Ask, Desk, Server
 
 

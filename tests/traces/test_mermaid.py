@@ -4,7 +4,7 @@ import re
 
 from attrs import evolve
 
-from splitbrain.traces.mermaid import to_mermaid
+from splitbrain.traces.diagrams.mermaid import to_mermaid
 from splitbrain.traces.naming import rename
 from splitbrain.traces.trace import Trap
 from tests.support.places import ROOT

@@ -8,10 +8,10 @@ from attrs import evolve, frozen
 
 import splitbrain as sb
 from splitbrain.runs.following import Follower
-from splitbrain.traces import itf
-from splitbrain.traces.contrast import contrast
+from splitbrain.traces.formats import itf
 from splitbrain.traces.messages import flights
 from splitbrain.traces.render import render
+from splitbrain.traces.wording.contrast import contrast
 
 N1, N2 = sb.ids("n", 2)
 

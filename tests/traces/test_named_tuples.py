@@ -8,9 +8,9 @@ import pytest
 from attrs import evolve, field, frozen
 
 import splitbrain as sb
-from splitbrain.traces import itf, schedule
+from splitbrain.traces.formats import itf, schedule
 from splitbrain.traces.naming import rename
-from splitbrain.traces.story import story
+from splitbrain.traces.wording.story import story
 
 N1, N2 = sb.ids("n", 2)
 

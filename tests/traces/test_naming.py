@@ -5,7 +5,7 @@ import re
 from splitbrain.checks.check import check
 from splitbrain.cli.options.model_options import choose
 from splitbrain.runs.recording import record
-from splitbrain.traces.itf import dump
+from splitbrain.traces.formats.itf import dump
 from splitbrain.traces.naming import rename, rename_text
 
 

@@ -6,15 +6,15 @@ import pytest
 from attrs import evolve
 from hypothesis import Phase, given, settings
 
-from splitbrain.traces.drawing import draw
-from splitbrain.traces.html import to_html
-from splitbrain.traces.outline_data import outline_data
-from splitbrain.traces.phrases import clipped
-from splitbrain.traces.schedule import read
-from splitbrain.traces.story import story
-from splitbrain.traces.svg import to_svg
-from splitbrain.traces.text import trace_text
+from splitbrain.traces.diagrams.drawing import draw
+from splitbrain.traces.diagrams.html import to_html
+from splitbrain.traces.diagrams.svg import to_svg
+from splitbrain.traces.formats.schedule import read
+from splitbrain.traces.text.trace_text import trace_text
 from splitbrain.traces.trace import Action, Envelope, Explanation, TableCell, TableRow, Trap
+from splitbrain.traces.wording.outline_data import outline_data
+from splitbrain.traces.wording.phrases import clipped
+from splitbrain.traces.wording.story import story
 from tests.support.browser import browser, page  # noqa: F401
 from tests.support.counterexamples import STORED, stored_trace
 from tests.support.outlines import assert_true_outline, outline_texts

@@ -9,9 +9,9 @@ import pytest
 from attrs import evolve
 from hypothesis import Phase, given, settings
 
-from splitbrain.traces.drawing import draw
-from splitbrain.traces.pinned import graph
-from splitbrain.traces.svg import to_svg
+from splitbrain.traces.diagrams.drawing import draw
+from splitbrain.traces.diagrams.pinned import graph
+from splitbrain.traces.diagrams.svg import to_svg
 from splitbrain.traces.trace import Action, Envelope, Trace, Trap
 from tests.support.counterexamples import STORED, stored_trace
 from tests.support.pictures import assert_clean, crosses

@@ -4,9 +4,9 @@ import pytest
 from attrs import evolve
 from hypothesis import given, settings
 
-from splitbrain.traces import itf
 from splitbrain.traces.errors import TraceError
-from splitbrain.traces.schedule import choices, dump, load
+from splitbrain.traces.formats import itf
+from splitbrain.traces.formats.schedule import choices, dump, load
 from splitbrain.traces.trace import Action, Envelope, Trace
 from tests.support.traces_samples import (
     SAMPLES,

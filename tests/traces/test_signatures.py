@@ -9,8 +9,8 @@ from pathlib import Path
 import pytest
 
 from splitbrain.traces.errors import TraceError
-from splitbrain.traces.files import remove_own, require_expendable, write_whole
-from splitbrain.traces.signatures import is_signed
+from splitbrain.traces.formats.files import remove_own, require_expendable, write_whole
+from splitbrain.traces.formats.signatures import is_signed
 from tests.compatibility.frozen import archived
 from tests.support.places import ROOT
 

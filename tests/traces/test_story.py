@@ -9,12 +9,9 @@ from attrs import evolve
 from hypothesis import example, given, settings
 from hypothesis import strategies as st
 
-from splitbrain.traces.cells import SentMessage
 from splitbrain.traces.changes import changes
 from splitbrain.traces.messages import MessageFlight, flights
 from splitbrain.traces.partitions import label, order_lanes, walls_of
-from splitbrain.traces.story import story
-from splitbrain.traces.summary import step_lines
 from splitbrain.traces.trace import (
     Action,
     Comparison,
@@ -24,6 +21,9 @@ from splitbrain.traces.trace import (
     Step,
     Trap,
 )
+from splitbrain.traces.wording.cells import SentMessage
+from splitbrain.traces.wording.story import story
+from splitbrain.traces.wording.summary import step_lines
 from tests.support.traces_samples import Run, both_ways, faults, message, random_runs, split_brain
 
 PING = Envelope("n1", "n2", message("Ping"))

@@ -8,16 +8,16 @@ from attrs import evolve
 from hypothesis import Phase, assume, given, settings
 
 from splitbrain.traces.changes import changes
-from splitbrain.traces.console import WIDTH, open_console, plain_text
-from splitbrain.traces.lines import broken
-from splitbrain.traces.text import trace_text, whole_trace
+from splitbrain.traces.text.console import WIDTH, open_console, plain_text
+from splitbrain.traces.text.trace_text import trace_text, whole_trace
 from splitbrain.traces.trace import Envelope, Trace
+from splitbrain.traces.wording.lines import broken
 from tests.support.counterexamples import STORED, stored_trace
 from tests.support.traces_samples import SAMPLES, Run, both_ways, message, random_runs, split_brain
 
 
 def at(width: int, trace: Trace, monkeypatch: pytest.MonkeyPatch) -> str:
-    monkeypatch.setattr("splitbrain.traces.console.WIDTH", width)
+    monkeypatch.setattr("splitbrain.traces.text.console.WIDTH", width)
     return trace_text(trace)
 
 

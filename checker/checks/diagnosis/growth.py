@@ -15,7 +15,7 @@ from splitbrain.spec.default_properties import default_properties
 from splitbrain.spec.epochs import spread_of
 from splitbrain.spec.properties import Property
 from splitbrain.spec.values import Id
-from splitbrain.traces.scope import listed
+from splitbrain.traces.wording.scope import listed
 
 #: A part grows if it reaches a new maximum before each of these steps, and after the previous one.
 _MILESTONE_STEPS = (40, 80, 140, 200, 300)

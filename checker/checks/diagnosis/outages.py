@@ -15,7 +15,7 @@ from splitbrain.semantics.state import ClusterState
 from splitbrain.semantics.system import System
 from splitbrain.spec.majority import asks_for_progress
 from splitbrain.spec.properties import Property, Situation
-from splitbrain.traces.scope import listed
+from splitbrain.traces.wording.scope import listed
 
 #: The states in which the goal is sought without the outage. Few, because the report waits for it.
 _MAX_STATES = 300

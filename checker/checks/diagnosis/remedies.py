@@ -18,7 +18,7 @@ from splitbrain.semantics.system import System
 from splitbrain.spec.majority import asks_for_progress
 from splitbrain.spec.properties import Property
 from splitbrain.spec.protocol import Handler
-from splitbrain.traces.scope import listed
+from splitbrain.traces.wording.scope import listed
 
 GUARD_ASSUMPTION = (
     'The verdict then assumes that the algorithm stops there: "holds" says nothing about longer'

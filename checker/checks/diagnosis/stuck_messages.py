@@ -23,7 +23,7 @@ from splitbrain.semantics.state import ClusterState, Move
 from splitbrain.semantics.system import System
 from splitbrain.spec.properties import constraints_of
 from splitbrain.spec.protocol import Envelope
-from splitbrain.traces.scope import listed
+from splitbrain.traces.wording.scope import listed
 
 #: The transitions of the search without faults, and again of that with them.
 MAX_TRANSITIONS = 5_000

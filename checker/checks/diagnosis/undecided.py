@@ -9,7 +9,7 @@ from splitbrain.search.monitor import Verdict
 from splitbrain.search.sources import is_shipped
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.spec.properties import bounds_of
-from splitbrain.traces.scope import listed
+from splitbrain.traces.wording.scope import listed
 
 
 def ways_to_decide(report: Report) -> Iterator[str]:

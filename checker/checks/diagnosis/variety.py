@@ -8,7 +8,7 @@ from splitbrain.checks.plan import Plan
 from splitbrain.semantics.state import ClusterState
 from splitbrain.semantics.storage import memory
 from splitbrain.spec.properties import folds_of
-from splitbrain.traces.scope import amount, listed
+from splitbrain.traces.wording.scope import amount, listed
 
 _MAX_PARTS = 3
 #: A part is named if it has at least this share of the combinations of the most varied one.

@@ -41,7 +41,7 @@ from splitbrain.search.api import Limits
 from splitbrain.search.request import SearchRequest
 from splitbrain.traces.characters import printable
 from splitbrain.traces.errors import TraceError
-from splitbrain.traces.scope import counted
+from splitbrain.traces.wording.scope import counted
 
 #: The values of --fail-on, and the mildest verdict that each stands for.
 FAIL_ON = {

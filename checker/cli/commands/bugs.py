@@ -22,8 +22,8 @@ from splitbrain.errors import UsageError, did_you_mean
 from splitbrain.host import files
 from splitbrain.loading.registry import find, installed
 from splitbrain.traces.characters import printable
-from splitbrain.traces.console import open_console
-from splitbrain.traces.scope import counted
+from splitbrain.traces.text.console import open_console
+from splitbrain.traces.wording.scope import counted
 
 model_option = click.option(
     "--model",

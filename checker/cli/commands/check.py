@@ -228,7 +228,7 @@ def _refuse_export(plan: Plan, files: tuple[str, ...]) -> None:
     if plan.subject.can_export:
         return
     for name in files:
-        from splitbrain.traces import jsonl
+        from splitbrain.traces.formats import jsonl
 
         if name.lower().endswith(jsonl.SUFFIX):
             raise jsonl.without_inputs(name)

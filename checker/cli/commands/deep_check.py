@@ -49,13 +49,13 @@ from splitbrain.deep.wording import TEXT_WORDS, failure_text, row_detail
 from splitbrain.errors import UsageError
 from splitbrain.runs.comparison import record_compared
 from splitbrain.search.sources import is_shipped
-from splitbrain.traces import itf
 from splitbrain.traces.characters import printable
-from splitbrain.traces.comparison_text import suggestion
-from splitbrain.traces.console import open_console
+from splitbrain.traces.formats import itf
 from splitbrain.traces.naming import rename, role_names
-from splitbrain.traces.text import StepListing
+from splitbrain.traces.text.console import open_console
+from splitbrain.traces.text.trace_text import StepListing
 from splitbrain.traces.trace import Trace
+from splitbrain.traces.wording.comparison_text import suggestion
 
 #: The least time limit that a pass offers.
 _LONGER_SECONDS = 600

@@ -29,7 +29,7 @@ from splitbrain.runs.rerun import rerun
 from splitbrain.runs.simulation import Simulation
 from splitbrain.search.api import Limits
 from splitbrain.spec.knobs import value_text
-from splitbrain.traces.schedule import Schedule, dump, load, read
+from splitbrain.traces.formats.schedule import Schedule, dump, load, read
 
 LOOPBACK = "127.0.0.1"
 

@@ -29,11 +29,11 @@ from splitbrain.cli.reports.verdict import print_verdict_line
 from splitbrain.locks.fault_table import COLUMNS, Cell, FaultTable
 from splitbrain.locks.scope import PAUSE_CAVEAT, bounds_text
 from splitbrain.search.monitor import Verdict
-from splitbrain.traces import itf
 from splitbrain.traces.characters import printable
-from splitbrain.traces.console import open_console
-from splitbrain.traces.scope import listed
-from splitbrain.traces.text import StepListing
+from splitbrain.traces.formats import itf
+from splitbrain.traces.text.console import open_console
+from splitbrain.traces.text.trace_text import StepListing
+from splitbrain.traces.wording.scope import listed
 
 #: A cell with the bug of an earlier row.
 _SAME_BUG = Text(result_word(Grade.BUG, "same"), "dim")

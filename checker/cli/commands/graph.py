@@ -26,8 +26,8 @@ from splitbrain.search.request import Engine
 from splitbrain.search.symmetry import Symmetry
 from splitbrain.semantics.system import System
 from splitbrain.semantics.watchdog import Watchdog
-from splitbrain.traces.files import write_whole
-from splitbrain.traces.scope import counted
+from splitbrain.traces.formats.files import write_whole
+from splitbrain.traces.wording.scope import counted
 
 PICTURES = (".svg", ".png", ".pdf", ".dot", ".gv")
 DATA = (".graphml", ".json")

@@ -12,7 +12,7 @@ from splitbrain.errors import ModelError
 from splitbrain.loading.drafts import draft_errors
 from splitbrain.loading.lint import lint as findings_in
 from splitbrain.loading.registry import Model, find_all
-from splitbrain.traces.scope import counted
+from splitbrain.traces.wording.scope import counted
 
 #: The exit code if there are findings, as in ruff.
 FOUND = 1

@@ -28,8 +28,8 @@ from splitbrain.spec.knobs import Knob, value_text
 from splitbrain.spec.properties import Property, assumptions_of, bounds_of
 from splitbrain.spec.protocol import Protocol
 from splitbrain.spec.subject import subject_of
-from splitbrain.traces.console import open_console
-from splitbrain.traces.scope import counted
+from splitbrain.traces.text.console import open_console
+from splitbrain.traces.wording.scope import counted
 
 #: The heading for each role of a parameter.
 ROLES = {

@@ -18,7 +18,7 @@ from splitbrain.cli.commands.projects import (
 )
 from splitbrain.cli.commands.starters import ADAPTERS, LOCKS, MODEL_STARTER, Starter
 from splitbrain.errors import UsageError
-from splitbrain.traces.files import require_expendable
+from splitbrain.traces.formats.files import require_expendable
 
 
 @click.command()

@@ -28,9 +28,9 @@ from splitbrain.loading.registry import find
 from splitbrain.proofs import Counterexample, ProofReport, Scope, Verdict, prove
 from splitbrain.proofs.api import select_property
 from splitbrain.traces.characters import printable
-from splitbrain.traces.files import require_expendable, write_whole
-from splitbrain.traces.scope import counted
-from splitbrain.traces.text import trace_text
+from splitbrain.traces.formats.files import require_expendable, write_whole
+from splitbrain.traces.text.trace_text import trace_text
+from splitbrain.traces.wording.scope import counted
 
 F = TypeVar("F", bound=Callable[..., Any])
 EXIT_CODES = {Verdict.PROVED: 0, Verdict.VIOLATED: 12, Verdict.NOT_PROVED: 20}

@@ -32,12 +32,12 @@ from splitbrain.host.processors import cores
 from splitbrain.loading.entry_points import find_entry_point
 from splitbrain.loading.registry import find_installed
 from splitbrain.search.sources import model_files
-from splitbrain.traces.console import open_console
 from splitbrain.traces.errors import TraceError
-from splitbrain.traces.files import read_text, write_whole
+from splitbrain.traces.formats.files import read_text, write_whole
+from splitbrain.traces.formats.schedule import load
 from splitbrain.traces.lengths import LONGEST_WITHOUT_OUTLINE
-from splitbrain.traces.schedule import load
-from splitbrain.traces.scope import counted
+from splitbrain.traces.text.console import open_console
+from splitbrain.traces.wording.scope import counted
 
 #: The exit code when a row did not turn out as expected.
 UNEXPECTED = 30

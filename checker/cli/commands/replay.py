@@ -24,14 +24,14 @@ from splitbrain.migrations.variants import find_stored, model_of_trace
 from splitbrain.runs.recording import plan_of, replayed, upgraded
 from splitbrain.runs.rerun import explained, rerun
 from splitbrain.runs.stored import plan_of as plan_of_schedule
-from splitbrain.traces.console import open_console
-from splitbrain.traces.outline_data import outline_data
+from splitbrain.traces.formats.schedule import Schedule, read
 from splitbrain.traces.plain import MODEL_ERROR
 from splitbrain.traces.render import render, writable
-from splitbrain.traces.schedule import Schedule, read
-from splitbrain.traces.scope import counted
-from splitbrain.traces.text import whole_trace
+from splitbrain.traces.text.console import open_console
+from splitbrain.traces.text.trace_text import whole_trace
 from splitbrain.traces.trace import Trace
+from splitbrain.traces.wording.outline_data import outline_data
+from splitbrain.traces.wording.scope import counted
 
 #: The exit code if a trace is not a run of the current model, or does not support its claim.
 DEPARTS = 30

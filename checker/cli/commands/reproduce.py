@@ -23,9 +23,9 @@ from splitbrain.reproduce.jobs import control_of, prepare, stage
 from splitbrain.reproduce.staging import EXIT_CODES, Outcome, Record
 from splitbrain.runs.quiescent import racing_steps
 from splitbrain.traces.characters import printable
-from splitbrain.traces.console import open_console
-from splitbrain.traces.files import write_whole
-from splitbrain.traces.schedule import read
+from splitbrain.traces.formats.files import write_whole
+from splitbrain.traces.formats.schedule import read
+from splitbrain.traces.text.console import open_console
 
 
 @click.command()

@@ -24,10 +24,10 @@ from splitbrain.cli.output import json_option, print_json
 from splitbrain.errors import CallError, UsageError
 from splitbrain.runs.simulation import Simulation
 from splitbrain.search.monitor import Verdict
-from splitbrain.traces.console import open_console
 from splitbrain.traces.render import render, writable
-from splitbrain.traces.scope import counted
-from splitbrain.traces.text import whole_trace
+from splitbrain.traces.text.console import open_console
+from splitbrain.traces.text.trace_text import whole_trace
+from splitbrain.traces.wording.scope import counted
 
 
 @click.command(

@@ -52,9 +52,9 @@ from splitbrain.search.api import Progress
 from splitbrain.search.monitor import Verdict
 from splitbrain.search.request import SearchRequest
 from splitbrain.semantics.stop_reason import StopReason
-from splitbrain.traces.assumptions import prose
-from splitbrain.traces.files import write_whole
-from splitbrain.traces.scope import counted
+from splitbrain.traces.formats.files import write_whole
+from splitbrain.traces.wording.assumptions import prose
+from splitbrain.traces.wording.scope import counted
 
 MAX_POINTS = 10_000
 #: The default time limit of each point, in seconds.

@@ -28,7 +28,7 @@ from splitbrain.runs.validation import Validation, validate
 from splitbrain.search.api import Limits
 from splitbrain.traces.characters import printable
 from splitbrain.traces.render import render, writable
-from splitbrain.traces.scope import counted
+from splitbrain.traces.wording.scope import counted
 
 EXIT = {"accepted": 0, "rejected": 12, "undetermined": 20}
 #: The maximum number of steps that are printed before a blocked line.

@@ -300,7 +300,7 @@ def named_inputs(model: str | None, *others: str | None) -> list[str]:
 def writable_place(file: str, inputs: Iterable[Path | str] = ()) -> None:
     """Raise UsageError or TraceError unless a result can be written to a file that the user named."""
     # Most commands write no file.
-    from splitbrain.traces.files import require_expendable
+    from splitbrain.traces.formats.files import require_expendable
 
     require_expendable(file, inputs, is_named=True)
     place = Path(file).parent

@@ -8,7 +8,7 @@ from splitbrain.checks.assumptions import assumptions
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.report import Report
 from splitbrain.errors import UsageError
-from splitbrain.traces.assumptions import Assumption
+from splitbrain.traces.wording.assumptions import Assumption
 
 if TYPE_CHECKING:
     from splitbrain.configuration.conclusions import Configuration

@@ -13,7 +13,7 @@ from splitbrain.loading.expressions import invariants_of
 from splitbrain.migrations.variants import find_stored
 from splitbrain.runs.simulation import Simulation
 from splitbrain.spec.stored_values import restored
-from splitbrain.traces import schedule
+from splitbrain.traces.formats import schedule
 
 
 def stored_run(

@@ -25,7 +25,7 @@ from splitbrain.cli.reports.table_report import (
 from splitbrain.configuration.diagnostics import Cause
 from splitbrain.configuration.discovery.logs import BROKEN_CLUSTER
 from splitbrain.failures.preparation import Prepared
-from splitbrain.traces.scope import counted
+from splitbrain.traces.wording.scope import counted
 
 #: With more clusters than this, only the worst get details.
 _MANY = 5

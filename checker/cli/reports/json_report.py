@@ -113,7 +113,7 @@ def outline_of(report: Report, result: Result) -> list[dict[str, Any]] | None:
         return None
     # Imported lazily, because few checks have a long run.
     from splitbrain.runs.recording import record
-    from splitbrain.traces.outline_data import outline_data
+    from splitbrain.traces.wording.outline_data import outline_data
 
     try:
         with redirect_stdout(sys.stderr):

@@ -5,7 +5,7 @@ from typing import TYPE_CHECKING
 from splitbrain.checks.plan import Plan
 from splitbrain.errors import SplitbrainError
 from splitbrain.traces.characters import printable
-from splitbrain.traces.scope import listed
+from splitbrain.traces.wording.scope import listed
 
 if TYPE_CHECKING:
     from splitbrain.catalogue.catalogue import Bug

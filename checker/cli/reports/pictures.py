@@ -66,8 +66,8 @@ def write_pictures(
         return pictures
     # Imported lazily, because most checks write no trace.
     from splitbrain.runs.comparison import record_compared
-    from splitbrain.traces.files import require_expendable
-    from splitbrain.traces.itf import dump
+    from splitbrain.traces.formats.files import require_expendable
+    from splitbrain.traces.formats.itf import dump
     from splitbrain.traces.naming import rename
     from splitbrain.traces.render import render
 
@@ -158,7 +158,7 @@ def _notes(report: Report, file: str, pictures: Pictures, inputs: Sequence[str])
 
 def unchanged_state(path: Path) -> str:
     """Describe a file that is at the place of a counterexample, and that the check does not touch."""
-    from splitbrain.traces.files import require_expendable
+    from splitbrain.traces.formats.files import require_expendable
 
     try:
         require_expendable(path)
@@ -170,7 +170,7 @@ def unchanged_state(path: Path) -> str:
 def _removed(path: Path, inputs: Sequence[str]) -> bool:
     """Try to remove a file of ours with its log, and return whether that succeeded."""
     from splitbrain.runs.library_log import remove_log
-    from splitbrain.traces.files import remove_own
+    from splitbrain.traces.formats.files import remove_own
 
     if not remove_own(path, inputs):
         return False

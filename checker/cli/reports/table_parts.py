@@ -12,7 +12,7 @@ from splitbrain.checks.grades import Grade, result_word
 from splitbrain.cli.failure import failure_of
 from splitbrain.cli.reports.pictures import Pictures, unchanged_state
 from splitbrain.traces.errors import TraceError
-from splitbrain.traces.files import require_expendable
+from splitbrain.traces.formats.files import require_expendable
 from splitbrain.traces.render import render
 from splitbrain.traces.trace import Trace
 

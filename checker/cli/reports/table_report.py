@@ -20,12 +20,12 @@ from splitbrain.failures.jobs import option_text
 from splitbrain.failures.preparation import Check
 from splitbrain.failures.table import FailureTable, Finding
 from splitbrain.traces.characters import printable
-from splitbrain.traces.console import open_console
 from splitbrain.traces.naming import rename
-from splitbrain.traces.scope import counted
-from splitbrain.traces.story import story
-from splitbrain.traces.summary import SHORT_RUN, marks_text, outcome, step_lines
-from splitbrain.traces.text import StepListing
+from splitbrain.traces.text.console import open_console
+from splitbrain.traces.text.trace_text import StepListing
+from splitbrain.traces.wording.scope import counted
+from splitbrain.traces.wording.story import story
+from splitbrain.traces.wording.summary import SHORT_RUN, marks_text, outcome, step_lines
 
 STYLES = {
     **dict.fromkeys(("violated", "vacuous", "error"), "bold red"),

@@ -28,9 +28,9 @@ from splitbrain.search.request import SET_NETWORK, SYMMETRY
 from splitbrain.spec.knobs import value_text
 from splitbrain.spec.panics import is_panic_name
 from splitbrain.traces.characters import printable
-from splitbrain.traces.console import open_console
 from splitbrain.traces.naming import rename, rename_text, role_names
-from splitbrain.traces.scope import counted, listed
+from splitbrain.traces.text.console import open_console
+from splitbrain.traces.wording.scope import counted, listed
 
 if TYPE_CHECKING:
     from splitbrain.failures.sweeping import Sweep
@@ -205,8 +205,8 @@ def _print_runs(
         # Imported lazily, because many checks have no trace.
         from splitbrain.runs.comparison import record_compared
         from splitbrain.runs.library_log import log_excerpt
-        from splitbrain.traces.comparison_text import suggestion
-        from splitbrain.traces.text import StepListing
+        from splitbrain.traces.text.trace_text import StepListing
+        from splitbrain.traces.wording.comparison_text import suggestion
 
         console.print(
             f"\n{_kind_of_run(report, result)}: {_steps(result)}{_shortened(report, result)}"
@@ -289,7 +289,7 @@ def _print_livelock(console: Console, report: Report, names: Mapping[str, str]) 
     shown = any(run.lasso and run.lasso.loop is not None for run in report.decisive)
     if report.endless and not shown:
         from splitbrain.runs.recording import record
-        from splitbrain.traces.text import StepListing
+        from splitbrain.traces.text.trace_text import StepListing
 
         console.print()
         console.print(StepListing(rename(record(report, report.endless), names)))

@@ -6,8 +6,8 @@ from rich.console import Console
 from rich.text import Text
 
 from splitbrain.cli.reports.next_step import NextStep
-from splitbrain.traces.assumptions import Assumption, command_row, labelled, table_lines
 from splitbrain.traces.characters import printable
+from splitbrain.traces.wording.assumptions import Assumption, command_row, labelled, table_lines
 
 
 def print_assumptions(

@@ -16,7 +16,7 @@ from splitbrain.search.repeating import divergence, repeated
 from splitbrain.search.runs import Run
 from splitbrain.semantics.system import System
 from splitbrain.traces.characters import printable
-from splitbrain.traces.scope import listed
+from splitbrain.traces.wording.scope import listed
 
 #: The number of walks that are examined, and the most steps that are repeated of each.
 EXAMINED_WALKS = 5

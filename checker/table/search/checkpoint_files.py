@@ -23,8 +23,8 @@ from splitbrain.host.processes import is_alive
 from splitbrain.search.checkpoint import CheckpointPolicy
 from splitbrain.table.native.buffer import WIDTHS, Block
 from splitbrain.traces.errors import TraceError
-from splitbrain.traces.files import has_signature, remove_own, require_expendable
-from splitbrain.traces.versions import version_problem
+from splitbrain.traces.formats.files import has_signature, remove_own, require_expendable
+from splitbrain.traces.formats.versions import version_problem
 
 #: Version 2 has a stage, and a log of several passes.
 VERSION = 2

@@ -15,7 +15,7 @@ from splitbrain.search import episode_schedule, portfolio, scout
 from splitbrain.search.episode_schedule import MIN_LENGTH, EpisodeSchedule
 from splitbrain.search.hunt.strategies.mix import hunt_seed
 from splitbrain.semantics.stop_reason import StopReason
-from splitbrain.traces.schedule import dump
+from splitbrain.traces.formats.schedule import dump
 
 
 def work_due(sizes, parts=0, depth=None):

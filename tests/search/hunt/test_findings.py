@@ -17,7 +17,7 @@ from splitbrain.runs.rerun import rerun
 from splitbrain.search.hunt import findings, self_test
 from splitbrain.search.hunt.view_types import view_mistakes
 from splitbrain.search.hunt.watching import Watcher
-from splitbrain.traces.schedule import dump, load, read
+from splitbrain.traces.formats.schedule import dump, load, read
 from tests.implementation import stores
 from tests.search.hunt import ballots
 from tests.support.clock import Clock

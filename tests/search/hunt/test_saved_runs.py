@@ -25,7 +25,7 @@ from splitbrain.properties.views.leaders import LeaderView
 from splitbrain.search.hunt import findings
 from splitbrain.spec.clients import ClientEvent, anomaly
 from splitbrain.traces.errors import TraceError
-from splitbrain.traces.schedule import read
+from splitbrain.traces.formats.schedule import read
 from tests.implementation.stores import Store
 
 FOLDER = Path("found")

@@ -22,8 +22,8 @@ from splitbrain.semantics.system import System
 from splitbrain.semantics.world import World
 from splitbrain.spec.panics import Panicked, panic_group
 from splitbrain.spec.recovery import DEFAULT_ROUNDS, election_rounds, needs_leader, stall_group
-from splitbrain.traces.scope import amount, listed
 from splitbrain.traces.trace import SURVIVE
+from splitbrain.traces.wording.scope import amount, listed
 
 #: The first rounds have equal election timeouts, which suffice for most recoveries.
 EQUAL_TIMEOUT_ROUNDS = 5

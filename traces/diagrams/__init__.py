@@ -1,0 +1,1 @@
+"""The diagrams of a run: their layout, and the formats in which they are written."""

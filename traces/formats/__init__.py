@@ -1,0 +1,1 @@
+"""The files that store a run, and how they are recognised, read and written."""

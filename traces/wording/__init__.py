@@ -1,0 +1,1 @@
+"""What a diagram or a text says about a run, independently of its format."""
