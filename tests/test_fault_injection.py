@@ -26,8 +26,8 @@ from splitbrain import Budget, Environment
 from splitbrain.cli.main import run
 from splitbrain.errors import AssumptionError, SplitbrainError
 from splitbrain.search.api import Limits
-from splitbrain.search.checkpoint import CheckpointPolicy
-from splitbrain.search.model_code import ModelCode
+from splitbrain.search.checkpoints.model_code import ModelCode
+from splitbrain.search.checkpoints.policy import CheckpointPolicy
 from splitbrain.table.encoding.capacities import TINY
 from splitbrain.table.native.buffer import Block
 from splitbrain.table.search import checkpoint_files

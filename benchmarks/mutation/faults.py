@@ -11,7 +11,7 @@ from attrs import frozen
 #: The table "Where a pass is granted" of ARCHITECTURE.md. Without functions, the whole file counts.
 GRANTS = {
     "search/monitor.py": ("verdict",),
-    "search/settling.py": (),
+    "search/progress/settling.py": (),
     "checks/crashed_nodes.py": (),
     "checks/set_attempt.py": (),
     "runs/continuation.py": ("_judged",),

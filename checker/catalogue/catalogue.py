@@ -75,7 +75,8 @@ class Scope:
     properties: tuple[str, ...] = attrs.field(default=(), converter=tuple)
     symmetry: bool = False
     reduce: bool = False
-    #: For a shipped model, `bless` replaces any entries by digests. See `splitbrain.search.verified`.
+    #: For a shipped model, `bless` replaces any entries by digests. See
+    #: `splitbrain.search.reductions.verified`.
     verified: tuple[str, ...] = attrs.field(default=(), converter=tuple)
     verdict: str = "holds"
     distinct: int = 0

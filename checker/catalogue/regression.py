@@ -27,8 +27,8 @@ from splitbrain.runs.comparison import record_compared
 from splitbrain.runs.rerun import rerun
 from splitbrain.runs.stored import plan_of
 from splitbrain.search.monitor import Verdict
+from splitbrain.search.reductions.verified import digest
 from splitbrain.search.request import DEFERRED_REPLIES
-from splitbrain.search.verified import digest
 from splitbrain.traces.errors import TraceError
 from splitbrain.traces.formats.schedule import Schedule, dump
 from splitbrain.traces.formats.schedule import read as read_trace

@@ -19,9 +19,9 @@ from splitbrain.checks.plan import Plan
 from splitbrain.checks.planner import PlannedSearch, plan_searches
 from splitbrain.checks.tally import Tally
 from splitbrain.errors import ModelError
-from splitbrain.search.projection import is_near_end, projected
+from splitbrain.search.reductions.symmetry import count_renamings
 from splitbrain.search.request import DEAD_MESSAGES, SYMMETRY
-from splitbrain.search.symmetry import count_renamings
+from splitbrain.search.side_hunt.projection import is_near_end, projected
 from splitbrain.search.work import PART_COST, STATES_PER_UNIT
 
 #: The renamings of four interchangeable nodes. With fewer, verification costs much of the gain.

@@ -22,9 +22,9 @@ from splitbrain.checks.tally import Tally
 from splitbrain.search.api import Progress
 from splitbrain.search.hunt.modes import EPISODES_ONLY, HUNT_IN_MODEL, Mode
 from splitbrain.search.monitor import Verdict
-from splitbrain.search.portfolio import Scouts
 from splitbrain.search.request import SYMMETRY
-from splitbrain.search.scout import Helpers, Scout
+from splitbrain.search.side_hunt.schedule import Scouts
+from splitbrain.search.side_hunt.walker import Helpers, Scout
 
 
 def check(plan: Plan, progress: Progress | None = None, begun: float | None = None) -> Report:

@@ -16,8 +16,8 @@ from splitbrain.checks.task import Task, with_file
 from splitbrain.errors import KernelError
 from splitbrain.search.api import Counts, Enough, Exploration
 from splitbrain.search.monitor import Monitor
-from splitbrain.search.portfolio import Companion
 from splitbrain.search.request import Engine
+from splitbrain.search.side_hunt.schedule import Companion
 from splitbrain.semantics.stop_reason import StopReason
 
 if TYPE_CHECKING:

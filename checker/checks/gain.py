@@ -11,7 +11,7 @@ from random import Random
 
 import attrs
 
-from splitbrain.search.symmetry import Symmetry
+from splitbrain.search.reductions.symmetry import Symmetry
 from splitbrain.semantics.state import ClusterState
 from splitbrain.semantics.system import System
 

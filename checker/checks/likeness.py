@@ -16,9 +16,9 @@ from splitbrain.checks.tally import Tally
 from splitbrain.errors import ModelError, NotApplicableError
 from splitbrain.host.undo import restoring
 from splitbrain.search.monitor import Monitor
+from splitbrain.search.reductions.symmetry import Symmetry, count_renamings
 from splitbrain.search.request import SYMMETRY
 from splitbrain.search.sources import is_shipped
-from splitbrain.search.symmetry import Symmetry, count_renamings
 from splitbrain.semantics.beginnings import process_ids
 from splitbrain.semantics.system import System
 from splitbrain.semantics.watchdog import Stopped, Watchdog

@@ -17,9 +17,9 @@ from splitbrain.checks.planner import plan_searches
 from splitbrain.checks.position import stored_descriptions
 from splitbrain.errors import AssumptionError, UsageError
 from splitbrain.migrations.checkpoints import ReleasedCode
-from splitbrain.search.checkpoint import DEFAULT_INTERVAL_SECONDS, CheckpointPolicy
-from splitbrain.search.model_code import ModelCode
-from splitbrain.search.sharding import Sharding
+from splitbrain.search.checkpoints.model_code import ModelCode
+from splitbrain.search.checkpoints.policy import DEFAULT_INTERVAL_SECONDS, CheckpointPolicy
+from splitbrain.search.checkpoints.sharding import Sharding
 from splitbrain.spec.majority import claimed_crashes, declared_voters
 from splitbrain.spec.properties import Property
 from splitbrain.spec.views import users_fields

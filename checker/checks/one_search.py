@@ -30,9 +30,9 @@ from splitbrain.errors import NotApplicableError, SplitbrainError
 from splitbrain.host.undo import restoring
 from splitbrain.search.api import Counts, Exploration
 from splitbrain.search.determinism import ask_again
+from splitbrain.search.reductions.shift_symmetry import verify_shifts
+from splitbrain.search.reductions.symmetry import Symmetry
 from splitbrain.search.request import EPOCH_SHIFT
-from splitbrain.search.shift_symmetry import verify_shifts
-from splitbrain.search.symmetry import Symmetry
 from splitbrain.semantics.merged_views import IncompleteFieldsError
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.system import System

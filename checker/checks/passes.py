@@ -14,16 +14,16 @@ from splitbrain.checks.tally import Tally
 from splitbrain.checks.task import Task
 from splitbrain.errors import ModelError, NotApplicableError, SplitbrainError
 from splitbrain.search.api import Exploration
+from splitbrain.search.checkpoints.stage import Stage
 from splitbrain.search.deferred.explorer import RELATIVE_STATE_COST, DeferringExplorer
 from splitbrain.search.failure import NO_FAILURE, Failure, find_failure
-from splitbrain.search.fair_lassos import lasso_objection
-from splitbrain.search.lifting import lift, lift_lasso
 from splitbrain.search.livelock import Livelock
 from splitbrain.search.monitor import Monitor
+from splitbrain.search.progress.fair_lassos import lasso_objection
+from splitbrain.search.reductions.lifting import lift, lift_lasso
 from splitbrain.search.request import DEAD_MESSAGES, DEFERRED_REPLIES, ECHOES
 from splitbrain.search.runs import Run
 from splitbrain.search.shortening import Shortener, Symptom
-from splitbrain.search.stage import Stage
 from splitbrain.semantics.dead_epochs import DeadEpochs
 from splitbrain.semantics.dead_messages import DeadMessages
 from splitbrain.semantics.stop_reason import StopReason

@@ -8,8 +8,8 @@ import attrs
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.planner import PlannedSearch
 from splitbrain.checks.tally import Tally
+from splitbrain.search.checkpoints.stage import SEARCH
 from splitbrain.search.request import DEAD_MESSAGES, SYMMETRY
-from splitbrain.search.stage import SEARCH
 from splitbrain.semantics.beginnings import process_ids
 from splitbrain.semantics.system import System
 from splitbrain.spec.locality import Fields

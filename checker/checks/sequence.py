@@ -32,10 +32,10 @@ from splitbrain.checks.tally import Tally
 from splitbrain.checks.turns import Turns
 from splitbrain.errors import NotApplicableError, SplitbrainError, UnsoundError
 from splitbrain.search.api import Counts, Progress
+from splitbrain.search.checkpoints.stage import SEARCH, Stage
 from splitbrain.search.monitor import Verdict
-from splitbrain.search.portfolio import Scouts
 from splitbrain.search.request import SET_NETWORK, SYMMETRY
-from splitbrain.search.stage import SEARCH, Stage
+from splitbrain.search.side_hunt.schedule import Scouts
 from splitbrain.semantics.merged_views import Declaration, IncompleteFieldsError, WrongGuessError
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.system import System

@@ -7,12 +7,12 @@ import attrs
 
 from splitbrain.checks.tally import Tally
 from splitbrain.search.api import WALK_DEPTH, Counts, Enough, Limits, Progress
-from splitbrain.search.episode_schedule import EpisodeSchedule
 from splitbrain.search.episodes.applicability import episodes_apply
 from splitbrain.search.monitor import Monitor
-from splitbrain.search.portfolio import Companion, Scouts, is_large_cluster
+from splitbrain.search.reductions.symmetry import Symmetry
 from splitbrain.search.request import SYMMETRY, SearchRequest
-from splitbrain.search.symmetry import Symmetry
+from splitbrain.search.side_hunt.episode_schedule import EpisodeSchedule
+from splitbrain.search.side_hunt.schedule import Companion, Scouts, is_large_cluster
 from splitbrain.search.work import LevelMeter
 from splitbrain.semantics.links import undeclared_polls
 from splitbrain.semantics.stop_reason import StopReason

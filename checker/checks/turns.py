@@ -11,8 +11,8 @@ from typing import Any
 
 from splitbrain.checks.gain import message_gain
 from splitbrain.checks.tally import Tally
-from splitbrain.search.projection import is_near_end, projected
-from splitbrain.search.symmetry import Symmetry
+from splitbrain.search.reductions.symmetry import Symmetry
+from splitbrain.search.side_hunt.projection import is_near_end, projected
 from splitbrain.search.work import STATES_PER_UNIT, LevelMeter
 
 #: The states of the ordinary search before its first test.

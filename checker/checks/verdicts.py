@@ -14,10 +14,10 @@ from splitbrain.checks.vacuity import (
 )
 from splitbrain.search.api import Exploration
 from splitbrain.search.failure import NO_FAILURE
-from splitbrain.search.fair_lassos import starved_message
 from splitbrain.search.lasso import ProgressResult
 from splitbrain.search.livelock import Unsought
 from splitbrain.search.monitor import Monitor, Verdict
+from splitbrain.search.progress.fair_lassos import starved_message
 from splitbrain.search.runs import Run
 from splitbrain.semantics.links import undeclared_polls
 from splitbrain.semantics.outages import reacts_forever

@@ -13,9 +13,9 @@ import attrs
 
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.report import Report, Result
-from splitbrain.search.effort import MAX_WALK_STEPS
 from splitbrain.search.monitor import Verdict
-from splitbrain.search.recovery import NO_RESTART_LEFT, walks_beyond_bounds
+from splitbrain.search.progress.effort import MAX_WALK_STEPS
+from splitbrain.search.progress.recovery import NO_RESTART_LEFT, walks_beyond_bounds
 from splitbrain.search.work import work_of_walks
 from splitbrain.semantics.forms import stays_reachable
 

@@ -10,8 +10,8 @@ from functools import cache
 from pathlib import Path
 from typing import Any
 
-from splitbrain.search.code_digest import code_digest, parse_behaviour, text_digest
-from splitbrain.search.model_code import SHIPPED_PREFIX, ModelCode
+from splitbrain.search.checkpoints.code_digest import code_digest, parse_behaviour, text_digest
+from splitbrain.search.checkpoints.model_code import SHIPPED_PREFIX, ModelCode
 
 
 class ReleasedCode(ModelCode):

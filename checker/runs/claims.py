@@ -4,12 +4,12 @@ import re
 from collections.abc import Iterable, Sequence
 
 from splitbrain.search.failure import NO_FAILURE, Failure, find_failure
-from splitbrain.search.fair_lassos import objection
 from splitbrain.search.graphs import StatePath, breadth_first
 from splitbrain.search.hunt.recovery.stalls import described_by, first_stall
 from splitbrain.search.livelock import COMING_TO_REST, may_escape
 from splitbrain.search.monitor import Monitor
-from splitbrain.search.recovery import BeyondBounds, Goal
+from splitbrain.search.progress.fair_lassos import objection
+from splitbrain.search.progress.recovery import BeyondBounds, Goal
 from splitbrain.search.runs import Run
 from splitbrain.semantics.state import Action, ClusterState
 from splitbrain.semantics.system import System

@@ -23,7 +23,7 @@ from splitbrain.runs.recording import record
 from splitbrain.search.graphs import breadth_first
 from splitbrain.search.livelock import COMING_TO_REST
 from splitbrain.search.monitor import Monitor
-from splitbrain.search.recovery import Goal
+from splitbrain.search.progress.recovery import Goal
 from splitbrain.search.runs import Run
 from splitbrain.semantics.state import ClusterState
 from splitbrain.semantics.system import System

@@ -13,10 +13,10 @@ from splitbrain.errors import ModelError, UnsoundError
 from splitbrain.runs.positions import Position, retrace
 from splitbrain.runs.recording import Recorder
 from splitbrain.search.api import Progress
-from splitbrain.search.fair_lassos import owed_since
 from splitbrain.search.lasso import Lasso
 from splitbrain.search.livelock import Livelock
 from splitbrain.search.monitor import Monitor, Verdict
+from splitbrain.search.progress.fair_lassos import owed_since
 from splitbrain.search.repeating import panic_in
 from splitbrain.search.runs import Run
 from splitbrain.semantics.reductions import Observes

@@ -4,10 +4,10 @@ from collections.abc import Iterator
 from itertools import pairwise
 
 from splitbrain.errors import CallError
-from splitbrain.search.fair_lassos import objection
 from splitbrain.search.graphs import breadth_first
 from splitbrain.search.monitor import Monitor
-from splitbrain.search.recovery import Goal
+from splitbrain.search.progress.fair_lassos import objection
+from splitbrain.search.progress.recovery import Goal
 from splitbrain.search.repeating import Matching, retaken
 from splitbrain.search.runs import Run
 from splitbrain.semantics.outages import MESSAGE_LOST

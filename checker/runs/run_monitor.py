@@ -4,8 +4,8 @@ from splitbrain.checks.plan import Plan
 from splitbrain.runs.claims import supported_claim
 from splitbrain.runs.positions import Position
 from splitbrain.runs.recording import trace_of
-from splitbrain.search.fair_lassos import owed_since
 from splitbrain.search.monitor import Monitor
+from splitbrain.search.progress.fair_lassos import owed_since
 from splitbrain.search.runs import Run
 from splitbrain.semantics.system import System
 from splitbrain.traces.trace import Claim, Trace, Trap

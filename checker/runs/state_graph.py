@@ -11,7 +11,7 @@ from splitbrain.checks.plan import Plan
 from splitbrain.runs.recording import Recorder
 from splitbrain.search.graphs import StatePath, breadth_first
 from splitbrain.search.monitor import Monitor
-from splitbrain.search.symmetry import Symmetry
+from splitbrain.search.reductions.symmetry import Symmetry
 from splitbrain.semantics.state import Action as Label
 from splitbrain.semantics.state import ClusterState, Move
 from splitbrain.spec.properties import Property

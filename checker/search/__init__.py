@@ -13,8 +13,9 @@ verdicts and traces for any number of workers. An exhaustive search has four par
 2. The `Monitor` (`monitor.py`) evaluates the properties on each new state and on each step.
 3. At a violation, `runs.py` follows the parents of a state back to an initial state. That run is the
    counterexample, and after a breadth-first search it is a shortest one.
-4. Some properties need the whole graph (`whole_graph.py`): recoverability (`recovery.py`), liveness
-   (`fair_cycles.py`) and the runs that never become quiescent (`settling.py`).
+4. Some properties need the whole graph (`whole_graph.py`): recoverability (`progress/recovery.py`),
+   liveness (`progress/fair_cycles.py`) and the runs that never become quiescent
+   (`progress/settling.py`).
 
 **Properties of the whole graph:**
 
@@ -30,13 +31,13 @@ verdicts and traces for any number of workers. An exhaustive search has four par
 variables, together with a test of the initial states.
 
 **Symmetry reduction** only changes the key under which a state is stored: all renamings of a state have
-one key (`orbits.py`). That is sound only if the model treats its processes alike, which `symmetry.py`
-verifies. There are three further reductions:
+one key (`reductions/orbits.py`). That is sound only if the model treats its processes alike, which
+`reductions/symmetry.py` verifies. There are three further reductions:
 
-- The partial-order reduction uses sleep sets (`sleep_sets.py`). Only the table engine skips steps, and
-  it still counts the skipped steps, so no result changes.
-- Terms without a bound would give infinitely many states. `shift_symmetry.py` stores each state with
-  its lowest `Epoch` at 0, so that terms 5, 5 and 6 are stored as 0, 0 and 1.
+- The partial-order reduction uses sleep sets (`reductions/sleep_sets.py`). Only the table engine skips
+  steps, and it still counts the skipped steps, so no result changes.
+- Terms without a bound would give infinitely many states. `reductions/shift_symmetry.py` stores each
+  state with its lowest `Epoch` at 0, so that terms 5, 5 and 6 are stored as 0, 0 and 1.
 - `deferred/` stores one state for all states that differ only in which followers have replied. It has
   its own loop.
 
@@ -50,15 +51,17 @@ not return.
 
 Further modules:
 
-- `portfolio.py` and `scout.py` look for deep bugs beside a breadth-first search, whose size
-  `projection.py` estimates. They run walks and rounds of episodes in other processes, and serve all
-  breadth-first searches of one check. `episode_schedule.py` allots the rounds.
-- `lifting.py` turns a reduced run into a run of the model, and `fair_lassos.py` builds a lasso.
+- `side_hunt/schedule.py` and `side_hunt/walker.py` look for deep bugs beside a breadth-first search,
+  whose size `side_hunt/projection.py` estimates. They run walks and rounds of episodes in other
+  processes, and serve all breadth-first searches of one check. `side_hunt/episode_schedule.py` allots
+  the rounds.
+- `reductions/lifting.py` turns a reduced run into a run of the model, and `progress/fair_lassos.py`
+  builds a lasso.
 - `failure.py` decides which exception of a model is reported. The calls to the model are repeated in
   the order of the reference engine, so every engine reports the same exception.
 - `work.py` counts a search's work.
 
-A pass rests on `Exploration.complete`, `verified.py`, `semantics/merged_views.py`,
+A pass rests on `Exploration.complete`, `reductions/verified.py`, `semantics/merged_views.py`,
 `semantics/references.py`, `checks/passes.py`, `checks/shortcuts.py` and
 `checks/confirmation/confirm.py`. `checks/verdicts.py` and `checks/vacuity.py` may withdraw it.
 """

@@ -1,8 +1,8 @@
 """Tells the user how many states a breadth-first search will probably have in the end.
 
 The number of states after each level follows an S-shaped curve. Two such curves are laid through three
-of the latest levels: one that ends abruptly, and one with a long tail. `projection.py` looks only at
-the last levels, so it reacts sooner, but it varies too much from level to level to be shown.
+of the latest levels: one that ends abruptly, and one with a long tail. `side_hunt/projection.py` looks
+only at the last levels, so it reacts sooner, but it varies too much from level to level to be shown.
 """
 
 from collections.abc import Sequence

@@ -1,4 +1,4 @@
-"""Livelocks: states from which no run without faults reaches quiescence; see `settling.py`."""
+"""Livelocks: states from which no run without faults reaches quiescence; see `progress/settling.py`."""
 
 import attrs
 

@@ -5,9 +5,9 @@ from typing import Literal
 import attrs
 
 from splitbrain.search.api import Limits, Observer, Search
-from splitbrain.search.checkpoint import CheckpointPolicy
-from splitbrain.search.sharding import Sharding
-from splitbrain.search.stage import Stage
+from splitbrain.search.checkpoints.policy import CheckpointPolicy
+from splitbrain.search.checkpoints.sharding import Sharding
+from splitbrain.search.checkpoints.stage import Stage
 from splitbrain.semantics.stop_reason import StopReason
 
 Engine = Literal["auto", "table", "reference"]
@@ -55,8 +55,8 @@ class SearchRequest:
     sharding: Sharding | None = None
     #: The `REDUCTIONS` that are wanted. Only the planner reads this.
     reduce: frozenset[str] = frozenset()
-    #: Whether a shipped model's symmetry may rest on its catalogue: see `splitbrain.search.verified`.
-    #: With `fills_table`, so may its determinism.
+    #: Whether a shipped model's symmetry may rest on its catalogue: see
+    #: `splitbrain.search.reductions.verified`. With `fills_table`, so may its determinism.
     trusts_catalogue: bool = True
     #: The `REDUCTIONS` with which a breadth-first search begins again once it proves large.
     reduce_when_large: frozenset[str] = frozenset()

@@ -7,12 +7,12 @@ from functools import partial
 from typing import cast
 
 from splitbrain.search.api import Counts, TransitionSystem
-from splitbrain.search.fair_cycles import find_progress
 from splitbrain.search.lasso import ProgressResult
 from splitbrain.search.livelock import Livelock, Unsought
 from splitbrain.search.monitor import Monitor
-from splitbrain.search.recovery import Explored, is_bounded, judge
-from splitbrain.search.settling import find_unsettled, judge_unsettled, within_limits
+from splitbrain.search.progress.fair_cycles import find_progress
+from splitbrain.search.progress.recovery import Explored, is_bounded, judge
+from splitbrain.search.progress.settling import find_unsettled, judge_unsettled, within_limits
 from splitbrain.search.unspent import unspent_budgets
 from splitbrain.search.visited import VisitedStates
 from splitbrain.semantics.stop_reason import StopReason

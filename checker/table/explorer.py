@@ -8,8 +8,8 @@ import attrs
 from splitbrain.search.api import Counts, Exploration, Progress, Search
 from splitbrain.search.livelock import Livelock, Unsought
 from splitbrain.search.monitor import Monitor
+from splitbrain.search.reductions.symmetry import Symmetry
 from splitbrain.search.request import SearchRequest
-from splitbrain.search.symmetry import Symmetry
 from splitbrain.search.unspent import unspent_budgets
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.system import System
@@ -124,7 +124,7 @@ class TableExplorer:
             judge_tables(search, stopped)
         if graph is None or system.has_removed_wrongly():
             return None
-        from splitbrain.search.settling import judge_unsettled
+        from splitbrain.search.progress.settling import judge_unsettled
 
         return judge_unsettled(system, self.monitor, graph)
 

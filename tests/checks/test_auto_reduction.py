@@ -16,8 +16,8 @@ from splitbrain.checks.tally import Tally
 from splitbrain.errors import SplitbrainError
 from splitbrain.loading.registry import installed
 from splitbrain.models.paxos.model import Paxos
-from splitbrain.search import portfolio
 from splitbrain.search.request import REDUCTIONS
+from splitbrain.search.side_hunt import schedule as portfolio
 from splitbrain.table.tabulate.groups import GroupTables
 from tests.checks import dials
 from tests.checks.dials import (

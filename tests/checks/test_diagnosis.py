@@ -182,7 +182,7 @@ def test_the_time_to_compile_does_not_make_a_search_long(monkeypatch):
 
 def test_verifying_symmetry_shows_its_progress(command, monkeypatch):
     monkeypatch.setattr(progress, "PLAIN", 0)
-    monkeypatch.setattr("splitbrain.search.symmetry.CALLS_PER_REPORT", 10)
+    monkeypatch.setattr("splitbrain.search.reductions.symmetry.CALLS_PER_REPORT", 10)
     assert command("check", "paxos", "--set=ballots=1", "--property=agreement", "--symmetry") == 0
     lines = [line for line in command.err.splitlines() if line.startswith(VERIFYING)]
     assert ", 10 of at least " in lines[1]

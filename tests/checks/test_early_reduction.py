@@ -8,8 +8,8 @@ from attrs import evolve
 from splitbrain import check
 from splitbrain.checks import auto_reduction, gain
 from splitbrain.checks.plan import Plan
-from splitbrain.search import portfolio
 from splitbrain.search.exhaustive import Explorer
+from splitbrain.search.side_hunt import schedule as portfolio
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.system import System
 from tests.checks.dials import Dials, WithFailingClaim

@@ -246,7 +246,7 @@ def test_a_wrong_guess_ends_its_search_early(monkeypatch):
 
 def test_a_limit_on_the_depth_rests_on_no_guess(monkeypatch):
     monkeypatch.setattr(likeness, "_WALK_COUNT", 0)
-    monkeypatch.setattr("splitbrain.search.symmetry.SAMPLED_CALLS", 1)
+    monkeypatch.setattr("splitbrain.search.reductions.symmetry.SAMPLED_CALLS", 1)
 
     class Tries(Climbs):
         @sb.timeout()

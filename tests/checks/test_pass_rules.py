@@ -32,7 +32,7 @@ from splitbrain.search.hunt.statistics import Statistics
 from splitbrain.search.hunt_outcome import HuntOutcome, Unrepeated
 from splitbrain.search.lasso import ProgressResult
 from splitbrain.search.monitor import Monitor, Verdict
-from splitbrain.search.symmetry import Symmetry
+from splitbrain.search.reductions.symmetry import Symmetry
 from splitbrain.semantics.stop_reason import Kind, StopReason
 from splitbrain.semantics.watchdog import Stopped, Watchdog
 from splitbrain.spec.panics import panic_group

@@ -22,8 +22,8 @@ from splitbrain.models.bully.model import Bully
 from splitbrain.models.paxos.model import Paxos
 from splitbrain.runs.recording import record
 from splitbrain.runs.rerun import rerun
-from splitbrain.search import verified
 from splitbrain.search.api import Counts, Limits
+from splitbrain.search.reductions import verified
 from splitbrain.semantics.dead_messages import DeadMessages
 from splitbrain.traces.formats.schedule import dump, load
 from tests.support.counting import engines, variant

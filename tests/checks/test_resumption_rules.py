@@ -14,8 +14,8 @@ from splitbrain.checks.plan import Plan
 from splitbrain.errors import AssumptionError, UsageError
 from splitbrain.loading.registry import Model
 from splitbrain.search.api import Limits
+from splitbrain.search.checkpoints.sharding import Sharding
 from splitbrain.search.request import REDUCTIONS, SearchRequest
-from splitbrain.search.sharding import Sharding
 from splitbrain.semantics.dead_messages import DeadMessages
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.watchdog import Stopped

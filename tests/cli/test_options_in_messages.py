@@ -33,7 +33,7 @@ PRINTED_BY = {
     "checker/table/search/checkpoint*": ("check",),
     "checker/table/shards/*": ("check",),
     "checker/table/*": SEARCHES,
-    "checker/search/symmetry.py": (*SEARCHES, "graph"),
+    "checker/search/reductions/symmetry.py": (*SEARCHES, "graph"),
     "checker/search/*": SEARCHES,
     "checker/migrations/variants.py": ("replay", "explore"),
     "checker/loading/expressions.py": ("check",),

@@ -15,7 +15,7 @@ from benchmarks.models import two_phase
 from splitbrain.checks import long_search
 from splitbrain.errors import UsageError
 from splitbrain.models.two_phase_commit.bugs import UnderFairness
-from splitbrain.search.sharding import Sharding
+from splitbrain.search.checkpoints.sharding import Sharding
 from splitbrain.table.search.state_store import NoRoomError, StateStore
 from splitbrain.table.shards.coordinator import Coordinator
 from splitbrain.table.shards.storage import File, ScratchFile

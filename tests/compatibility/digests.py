@@ -23,7 +23,7 @@ import subprocess
 import tarfile
 from pathlib import Path, PurePath
 
-from splitbrain.search.code_digest import code_digest, text_digest
+from splitbrain.search.checkpoints.code_digest import code_digest, text_digest
 from tests.support.places import ROOT
 
 #: The commits of the releases since 0.2.0, oldest first. Checkpoints of 0.1.0 never resume.

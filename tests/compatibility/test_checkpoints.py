@@ -4,7 +4,7 @@ import pytest
 
 from splitbrain.loading.registry import find
 from splitbrain.migrations.checkpoints import ReleasedCode
-from splitbrain.search.checkpoint import REVISION
+from splitbrain.search.checkpoints.policy import REVISION
 
 
 @pytest.mark.release(ci=1)

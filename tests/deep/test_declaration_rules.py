@@ -12,7 +12,7 @@ from splitbrain.deep.excuses import excusing
 from splitbrain.errors import ModelError
 from splitbrain.models.bully.model import Bully
 from splitbrain.properties import election
-from splitbrain.search.code_digest import code_digest
+from splitbrain.search.checkpoints.code_digest import code_digest
 from splitbrain.spec.properties import Observation, Situation
 from tests.support.counting import engines, variant
 from tests.support.elections import space_of

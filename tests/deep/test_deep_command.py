@@ -12,7 +12,7 @@ from splitbrain.deep.claim import FaultClaim
 from splitbrain.deep.space import Space
 from splitbrain.loading.registry import installed
 from splitbrain.loading.transfer import MARK
-from splitbrain.search.code_digest import code_digest
+from splitbrain.search.checkpoints.code_digest import code_digest
 from splitbrain.spec.tolerance import declared_tolerance
 from tests.support.elections import DURABLE, FORGETFUL, write_variant
 from tests.support.places import ROOT

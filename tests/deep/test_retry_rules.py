@@ -9,7 +9,7 @@ from splitbrain.deep.space import Space, TrialScope
 from splitbrain.deep.trials import Resources, Trial, TrialOutcome, run_trial
 from splitbrain.loading.transfer import MARK
 from splitbrain.search.api import Limits
-from splitbrain.search.effort import MAX_RETRY_WALKS
+from splitbrain.search.progress.effort import MAX_RETRY_WALKS
 from splitbrain.search.work import WALK_COST
 from tests.support.counting import engines
 from tests.support.quorums import ALL, RETRIES, write_pings

@@ -15,9 +15,9 @@ from splitbrain.checks.plan import Plan, change_environment
 from splitbrain.checks.tally import Tally
 from splitbrain.loading.registry import Model
 from splitbrain.search.api import Limits
-from splitbrain.search.recovery import BeyondBounds
+from splitbrain.search.checkpoints.sharding import Sharding
+from splitbrain.search.progress.recovery import BeyondBounds
 from splitbrain.search.request import SearchRequest
-from splitbrain.search.sharding import Sharding
 from tests.oracle.comparison import (
     ALL,
     COMPILED,

@@ -5,7 +5,7 @@ import pytest
 from splitbrain import Protocol
 from splitbrain.search.exhaustive import Explorer
 from splitbrain.search.monitor import Monitor
-from splitbrain.search.symmetry import Symmetry
+from splitbrain.search.reductions.symmetry import Symmetry
 from splitbrain.spec.properties import Property, folds_of
 from tests.published.oracle_raft_messages import (
     CountingRestarts,

@@ -6,7 +6,7 @@ from splitbrain import Protocol
 from splitbrain.properties.atomic_commit import consistent
 from splitbrain.search.exhaustive import Explorer
 from splitbrain.search.monitor import Monitor
-from splitbrain.search.symmetry import Symmetry
+from splitbrain.search.reductions.symmetry import Symmetry
 from splitbrain.semantics.system import System
 from splitbrain.spec.properties import Property, folds_of
 from tests.published.oracle_acp import Committing

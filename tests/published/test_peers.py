@@ -10,7 +10,7 @@ from splitbrain import Protocol
 from splitbrain.search.api import Exploration
 from splitbrain.search.exhaustive import Explorer
 from splitbrain.search.monitor import Monitor, Verdict
-from splitbrain.search.symmetry import Symmetry
+from splitbrain.search.reductions.symmetry import Symmetry
 from splitbrain.semantics.system import System
 from tests.tiers.markers import SOAK
 

@@ -1,7 +1,7 @@
 """The reference search with sleep sets, which specifies the steps that the table engine skips."""
 
 from splitbrain.search.exhaustive import Explorer
-from splitbrain.search.sleep_sets import may_sleep
+from splitbrain.search.reductions.sleep_sets import may_sleep
 
 
 def unit_of(action):

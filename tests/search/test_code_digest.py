@@ -7,8 +7,8 @@ import pytest
 
 from splitbrain.migrations import checkpoints
 from splitbrain.models.raft import model as raft
-from splitbrain.search import verified
-from splitbrain.search.code_digest import code_digest, text_digest
+from splitbrain.search.checkpoints.code_digest import code_digest, text_digest
+from splitbrain.search.reductions import verified
 from tests.compatibility.digests import record_same_transitions
 
 #: The syntax for which `ast.dump` differs between versions of Python.

@@ -6,9 +6,9 @@ from types import SimpleNamespace
 from attrs import evolve
 
 import splitbrain as sb
-from splitbrain.search.fair_lassos import Demand, _fair_cycle
 from splitbrain.search.lasso import Lasso
-from splitbrain.search.lifting import lift_lasso
+from splitbrain.search.progress.fair_lassos import Demand, _fair_cycle
+from splitbrain.search.reductions.lifting import lift_lasso
 from splitbrain.semantics.fair_steps import FairnessLabel
 from splitbrain.semantics.system import System
 from tests.support.counting import variant

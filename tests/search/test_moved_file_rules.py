@@ -5,8 +5,8 @@ import shutil
 import pytest
 
 from splitbrain.models.raft import model as raft
-from splitbrain.search.checkpoint import CheckpointPolicy
-from splitbrain.search.model_code import ModelCode
+from splitbrain.search.checkpoints.model_code import ModelCode
+from splitbrain.search.checkpoints.policy import CheckpointPolicy
 
 #: The modules of a project. Equal contents must not let one file stand in for another.
 FILES = {
@@ -38,7 +38,9 @@ def code(tmp_path, monkeypatch):
         if project:
             files |= {name: str(project / path) for name, path in FILES.items()}
         monkeypatch.setattr(raft, "__file__", str(file))
-        monkeypatch.setattr("splitbrain.search.model_code.model_files", lambda model: files)
+        monkeypatch.setattr(
+            "splitbrain.search.checkpoints.model_code.model_files", lambda model: files
+        )
         return ModelCode(raft.Raft)
 
     return start

@@ -18,12 +18,13 @@ from splitbrain.loading import job_process
 from splitbrain.loading.registry import find
 from splitbrain.loading.transfer import MARK
 from splitbrain.models.paxos.model import Paxos
-from splitbrain.search import portfolio, scout
 from splitbrain.search.api import Limits
 from splitbrain.search.hunt.hunter import Hunter
 from splitbrain.search.hunt.modes import EPISODES_ONLY, HUNT_IN_MODEL
 from splitbrain.search.request import SearchRequest
 from splitbrain.search.shortening import shorten
+from splitbrain.search.side_hunt import schedule as portfolio
+from splitbrain.search.side_hunt import walker as scout
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.spec.properties import invariant
 

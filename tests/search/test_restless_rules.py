@@ -143,7 +143,7 @@ def test_every_search_looks_beyond_a_limit(engine, options):
 
 @engines
 def test_each_state_in_which_it_is_never_true_needs_a_witness(engine, monkeypatch):
-    monkeypatch.setattr("splitbrain.search.settling.MAX_SAMPLED_FAILURES", 0)
+    monkeypatch.setattr("splitbrain.search.progress.settling.MAX_SAMPLED_FAILURES", 0)
     assert sb.check(Endless(), engine=engine).verdict == "undetermined"
 
 
@@ -167,7 +167,7 @@ class AlsoLimited(Counting):
 
 @engines
 def test_an_unrelated_limit_hides_no_cycle_with_a_second_leader(engine, monkeypatch):
-    monkeypatch.setattr("splitbrain.search.settling.MAX_SAMPLED_FAILURES", 0)
+    monkeypatch.setattr("splitbrain.search.progress.settling.MAX_SAMPLED_FAILURES", 0)
     assert sb.check(AlsoLimited(then="flap"), engine=engine).verdict == "undetermined"
 
 
@@ -217,7 +217,7 @@ def test_an_unfinished_analysis_is_no_pass(engine, error, monkeypatch):
     def stop(*arguments):
         raise error
 
-    monkeypatch.setattr("splitbrain.search.settling._Judgement.record", stop)
+    monkeypatch.setattr("splitbrain.search.progress.settling._Judgement.record", stop)
     report = sb.check(Counting(then="resign"), engine=engine)
     assert report.verdict == "undetermined"
     assert "were not judged" in report.report.results[0].reason

@@ -7,8 +7,8 @@ import splitbrain as sb
 from splitbrain.checks import dead_senders
 from splitbrain.runs.positions import Position, retrace
 from splitbrain.runs.recording import Recorder
-from splitbrain.search.lifting import lift
-from splitbrain.search.symmetry import Symmetry
+from splitbrain.search.reductions.lifting import lift
+from splitbrain.search.reductions.symmetry import Symmetry
 from splitbrain.semantics.second_copies import second_copies_can_matter
 from splitbrain.semantics.system import System
 from splitbrain.traces.render import render

@@ -9,8 +9,8 @@ from splitbrain import Budget, Environment
 from splitbrain.search.api import Limits
 from splitbrain.search.exhaustive import Explorer
 from splitbrain.search.monitor import Monitor
+from splitbrain.search.reductions.sleep_sets import may_sleep
 from splitbrain.search.request import Until
-from splitbrain.search.sleep_sets import may_sleep
 from splitbrain.table.encoding.capacities import NORMAL, TINY, Capacities
 from splitbrain.table.explorer import TableExplorer
 from splitbrain.table.search.bfs import TableBreadthFirst

@@ -6,7 +6,7 @@ from attrs import evolve
 import splitbrain as sb
 from splitbrain.errors import UnsoundError
 from splitbrain.search.monitor import Monitor
-from splitbrain.search.symmetry import Symmetry
+from splitbrain.search.reductions.symmetry import Symmetry
 from splitbrain.semantics.system import System
 from tests.support.counting import low, variant
 

@@ -12,7 +12,7 @@ from splitbrain.errors import ModelError, UnsoundError
 from splitbrain.loading.registry import Model
 from splitbrain.search.exhaustive import Explorer
 from splitbrain.search.monitor import Monitor
-from splitbrain.search.symmetry import Symmetry
+from splitbrain.search.reductions.symmetry import Symmetry
 from splitbrain.semantics.system import System
 from splitbrain.spec.properties import at_rest, invariant
 from tests.support.table_samples import Question, assert_agreement

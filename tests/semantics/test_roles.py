@@ -16,7 +16,7 @@ from splitbrain import (
     upon,
 )
 from splitbrain.errors import CallError, ModelError
-from splitbrain.search.symmetry import Symmetry
+from splitbrain.search.reductions.symmetry import Symmetry
 from splitbrain.semantics.system import System
 from splitbrain.spec.protocol import handlers
 from splitbrain.spec.roles import roles_of

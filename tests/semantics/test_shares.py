@@ -7,7 +7,7 @@ import pytest
 
 from splitbrain import Budget, Environment, Id
 from splitbrain.errors import ModelError
-from splitbrain.search.symmetry import Symmetry
+from splitbrain.search.reductions.symmetry import Symmetry
 from splitbrain.semantics.system import System
 from tests.support.cli_samples import Command
 from tests.support.desk import C1, C2, S1, Desk

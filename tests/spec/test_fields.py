@@ -18,7 +18,7 @@ from splitbrain.checks.field_inference import FieldInference
 from splitbrain.checks.long_search import with_storage
 from splitbrain.properties.election import terms_never_fall
 from splitbrain.properties.views.leaders import LeaderView
-from splitbrain.search.checkpoint import REVISION
+from splitbrain.search.checkpoints.policy import REVISION
 from tests.support.counting import engines
 
 IDS = sb.ids("n", 2)

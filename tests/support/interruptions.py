@@ -8,9 +8,9 @@ from attrs import evolve
 
 from splitbrain.checks.check import check
 from splitbrain.checks.position import stored_descriptions
-from splitbrain.search.checkpoint import CheckpointPolicy
-from splitbrain.search.model_code import ModelCode
-from splitbrain.search.stage import Stage
+from splitbrain.search.checkpoints.model_code import ModelCode
+from splitbrain.search.checkpoints.policy import CheckpointPolicy
+from splitbrain.search.checkpoints.stage import Stage
 from splitbrain.table.search.checkpoint_files import Chain, read_last
 
 

@@ -16,7 +16,7 @@ from benchmarks.models.two_phase import TwoPhase
 from splitbrain import Environment
 from splitbrain.errors import UsageError
 from splitbrain.search.api import Limits
-from splitbrain.search.sharding import Sharding
+from splitbrain.search.checkpoints.sharding import Sharding
 from splitbrain.table.shards.coordinator import Coordinator
 from splitbrain.table.shards.ray_session import ray_session
 from tests.support.isolated_ray import cluster_of, isolated

@@ -11,9 +11,9 @@ from tempfile import TemporaryDirectory
 import attrs
 import pytest
 
-from splitbrain.search.checkpoint import CheckpointPolicy
-from splitbrain.search.model_code import ModelCode
-from splitbrain.search.sharding import Sharding
+from splitbrain.search.checkpoints.model_code import ModelCode
+from splitbrain.search.checkpoints.policy import CheckpointPolicy
+from splitbrain.search.checkpoints.sharding import Sharding
 from splitbrain.table.native.buffer import Block
 from splitbrain.table.shards import recycling
 from splitbrain.table.shards.fleet import LocalFleet

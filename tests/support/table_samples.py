@@ -32,12 +32,12 @@ from splitbrain import (
     upon,
 )
 from splitbrain.search.api import Exploration, Limits, Search
-from splitbrain.search.checkpoint import CheckpointPolicy
+from splitbrain.search.checkpoints.policy import CheckpointPolicy
+from splitbrain.search.checkpoints.sharding import Sharding
 from splitbrain.search.exhaustive import Explorer
 from splitbrain.search.monitor import Monitor
+from splitbrain.search.reductions.symmetry import Symmetry
 from splitbrain.search.request import SearchRequest, Until
-from splitbrain.search.sharding import Sharding
-from splitbrain.search.symmetry import Symmetry
 from splitbrain.search.walks import Walker
 from splitbrain.semantics.system import System
 from splitbrain.spec.properties import (

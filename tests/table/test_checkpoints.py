@@ -12,7 +12,7 @@ from typing import Any
 import pytest
 
 from splitbrain.cli.main import run
-from splitbrain.search.model_code import ModelCode
+from splitbrain.search.checkpoints.model_code import ModelCode
 from splitbrain.table.encoding.schema import JOIN
 from splitbrain.table.search import base as searching
 from splitbrain.table.search.checkpoint_files import KINDS, Chain

@@ -15,15 +15,15 @@ from splitbrain.loading.transfer import MARK, TransferError
 from splitbrain.search.api import VERIFYING, Counts, Exploration
 from splitbrain.search.determinism import ask_again, walk_again
 from splitbrain.search.failure import NO_FAILURE
-from splitbrain.search.fair_lassos import lasso_objection
 from splitbrain.search.lasso import Lasso
 from splitbrain.search.monitor import Monitor
+from splitbrain.search.progress.fair_lassos import lasso_objection
+from splitbrain.search.reductions.shift_symmetry import verify_shifts
+from splitbrain.search.reductions.verified import is_patched, is_verified
 from splitbrain.search.repeating import repeated
 from splitbrain.search.request import EPOCH_SHIFT, SYMMETRY
-from splitbrain.search.shift_symmetry import verify_shifts
 from splitbrain.search.shortening import shorten
 from splitbrain.search.sources import is_shipped_check
-from splitbrain.search.verified import is_patched, is_verified
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.system import System
 from splitbrain.semantics.watchdog import Stopped

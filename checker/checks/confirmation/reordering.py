@@ -10,9 +10,9 @@ from splitbrain.errors import CallError, ModelError
 from splitbrain.search.api import Exploration
 from splitbrain.search.determinism import walk_again
 from splitbrain.search.failure import NO_FAILURE, Failure
-from splitbrain.search.fair_lassos import lasso_objection
 from splitbrain.search.lasso import Lasso
 from splitbrain.search.monitor import Monitor
+from splitbrain.search.progress.fair_lassos import lasso_objection
 from splitbrain.search.runs import Run
 from splitbrain.semantics.system import System
 from splitbrain.semantics.watchdog import Stopped

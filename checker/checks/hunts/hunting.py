@@ -33,8 +33,8 @@ from splitbrain.search.hunt.hunter import Hunter
 from splitbrain.search.hunt.modes import Mode
 from splitbrain.search.hunt.self_test import SelfTest
 from splitbrain.search.hunt.testbeds import Testbed
-from splitbrain.search.portfolio import with_findings
 from splitbrain.search.runs import Run
+from splitbrain.search.side_hunt.schedule import with_findings
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.system import System
 from splitbrain.semantics.watchdog import run_until_stopped

@@ -21,8 +21,8 @@ from splitbrain.loading.transfer import TransferError
 from splitbrain.search.failure import NO_FAILURE
 from splitbrain.search.hunt.baseline import Baseline
 from splitbrain.search.hunt.modes import Mode
-from splitbrain.search.portfolio import is_large_cluster
-from splitbrain.search.scout import SEED, WalkSummary
+from splitbrain.search.side_hunt.schedule import is_large_cluster
+from splitbrain.search.side_hunt.walker import SEED, WalkSummary
 from splitbrain.semantics.watchdog import Watchdog
 
 #: Each process memoises for itself, so more of them would repeat too many calls to the model.

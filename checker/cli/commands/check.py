@@ -46,7 +46,7 @@ from splitbrain.cli.reports.progress import Ticker
 from splitbrain.errors import ModelError, UsageError
 from splitbrain.loading.registry import find
 from splitbrain.migrations.variants import find_stored
-from splitbrain.search.checkpoint import DEFAULT_INTERVAL_SECONDS
+from splitbrain.search.checkpoints.policy import DEFAULT_INTERVAL_SECONDS
 from splitbrain.search.request import SearchRequest
 
 if TYPE_CHECKING:

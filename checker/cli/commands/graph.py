@@ -22,8 +22,8 @@ from splitbrain.cli.options.model_options import (
 from splitbrain.cli.output import json_option, print_json
 from splitbrain.errors import UsageError
 from splitbrain.search.api import Limits
+from splitbrain.search.reductions.symmetry import Symmetry
 from splitbrain.search.request import Engine
-from splitbrain.search.symmetry import Symmetry
 from splitbrain.semantics.system import System
 from splitbrain.semantics.watchdog import Watchdog
 from splitbrain.traces.formats.files import write_whole

@@ -2,7 +2,7 @@
 
 from collections.abc import Collection, Sequence
 
-from splitbrain.search.checkpoint import CheckpointPolicy
+from splitbrain.search.checkpoints.policy import CheckpointPolicy
 from splitbrain.semantics.stop_reason import StopReason
 
 #: The option of the limit that ended a search, by the kind of its StopReason.

@@ -32,7 +32,7 @@ _PHASES = {
     "splitbrain.table.tabulate.local_properties": "tables of local properties",
     "splitbrain.table.tabulate.properties": "tables of properties (declare over= or fields=)",
     "splitbrain.table.tabulate.tables": "tables of handlers",
-    "splitbrain.search.symmetry": "symmetry",
+    "splitbrain.search.reductions.symmetry": "symmetry",
     "splitbrain.search.reference": "reference search",
 }
 

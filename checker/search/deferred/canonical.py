@@ -1,4 +1,4 @@
-"""Canonical forms of numbered states, by the method of `splitbrain.search.orbits`."""
+"""Canonical forms of numbered states, by the method of `splitbrain.search.reductions.orbits`."""
 
 from collections.abc import Callable
 from functools import cache, partial
@@ -7,7 +7,7 @@ from struct import Struct
 from typing import Any
 
 from splitbrain.search.deferred.cells import Cells, Key, Leg, Memo, bits
-from splitbrain.search.symmetry import InternedPermutation, Symmetry
+from splitbrain.search.reductions.symmetry import InternedPermutation, Symmetry
 from splitbrain.spec.values import rename
 
 Table = Memo[int, int]

@@ -17,9 +17,9 @@ from splitbrain.search.deferred.renaming_cost import RenamingCost
 from splitbrain.search.deferred.steps import LoudChanges
 from splitbrain.search.graphs import breadth_first
 from splitbrain.search.monitor import Monitor
+from splitbrain.search.reductions.symmetry import Symmetry
 from splitbrain.search.request import DEFERRED_REPLIES, SearchRequest
 from splitbrain.search.runs import Run
-from splitbrain.search.symmetry import Symmetry
 from splitbrain.semantics.state import ClusterState, Move
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.system import System

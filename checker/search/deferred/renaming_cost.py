@@ -7,8 +7,8 @@ The cost is a count, and so the decision is the same on every machine.
 
 from splitbrain.errors import NotApplicableError
 from splitbrain.search.deferred.canonical import Canonical
+from splitbrain.search.reductions.symmetry import Symmetry, count_renamings
 from splitbrain.search.request import SYMMETRY
-from splitbrain.search.symmetry import Symmetry, count_renamings
 
 #: Any search may rename this many values and states, which takes about three seconds.
 FREE_RENAMINGS = 200_000

@@ -3,10 +3,10 @@
 Each answer is a proof: a trap whose states were all visited, or a lasso that is fair.
 """
 
-from splitbrain.search.fair_lassos import lasso_objection, owed_since
 from splitbrain.search.lasso import Lasso, ProgressResult, close
 from splitbrain.search.monitor import Monitor
-from splitbrain.search.recovery import Goal
+from splitbrain.search.progress.fair_lassos import lasso_objection, owed_since
+from splitbrain.search.progress.recovery import Goal
 from splitbrain.search.runs import Run
 from splitbrain.search.shortening import Symptom
 from splitbrain.semantics.state import ClusterState

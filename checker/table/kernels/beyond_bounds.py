@@ -1,6 +1,6 @@
 """Compiled `BeyondBounds`: unbounded walks from states in which a bound may block the goal."""
 
-from splitbrain.search.effort import (
+from splitbrain.search.progress.effort import (
     DELIVERY_SHARE,
     FIXED_CHOICE_WALKS,
     MAX_WALK_STEPS,

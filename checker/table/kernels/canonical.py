@@ -1,8 +1,8 @@
 """Compiled: the canonical form of a state, for symmetry reduction.
 
-The algorithm is that of splitbrain.search.orbits. The state is unpacked into `Scratch.fields` and
-renamed in place, by exchanging two processes at a time. Numbers and signatures never change once
-assigned, so the least image is the same whenever it is computed.
+The algorithm is that of splitbrain.search.reductions.orbits. The state is unpacked into
+`Scratch.fields` and renamed in place, by exchanging two processes at a time. Numbers and signatures
+never change once assigned, so the least image is the same whenever it is computed.
 """
 
 from splitbrain.table.encoding.offsets import channel_field, history_field, visible_fields

@@ -1,4 +1,4 @@
-"""Compiled: finds the states that can reach quiescence, for `splitbrain.search.settling`."""
+"""Compiled: finds the states that can reach quiescence, for `splitbrain.search.progress.settling`."""
 
 from splitbrain.table.encoding.schema import Tables
 from splitbrain.table.kernels.evaluate import state_word

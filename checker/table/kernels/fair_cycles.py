@@ -1,7 +1,7 @@
 """Compiled: the graph of a liveness property, and its fair components.
 
-`splitbrain.search.fair_cycles` has the rules. `mark_states` and `write_edges` build the graph from the
-stored states. `toggle_repeats` reads their worlds, and the other kernels only the graph.
+`splitbrain.search.progress.fair_cycles` has the rules. `mark_states` and `write_edges` build the graph
+from the stored states. `toggle_repeats` reads their worlds, and the other kernels only the graph.
 """
 
 from splitbrain.table.encoding.schema import OUTSIDE, Tables

@@ -1,4 +1,4 @@
-"""Compiled: backward reachability of a recoverable goal; see `splitbrain.search.recovery`.
+"""Compiled: backward reachability of a recoverable goal; see `splitbrain.search.progress.recovery`.
 
 Edges are recomputed rather than stored, to save memory. `sweep_back` marks states with a marked
 successor, in reverse order because most edges lead to later states. It also lists the edges to states

@@ -1,4 +1,4 @@
-"""Compiled: sleep sets (see `splitbrain.search.sleep_sets`) and idle units, as bit masks.
+"""Compiled: sleep sets (see `splitbrain.search.reductions.sleep_sets`) and idle units, as bit masks.
 
 Timeouts are the first units, followed by channels in order of first use. Any excess shares the unit
 AWAKE, which never sleeps. A unit is idle if none of its steps has an effect. A step can change that

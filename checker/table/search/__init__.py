@@ -16,9 +16,9 @@ tables, such as the number of a local state, do vary between runs, and must neve
 
 **Checkpoints.** A checkpoint has the rows and the log of misses, and no Python objects. Replaying the
 misses gives the values their numbers again. A checkpoint also has digests of the source files, and
-`checker/search/moved_files.py` finds those files again after the installation or the project has
-moved. Increase `REVISION` in `checker/search/checkpoint.py` when a change of an engine alters the
-states, their numbering or a verdict.
+`checker/search/checkpoints/moved_files.py` finds those files again after the installation or the
+project has moved. Increase `REVISION` in `checker/search/checkpoints/policy.py` when a change of an
+engine alters the states, their numbering or a verdict.
 
 **Cached tables** exist for shipped models only. They are read only if their digest matches, and if only
 the user or root can write their files.

@@ -10,10 +10,10 @@ from splitbrain.errors import CallError
 from splitbrain.search.api import Counts, Exploration, Progress
 from splitbrain.search.failure import find_failure
 from splitbrain.search.monitor import Monitor
+from splitbrain.search.reductions.sleep_sets import may_sleep
+from splitbrain.search.reductions.symmetry import Symmetry
 from splitbrain.search.request import SearchRequest
 from splitbrain.search.runs import Run
-from splitbrain.search.sleep_sets import may_sleep
-from splitbrain.search.symmetry import Symmetry
 from splitbrain.semantics.merged_views import can_track_reads
 from splitbrain.semantics.state import ClusterState
 from splitbrain.semantics.stop_reason import StopReason

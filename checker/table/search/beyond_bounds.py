@@ -1,10 +1,11 @@
-"""Compiled walks beyond the bounds of a scope: see `BeyondBounds` in `splitbrain.search.recovery`."""
+"""Compiled walks beyond the bounds of a scope: see `BeyondBounds` in
+`splitbrain.search.progress.recovery`."""
 
 from collections.abc import Iterator
 
 from splitbrain.errors import CallError
-from splitbrain.search.effort import MAX_WALKS
-from splitbrain.search.recovery import BeyondBounds, Goal, walks_beyond_bounds
+from splitbrain.search.progress.effort import MAX_WALKS
+from splitbrain.search.progress.recovery import BeyondBounds, Goal, walks_beyond_bounds
 from splitbrain.table.kernels import beyond_bounds as b
 from splitbrain.table.native.buffer import Block
 from splitbrain.table.search.base import Workspace

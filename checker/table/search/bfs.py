@@ -12,8 +12,8 @@ from typing import TYPE_CHECKING
 
 from splitbrain.errors import SplitbrainError
 from splitbrain.search.api import Counts
-from splitbrain.search.projection import projected
 from splitbrain.search.runs import Run
+from splitbrain.search.side_hunt.projection import projected
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.watchdog import Stopped
 from splitbrain.spec.refinement import Refinement

@@ -16,8 +16,8 @@ from time import monotonic
 from typing import Any, NamedTuple
 
 from splitbrain.errors import AssumptionError, ModelError, SplitbrainError, UsageError
-from splitbrain.search.checkpoint import CheckpointPolicy, difference
-from splitbrain.search.stage import SEARCH
+from splitbrain.search.checkpoints.policy import CheckpointPolicy, difference
+from splitbrain.search.checkpoints.stage import SEARCH
 from splitbrain.semantics.early_messages import Pair
 from splitbrain.semantics.watchdog import Stopped
 from splitbrain.table.encoding import schema as a

@@ -20,7 +20,7 @@ import attrs
 from splitbrain.errors import AssumptionError, UsageError
 from splitbrain.host.files import locked, sync, sync_directory
 from splitbrain.host.processes import is_alive
-from splitbrain.search.checkpoint import CheckpointPolicy
+from splitbrain.search.checkpoints.policy import CheckpointPolicy
 from splitbrain.table.native.buffer import WIDTHS, Block
 from splitbrain.traces.errors import TraceError
 from splitbrain.traces.formats.files import has_signature, remove_own, require_expendable

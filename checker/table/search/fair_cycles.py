@@ -1,4 +1,5 @@
-"""Liveness properties over the states of a breadth-first search: see `splitbrain.search.fair_cycles`.
+"""Liveness properties over the states of a breadth-first search: see
+`splitbrain.search.progress.fair_cycles`.
 
 An edge takes 6 bytes and a state 13, besides the index by which the edges are found.
 """
@@ -7,8 +8,8 @@ from collections.abc import Sequence
 from itertools import accumulate, chain
 
 from splitbrain.errors import CallError
-from splitbrain.search.fair_lassos import Demand, Edge, fair_lasso, undecided
 from splitbrain.search.lasso import ProgressResult
+from splitbrain.search.progress.fair_lassos import Demand, Edge, fair_lasso, undecided
 from splitbrain.semantics.fair_steps import Fairness, FairnessLabel, delivers_from
 from splitbrain.semantics.state import ClusterState
 from splitbrain.semantics.stop_reason import StopReason

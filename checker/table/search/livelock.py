@@ -1,4 +1,4 @@
-"""The unsettled states of a complete search: see `splitbrain.search.settling`.
+"""The unsettled states of a complete search: see `splitbrain.search.progress.settling`.
 
 Each state is expanded once more. This takes 10 bytes per state and 8 per stored edge.
 """
@@ -9,8 +9,8 @@ from functools import partial
 
 from splitbrain.errors import ModelError
 from splitbrain.search.livelock import Unsought
-from splitbrain.search.settling import Unsettled, find_unsettled, within_limits
-from splitbrain.search.state_sets import StateSet
+from splitbrain.search.progress.settling import Unsettled, find_unsettled, within_limits
+from splitbrain.search.progress.state_sets import StateSet
 from splitbrain.semantics.state import ClusterState
 from splitbrain.spec.properties import Property
 from splitbrain.table.kernels import escapes

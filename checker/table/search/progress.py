@@ -2,9 +2,9 @@
 
 from functools import cache
 
-from splitbrain.search.fair_cycles import find_progress
 from splitbrain.search.lasso import ProgressResult
-from splitbrain.search.recovery import Explored, Goal, is_bounded, judge
+from splitbrain.search.progress.fair_cycles import find_progress
+from splitbrain.search.progress.recovery import Explored, Goal, is_bounded, judge
 from splitbrain.semantics.fair_steps import loses_replies_forever
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.spec.properties import Property

@@ -1,10 +1,10 @@
-"""Recoverable properties after a breadth-first search: see `splitbrain.search.recovery`."""
+"""Recoverable properties after a breadth-first search: see `splitbrain.search.progress.recovery`."""
 
 import attrs
 
 from splitbrain.errors import CallError
 from splitbrain.search.lasso import ProgressResult, close
-from splitbrain.search.recovery import BeyondBounds, Goal
+from splitbrain.search.progress.recovery import BeyondBounds, Goal
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.table.kernels import beyond_bounds as b
 from splitbrain.table.kernels import evaluate as look

@@ -3,8 +3,8 @@
 from collections.abc import Callable, Sequence
 from typing import Any
 
+from splitbrain.search.reductions.symmetry import Symmetry
 from splitbrain.search.runs import Run, trace_back
-from splitbrain.search.symmetry import Symmetry
 from splitbrain.semantics.system import System
 from splitbrain.table.search.state_store import StateStore
 from splitbrain.table.tabulate.tables import SystemTables

@@ -5,7 +5,7 @@ from functools import cache
 from pathlib import Path
 from typing import Any
 
-from splitbrain.search.checkpoint import CheckpointPolicy
+from splitbrain.search.checkpoints.policy import CheckpointPolicy
 from splitbrain.table.encoding.packing import RowLayout
 from splitbrain.table.native.buffer import Block
 from splitbrain.table.search.checkpoint import PAGES, Checkpoint

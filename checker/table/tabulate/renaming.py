@@ -9,7 +9,7 @@ from collections.abc import Iterator, Sequence
 from itertools import chain
 from typing import Any
 
-from splitbrain.search.symmetry import InternedPermutation, Symmetry
+from splitbrain.search.reductions.symmetry import InternedPermutation, Symmetry
 from splitbrain.spec.values import rename
 from splitbrain.table.encoding import schema as a
 from splitbrain.table.encoding.storage import Storage

@@ -14,8 +14,8 @@ from splitbrain.models.zab.synchronization import Ack, AckNewLeader
 from splitbrain.properties import broadcast as promised
 from splitbrain.search.exhaustive import Explorer
 from splitbrain.search.monitor import Monitor
+from splitbrain.search.reductions.symmetry import Symmetry
 from splitbrain.search.request import SearchRequest
-from splitbrain.search.symmetry import Symmetry
 from splitbrain.semantics.environment import Budget, Environment
 from splitbrain.semantics.system import System
 from splitbrain.spec.protocol import Send

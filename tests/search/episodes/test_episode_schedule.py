@@ -11,9 +11,11 @@ from splitbrain.checks.check import check
 from splitbrain.checks.grades import Grade
 from splitbrain.deep import schedule
 from splitbrain.loading.transfer import MARK
-from splitbrain.search import episode_schedule, portfolio, scout
-from splitbrain.search.episode_schedule import MIN_LENGTH, EpisodeSchedule
 from splitbrain.search.hunt.strategies.mix import hunt_seed
+from splitbrain.search.side_hunt import episode_schedule
+from splitbrain.search.side_hunt import schedule as portfolio
+from splitbrain.search.side_hunt import walker as scout
+from splitbrain.search.side_hunt.episode_schedule import MIN_LENGTH, EpisodeSchedule
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.traces.formats.schedule import dump
 

@@ -4,7 +4,7 @@ from pathlib import Path
 
 import attrs
 
-from splitbrain.search.checkpoint import CheckpointPolicy
+from splitbrain.search.checkpoints.policy import CheckpointPolicy
 
 
 @attrs.frozen

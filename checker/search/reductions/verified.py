@@ -13,7 +13,7 @@ from types import FunctionType
 
 import attrs
 
-from splitbrain.search.code_digest import code_digest, text_digest
+from splitbrain.search.checkpoints.code_digest import code_digest, text_digest
 from splitbrain.search.request import ECHOES
 from splitbrain.search.sources import is_shipped_check
 from splitbrain.semantics.system import System

@@ -19,10 +19,10 @@ This is the plain version, over the states of the reference engine.
 from collections.abc import Collection, Iterator, Sequence
 
 from splitbrain.errors import CallError
-from splitbrain.search.fair_lassos import Demand, Edge, fair_lasso, neglected, undecided
 from splitbrain.search.lasso import ProgressResult
 from splitbrain.search.monitor import Monitor
-from splitbrain.search.recovery import Explored, Goal, find_recovery
+from splitbrain.search.progress.fair_lassos import Demand, Edge, fair_lasso, neglected, undecided
+from splitbrain.search.progress.recovery import Explored, Goal, find_recovery
 from splitbrain.search.runs import Run
 from splitbrain.semantics.fair_steps import Fairness, delivers_from, fair_steps
 from splitbrain.semantics.state import ClusterState

@@ -29,14 +29,14 @@ from functools import cache, partial
 from itertools import chain, islice, zip_longest
 from typing import NamedTuple, TypeVar
 
-from splitbrain.search.effort import MAX_SAMPLED_FAILURES
 from splitbrain.search.graphs import leading_to
 from splitbrain.search.lasso import ProgressResult, can_close, close, close_through
 from splitbrain.search.livelock import Livelock, Unsought, is_held
 from splitbrain.search.monitor import Monitor
-from splitbrain.search.recovery import BeyondBounds, Goal
+from splitbrain.search.progress.effort import MAX_SAMPLED_FAILURES
+from splitbrain.search.progress.recovery import BeyondBounds, Goal
+from splitbrain.search.progress.state_sets import StateSet
 from splitbrain.search.runs import Run
-from splitbrain.search.state_sets import StateSet
 from splitbrain.semantics.state import ClusterState
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.system import System

@@ -24,7 +24,10 @@ import attrs
 
 from splitbrain.errors import CallError
 from splitbrain.search.api import Counts
-from splitbrain.search.effort import (
+from splitbrain.search.graphs import StatePath, breadth_first, leading_to
+from splitbrain.search.lasso import ProgressResult, close
+from splitbrain.search.monitor import Monitor
+from splitbrain.search.progress.effort import (
     DELIVERY_SHARE,
     FIXED_CHOICE_WALKS,
     MAX_RETRY_WALKS,
@@ -35,9 +38,6 @@ from splitbrain.search.effort import (
     STEADY_STEPS,
     WITHIN_BOUNDS_SHARE,
 )
-from splitbrain.search.graphs import StatePath, breadth_first, leading_to
-from splitbrain.search.lasso import ProgressResult, close
-from splitbrain.search.monitor import Monitor
 from splitbrain.search.runs import Run
 from splitbrain.search.splitmix import Draws
 from splitbrain.semantics.state import ClusterState, Move

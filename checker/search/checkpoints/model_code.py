@@ -7,8 +7,8 @@ from importlib.util import find_spec
 from pathlib import Path
 
 from splitbrain.host.files import relative
-from splitbrain.search.code_digest import code_digest, text_digest
-from splitbrain.search.moved_files import (
+from splitbrain.search.checkpoints.code_digest import code_digest, text_digest
+from splitbrain.search.checkpoints.moved_files import (
     LoadedFile,
     is_outside,
     loaded_successor,

@@ -13,7 +13,7 @@ from typing import Any, TypeVar
 
 from splitbrain.errors import ModelError, UnsoundError
 from splitbrain.search.monitor import Monitor
-from splitbrain.search.orbits import Orbits
+from splitbrain.search.reductions.orbits import Orbits
 from splitbrain.semantics.invoke import NOTHING, Effect, place
 from splitbrain.semantics.memoised_call import MemoisedCall, Record
 from splitbrain.semantics.state import ClusterState

@@ -16,12 +16,12 @@ from typing import TYPE_CHECKING, NamedTuple
 import attrs
 
 from splitbrain.search.api import Exploration
-from splitbrain.search.episode_schedule import EpisodeSchedule
 from splitbrain.search.failure import NO_FAILURE
 from splitbrain.search.monitor import Monitor
-from splitbrain.search.projection import projected
 from splitbrain.search.request import Until
-from splitbrain.search.scout import Scout
+from splitbrain.search.side_hunt.episode_schedule import EpisodeSchedule
+from splitbrain.search.side_hunt.projection import projected
+from splitbrain.search.side_hunt.walker import Scout
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.watchdog import Watchdog, run_until_stopped
 from splitbrain.spec.values import Id

@@ -6,8 +6,8 @@ from typing import Any, ClassVar
 
 import attrs
 
-from splitbrain.search.model_code import ModelCode
-from splitbrain.search.stage import Stage
+from splitbrain.search.checkpoints.model_code import ModelCode
+from splitbrain.search.checkpoints.stage import Stage
 from splitbrain.spec.majority import SUFFIX
 
 #: The default interval between checkpoints, in seconds.

@@ -7,7 +7,7 @@ in the work that episodes would do in that time. About 40,000 units take a secon
 
 from collections.abc import Callable, Sequence
 
-from splitbrain.search.projection import is_in_tail, projected
+from splitbrain.search.side_hunt.projection import is_in_tail, projected
 
 #: The states in one unit, without and with reductions, and the units of a local state or history. They
 #: are those of fast models, so that a search is rarely taken to be longer than it is.

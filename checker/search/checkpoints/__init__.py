@@ -1,0 +1,1 @@
+"""What identifies a stored search, independently of the engine that writes its files."""

@@ -1,0 +1,1 @@
+"""The reductions of a search, and the verification of what they assume."""

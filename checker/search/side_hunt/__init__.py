@@ -1,0 +1,1 @@
+"""A hunt beside a breadth-first search, which finds deep violations early."""
