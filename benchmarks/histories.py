@@ -9,7 +9,7 @@ from pathlib import Path
 from time import process_time
 
 from splitbrain.properties.objects import Register
-from splitbrain.spec.linearization import Operation, is_linearizable
+from splitbrain.spec.linearizability.linearization import Operation, is_linearizable
 
 
 def read_history(file: Path) -> list[Operation]:

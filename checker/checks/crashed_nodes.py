@@ -14,7 +14,7 @@ from splitbrain.checks.report import Report, Result
 from splitbrain.search.monitor import Verdict
 from splitbrain.semantics.process_views import marked_down
 from splitbrain.semantics.running_nodes import by_running_nodes, has_fields, hides_crash
-from splitbrain.spec.majority import asks_for_progress
+from splitbrain.spec.claims.majority import asks_for_progress
 
 
 def without_crashed_nodes(plan: Plan, report: Report, search: Callable[[Plan], Report]) -> Report:

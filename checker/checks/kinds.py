@@ -23,11 +23,11 @@ from splitbrain.search.hunt.modes import (
 from splitbrain.search.request import Until
 from splitbrain.search.sources import is_shipped
 from splitbrain.semantics.environment import Environment
-from splitbrain.spec.default_properties import default_properties
-from splitbrain.spec.harness import NEWEST_RECOVERY
+from splitbrain.spec.claims.default_properties import default_properties
 from splitbrain.spec.properties import Property
 from splitbrain.spec.protocol import Protocol, handlers
-from splitbrain.spec.recovery import RECOVERS
+from splitbrain.spec.real_code.harness import NEWEST_RECOVERY
+from splitbrain.spec.real_code.recovery import RECOVERS
 from splitbrain.traces.wording.scope import counted
 
 

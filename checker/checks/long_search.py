@@ -20,9 +20,9 @@ from splitbrain.migrations.checkpoints import ReleasedCode
 from splitbrain.search.checkpoints.model_code import ModelCode
 from splitbrain.search.checkpoints.policy import DEFAULT_INTERVAL_SECONDS, CheckpointPolicy
 from splitbrain.search.checkpoints.sharding import Sharding
-from splitbrain.spec.majority import claimed_crashes, declared_voters
+from splitbrain.spec.claims.majority import claimed_crashes, declared_voters
+from splitbrain.spec.claims.views import users_fields
 from splitbrain.spec.properties import Property
-from splitbrain.spec.views import users_fields
 from splitbrain.traces.wording.scope import listed
 
 

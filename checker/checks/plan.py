@@ -22,17 +22,17 @@ from splitbrain.semantics.own_environment import own_environment
 from splitbrain.semantics.reductions import Observes, Reductions, observed_by
 from splitbrain.semantics.shares import Shares
 from splitbrain.semantics.system import System
+from splitbrain.spec.claims.default_properties import default_properties
+from splitbrain.spec.claims.views import check_views
 from splitbrain.spec.components import parted
-from splitbrain.spec.default_properties import default_properties
-from splitbrain.spec.harness import Harness
 from splitbrain.spec.properties import Property, constraints_of, folds_of
 from splitbrain.spec.protocol import Protocol, handlers
+from splitbrain.spec.real_code.harness import Harness
+from splitbrain.spec.real_code.view_forms import ViewForm
 from splitbrain.spec.shorthands import name_of
 from splitbrain.spec.stored_values import stored_value
 from splitbrain.spec.subject import Subject, subject_of
 from splitbrain.spec.values import Id
-from splitbrain.spec.view_forms import ViewForm
-from splitbrain.spec.views import check_views
 
 
 @attrs.frozen

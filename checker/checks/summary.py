@@ -16,7 +16,7 @@ from splitbrain.checks.vacuity import MET_AT_START, NO_STEP, why_infallible
 from splitbrain.search.monitor import Verdict
 from splitbrain.search.request import SYMMETRY
 from splitbrain.search.sources import is_shipped
-from splitbrain.spec.default_properties import default_properties
+from splitbrain.spec.claims.default_properties import default_properties
 from splitbrain.spec.properties import Property
 from splitbrain.traces.wording.scope import amount, counted, listed
 

@@ -13,7 +13,7 @@ import click
 
 from splitbrain.errors import INTERRUPTED, ModelError, SplitbrainError, UsageError
 from splitbrain.host.files import portable
-from splitbrain.spec.missing_imports import import_advice
+from splitbrain.spec.inspection.missing_imports import import_advice
 from splitbrain.traces.errors import TraceError
 
 #: The exit code for any limit that ends a command early.

@@ -15,11 +15,21 @@ from splitbrain.deep.variations import FAULT_BUDGETS
 from splitbrain.errors import ModelError, SplitbrainError, did_you_mean
 from splitbrain.search.runs import RunFilter
 from splitbrain.semantics.environment import Budget
+from splitbrain.spec.claims.majority import (
+    claimed_crashes,
+    declared_name,
+    is_known_voter,
+    process_names,
+)
+from splitbrain.spec.claims.tolerance import (
+    CRASH_RECOVERY,
+    CRASH_STOP,
+    FAILURE_MODELS,
+    declared_tolerance,
+)
+from splitbrain.spec.inspection.locations import class_location
 from splitbrain.spec.knobs import parse_value
-from splitbrain.spec.locations import class_location
-from splitbrain.spec.majority import claimed_crashes, declared_name, is_known_voter, process_names
 from splitbrain.spec.properties import Property
-from splitbrain.spec.tolerance import CRASH_RECOVERY, CRASH_STOP, FAILURE_MODELS, declared_tolerance
 from splitbrain.traces.wording.scope import amount
 
 _FAULTS = {fault.name: fault for fault in FAULTS}

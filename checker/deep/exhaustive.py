@@ -9,7 +9,7 @@ from splitbrain.deep.points import Point, Points
 from splitbrain.deep.space import Space
 from splitbrain.deep.trials import Trial
 from splitbrain.deep.variations import MIN_NODES, Variation
-from splitbrain.spec.majority import asks_for_progress
+from splitbrain.spec.claims.majority import asks_for_progress
 
 #: The factor of work for the smallest scope in which a row of faults can hold.
 LAST_CHANCE_FACTOR = 4

@@ -9,7 +9,7 @@ from splitbrain.deep.trials import Trial
 from splitbrain.deep.variations import is_lowered
 from splitbrain.search.failure import NO_FAILURE
 from splitbrain.semantics.outages import MESSAGE_LOST
-from splitbrain.spec.majority import asks_for_progress, declared_name
+from splitbrain.spec.claims.majority import asks_for_progress, declared_name
 from splitbrain.traces.wording.scope import listed
 
 _LOSSES_SECTION = (

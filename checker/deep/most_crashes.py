@@ -18,7 +18,7 @@ from splitbrain.deep.space import Space, TrialScope
 from splitbrain.deep.trials import Trial, TrialResult
 from splitbrain.deep.variations import OWN_FAULTS, Variation, scope_with
 from splitbrain.search.hunt.strategies.mix import hunt_seed
-from splitbrain.spec.majority import claimed_crashes
+from splitbrain.spec.claims.majority import claimed_crashes
 from splitbrain.traces.wording.scope import amount
 
 #: The work of a search in a larger cluster, and of the walks after a search that was cut off.

@@ -14,7 +14,7 @@ from splitbrain.deep.trials import Trial, TrialResult
 from splitbrain.search.graphs import StatePath, breadth_first
 from splitbrain.semantics.system import System
 from splitbrain.semantics.world import World
-from splitbrain.spec.majority import declared_name
+from splitbrain.spec.claims.majority import declared_name
 
 
 def never_required(space: Space, trial: Trial, result: TrialResult, budget: str) -> set[str]:

@@ -35,7 +35,7 @@ from splitbrain.host.undo import collect_garbage_rarely, freeze_present_objects,
 from splitbrain.search.api import Limits
 from splitbrain.search.request import SearchRequest
 from splitbrain.semantics.stop_reason import StopReason
-from splitbrain.spec.majority import declared_name
+from splitbrain.spec.claims.majority import declared_name
 from splitbrain.traces.wording.assumptions import Assumption
 
 

@@ -26,7 +26,7 @@ from splitbrain.search.hunt.progress import symptom_of
 from splitbrain.search.hunt.strategies.mix import has_restarts, hunt_seed
 from splitbrain.search.shortening import transplanted
 from splitbrain.semantics.shares import is_unlimited
-from splitbrain.spec.majority import asks_for_progress
+from splitbrain.spec.claims.majority import asks_for_progress
 
 #: The work of a guess, which is a search in a smaller scope that may not have the violation. A guess
 #: takes under a second.

@@ -14,10 +14,10 @@ from splitbrain.loading.scope import objection, without_effect
 from splitbrain.semantics.environment import FAULT_OF_RULE, LOSS_RULES, Budget, Environment
 from splitbrain.semantics.excuses import as_declared
 from splitbrain.semantics.shares import is_unlimited
+from splitbrain.spec.claims.tolerance import declared_tolerance
 from splitbrain.spec.knobs import value_text
 from splitbrain.spec.properties import Property
 from splitbrain.spec.protocol import Protocol, handlers
-from splitbrain.spec.tolerance import declared_tolerance
 
 Changes = tuple[tuple[str, Any], ...]
 

@@ -24,7 +24,7 @@ from splitbrain.search.hunt.strategies.mix import RESTART_PERIOD, has_restarts
 from splitbrain.search.monitor import Verdict
 from splitbrain.search.request import REDUCTIONS, Engine
 from splitbrain.search.work import STATES_PER_UNIT
-from splitbrain.spec.majority import declared_name
+from splitbrain.spec.claims.majority import declared_name
 
 #: The work of building a system and of confirming a search. It matches the time for a check of the
 #: tutorial with two nodes.

@@ -12,9 +12,9 @@ from splitbrain.deep.space import BUDGETS, Space, TrialScope
 from splitbrain.loading.scope import has_fixed_processes, without_effect
 from splitbrain.semantics.nested_durability import durable_names
 from splitbrain.semantics.shares import is_unlimited
+from splitbrain.spec.claims.tolerance import declared_tolerance
 from splitbrain.spec.knobs import Knob, value_text
 from splitbrain.spec.protocol import handlers
-from splitbrain.spec.tolerance import declared_tolerance
 from splitbrain.traces.wording.scope import amount
 
 #: The changes to the number of nodes. They include an even number and a larger quorum.

@@ -14,7 +14,7 @@ from splitbrain.deep.ledger import Ledger
 from splitbrain.deep.scope_claims import Names
 from splitbrain.deep.space import BUDGETS, Space, TrialScope
 from splitbrain.deep.variations import FAULT_BUDGETS, Variation, scope_with
-from splitbrain.spec.majority import claimed_crashes
+from splitbrain.spec.claims.majority import claimed_crashes
 from splitbrain.spec.protocol import handlers
 
 #: The weights of the scopes whose bounds are higher by 1, 0 and 2.

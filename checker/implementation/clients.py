@@ -15,8 +15,8 @@ from splitbrain.implementation.caches import BoundedCache
 from splitbrain.implementation.events import Variant
 from splitbrain.implementation.node import Answer, Input, Observation
 from splitbrain.implementation.views import json_value, view_fields
-from splitbrain.spec.answers import has_type
 from splitbrain.spec.clients import ClientEvent
+from splitbrain.spec.linearizability.answers import has_type
 from splitbrain.spec.objects import SequentialObject
 from splitbrain.spec.properties import history
 from splitbrain.spec.values import Exact, Id

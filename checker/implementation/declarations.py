@@ -18,9 +18,9 @@ from splitbrain.implementation.parameters import parameter_types, read_options
 from splitbrain.spec.objects import SequentialObject
 from splitbrain.spec.options import Option
 from splitbrain.spec.protocol import ASSUMPTION, declared_handlers
-from splitbrain.spec.recovery import DEFAULT_ROUNDS, WAIVABLE_STAGES, Recovery
+from splitbrain.spec.real_code.recovery import DEFAULT_ROUNDS, WAIVABLE_STAGES, Recovery
+from splitbrain.spec.real_code.view_forms import ViewForm
 from splitbrain.spec.values import Id
-from splitbrain.spec.view_forms import ViewForm
 
 
 @attrs.frozen(eq=False)

@@ -16,7 +16,7 @@ import attrs
 from splitbrain.semantics.voters import declared_voter_sets, has_majorities
 from splitbrain.spec.locality import is_shipped_function
 from splitbrain.spec.properties import Fold, Property, make_property
-from splitbrain.spec.recovery import Recovery
+from splitbrain.spec.real_code.recovery import Recovery
 
 #: The sets of node names of which a quorum needs a majority. A joint configuration has two.
 Configuration = frozenset[frozenset[str]]

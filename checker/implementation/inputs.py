@@ -9,7 +9,7 @@ from splitbrain.implementation.steps import Local, NodeState, StepTable
 from splitbrain.implementation.views import json_value
 from splitbrain.search.runs import Run
 from splitbrain.semantics.state import Action
-from splitbrain.spec.panics import Panicked
+from splitbrain.spec.real_code.panics import Panicked
 
 
 class NodeEvent(NamedTuple):

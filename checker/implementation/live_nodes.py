@@ -15,7 +15,7 @@ from splitbrain.implementation.node import (
 )
 from splitbrain.implementation.runtime import LiveNode, Runtime
 from splitbrain.implementation.steps import Local, NodeState, StepTable, history_key
-from splitbrain.spec.panics import Panicked, with_panic
+from splitbrain.spec.real_code.panics import Panicked, with_panic
 
 
 class LiveNodes(StepTable):

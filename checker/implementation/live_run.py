@@ -12,7 +12,7 @@ from splitbrain.implementation.node import CodeNode, InputHistory, Message, Pani
 from splitbrain.implementation.steps import StepTable
 from splitbrain.search.repeating import step_text
 from splitbrain.search.runs import Run
-from splitbrain.spec.panics import Panicked, panic_group
+from splitbrain.spec.real_code.panics import Panicked, panic_group
 from splitbrain.spec.values import Id
 
 

@@ -6,7 +6,7 @@ from splitbrain.implementation.log_capture import LogBuffer
 from splitbrain.implementation.node import CodeNode, Observation, PanicError
 from splitbrain.implementation.steps import StepTable
 from splitbrain.search.runs import Run
-from splitbrain.spec.panics import Panicked
+from splitbrain.spec.real_code.panics import Panicked
 from splitbrain.spec.values import Id
 
 #: The log ends after the input with which it reaches this size.

@@ -20,7 +20,6 @@ from splitbrain.implementation.steps import Local, StepTable
 from splitbrain.implementation.subject import RealCode
 from splitbrain.spec.clients import linearizability
 from splitbrain.spec.events import DiskLost, Restart
-from splitbrain.spec.harness import Harness
 from splitbrain.spec.protocol import (
     Cluster,
     Envelope,
@@ -33,6 +32,7 @@ from splitbrain.spec.protocol import (
     timeout,
     upon,
 )
+from splitbrain.spec.real_code.harness import Harness
 from splitbrain.spec.values import Id
 
 

@@ -42,7 +42,7 @@ from splitbrain.implementation.node import (
 from splitbrain.implementation.outbox import Outbox, Snapshot
 from splitbrain.implementation.runtime import Runtime
 from splitbrain.implementation.views import NEW_FIELD_ADVICE, ViewBuilder, json_fields, view_fields
-from splitbrain.spec.missing_imports import import_advice
+from splitbrain.spec.inspection.missing_imports import import_advice
 from splitbrain.spec.values import Id, is_record
 
 #: How many levels of attributes are searched for the one that is not deterministic.

@@ -7,8 +7,8 @@ from typing import Any, ClassVar, get_origin, get_type_hints
 import attrs
 
 from splitbrain.errors import ModelError, UsageError
+from splitbrain.spec.inspection.missing_imports import import_advice
 from splitbrain.spec.knobs import check_value, knobs_of
-from splitbrain.spec.missing_imports import import_advice
 from splitbrain.spec.options import MODEL_OPTION, Option, option_of
 from splitbrain.spec.protocol import BOUND, Protocol
 

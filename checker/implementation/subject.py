@@ -23,11 +23,11 @@ from splitbrain.implementation.live_run import LiveRun
 from splitbrain.implementation.logged_run import collect_log
 from splitbrain.implementation.parameters import default_bounds, misused_members
 from splitbrain.implementation.steps import Local, StepTable
-from splitbrain.spec.harness import Harness
-from splitbrain.spec.panics import is_panic_name, no_panic
 from splitbrain.spec.properties import Property
 from splitbrain.spec.protocol import Handler, Protocol
-from splitbrain.spec.recovery import is_recovers_name, recovers
+from splitbrain.spec.real_code.harness import Harness
+from splitbrain.spec.real_code.panics import is_panic_name, no_panic
+from splitbrain.spec.real_code.recovery import is_recovers_name, recovers
 from splitbrain.spec.stored_values import check_storable
 from splitbrain.spec.subject import Subject
 

@@ -13,9 +13,9 @@ from splitbrain.implementation.conversion import UNCHANGED_TYPES, Converter
 from splitbrain.implementation.log_capture import warn
 from splitbrain.implementation.shapes import UNDECLARED, AnnotationShape, FieldType, field_types
 from splitbrain.implementation.view_values import Number
-from splitbrain.spec.locations import class_location
+from splitbrain.spec.inspection.locations import class_location
+from splitbrain.spec.real_code.view_forms import ViewForm
 from splitbrain.spec.values import Id, inspect, order_key, value_type
-from splitbrain.spec.view_forms import ViewForm
 
 #: Later versions of `marshal` write references, so that equal data can give different bytes.
 MARSHAL_VERSION = 2

@@ -15,7 +15,7 @@ from typing import Any
 from splitbrain.errors import ModelError, is_engine
 from splitbrain.loading.entry_points import entry_points
 from splitbrain.loading.registry import USER_FILE_PREFIX
-from splitbrain.spec.locations import class_location, has_location
+from splitbrain.spec.inspection.locations import class_location, has_location
 from splitbrain.spec.ownership import ownership_of
 from splitbrain.spec.protocol import Protocol
 

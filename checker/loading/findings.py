@@ -6,7 +6,7 @@ from typing import Any, Literal
 
 import attrs
 
-from splitbrain.spec.locations import class_location, has_location
+from splitbrain.spec.inspection.locations import class_location, has_location
 
 Rule = Literal[
     "bound", "handler", "message", "role", "outcome", "component", "value", "return", "mutation",

@@ -5,7 +5,7 @@ from types import FunctionType
 
 from splitbrain.loading.source import reachable
 from splitbrain.search.sources import is_shipped
-from splitbrain.spec.locations import class_location
+from splitbrain.spec.inspection.locations import class_location
 from splitbrain.spec.protocol import Protocol
 
 

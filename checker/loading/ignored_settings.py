@@ -18,7 +18,7 @@ from splitbrain.loading.hidden_environment import hidden_environment
 from splitbrain.search.sources import is_shipped
 from splitbrain.semantics.environment import Budget, Environment
 from splitbrain.spec.epochs import SPREAD
-from splitbrain.spec.locations import class_location
+from splitbrain.spec.inspection.locations import class_location
 from splitbrain.spec.ownership import BY_LOCATION, ownership_of
 from splitbrain.spec.protocol import Protocol
 from splitbrain.spec.subject import subject_class

@@ -17,14 +17,14 @@ from splitbrain.loading.lint_values import value_errors
 from splitbrain.loading.lost_explanations import lost_explanations
 from splitbrain.loading.source import names_used, reachable, tree_of, value_of
 from splitbrain.loading.unlisted import unlisted
+from splitbrain.spec.claims.default_properties import default_properties
+from splitbrain.spec.claims.views import classes_in
 from splitbrain.spec.components import components
-from splitbrain.spec.default_properties import default_properties
 from splitbrain.spec.knobs import knobs_of
 from splitbrain.spec.properties import Property
 from splitbrain.spec.protocol import Handler, Outcome, Protocol, Send, handlers, to
 from splitbrain.spec.roles import belongs, named
 from splitbrain.spec.subject import subject_class
-from splitbrain.spec.views import classes_in
 
 
 def lint(protocol: type[Protocol]) -> tuple[LintFinding, ...]:

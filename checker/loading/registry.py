@@ -26,9 +26,9 @@ from splitbrain.loading.lock_files import guarding, guarding_constructor, module
 from splitbrain.loading.products import models_meant
 from splitbrain.loading.scope import has_fixed_processes
 from splitbrain.loading.source_import import install_finder
+from splitbrain.spec.inspection.locations import class_location, has_location
+from splitbrain.spec.inspection.missing_imports import import_advice
 from splitbrain.spec.knobs import Knob, check_value, knobs_of, parse_value
-from splitbrain.spec.locations import class_location, has_location
-from splitbrain.spec.missing_imports import import_advice
 from splitbrain.spec.options import options_of
 from splitbrain.spec.properties import Property
 from splitbrain.spec.protocol import Protocol, declared_handlers, handlers

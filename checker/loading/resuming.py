@@ -19,8 +19,8 @@ from splitbrain.host.undo import add_import_folder, restoring
 from splitbrain.loading import registry
 from splitbrain.loading.lock_files import guarding
 from splitbrain.loading.offline import Refused
-from splitbrain.spec.locations import has_location
-from splitbrain.spec.missing_imports import import_advice
+from splitbrain.spec.inspection.locations import has_location
+from splitbrain.spec.inspection.missing_imports import import_advice
 from splitbrain.spec.values import field_problem
 
 

@@ -31,8 +31,8 @@ from splitbrain.locks.stores.base import Store
 from splitbrain.locks.trials import initial_state
 from splitbrain.locks.units import seconds_text
 from splitbrain.semantics.environment import Environment
-from splitbrain.spec.harness import NEWEST_LOCKS
 from splitbrain.spec.protocol import AtLeast, Count, Outcome, Outcomes, Protocol, bound, timeout
+from splitbrain.spec.real_code.harness import NEWEST_LOCKS
 from splitbrain.spec.values import Id
 
 

@@ -15,7 +15,7 @@ from splitbrain.locks.model import LockModel
 from splitbrain.locks.properties import strictly_taken_over, taken_over
 from splitbrain.locks.runtime.histories import close_processes
 from splitbrain.locks.runtime.sandbox import sandbox
-from splitbrain.spec.harness import Harness
+from splitbrain.spec.real_code.harness import Harness
 from splitbrain.spec.subject import Subject
 from splitbrain.traces.timeline import Timeline
 

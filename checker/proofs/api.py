@@ -7,7 +7,7 @@ from typing import Any
 
 from splitbrain.errors import UsageError, did_you_mean
 from splitbrain.proofs.result import ProofReport
-from splitbrain.spec.default_properties import default_properties
+from splitbrain.spec.claims.default_properties import default_properties
 from splitbrain.spec.properties import Property
 from splitbrain.spec.protocol import Protocol
 from splitbrain.spec.shorthands import name_of

@@ -23,9 +23,9 @@ from splitbrain.semantics.reductions import Observes
 from splitbrain.semantics.running_nodes import by_running_nodes
 from splitbrain.semantics.state import ClusterState
 from splitbrain.semantics.system import System
-from splitbrain.spec.harness import NEWEST_RECOVERY, Harness
 from splitbrain.spec.properties import Property
 from splitbrain.spec.protocol import Protocol
+from splitbrain.spec.real_code.harness import NEWEST_RECOVERY, Harness
 
 
 class _ContinuedSystem(System):

@@ -31,9 +31,9 @@ from splitbrain.semantics.state import Action, ClusterState, Move
 from splitbrain.semantics.storage import lag, memory
 from splitbrain.semantics.system import System
 from splitbrain.semantics.world import Pair
-from splitbrain.spec.harness import Harness
 from splitbrain.spec.properties import Fold, Property, folds_of
 from splitbrain.spec.protocol import Envelope, Protocol
+from splitbrain.spec.real_code.harness import Harness
 from splitbrain.spec.stored_values import restored, stored_value
 from splitbrain.traces import trace as plain_trace
 from splitbrain.traces.changes import STILL_ON_DISK

@@ -29,7 +29,7 @@ from splitbrain.semantics.state import Action
 from splitbrain.semantics.system import System
 from splitbrain.spec.options import options_of
 from splitbrain.spec.protocol import Envelope
-from splitbrain.spec.recovery import is_recovers_name
+from splitbrain.spec.real_code.recovery import is_recovers_name
 from splitbrain.spec.stored_values import is_stored_as
 from splitbrain.traces.characters import printable
 from splitbrain.traces.errors import TraceError

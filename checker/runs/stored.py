@@ -14,10 +14,10 @@ from splitbrain.runs.positions import Position, Step
 from splitbrain.search.livelock import COMING_TO_REST
 from splitbrain.semantics.environment import Budget
 from splitbrain.semantics.state import Action
-from splitbrain.spec.harness import Harness
-from splitbrain.spec.panics import is_panic_name
 from splitbrain.spec.properties import Property
 from splitbrain.spec.protocol import Protocol
+from splitbrain.spec.real_code.harness import Harness
+from splitbrain.spec.real_code.panics import is_panic_name
 from splitbrain.spec.stored_values import restored
 from splitbrain.traces.formats.matching import is_event, is_outcome, is_start
 from splitbrain.traces.formats.schedule import CUT, Schedule

@@ -11,8 +11,8 @@ from splitbrain.semantics.memoised_call import MemoisedCall
 from splitbrain.semantics.merged_views import Representatives
 from splitbrain.semantics.state import Action, ClusterState
 from splitbrain.semantics.system import System
+from splitbrain.spec.inspection.locations import class_location, has_location
 from splitbrain.spec.locality import Fields
-from splitbrain.spec.locations import class_location, has_location
 from splitbrain.spec.properties import Property
 from splitbrain.spec.protocol import NAMED, Envelope
 from splitbrain.spec.values import Id

@@ -5,7 +5,7 @@ from typing import Any, NamedTuple
 
 from splitbrain.search.runs import Run
 from splitbrain.semantics.system import System
-from splitbrain.spec.view_forms import ViewForm
+from splitbrain.spec.real_code.view_forms import ViewForm
 
 
 class SavedRun(NamedTuple):

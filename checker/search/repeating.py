@@ -9,8 +9,8 @@ from splitbrain.errors import ModelError
 from splitbrain.search.runs import Run
 from splitbrain.semantics.state import Action, ClusterState, Move
 from splitbrain.semantics.system import System
-from splitbrain.spec.panics import Panicked
 from splitbrain.spec.protocol import Envelope
+from splitbrain.spec.real_code.panics import Panicked
 from splitbrain.traces.plain import plain, short
 
 #: How often a run is tried on fresh nodes. Threaded code may diverge in one run of ten.

@@ -19,8 +19,8 @@ from splitbrain.search.request import SearchRequest
 from splitbrain.search.runs import Run
 from splitbrain.semantics.state import Action, ClusterState, Move
 from splitbrain.semantics.system import System
-from splitbrain.spec.panics import Panicked
 from splitbrain.spec.properties import Property
+from splitbrain.spec.real_code.panics import Panicked
 
 #: The most states that `rearrange` expands. A limit on time would make the result vary.
 MAX_EXPANDED_STATES = 3_000

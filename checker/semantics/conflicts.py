@@ -21,7 +21,7 @@ from splitbrain.errors import CallError
 from splitbrain.semantics.environment import Budget, Environment
 from splitbrain.semantics.handlers import ModelCache
 from splitbrain.semantics.system import System
-from splitbrain.spec.majority import running_in, side_of
+from splitbrain.spec.claims.majority import running_in, side_of
 from splitbrain.spec.properties import Observation, Property, Situation
 from splitbrain.spec.protocol import Protocol
 from splitbrain.spec.subject import subject_of

@@ -16,11 +16,11 @@ from splitbrain.errors import CallError, ModelError, is_engine
 from splitbrain.semantics.storage import memory, stuck, written
 from splitbrain.semantics.watchdog import calls_model
 from splitbrain.spec.added_fields import extended
-from splitbrain.spec.missing_imports import import_advice
+from splitbrain.spec.claims.views import missing_family
+from splitbrain.spec.inspection.missing_imports import import_advice
 from splitbrain.spec.protocol import Envelope, Handler, Outcome, Protocol, Send
 from splitbrain.spec.signatures import takes_sender
 from splitbrain.spec.values import Id, Interned, Parts, held, order_key, same
-from splitbrain.spec.views import missing_family
 
 #: The number of a handler's first calls that are made twice.
 DOUBLE_RUNS = 100

@@ -7,7 +7,7 @@ from typing import Any
 import attrs
 
 from splitbrain.errors import ModelError
-from splitbrain.spec.locations import class_location
+from splitbrain.spec.inspection.locations import class_location
 from splitbrain.spec.values import DURABLE, held, is_record, volatile_fields
 
 

@@ -15,10 +15,11 @@ property serves many models. The kinds of properties are:
 - invariants, and properties of steps, of quiescent states and of reachability (`properties.py`);
 - liveness under fairness (`liveness.py`, `fairness.py`);
 - refinement of a specification (`refinement.py`);
-- linearizability of clients' operations (`clients.py`, `objects.py`, `linearization.py`).
+- linearizability of clients' operations (`clients.py`, `objects.py`,
+  `linearizability/linearization.py`).
 
 Real code is checked as a model too. Other packages ask a `Subject` (`subject.py`) what they may do with
-it, and a `Harness` (`harness.py`) records the rules under which it ran.
+it, and a `Harness` (`real_code/harness.py`) records the rules under which it ran.
 
 **Linearizability** needs no search of its own. The calls of a node's clients and their answers are part
 of its local state and its view, and a history variable puts them in order. Linearizability is therefore

@@ -7,8 +7,8 @@ from typing import Any, Literal
 
 import attrs
 
-from splitbrain.spec.answers import matches
-from splitbrain.spec.linearization import (
+from splitbrain.spec.linearizability.answers import matches
+from splitbrain.spec.linearizability.linearization import (
     LONG_HISTORY,
     Operation,
     TooManyOrdersError,

@@ -12,8 +12,8 @@ from typing import Annotated, Any, Literal, Union, get_args, get_origin, get_typ
 import attrs
 
 from splitbrain.errors import ModelError, UsageError, did_you_mean
-from splitbrain.spec.locations import class_location
-from splitbrain.spec.missing_imports import import_advice
+from splitbrain.spec.inspection.locations import class_location
+from splitbrain.spec.inspection.missing_imports import import_advice
 from splitbrain.spec.protocol import BODY, BOUND, SETTING, AtLeast, Protocol
 
 

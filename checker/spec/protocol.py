@@ -29,7 +29,6 @@ from typing import (
 import attrs
 
 from splitbrain.errors import STOP_AT_FIRST, Attempt, ModelError
-from splitbrain.spec.class_members import ClassMembers
 from splitbrain.spec.components import Share, shares_of
 from splitbrain.spec.events import (
     DiskDamaged,
@@ -44,6 +43,7 @@ from splitbrain.spec.events import (
     Trust,
 )
 from splitbrain.spec.fairness import Condition
+from splitbrain.spec.inspection.class_members import ClassMembers
 from splitbrain.spec.options import refuse_options
 from splitbrain.spec.roles import Roles, named, overlap, roles_of
 from splitbrain.spec.shorthands import name_of, optional_parentheses

@@ -9,10 +9,10 @@ from typing import Any
 import attrs
 
 from splitbrain.errors import ModelError
-from splitbrain.spec.factories import make_specification, model_parameter
 from splitbrain.spec.properties import Fold, Property
 from splitbrain.spec.signatures import check_signature
-from splitbrain.spec.state_text import change_text, hidden_difference, state_text
+from splitbrain.spec.specifications.factories import make_specification, model_parameter
+from splitbrain.spec.specifications.state_text import change_text, hidden_difference, state_text
 
 #: The most alternatives that a violation lists.
 MOST_LISTED = 8

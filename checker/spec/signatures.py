@@ -6,7 +6,7 @@ from typing import Any
 
 from splitbrain.errors import STOP_AT_FIRST, Attempt, ModelError, did_you_mean
 from splitbrain.spec.components import components
-from splitbrain.spec.locations import class_location
+from splitbrain.spec.inspection.locations import class_location
 from splitbrain.spec.protocol import Handler, Kind, Protocol, handlers, required_arguments
 from splitbrain.spec.roles import method_of
 

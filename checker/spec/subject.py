@@ -8,12 +8,12 @@ from typing import Any
 import attrs
 
 from splitbrain.errors import ModelError
-from splitbrain.spec.harness import Harness
-from splitbrain.spec.locations import class_location
+from splitbrain.spec.inspection.locations import class_location
 from splitbrain.spec.objects import SequentialObject
 from splitbrain.spec.properties import Property
 from splitbrain.spec.protocol import Handler, Protocol, handlers
-from splitbrain.spec.recovery import Recovery
+from splitbrain.spec.real_code.harness import Harness
+from splitbrain.spec.real_code.recovery import Recovery
 
 #: The greatest amount above its default at which a walk of real code can restrict a `bound`.
 HEADROOM = 4

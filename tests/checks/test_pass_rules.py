@@ -35,8 +35,8 @@ from splitbrain.search.monitor import Monitor, Verdict
 from splitbrain.search.reductions.symmetry import Symmetry
 from splitbrain.semantics.stop_reason import Kind, StopReason
 from splitbrain.semantics.watchdog import Stopped, Watchdog
-from splitbrain.spec.panics import panic_group
-from splitbrain.spec.recovery import RECOVERS, stall_group
+from splitbrain.spec.real_code.panics import panic_group
+from splitbrain.spec.real_code.recovery import RECOVERS, stall_group
 from splitbrain.spec.subject import Subject
 from tests.implementation.stores import Store
 from tests.support.counting import Counting, low, variant

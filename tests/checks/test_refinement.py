@@ -12,7 +12,7 @@ from splitbrain.errors import ModelError
 from splitbrain.loading.registry import find
 from splitbrain.models.paxos import bugs
 from splitbrain.models.paxos.model import Paxos
-from splitbrain.spec.state_text import hidden_difference
+from splitbrain.spec.specifications.state_text import hidden_difference
 from splitbrain.traces.render import render
 
 EXAMPLES = Path(__file__).parents[2] / "examples"

@@ -6,7 +6,7 @@ from attrs import evolve, frozen
 import splitbrain as sb
 from splitbrain.checks.grades import Grade
 from splitbrain.errors import ModelError
-from splitbrain.spec.majority import Quorum, claimed_crashes
+from splitbrain.spec.claims.majority import Quorum, claimed_crashes
 from splitbrain.spec.properties import Situation
 from tests.support.streams import Atomic, Stream
 

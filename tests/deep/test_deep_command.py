@@ -13,7 +13,7 @@ from splitbrain.deep.space import Space
 from splitbrain.loading.registry import installed
 from splitbrain.loading.transfer import MARK
 from splitbrain.search.checkpoints.code_digest import code_digest
-from splitbrain.spec.tolerance import declared_tolerance
+from splitbrain.spec.claims.tolerance import declared_tolerance
 from tests.support.elections import DURABLE, FORGETFUL, write_variant
 from tests.support.places import ROOT
 from tests.support.verdicts import next_step

@@ -6,7 +6,7 @@ from attrs import evolve
 import splitbrain as sb
 from splitbrain.deep.excuses import excusing
 from splitbrain.deep.space import Space, TrialScope
-from splitbrain.spec.majority import SUFFIX
+from splitbrain.spec.claims.majority import SUFFIX
 from tests.support.counting import variant
 
 

@@ -31,7 +31,7 @@ from splitbrain.search.chance import noticed
 from splitbrain.semantics.merged_views import MergedViews
 from splitbrain.semantics.view_reads import RECORDING_LOCK
 from splitbrain.semantics.watchdog import Watchdog
-from splitbrain.spec.harness import NEWEST_LOCKS
+from splitbrain.spec.real_code.harness import NEWEST_LOCKS
 from splitbrain.table.tabulate.projections import Projections
 from tests.support.shared_state import shared_state
 

@@ -7,7 +7,7 @@ import pytest
 
 from splitbrain import Implementation, Simulation, check, invariant, timeout
 from splitbrain.properties.views.leaders import LeaderView
-from splitbrain.spec.harness import NEWEST_RECOVERY, Harness
+from splitbrain.spec.real_code.harness import NEWEST_RECOVERY, Harness
 from splitbrain.spec.subject import subject_of
 from splitbrain.traces.errors import TraceError
 from splitbrain.traces.formats import itf, schedule

@@ -5,7 +5,7 @@ from attrs import frozen
 
 from splitbrain import Protocol, Simulation, option
 from splitbrain.errors import ModelError
-from splitbrain.spec.harness import Harness
+from splitbrain.spec.real_code.harness import Harness
 from splitbrain.spec.subject import subject_of
 from tests.implementation import echoes
 from tests.implementation.echoes import Echo

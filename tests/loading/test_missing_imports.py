@@ -3,7 +3,7 @@
 import pytest
 
 import splitbrain
-from splitbrain.spec.missing_imports import import_advice
+from splitbrain.spec.inspection.missing_imports import import_advice
 from tests.support.cli_samples import write_model
 
 

@@ -12,7 +12,7 @@ from splitbrain.errors import ModelError
 from splitbrain.locks.runtime import histories
 from splitbrain.locks.scope import CHOSEN_INSTANTS, scope_text
 from splitbrain.locks.subject import LockSubject
-from splitbrain.spec.harness import Harness
+from splitbrain.spec.real_code.harness import Harness
 from splitbrain.stores import Plain
 from tests.locks.support import keep_rows, program, violations
 

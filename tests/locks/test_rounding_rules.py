@@ -7,7 +7,7 @@ import pytest
 from attrs import evolve
 
 from splitbrain.checks.grades import Grade
-from splitbrain.spec.harness import Harness
+from splitbrain.spec.real_code.harness import Harness
 from splitbrain.spec.subject import subject_of
 from splitbrain.stores import Plain
 from tests.locks.support import program, violations

@@ -18,7 +18,7 @@ from splitbrain.locks.runtime.sandbox import sandbox
 from splitbrain.locks.state import ENDED, PAUSED, RUNNING, Contender, Habits, LockState, Timing
 from splitbrain.locks.steps import CallFault, LockSteps
 from splitbrain.locks.trials import initial_state
-from splitbrain.spec.harness import NEWEST_LOCKS
+from splitbrain.spec.real_code.harness import NEWEST_LOCKS
 from splitbrain.stores import Plain, Redis
 from tests.locks.support import Lease
 

@@ -14,8 +14,8 @@ from splitbrain.implementation.views import make_value
 from splitbrain.loading.registry import find
 from splitbrain.properties.linearizability import linearizable_register
 from splitbrain.properties.objects import Log, Register, linearizable
-from splitbrain.spec.answers import has_type
-from splitbrain.spec.linearization import (
+from splitbrain.spec.linearizability.answers import has_type
+from splitbrain.spec.linearizability.linearization import (
     WORK_PER_EXPLANATION,
     Operation,
     TooManyOrdersError,

@@ -27,8 +27,8 @@ from splitbrain.search.sources import is_shipped_check
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.system import System
 from splitbrain.semantics.watchdog import Stopped
+from splitbrain.spec.claims.views import check_fields
 from splitbrain.spec.properties import Property
-from splitbrain.spec.views import check_fields
 
 _UNTESTED_ORDER = (
     "the model may depend on the order of a set, which could not be tested ({error}): define the model"

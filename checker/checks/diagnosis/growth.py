@@ -11,7 +11,7 @@ from splitbrain.checks.diagnosis.parts import StatePart, fields_of, parts_of
 from splitbrain.checks.diagnosis.remedies import Remedies
 from splitbrain.semantics.state import Action, ClusterState, Move
 from splitbrain.semantics.system import System
-from splitbrain.spec.default_properties import default_properties
+from splitbrain.spec.claims.default_properties import default_properties
 from splitbrain.spec.epochs import spread_of
 from splitbrain.spec.properties import Property
 from splitbrain.spec.values import Id

@@ -13,7 +13,7 @@ from splitbrain.search.monitor import Monitor, Verdict
 from splitbrain.search.sources import is_shipped
 from splitbrain.semantics.state import ClusterState
 from splitbrain.semantics.system import System
-from splitbrain.spec.majority import asks_for_progress
+from splitbrain.spec.claims.majority import asks_for_progress
 from splitbrain.spec.properties import Property, Situation
 from splitbrain.traces.wording.scope import listed
 

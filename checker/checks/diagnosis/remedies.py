@@ -15,7 +15,7 @@ from splitbrain.loading.conditions import joined_lambda, needing_whole_runs
 from splitbrain.semantics.state import Action, Move
 from splitbrain.semantics.storage import FLUSH
 from splitbrain.semantics.system import System
-from splitbrain.spec.majority import asks_for_progress
+from splitbrain.spec.claims.majority import asks_for_progress
 from splitbrain.spec.properties import Property
 from splitbrain.spec.protocol import Handler
 from splitbrain.traces.wording.scope import listed

@@ -12,9 +12,9 @@ from splitbrain.search.hunt.trial import Finding
 from splitbrain.search.hunt_outcome import Unrepeated
 from splitbrain.search.repeating import panic_in, step_text
 from splitbrain.semantics.watchdog import Watchdog
-from splitbrain.spec.panics import NO_PANIC, is_panic_group, no_panic
 from splitbrain.spec.properties import Property
-from splitbrain.spec.recovery import RECOVERS, is_stall_group, recovers, stall_group
+from splitbrain.spec.real_code.panics import NO_PANIC, is_panic_group, no_panic
+from splitbrain.spec.real_code.recovery import RECOVERS, is_stall_group, recovers, stall_group
 from splitbrain.spec.stored_values import stored_value
 
 #: The most groups of panics that are reported. Their texts may contain data, and so all differ.

@@ -6,7 +6,7 @@ from enum import IntEnum
 
 from splitbrain.search.hunt.trial import Finding
 from splitbrain.search.repeating import panic_in, step_text
-from splitbrain.spec.panics import panic_group
+from splitbrain.spec.real_code.panics import panic_group
 
 
 class Severity(IntEnum):

@@ -38,8 +38,8 @@ from splitbrain.search.side_hunt.schedule import with_findings
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.system import System
 from splitbrain.semantics.watchdog import run_until_stopped
-from splitbrain.spec.panics import no_panic
 from splitbrain.spec.properties import Property
+from splitbrain.spec.real_code.panics import no_panic
 
 #: This process hunts alone at first, because many hunts end before a worker has started.
 ALONE_SECONDS = 1.0

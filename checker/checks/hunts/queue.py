@@ -18,7 +18,7 @@ from splitbrain.search.repeating import FRESH_NODE_TRIES
 from splitbrain.search.request import Until
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.spec.properties import Property
-from splitbrain.spec.recovery import RECOVERS, is_stall_group
+from splitbrain.spec.real_code.recovery import RECOVERS, is_stall_group
 
 
 class FindingQueue:

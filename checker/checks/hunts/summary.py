@@ -31,7 +31,7 @@ from splitbrain.search.hunt_outcome import HuntOutcome, Unrepeated
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.system import System
 from splitbrain.spec.knobs import value_text
-from splitbrain.spec.recovery import election_rounds, needs_leader
+from splitbrain.spec.real_code.recovery import election_rounds, needs_leader
 from splitbrain.traces.wording.scope import amount, listed
 
 #: The note that follows the count of findings that did not repeat.

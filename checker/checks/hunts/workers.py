@@ -31,9 +31,9 @@ from splitbrain.search.hunt.trial import Finding
 from splitbrain.search.hunt_outcome import Unrepeated
 from splitbrain.semantics.environment import Environment
 from splitbrain.semantics.system import System
-from splitbrain.spec.harness import Harness
 from splitbrain.spec.properties import Property
 from splitbrain.spec.protocol import Protocol
+from splitbrain.spec.real_code.harness import Harness
 from splitbrain.spec.subject import subject_of
 
 #: The longest time between two reports of a worker, unless one walk takes longer.

@@ -198,7 +198,7 @@ def _continued(
     """The selection of a stored run, and the search from its end."""
     from splitbrain.cli.options.stored_run import stored_run
     from splitbrain.runs.continuation import check_from
-    from splitbrain.spec.recovery import RECOVERS
+    from splitbrain.spec.real_code.recovery import RECOVERS
 
     selected, simulation = stored_run(file, **options)
     plan = selected.plan

@@ -23,7 +23,7 @@ from splitbrain.cli.reports.json_report import plain_value
 from splitbrain.loading.events import describe_events
 from splitbrain.loading.registry import Model, find, installed
 from splitbrain.loading.scope import has_fixed_processes
-from splitbrain.spec.default_properties import default_properties
+from splitbrain.spec.claims.default_properties import default_properties
 from splitbrain.spec.knobs import Knob, value_text
 from splitbrain.spec.properties import Property, assumptions_of, bounds_of
 from splitbrain.spec.protocol import Protocol

@@ -12,7 +12,7 @@ from splitbrain.checks.summary import coverage
 from splitbrain.cli.reports.next_step import NextStep
 from splitbrain.search.api import Counts
 from splitbrain.search.monitor import Verdict
-from splitbrain.spec.majority import asks_for_progress
+from splitbrain.spec.claims.majority import asks_for_progress
 from splitbrain.traces.characters import printable
 
 if TYPE_CHECKING:

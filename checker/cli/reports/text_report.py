@@ -26,7 +26,7 @@ from splitbrain.search.livelock import Livelock, Unsought
 from splitbrain.search.monitor import Verdict
 from splitbrain.search.request import SET_NETWORK, SYMMETRY
 from splitbrain.spec.knobs import value_text
-from splitbrain.spec.panics import is_panic_name
+from splitbrain.spec.real_code.panics import is_panic_name
 from splitbrain.traces.characters import printable
 from splitbrain.traces.naming import rename, rename_text, role_names
 from splitbrain.traces.text.console import open_console

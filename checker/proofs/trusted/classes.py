@@ -10,10 +10,10 @@ import attrs
 from splitbrain.proofs.trusted.refusal import RefusedError
 from splitbrain.proofs.trusted.source import location_of
 from splitbrain.proofs.trusted.subset import outside_subset
+from splitbrain.spec.claims.tolerance import TOLERANCE
 from splitbrain.spec.components import components
 from splitbrain.spec.protocol import BODY, Protocol
 from splitbrain.spec.subject import subject_class
-from splitbrain.spec.tolerance import TOLERANCE
 
 MISSING: Any = object()
 #: The special methods that attrs writes.

@@ -8,7 +8,7 @@ import attrs
 
 from splitbrain.search.checkpoints.model_code import ModelCode
 from splitbrain.search.checkpoints.stage import Stage
-from splitbrain.spec.majority import SUFFIX
+from splitbrain.spec.claims.majority import SUFFIX
 
 #: The default interval between checkpoints, in seconds.
 DEFAULT_INTERVAL_SECONDS = 180.0

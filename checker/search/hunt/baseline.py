@@ -11,8 +11,8 @@ from splitbrain.search.hunt.events import EventTable
 from splitbrain.search.hunt.settings import Settings
 from splitbrain.search.runs import Run
 from splitbrain.semantics.outages import MESSAGE_LOST
-from splitbrain.spec.panics import is_panic_group
-from splitbrain.spec.recovery import stall_group
+from splitbrain.spec.real_code.panics import is_panic_group
+from splitbrain.spec.real_code.recovery import stall_group
 
 #: The fault of a node that stays down in a recovery phase.
 OUTAGE = "outage"

@@ -24,9 +24,9 @@ from splitbrain.search.repeating import FRESH_NODE_TRIES, repeated
 from splitbrain.search.shortening import Shortener, Symptom, transplanted
 from splitbrain.semantics.state import ClusterState
 from splitbrain.semantics.system import System
-from splitbrain.spec.panics import is_panic_group, no_panic
 from splitbrain.spec.properties import Property
-from splitbrain.spec.recovery import RECOVERS, is_stall_group
+from splitbrain.spec.real_code.panics import is_panic_group, no_panic
+from splitbrain.spec.real_code.recovery import RECOVERS, is_stall_group
 
 #: In real code, this many further walks look for a simpler run with the same finding.
 EXTRA_WALKS = 600

@@ -29,8 +29,8 @@ from splitbrain.search.monitor import Monitor
 from splitbrain.search.runs import Run, RunFilter
 from splitbrain.semantics.system import System
 from splitbrain.spec.clients import Linearizability, anomaly
-from splitbrain.spec.panics import is_panic_group
 from splitbrain.spec.properties import Property
+from splitbrain.spec.real_code.panics import is_panic_group
 
 #: After this many steps the memoised calls are discarded, so that memory does not grow with time.
 RENEWAL_STEPS = 200_000

@@ -17,9 +17,9 @@ from splitbrain.search.repeating import FRESH_NODE_TRIES, panic_in
 from splitbrain.search.runs import Run
 from splitbrain.semantics.system import System
 from splitbrain.spec.clients import Linearizability
-from splitbrain.spec.panics import NO_PANIC, is_panic_group, is_panic_name
 from splitbrain.spec.properties import Property
-from splitbrain.spec.recovery import RECOVERS, is_recovers_name
+from splitbrain.spec.real_code.panics import NO_PANIC, is_panic_group, is_panic_name
+from splitbrain.spec.real_code.recovery import RECOVERS, is_recovers_name
 from splitbrain.traces.trace import SURVIVE
 
 

@@ -17,7 +17,7 @@ from splitbrain.search.hunt.watching import Watcher
 from splitbrain.semantics.state import ClusterState
 from splitbrain.semantics.system import System
 from splitbrain.spec.properties import Property
-from splitbrain.spec.recovery import RECOVERS
+from splitbrain.spec.real_code.recovery import RECOVERS
 
 #: The most combinations of settings whose systems are kept.
 MAX_CACHED_SYSTEMS = 32

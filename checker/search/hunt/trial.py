@@ -33,9 +33,9 @@ from splitbrain.search.work import ATTEMPTS_PER_EXPANSION, work_of_walks
 from splitbrain.semantics.state import Action, ClusterState
 from splitbrain.semantics.system import System
 from splitbrain.spec.clients import Linearizability, quick_verdict
-from splitbrain.spec.panics import Panicked, panic_group
 from splitbrain.spec.properties import Property
-from splitbrain.spec.recovery import RECOVERS, stall_group
+from splitbrain.spec.real_code.panics import Panicked, panic_group
+from splitbrain.spec.real_code.recovery import RECOVERS, stall_group
 from splitbrain.spec.values import order_key
 
 #: The most partial orders that the linearizability test visits for one history of real code.

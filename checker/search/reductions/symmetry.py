@@ -18,7 +18,7 @@ from splitbrain.semantics.invoke import NOTHING, Effect, place
 from splitbrain.semantics.memoised_call import MemoisedCall, Record
 from splitbrain.semantics.state import ClusterState
 from splitbrain.semantics.system import System
-from splitbrain.spec.majority import declared_voters
+from splitbrain.spec.claims.majority import declared_voters
 from splitbrain.spec.properties import Property
 from splitbrain.spec.protocol import Cluster, Envelope
 from splitbrain.spec.values import PLAIN, Id, Renaming, rename, same, value_type

@@ -15,7 +15,7 @@ from splitbrain.search.hunt.recovery.failover import FailoverPhase
 from splitbrain.search.hunt.recovery.stalls import first_stall
 from splitbrain.search.hunt.trial import Finding
 from splitbrain.semantics.watchdog import Stopped, Watchdog
-from splitbrain.spec.harness import NEWEST_RECOVERY, Harness
+from splitbrain.spec.real_code.harness import NEWEST_RECOVERY, Harness
 from splitbrain.spec.subject import subject_of
 from tests.support.verdicts import conditions
 

@@ -13,7 +13,7 @@ from splitbrain.host.undo import pause_garbage_collection, restoring
 from splitbrain.search.monitor import Monitor
 from splitbrain.semantics.forms import same_form
 from splitbrain.semantics.system import System
-from splitbrain.spec.majority import declared_name
+from splitbrain.spec.claims.majority import declared_name
 from splitbrain.spec.properties import folds_of
 from splitbrain.spec.protocol import NAMED
 from splitbrain.spec.values import SET_ORDER

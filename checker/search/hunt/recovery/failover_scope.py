@@ -6,7 +6,7 @@ from typing import Any
 from splitbrain.search.hunt.view_fields import leads
 from splitbrain.semantics.event_names import family_of
 from splitbrain.semantics.system import System
-from splitbrain.spec.recovery import needs_leader
+from splitbrain.spec.real_code.recovery import needs_leader
 from splitbrain.traces.wording.scope import listed
 
 #: The first version of the phase that stops a recovered leader, or one that periodic timers elect.

@@ -20,8 +20,13 @@ from splitbrain.semantics.shares import UNLIMITED
 from splitbrain.semantics.state import Action, ClusterState
 from splitbrain.semantics.system import System
 from splitbrain.semantics.world import World
-from splitbrain.spec.panics import Panicked, panic_group
-from splitbrain.spec.recovery import DEFAULT_ROUNDS, election_rounds, needs_leader, stall_group
+from splitbrain.spec.real_code.panics import Panicked, panic_group
+from splitbrain.spec.real_code.recovery import (
+    DEFAULT_ROUNDS,
+    election_rounds,
+    needs_leader,
+    stall_group,
+)
 from splitbrain.traces.trace import SURVIVE
 from splitbrain.traces.wording.scope import amount, listed
 

@@ -9,7 +9,7 @@ from splitbrain.search.hunt.recovery.requests import RETRY_ROUNDS, RetriedReques
 from splitbrain.search.hunt.recovery.rounds import Rounds
 from splitbrain.search.hunt.view_fields import is_member, reported
 from splitbrain.semantics.invoke import call, place
-from splitbrain.spec.recovery import needs_leader
+from splitbrain.spec.real_code.recovery import needs_leader
 
 # Each stage completes the sentence "n1 and n2 did not ...".
 LEADER = "agree on a leader"

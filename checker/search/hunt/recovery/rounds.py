@@ -11,7 +11,7 @@ from splitbrain.search.hunt.view_fields import leads, may_follow, reported
 from splitbrain.search.hunt.walk import PendingMessage, Walk
 from splitbrain.semantics.event_names import family_of
 from splitbrain.spec.protocol import Handler
-from splitbrain.spec.recovery import Recovery
+from splitbrain.spec.real_code.recovery import Recovery
 
 #: The rounds without a message from its leader after which a node may start an election.
 ELECTION_TIMEOUT_ROUNDS = 3

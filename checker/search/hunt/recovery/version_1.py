@@ -23,7 +23,7 @@ from splitbrain.semantics.network import Flight
 from splitbrain.semantics.shares import process_share
 from splitbrain.semantics.state import ClusterState
 from splitbrain.semantics.system import System
-from splitbrain.spec.recovery import needs_leader
+from splitbrain.spec.real_code.recovery import needs_leader
 
 
 def endings_v1(system: System, state: ClusterState) -> list[Ending]:

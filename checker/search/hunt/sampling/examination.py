@@ -34,8 +34,8 @@ from splitbrain.search.hunt.trial import Finding, RunTrial
 from splitbrain.search.hunt.walk import Walk, WalkEndedError
 from splitbrain.search.repeating import FRESH_NODE_TRIES
 from splitbrain.search.shortening import spans_to_remove
-from splitbrain.spec.panics import is_panic_group
-from splitbrain.spec.recovery import RECOVERS
+from splitbrain.spec.real_code.panics import is_panic_group
+from splitbrain.spec.real_code.recovery import RECOVERS
 
 #: The work after which shortening in the driver ends, in its steps. The checker shortens further.
 MAX_SHORTENING_STEPS = 8_000

@@ -24,7 +24,7 @@ from splitbrain.search.hunt.view_fields import (
     version,
 )
 from splitbrain.semantics.invoke import call
-from splitbrain.spec.recovery import needs_leader
+from splitbrain.spec.real_code.recovery import needs_leader
 
 #: The rounds before each reading of the views. After the last, the cluster is suspect.
 ROUNDS_BEFORE_LOOKS = (1, 1, 1, 1, 1, 2, 2, 3, 4, 6, 8, 12, 16)

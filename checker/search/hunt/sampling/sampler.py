@@ -43,7 +43,7 @@ from splitbrain.search.hunt.trial import Finding
 from splitbrain.search.hunt.view_fields import leads
 from splitbrain.search.hunt.walk import WalkEndedError
 from splitbrain.search.repeating import FRESH_NODE_TRIES
-from splitbrain.spec.recovery import RECOVERS
+from splitbrain.spec.real_code.recovery import RECOVERS
 
 #: A walk draws one of these as the steps between two samples, besides those that its strategy takes.
 LOOK_PERIODS = (1, 30, 200)

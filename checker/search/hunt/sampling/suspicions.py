@@ -14,8 +14,8 @@ from splitbrain.search.hunt.sampling.sampled_walk import NO_LIMIT, SampledWalk, 
 from splitbrain.semantics.process_views import marked_down
 from splitbrain.semantics.watchdog import calls_model
 from splitbrain.spec.clients import Linearizability, anomaly, quick_verdict
-from splitbrain.spec.panics import panic_group
 from splitbrain.spec.properties import Fold, Property
+from splitbrain.spec.real_code.panics import panic_group
 from splitbrain.spec.refinement import Refinement
 
 #: The most partial orders that the test of one sampled history visits.

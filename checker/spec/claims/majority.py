@@ -13,10 +13,10 @@ from typing import NamedTuple
 import attrs
 
 from splitbrain.errors import ModelError, did_you_mean
-from splitbrain.spec.locations import class_location
+from splitbrain.spec.claims.tolerance import declared_tolerance
+from splitbrain.spec.inspection.locations import class_location
 from splitbrain.spec.properties import Property, Situation
 from splitbrain.spec.protocol import Protocol
-from splitbrain.spec.tolerance import declared_tolerance
 from splitbrain.spec.values import Id
 from splitbrain.traces.wording.scope import amount
 

@@ -15,8 +15,8 @@ from typing import Any, NamedTuple
 import attrs
 
 from splitbrain.errors import CallError
-from splitbrain.spec.answers import matches
-from splitbrain.spec.locations import class_location
+from splitbrain.spec.inspection.locations import class_location
+from splitbrain.spec.linearizability.answers import matches
 from splitbrain.spec.objects import SequentialObject, declares
 
 #: The most partial orders that one test visits.

@@ -4,7 +4,7 @@ from typing import Any, Literal
 
 import attrs
 
-from splitbrain.spec.view_forms import ViewForm
+from splitbrain.spec.real_code.view_forms import ViewForm
 
 #: The version of the recovery phase that new hunts use.
 NEWEST_RECOVERY = 4

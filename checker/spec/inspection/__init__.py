@@ -1,0 +1,1 @@
+"""Inspects the classes of a model, for caches and error messages."""

@@ -1,0 +1,1 @@
+"""Decides whether a history of operations is linearizable."""

@@ -1,0 +1,1 @@
+"""The declarations that only the real code of a library needs."""

@@ -1,0 +1,1 @@
+"""Builds and prints the specification of a refinement."""
