@@ -1,4 +1,5 @@
-"""Withdraws "holds" from a goal that only a crashed node meets; see `semantics/running_nodes.py`.
+"""Withdraws "holds" from a goal that only a crashed node meets; see
+`semantics/property_forms/running_nodes.py`.
 
 The second search has the stricter form of each goal. The first has the goal as it is written, so a
 violation never rests on that form.
@@ -12,8 +13,12 @@ import attrs
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.report import Report, Result
 from splitbrain.search.monitor import Verdict
-from splitbrain.semantics.process_views import marked_down
-from splitbrain.semantics.running_nodes import by_running_nodes, has_fields, hides_crash
+from splitbrain.semantics.calls.process_views import marked_down
+from splitbrain.semantics.property_forms.running_nodes import (
+    by_running_nodes,
+    has_fields,
+    hides_crash,
+)
 from splitbrain.spec.claims.majority import asks_for_progress
 
 

@@ -31,7 +31,7 @@ from splitbrain.checks.task import Task
 from splitbrain.search.monitor import Verdict
 from splitbrain.search.request import EPOCH_SHIFT, REDUCTIONS
 from splitbrain.semantics.outages import has_detector, is_delivery_from, lasting_crashes
-from splitbrain.semantics.reductions import Observes, observed_by
+from splitbrain.semantics.reductions.observations import Observes, observed_by
 from splitbrain.semantics.second_copies import can_examine_second_copies, second_copies_can_matter
 from splitbrain.semantics.system import System
 

@@ -1,7 +1,7 @@
 """Guesses the `fields=` of the properties, histories and bounds that declare none.
 
-A guess is as untrusted as a declaration: `splitbrain.semantics.merged_views` tests it on every call.
-If it is wrong, the search begins again, first with the missing fields and then with whole views.
+A guess is as untrusted as a declaration: `splitbrain.semantics.calls.merged_views` tests it on every
+call. If it is wrong, the search begins again, first with the missing fields and then with whole views.
 """
 
 from collections.abc import Mapping
@@ -12,9 +12,9 @@ from splitbrain.checks.task import Task
 from splitbrain.errors import ModelError
 from splitbrain.search.request import DEFERRED_REPLIES
 from splitbrain.search.sources import is_shipped_check
-from splitbrain.semantics.merged_views import Declaration, WrongGuessError, can_track_reads
+from splitbrain.semantics.calls.merged_views import Declaration, WrongGuessError, can_track_reads
+from splitbrain.semantics.calls.view_reads import can_be_recorded
 from splitbrain.semantics.system import System
-from splitbrain.semantics.view_reads import can_be_recorded
 from splitbrain.spec.locality import Fields
 
 #: A call that tests a guess costs about as much as this many plain calls.

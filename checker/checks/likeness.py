@@ -19,7 +19,7 @@ from splitbrain.search.monitor import Monitor
 from splitbrain.search.reductions.symmetry import Symmetry, count_renamings
 from splitbrain.search.request import SYMMETRY
 from splitbrain.search.sources import is_shipped
-from splitbrain.semantics.beginnings import process_ids
+from splitbrain.semantics.calls.beginnings import process_ids
 from splitbrain.semantics.system import System
 from splitbrain.semantics.watchdog import Stopped, Watchdog
 from splitbrain.spec.protocol import Protocol

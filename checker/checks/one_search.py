@@ -33,7 +33,7 @@ from splitbrain.search.determinism import ask_again
 from splitbrain.search.reductions.shift_symmetry import verify_shifts
 from splitbrain.search.reductions.symmetry import Symmetry
 from splitbrain.search.request import EPOCH_SHIFT
-from splitbrain.semantics.merged_views import IncompleteFieldsError
+from splitbrain.semantics.calls.merged_views import IncompleteFieldsError
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.system import System
 from splitbrain.semantics.watchdog import Stopped, Watchdog, run_until_stopped

@@ -10,7 +10,7 @@ from collections.abc import Sequence
 
 import attrs
 
-from splitbrain.semantics.dead_messages import DeadMessages
+from splitbrain.semantics.reductions.dead_messages import DeadMessages
 
 #: A pass does not end with fewer states, because it has met too few of its mistakes.
 MIN_STATES = 1 << 9

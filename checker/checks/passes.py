@@ -24,8 +24,8 @@ from splitbrain.search.reductions.lifting import lift, lift_lasso
 from splitbrain.search.request import DEAD_MESSAGES, DEFERRED_REPLIES, ECHOES
 from splitbrain.search.runs import Run
 from splitbrain.search.shortening import Shortener, Symptom
-from splitbrain.semantics.dead_epochs import DeadEpochs
-from splitbrain.semantics.dead_messages import DeadMessages
+from splitbrain.semantics.reductions.dead_epochs import DeadEpochs
+from splitbrain.semantics.reductions.dead_messages import DeadMessages
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.watchdog import Stopped
 from splitbrain.spec.properties import Property

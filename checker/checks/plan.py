@@ -15,11 +15,11 @@ from splitbrain.search.hunt_outcome import SavedRun
 from splitbrain.search.request import SearchRequest
 from splitbrain.search.runs import RunFilter
 from splitbrain.semantics.environment import LOSS_RULES, Budget, Environment
-from splitbrain.semantics.excuses import as_declared
-from splitbrain.semantics.forms import form_named
 from splitbrain.semantics.outages import Outages, abrupt_crash_can_matter, loss_can_matter
 from splitbrain.semantics.own_environment import own_environment
-from splitbrain.semantics.reductions import Observes, Reductions, observed_by
+from splitbrain.semantics.property_forms.excuses import as_declared
+from splitbrain.semantics.property_forms.forms import form_named
+from splitbrain.semantics.reductions.observations import Observes, Reductions, observed_by
 from splitbrain.semantics.shares import Shares
 from splitbrain.semantics.system import System
 from splitbrain.spec.claims.default_properties import default_properties

@@ -31,7 +31,7 @@ from splitbrain.search.request import (
     SearchRequest,
 )
 from splitbrain.semantics.environment import Environment
-from splitbrain.semantics.reductions import Observes, Reductions, observed_by
+from splitbrain.semantics.reductions.observations import Observes, Reductions, observed_by
 from splitbrain.spec.components import components
 from splitbrain.spec.epochs import spread_of
 from splitbrain.spec.properties import Property, bounds_of, constraints_of

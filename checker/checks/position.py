@@ -10,7 +10,7 @@ from splitbrain.checks.planner import PlannedSearch
 from splitbrain.checks.tally import Tally
 from splitbrain.search.checkpoints.stage import SEARCH
 from splitbrain.search.request import DEAD_MESSAGES, SYMMETRY
-from splitbrain.semantics.beginnings import process_ids
+from splitbrain.semantics.calls.beginnings import process_ids
 from splitbrain.semantics.system import System
 from splitbrain.spec.locality import Fields
 

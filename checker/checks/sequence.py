@@ -36,7 +36,11 @@ from splitbrain.search.checkpoints.stage import SEARCH, Stage
 from splitbrain.search.monitor import Verdict
 from splitbrain.search.request import SET_NETWORK, SYMMETRY
 from splitbrain.search.side_hunt.schedule import Scouts
-from splitbrain.semantics.merged_views import Declaration, IncompleteFieldsError, WrongGuessError
+from splitbrain.semantics.calls.merged_views import (
+    Declaration,
+    IncompleteFieldsError,
+    WrongGuessError,
+)
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.system import System
 from splitbrain.traces.wording.scope import listed

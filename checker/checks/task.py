@@ -14,7 +14,7 @@ from splitbrain.search.request import SYMMETRY, SearchRequest
 from splitbrain.search.side_hunt.episode_schedule import EpisodeSchedule
 from splitbrain.search.side_hunt.schedule import Companion, Scouts, is_large_cluster
 from splitbrain.search.work import LevelMeter
-from splitbrain.semantics.links import undeclared_polls
+from splitbrain.semantics.calls.links import undeclared_polls
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.system import System
 from splitbrain.semantics.watchdog import Watchdog

@@ -19,7 +19,7 @@ from splitbrain.search.livelock import Unsought
 from splitbrain.search.monitor import Monitor, Verdict
 from splitbrain.search.progress.fair_lassos import starved_message
 from splitbrain.search.runs import Run
-from splitbrain.semantics.links import undeclared_polls
+from splitbrain.semantics.calls.links import undeclared_polls
 from splitbrain.semantics.outages import reacts_forever
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.system import System

@@ -50,6 +50,6 @@ A new kind of fault needs a row in `faults.py`.
 A pass rests on `claim.py`, `scope_claims.py`, `excuses.py`, `voter_guess.py`,
 `requiredness.py`, `space.py:spent_scope`, `shrinking.py:limit_in`, `findings.py:prevents_pass`,
 `finding_log.py:add_failure` and `trial_log.py:record`. Outside this package, it rests on
-`spec/claims/majority.py`, `semantics/excuses.py`, `semantics/conflicts.py`, `loading/fingerprint.py`
-and `loading/job_process.py`.
+`spec/claims/majority.py`, `semantics/property_forms/excuses.py`,
+`semantics/property_forms/conflicts.py`, `loading/fingerprint.py` and `loading/job_process.py`.
 """

@@ -18,7 +18,7 @@ from splitbrain.deep.variations import scope_with
 from splitbrain.search.hunt.strategies.mix import hunt_seed
 from splitbrain.search.sources import is_shipped
 from splitbrain.semantics.environment import LOSS_RULES
-from splitbrain.semantics.forms import ALWAYS_SUFFIX
+from splitbrain.semantics.property_forms.forms import ALWAYS_SUFFIX
 from splitbrain.spec.claims.majority import SUFFIX
 
 #: A list of outages. Each entry has the name of a row, and how often the fault of that row occurs.

@@ -14,7 +14,7 @@ from splitbrain.deep.faults import total
 from splitbrain.deep.space import Space, TrialScope
 from splitbrain.search.monitor import Monitor
 from splitbrain.semantics.environment import Budget
-from splitbrain.semantics.excuses import needs_majority_when_deep, with_majority
+from splitbrain.semantics.property_forms.excuses import needs_majority_when_deep, with_majority
 from splitbrain.spec.claims.majority import SUFFIX, Quorum, VoterGroup, declared_name
 from splitbrain.spec.claims.tolerance import declared_tolerance
 from splitbrain.spec.properties import Property

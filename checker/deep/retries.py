@@ -17,7 +17,7 @@ from splitbrain.search.monitor import Verdict
 from splitbrain.search.progress.effort import MAX_WALK_STEPS
 from splitbrain.search.progress.recovery import NO_RESTART_LEFT, walks_beyond_bounds
 from splitbrain.search.work import work_of_walks
-from splitbrain.semantics.forms import stays_reachable
+from splitbrain.semantics.property_forms.forms import stays_reachable
 
 #: The most states of a second search in a model with a state constraint. The walks beyond a constraint
 #: are not compiled, so this many states take a few seconds.

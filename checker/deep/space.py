@@ -12,7 +12,7 @@ from splitbrain.errors import UsageError
 from splitbrain.loading.registry import Model
 from splitbrain.loading.scope import objection, without_effect
 from splitbrain.semantics.environment import FAULT_OF_RULE, LOSS_RULES, Budget, Environment
-from splitbrain.semantics.excuses import as_declared
+from splitbrain.semantics.property_forms.excuses import as_declared
 from splitbrain.semantics.shares import is_unlimited
 from splitbrain.spec.claims.tolerance import declared_tolerance
 from splitbrain.spec.knobs import value_text

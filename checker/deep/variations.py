@@ -10,7 +10,7 @@ from splitbrain.checks.plan import Plan, change_environment
 from splitbrain.deep.faults import FAULTS, FaultKind
 from splitbrain.deep.space import BUDGETS, Space, TrialScope
 from splitbrain.loading.scope import has_fixed_processes, without_effect
-from splitbrain.semantics.nested_durability import durable_names
+from splitbrain.semantics.calls.nested_durability import durable_names
 from splitbrain.semantics.shares import is_unlimited
 from splitbrain.spec.claims.tolerance import declared_tolerance
 from splitbrain.spec.knobs import Knob, value_text

@@ -13,7 +13,7 @@ from typing import Any, NamedTuple
 
 import attrs
 
-from splitbrain.semantics.voters import declared_voter_sets, has_majorities
+from splitbrain.semantics.calls.voters import declared_voter_sets, has_majorities
 from splitbrain.spec.locality import is_shipped_function
 from splitbrain.spec.properties import Fold, Property, make_property
 from splitbrain.spec.real_code.recovery import Recovery

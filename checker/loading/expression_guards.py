@@ -100,7 +100,7 @@ class GuardInserter(ast.NodeTransformer):
 
         Python then still evaluates each side at most once, and stops at the first false link.
         """
-        # `semantics/references.py` notices a test of identity by the name `is_` in the code.
+        # `semantics/calls/references.py` notices a test of identity by the name `is_` in the code.
         operands = [
             _guarded("operand", self.visit(other), _member(_OPERATORS, operation.__name__))
             for operation, other in zip(operations, others, strict=True)

@@ -13,8 +13,8 @@ from splitbrain.loading.registry import model_of
 from splitbrain.proofs.inference.sampling import WalkSample
 from splitbrain.proofs.walks import Move, WalkState
 from splitbrain.runs.recording import Recorder, trace_with
+from splitbrain.semantics.calls.invoke import call
 from splitbrain.semantics.environment import Budget, Environment
-from splitbrain.semantics.invoke import call
 from splitbrain.semantics.state import Action, ClusterState
 from splitbrain.semantics.world import World
 from splitbrain.spec.properties import Property

@@ -18,8 +18,8 @@ from splitbrain.proofs.trusted.receivers import Receivers
 from splitbrain.proofs.trusted.refusal import RefusedError
 from splitbrain.proofs.trusted.source import location_of
 from splitbrain.proofs.trusted.vocabulary import FieldLayout
+from splitbrain.semantics.calls.links import unanswered_meetings
 from splitbrain.semantics.environment import Environment
-from splitbrain.semantics.links import unanswered_meetings
 from splitbrain.spec.protocol import BOUND, Protocol, handlers
 from splitbrain.traces.wording.scope import counted
 

@@ -8,10 +8,10 @@ from typing import Any, NamedTuple
 from splitbrain.errors import CallError
 from splitbrain.proofs.trusted.receivers import Receivers
 from splitbrain.proofs.trusted.source import location_of
-from splitbrain.semantics.handlers import ModelCache
-from splitbrain.semantics.histories import Histories
-from splitbrain.semantics.invoke import Effect, call
-from splitbrain.semantics.merged_views import MergedViews
+from splitbrain.semantics.calls.handlers import ModelCache
+from splitbrain.semantics.calls.histories import Histories
+from splitbrain.semantics.calls.invoke import Effect, call
+from splitbrain.semantics.calls.merged_views import MergedViews
 from splitbrain.semantics.storage import FLUSH
 from splitbrain.spec.properties import Fold, Property
 from splitbrain.spec.protocol import Envelope, Handler, Protocol

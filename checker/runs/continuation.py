@@ -19,8 +19,8 @@ from splitbrain.search.monitor import Monitor, Verdict
 from splitbrain.search.progress.fair_lassos import owed_since
 from splitbrain.search.repeating import panic_in
 from splitbrain.search.runs import Run
-from splitbrain.semantics.reductions import Observes
-from splitbrain.semantics.running_nodes import by_running_nodes
+from splitbrain.semantics.property_forms.running_nodes import by_running_nodes
+from splitbrain.semantics.reductions.observations import Observes
 from splitbrain.semantics.state import ClusterState
 from splitbrain.semantics.system import System
 from splitbrain.spec.properties import Property

@@ -9,8 +9,8 @@ from typing import Any, NamedTuple
 from splitbrain.errors import ModelError
 from splitbrain.host.undo import restoring
 from splitbrain.loading.tracing import Execution, trace_lines
-from splitbrain.semantics import invoke
-from splitbrain.semantics.links import unanswered_meetings
+from splitbrain.semantics.calls import invoke
+from splitbrain.semantics.calls.links import unanswered_meetings
 from splitbrain.semantics.state import Action, ClusterState
 from splitbrain.semantics.storage import FLUSH, memory
 from splitbrain.semantics.system import System

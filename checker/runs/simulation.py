@@ -33,8 +33,8 @@ from splitbrain.runs.step_selection import equal_steps, is_message, only_step, s
 from splitbrain.runs.stored import matching_runs, named_steps, plan_of
 from splitbrain.search.runs import Run
 from splitbrain.semantics.environment import Environment
-from splitbrain.semantics.excuses import as_declared
-from splitbrain.semantics.reductions import Observes, observed_by
+from splitbrain.semantics.property_forms.excuses import as_declared
+from splitbrain.semantics.reductions.observations import Observes, observed_by
 from splitbrain.semantics.state import ClusterState
 from splitbrain.semantics.storage import memory
 from splitbrain.semantics.system import System

@@ -61,7 +61,7 @@ Further modules:
   the order of the reference engine, so every engine reports the same exception.
 - `work.py` counts a search's work.
 
-A pass rests on `Exploration.complete`, `reductions/verified.py`, `semantics/merged_views.py`,
-`semantics/references.py`, `checks/passes.py`, `checks/shortcuts.py` and
+A pass rests on `Exploration.complete`, `reductions/verified.py`, `semantics/calls/merged_views.py`,
+`semantics/calls/references.py`, `checks/passes.py`, `checks/shortcuts.py` and
 `checks/confirmation/confirm.py`. `checks/verdicts.py` and `checks/vacuity.py` may withdraw it.
 """

@@ -20,9 +20,9 @@ from splitbrain.search.chance import noticed
 from splitbrain.search.monitor import Monitor
 from splitbrain.search.repeating import divergence
 from splitbrain.search.runs import Run
-from splitbrain.semantics.handlers import ModelCache
-from splitbrain.semantics.invoke import Effect, place
-from splitbrain.semantics.memoised_call import MemoisedCall
+from splitbrain.semantics.calls.handlers import ModelCache
+from splitbrain.semantics.calls.invoke import Effect, place
+from splitbrain.semantics.calls.memoised_call import MemoisedCall
 from splitbrain.semantics.state import Action, ClusterState
 from splitbrain.semantics.system import System
 from splitbrain.spec.ownership import ownership_of

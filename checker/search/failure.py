@@ -7,8 +7,8 @@ import attrs
 from splitbrain.errors import CallError
 from splitbrain.search.monitor import Monitor
 from splitbrain.search.runs import Run
-from splitbrain.semantics.memoised_call import MemoisedCall
-from splitbrain.semantics.merged_views import Representatives
+from splitbrain.semantics.calls.memoised_call import MemoisedCall
+from splitbrain.semantics.calls.merged_views import Representatives
 from splitbrain.semantics.state import Action, ClusterState
 from splitbrain.semantics.system import System
 from splitbrain.spec.inspection.locations import class_location, has_location

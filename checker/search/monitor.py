@@ -9,8 +9,8 @@ from typing import Any, Protocol
 
 from splitbrain.errors import CallError
 from splitbrain.search.lasso import ProgressResult
-from splitbrain.semantics.invoke import FAULTS, misused, raised
-from splitbrain.semantics.merged_views import IncompleteFieldsError, MergedViews
+from splitbrain.semantics.calls.invoke import FAULTS, misused, raised
+from splitbrain.semantics.calls.merged_views import IncompleteFieldsError, MergedViews
 from splitbrain.semantics.state import Action
 from splitbrain.semantics.storage import stuck
 from splitbrain.semantics.watchdog import calls_model

@@ -4,8 +4,8 @@ from collections.abc import Container
 from typing import Any, NamedTuple
 
 from splitbrain.errors import ModelError, did_you_mean
-from splitbrain.semantics.handlers import ModelCache
-from splitbrain.semantics.invoke import call, place
+from splitbrain.semantics.calls.handlers import ModelCache
+from splitbrain.semantics.calls.invoke import call, place
 from splitbrain.semantics.shares import is_unlimited
 from splitbrain.semantics.state import Action, ClusterState, Move
 from splitbrain.semantics.system import System

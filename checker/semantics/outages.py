@@ -33,10 +33,10 @@ from typing import Any, NamedTuple
 import attrs
 
 from splitbrain.errors import CallError
+from splitbrain.semantics.calls.handlers import ModelCache
+from splitbrain.semantics.calls.invoke import Effect
 from splitbrain.semantics.environment import Environment
-from splitbrain.semantics.handlers import ModelCache
-from splitbrain.semantics.invoke import Effect
-from splitbrain.semantics.reductions import Observes, Reductions
+from splitbrain.semantics.reductions.observations import Observes, Reductions
 from splitbrain.semantics.shares import is_unlimited
 from splitbrain.semantics.state import Action
 from splitbrain.semantics.world import Pair, World

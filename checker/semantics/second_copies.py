@@ -13,10 +13,10 @@ from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from typing import Any, NamedTuple
 
-from splitbrain.semantics.dead_messages import transitions
+from splitbrain.semantics.calls.invoke import Effect, are_effects
 from splitbrain.semantics.environment import Environment
-from splitbrain.semantics.invoke import Effect, are_effects
-from splitbrain.semantics.reductions import Observes
+from splitbrain.semantics.reductions.dead_messages import transitions
+from splitbrain.semantics.reductions.observations import Observes
 from splitbrain.semantics.system import System
 from splitbrain.spec.protocol import Envelope
 

@@ -8,15 +8,15 @@ from typing import Any
 
 import attrs
 
-from splitbrain.semantics.dead_messages import DeadMessages
+from splitbrain.semantics.calls.handlers import ModelCache
+from splitbrain.semantics.calls.histories import Histories
+from splitbrain.semantics.calls.invoke import NOTHING, Effect
+from splitbrain.semantics.calls.memoised_call import MemoisedCall
 from splitbrain.semantics.environment import Environment
-from splitbrain.semantics.handlers import ModelCache
-from splitbrain.semantics.histories import Histories
-from splitbrain.semantics.invoke import NOTHING, Effect
-from splitbrain.semantics.memoised_call import MemoisedCall
 from splitbrain.semantics.network import Flight, Network
 from splitbrain.semantics.outages import LAST_COPY, MESSAGE_LOST, Outages, is_news
-from splitbrain.semantics.reductions import Reductions
+from splitbrain.semantics.reductions.dead_messages import DeadMessages
+from splitbrain.semantics.reductions.observations import Reductions
 from splitbrain.semantics.state import Action, ClusterState, Move
 from splitbrain.semantics.world import Reach, World
 from splitbrain.spec.components import Share

@@ -10,21 +10,21 @@ from itertools import chain, product
 from typing import Any
 
 from splitbrain.errors import CallError, ModelError
-from splitbrain.semantics.dead_messages import DeadMessages
-from splitbrain.semantics.echoes import merged_echoes
+from splitbrain.semantics.calls.handlers import ModelCache
+from splitbrain.semantics.calls.histories import Histories
+from splitbrain.semantics.calls.invoke import is_assumed, is_within, place
+from splitbrain.semantics.calls.links import detector_link
+from splitbrain.semantics.calls.live_calls import LiveCalls
+from splitbrain.semantics.calls.merged_views import Declaration, MergedViews, Review
+from splitbrain.semantics.calls.process_views import UNSEEN
 from splitbrain.semantics.environment import Environment
 from splitbrain.semantics.event_names import EventNames
-from splitbrain.semantics.handlers import ModelCache
-from splitbrain.semantics.histories import Histories
-from splitbrain.semantics.invoke import is_assumed, is_within, place
-from splitbrain.semantics.links import detector_link
-from splitbrain.semantics.live_calls import LiveCalls
-from splitbrain.semantics.merged_views import Declaration, MergedViews, Review
 from splitbrain.semantics.network import Network
 from splitbrain.semantics.outages import MESSAGE_LOST, Outages
 from splitbrain.semantics.partitions import LinkPartitions, Partitions
-from splitbrain.semantics.process_views import UNSEEN
-from splitbrain.semantics.reductions import Observes, Reductions, observed_by
+from splitbrain.semantics.reductions.dead_messages import DeadMessages
+from splitbrain.semantics.reductions.echoes import merged_echoes
+from splitbrain.semantics.reductions.observations import Observes, Reductions, observed_by
 from splitbrain.semantics.state import Action, ClusterState, Move
 from splitbrain.semantics.steps import Steps
 from splitbrain.semantics.successors import LazySuccessors

@@ -1,7 +1,8 @@
 """Declared locality: which processes a property relates, and which fields of their views it reads.
 
-`over=` is part of a property's meaning. `fields=` is a hint, which `splitbrain.semantics.merged_views`
-tests on every call. Only a shipped step property or history skips the steps that keep its fields.
+`over=` is part of a property's meaning. `fields=` is a hint, which
+`splitbrain.semantics.calls.merged_views` tests on every call. Only a shipped step property or history
+skips the steps that keep its fields.
 """
 
 import sys

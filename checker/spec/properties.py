@@ -145,7 +145,8 @@ class Observation(NamedTuple):
 
 
 class Excuse(typing.Protocol):
-    """Decides where a property may fail for lack of nodes; see `semantics/excuses.py`."""
+    """Decides where a property may fail for lack of nodes; see
+    `semantics/property_forms/excuses.py`."""
 
     #: The `Quorum` that progress needs.
     quorum: Any
@@ -183,7 +184,8 @@ class Property:
         excuse: Where it may fail. The function of an at_rest property includes it, except for
             failed disks, which no argument shows.
         holds: Its declaration, if it has one.
-        origin: The property from which the checker has derived this form; see `semantics/forms.py`.
+        origin: The property from which the checker has derived this form; see
+        `semantics/property_forms/forms.py`.
         expression: Its text, if it comes from `--invariant`.
     """
 

@@ -13,9 +13,9 @@ from splitbrain.checks.field_inference import FieldInference
 from splitbrain.errors import ModelError, UnsoundError
 from splitbrain.properties.election import leaders_elected, terms_never_fall
 from splitbrain.search.monitor import Monitor
-from splitbrain.semantics import references
-from splitbrain.semantics.merged_views import WrongGuessError
-from splitbrain.semantics.references import References
+from splitbrain.semantics.calls import references
+from splitbrain.semantics.calls.merged_views import WrongGuessError
+from splitbrain.semantics.calls.references import References
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.system import System
 from splitbrain.semantics.watchdog import Stopped
@@ -150,7 +150,7 @@ def test_the_fields_of_an_explanation_are_added_only_for_a_violation(guesses, mo
 
 
 def test_a_guess_that_merges_nothing_is_given_up(guesses, monkeypatch):
-    monkeypatch.setattr("splitbrain.semantics.merged_views.CALLS_PER_REVIEW", 8)
+    monkeypatch.setattr("splitbrain.semantics.calls.merged_views.CALLS_PER_REVIEW", 8)
     prop = sb.invariant(lambda views: all(view.done + view.noise < 5 for view in views))
     assert verdict(prop, symmetry=True) == "holds"
     assert guesses == [[("done", "id", "noise")], []]

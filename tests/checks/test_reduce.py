@@ -24,7 +24,7 @@ from splitbrain.runs.recording import record
 from splitbrain.runs.rerun import rerun
 from splitbrain.search.api import Counts, Limits
 from splitbrain.search.reductions import verified
-from splitbrain.semantics.dead_messages import DeadMessages
+from splitbrain.semantics.reductions.dead_messages import DeadMessages
 from splitbrain.traces.formats.schedule import dump, load
 from tests.support.counting import engines, variant
 from tests.support.one_property import stated

@@ -16,7 +16,7 @@ from splitbrain.loading.registry import Model
 from splitbrain.search.api import Limits
 from splitbrain.search.checkpoints.sharding import Sharding
 from splitbrain.search.request import REDUCTIONS, SearchRequest
-from splitbrain.semantics.dead_messages import DeadMessages
+from splitbrain.semantics.reductions.dead_messages import DeadMessages
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.watchdog import Stopped
 from tests.oracle.comparison import eagerly  # noqa: F401

@@ -9,7 +9,7 @@ import splitbrain as sb
 from splitbrain.checks.diagnosis.callers import handlers_reaching
 from splitbrain.checks.diagnosis.unrun_lines import _Coverage, unrun_lines
 from splitbrain.models.two_phase_commit.model import TwoPhaseCommit
-from splitbrain.semantics.handlers import ModelCache
+from splitbrain.semantics.calls.handlers import ModelCache
 from tests.oracle.witnesses import N1, Bit, Pair
 from tests.support.counting import Counting
 

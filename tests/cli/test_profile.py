@@ -8,7 +8,7 @@ import pytest
 from splitbrain import ids
 from splitbrain.cli.options import call_fields
 from splitbrain.cli.options.call_fields import CallLog, Field
-from splitbrain.semantics.invoke import HandlerCall
+from splitbrain.semantics.calls.invoke import HandlerCall
 from tests.support.counting import Node
 
 MODEL = """

@@ -6,7 +6,7 @@ from typing import NamedTuple
 import pytest
 
 from splitbrain import Id, at_rest, eventually_always, history, ids
-from splitbrain.semantics.excuses import with_majority
+from splitbrain.semantics.property_forms.excuses import with_majority
 from splitbrain.spec.properties import Observation, Situation
 from tests.support.counting import Counting, Node, engines, variant
 from tests.support.quorums import ALL, HALF, RETRIES, write_pings

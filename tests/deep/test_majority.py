@@ -8,7 +8,7 @@ import pytest
 from splitbrain import at_rest, ids
 from splitbrain.loading.registry import find
 from splitbrain.loading.transfer import MARK
-from splitbrain.semantics.excuses import with_majority
+from splitbrain.semantics.property_forms.excuses import with_majority
 from splitbrain.spec.claims.majority import Quorum
 from splitbrain.spec.properties import Situation
 

@@ -28,8 +28,8 @@ from splitbrain.locks.runtime.process import Identity
 from splitbrain.locks.runtime.sandbox import sandbox
 from splitbrain.properties.views.leaders import LeaderView
 from splitbrain.search.chance import noticed
-from splitbrain.semantics.merged_views import MergedViews
-from splitbrain.semantics.view_reads import RECORDING_LOCK
+from splitbrain.semantics.calls.merged_views import MergedViews
+from splitbrain.semantics.calls.view_reads import RECORDING_LOCK
 from splitbrain.semantics.watchdog import Watchdog
 from splitbrain.spec.real_code.harness import NEWEST_LOCKS
 from splitbrain.table.tabulate.projections import Projections

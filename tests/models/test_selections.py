@@ -9,7 +9,7 @@ from splitbrain.models.consul.model import Consul
 from splitbrain.models.consul_reads.model import ConsulReads
 from splitbrain.models.kafka.model import Kafka
 from splitbrain.models.kafka_failover.model import KafkaFailover
-from splitbrain.semantics.handlers import ModelCache
+from splitbrain.semantics.calls.handlers import ModelCache
 from splitbrain.spec.protocol import handlers
 from tests.tiers.markers import SOAK
 

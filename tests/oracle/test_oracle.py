@@ -13,8 +13,8 @@ from splitbrain.checks.plan import Plan, change_environment
 from splitbrain.errors import ModelError
 from splitbrain.loading.registry import Model
 from splitbrain.search.request import SearchRequest
-from splitbrain.semantics.merged_views import MergedViews
-from splitbrain.semantics.reductions import Reductions
+from splitbrain.semantics.calls.merged_views import MergedViews
+from splitbrain.semantics.reductions.observations import Reductions
 from splitbrain.spec.properties import Property
 from tests.oracle import interpreter
 from tests.oracle.interpreter import BEYOND_BOUNDS, Claim, Interpreter, TooLargeError

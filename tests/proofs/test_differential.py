@@ -11,7 +11,7 @@ from splitbrain.proofs import RefusedError
 from splitbrain.proofs.trusted.encoding import encode
 from splitbrain.proofs.validation import Validator
 from splitbrain.proofs.walks import Move, WalkState
-from splitbrain.semantics.invoke import Effect
+from splitbrain.semantics.calls.invoke import Effect
 from tests.proofs.programs import program, property_program
 from tests.proofs.support import load
 from tests.tiers.markers import SOAK

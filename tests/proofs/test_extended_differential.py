@@ -16,7 +16,7 @@ from splitbrain.proofs.trusted.encoding import encode
 from splitbrain.proofs.trusted.quiescence import encode_rest
 from splitbrain.proofs.validation import Validator
 from splitbrain.proofs.walks import Move, WalkState
-from splitbrain.semantics.invoke import Effect
+from splitbrain.semantics.calls.invoke import Effect
 from splitbrain.semantics.state import ClusterState
 from splitbrain.semantics.system import System
 from splitbrain.semantics.world import World

@@ -20,7 +20,7 @@ from splitbrain.errors import ModelError
 from splitbrain.loading.registry import Model
 from splitbrain.search.api import Limits
 from splitbrain.search.determinism import walk_again
-from splitbrain.semantics.memoised_call import MemoisedCall
+from splitbrain.semantics.calls.memoised_call import MemoisedCall
 from splitbrain.spec.properties import Property, history, invariant
 from tests.support.toys import N1, Note, world
 
@@ -281,8 +281,8 @@ def test_the_table_engine_keeps_a_sample_of_its_calls_for_confirmation(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     """A handler is run twice at first, and then but now and then."""
-    monkeypatch.setattr("splitbrain.semantics.invoke.DOUBLE_RUNS", 0)
-    monkeypatch.setattr("splitbrain.semantics.invoke.SAMPLED", 1 << 60)
+    monkeypatch.setattr("splitbrain.semantics.calls.invoke.DOUBLE_RUNS", 0)
+    monkeypatch.setattr("splitbrain.semantics.calls.invoke.SAMPLED", 1 << 60)
     assert "Told.note is not deterministic" in said(Told(), engine="table", states=10_000)
 
 

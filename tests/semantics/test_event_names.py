@@ -5,7 +5,7 @@ from attrs import evolve
 
 from splitbrain import Outcome, at_rest, check, eventually, meet, request, step, timeout
 from splitbrain.errors import ModelError
-from splitbrain.semantics.links import unanswered_meetings
+from splitbrain.semantics.calls.links import unanswered_meetings
 from splitbrain.spec.protocol import handlers
 from tests.support.counting import Counting, engines, low, variant
 

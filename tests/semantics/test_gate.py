@@ -10,7 +10,7 @@ from attrs import evolve, frozen
 import splitbrain as sb
 from splitbrain import Budget, Cluster, Environment, Id, Outcome, Protocol, check, timeout, to, upon
 from splitbrain.errors import ModelError
-from splitbrain.semantics.memoised_call import MemoisedCall
+from splitbrain.semantics.calls.memoised_call import MemoisedCall
 
 IDS = sb.ids("n", 2)
 

@@ -18,7 +18,7 @@ from splitbrain.runs.recording import Recorder, record, replayed
 from splitbrain.search.api import Limits
 from splitbrain.search.monitor import Verdict
 from splitbrain.search.request import SearchRequest, Until
-from splitbrain.semantics.handlers import ModelCache
+from splitbrain.semantics.calls.handlers import ModelCache
 from splitbrain.semantics.storage import FLUSH, Unflushed, crashed, lag, memory, written
 from splitbrain.semantics.system import System
 from splitbrain.spec.properties import invariant

@@ -3,7 +3,7 @@
 import pytest
 from attrs import field, frozen
 
-from splitbrain.semantics.process_views import marked_down
+from splitbrain.semantics.calls.process_views import marked_down
 
 
 @pytest.mark.parametrize("alias", [None, "running"])

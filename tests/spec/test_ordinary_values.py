@@ -11,8 +11,8 @@ from splitbrain import Epoch, FrozenDict, Outcome, check, durable, ids
 from splitbrain.errors import ModelError, UnsoundError
 from splitbrain.properties.views.leaders import LeaderView
 from splitbrain.runs.event_log import matches
+from splitbrain.semantics.calls.view_reads import follows_from_fields
 from splitbrain.semantics.shifting import Shifts
-from splitbrain.semantics.view_reads import follows_from_fields
 from splitbrain.spec.stored_values import stored_value
 from splitbrain.spec.values import Interned, held, is_record, order_key, rename, same, wiped
 from tests.support import gossip

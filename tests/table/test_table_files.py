@@ -25,7 +25,7 @@ from splitbrain.models.raft.model import Raft
 from splitbrain.search.api import Limits
 from splitbrain.search.request import SearchRequest, Until
 from splitbrain.search.sources import model_files
-from splitbrain.semantics.invoke import HandlerCall
+from splitbrain.semantics.calls.invoke import HandlerCall
 from splitbrain.semantics.watchdog import Watchdog
 from splitbrain.spec.protocol import Protocol
 from splitbrain.table.encoding.capacities import NORMAL, TINY

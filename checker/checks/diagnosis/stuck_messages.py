@@ -18,7 +18,7 @@ from splitbrain.errors import ModelError
 from splitbrain.search.graphs import breadth_first
 from splitbrain.search.sources import is_shipped
 from splitbrain.semantics.environment import Budget
-from splitbrain.semantics.reductions import observed_by
+from splitbrain.semantics.reductions.observations import observed_by
 from splitbrain.semantics.state import ClusterState, Move
 from splitbrain.semantics.system import System
 from splitbrain.spec.properties import constraints_of

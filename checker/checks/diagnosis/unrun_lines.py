@@ -18,8 +18,8 @@ from splitbrain.host.undo import restoring
 from splitbrain.loading.tracing import Function, trace_lines
 from splitbrain.search.determinism import handler_of_call
 from splitbrain.search.sources import is_shipped, model_files
-from splitbrain.semantics.handlers import ModelCache
-from splitbrain.semantics.memoised_call import MemoisedCall
+from splitbrain.semantics.calls.handlers import ModelCache
+from splitbrain.semantics.calls.memoised_call import MemoisedCall
 from splitbrain.semantics.storage import memory
 from splitbrain.spec.ownership import Owner, ownership_of
 from splitbrain.spec.protocol import Envelope

@@ -14,7 +14,7 @@ from splitbrain.errors import UsageError
 from splitbrain.host.signals import Timer, has_interval_timers
 from splitbrain.host.undo import UndoScope, set_attribute
 from splitbrain.search.monitor import Monitor
-from splitbrain.semantics.invoke import HandlerCall, call, place
+from splitbrain.semantics.calls.invoke import HandlerCall, call, place
 
 #: CPU seconds between two samples.
 INTERVAL = 0.004

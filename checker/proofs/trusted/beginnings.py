@@ -16,7 +16,7 @@ from splitbrain.proofs.trusted.receivers import Receivers
 from splitbrain.proofs.trusted.refusal import RefusedError
 from splitbrain.proofs.trusted.source import location_of
 from splitbrain.proofs.trusted.vocabulary import Field
-from splitbrain.semantics.handlers import ModelCache
+from splitbrain.semantics.calls.handlers import ModelCache
 from splitbrain.spec.protocol import Protocol
 from splitbrain.spec.values import Id, volatile_fields
 

@@ -33,7 +33,7 @@ from splitbrain.proofs.trusted.steps import (
 )
 from splitbrain.proofs.trusted.values import Term, Value
 from splitbrain.proofs.trusted.vocabulary import FieldLayout, Symbol, Vocabulary, settled
-from splitbrain.semantics.handlers import ModelCache
+from splitbrain.semantics.calls.handlers import ModelCache
 from splitbrain.spec.properties import Property
 from splitbrain.spec.protocol import Cluster, Envelope, Handler, Protocol
 from splitbrain.spec.roles import belongs

@@ -41,10 +41,10 @@ from splitbrain.proofs.trusted.receivers import Receivers
 from splitbrain.proofs.trusted.shapes import ValueShape
 from splitbrain.proofs.trusted.steps import PEER, SELF
 from splitbrain.proofs.trusted.vocabulary import FieldLayout, settled
+from splitbrain.semantics.calls.handlers import ModelCache
+from splitbrain.semantics.calls.links import detector_link
 from splitbrain.semantics.environment import Environment
-from splitbrain.semantics.excuses import as_declared
-from splitbrain.semantics.handlers import ModelCache
-from splitbrain.semantics.links import detector_link
+from splitbrain.semantics.property_forms.excuses import as_declared
 from splitbrain.spec.properties import Property
 from splitbrain.spec.protocol import Handler, Protocol
 from splitbrain.spec.roles import belongs

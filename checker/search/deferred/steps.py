@@ -8,7 +8,7 @@ from typing import Any, NamedTuple
 from splitbrain.errors import CallError
 from splitbrain.search.deferred.cells import Cells, Memo, Numbering, bits
 from splitbrain.search.monitor import Monitor
-from splitbrain.semantics.invoke import Effect
+from splitbrain.semantics.calls.invoke import Effect
 from splitbrain.semantics.world import World
 from splitbrain.spec.properties import Property
 

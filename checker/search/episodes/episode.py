@@ -14,7 +14,7 @@ from splitbrain.search.episodes.screening import Scene, Screening
 from splitbrain.search.episodes.settings import Settings
 from splitbrain.search.episodes.step_kinds import StepKinds
 from splitbrain.search.episodes.tables import LocalStep, Tables
-from splitbrain.semantics.reductions import Observes
+from splitbrain.semantics.reductions.observations import Observes
 from splitbrain.spec.properties import Property
 from splitbrain.spec.protocol import Envelope
 from splitbrain.traces.faults import FAULT_STEPS

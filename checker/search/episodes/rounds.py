@@ -16,7 +16,7 @@ from splitbrain.search.episodes.shapes import Shapes
 from splitbrain.search.episodes.step_kinds import StepKinds
 from splitbrain.search.episodes.tables import LocalStep, Memo, Tables
 from splitbrain.search.work import work_of_episodes
-from splitbrain.semantics.reductions import Observes
+from splitbrain.semantics.reductions.observations import Observes
 from splitbrain.semantics.state import ClusterState
 from splitbrain.semantics.system import System
 from splitbrain.spec.properties import Property

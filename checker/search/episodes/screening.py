@@ -13,10 +13,10 @@ import attrs
 
 from splitbrain.search.episodes.tables import LocalStep, Memo, Numbering, Tables
 from splitbrain.search.monitor import Monitor
+from splitbrain.semantics.calls.view_reads import can_be_recorded
 from splitbrain.semantics.network import Flight
 from splitbrain.semantics.state import ClusterState
 from splitbrain.semantics.system import System
-from splitbrain.semantics.view_reads import can_be_recorded
 from splitbrain.semantics.watchdog import calls_model
 from splitbrain.spec.locality import Fields, projection_key
 from splitbrain.spec.properties import Event, Property

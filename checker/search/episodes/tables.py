@@ -8,7 +8,7 @@ from typing import Any, Generic, NamedTuple, TypeVar
 
 import attrs
 
-from splitbrain.semantics.invoke import Effect
+from splitbrain.semantics.calls.invoke import Effect
 from splitbrain.semantics.storage import memory
 from splitbrain.semantics.system import System
 from splitbrain.semantics.world import World

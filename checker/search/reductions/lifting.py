@@ -14,8 +14,8 @@ from splitbrain.errors import NotApplicableError
 from splitbrain.search.lasso import Lasso
 from splitbrain.search.request import DEAD_MESSAGES
 from splitbrain.search.runs import Run
-from splitbrain.semantics.echoes import differ_only_in_messages
 from splitbrain.semantics.outages import MESSAGE_LOST
+from splitbrain.semantics.reductions.echoes import differ_only_in_messages
 from splitbrain.semantics.state import Action, ClusterState, Move
 from splitbrain.semantics.system import System
 

@@ -7,8 +7,8 @@ from typing import Any
 from splitbrain.errors import CallError, UnsoundError
 from splitbrain.search.determinism import behaviour, holds, place_of
 from splitbrain.search.monitor import Monitor
-from splitbrain.semantics.invoke import place
-from splitbrain.semantics.merged_views import Declaration
+from splitbrain.semantics.calls.invoke import place
+from splitbrain.semantics.calls.merged_views import Declaration
 from splitbrain.semantics.system import System
 from splitbrain.spec.epochs import FAR
 from splitbrain.spec.properties import Property

@@ -14,8 +14,8 @@ from typing import Any, TypeVar
 from splitbrain.errors import ModelError, UnsoundError
 from splitbrain.search.monitor import Monitor
 from splitbrain.search.reductions.orbits import Orbits
-from splitbrain.semantics.invoke import NOTHING, Effect, place
-from splitbrain.semantics.memoised_call import MemoisedCall, Record
+from splitbrain.semantics.calls.invoke import NOTHING, Effect, place
+from splitbrain.semantics.calls.memoised_call import MemoisedCall, Record
 from splitbrain.semantics.state import ClusterState
 from splitbrain.semantics.system import System
 from splitbrain.spec.claims.majority import declared_voters

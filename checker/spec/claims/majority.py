@@ -2,7 +2,7 @@
 
 A property can declare that it needs a majority or all nodes. A shipped property that needs a majority
 has the form `NAME_with_majority` where the faults of a deep check may leave none. The name lets a plain
-command and a trace repeat the finding. `semantics/excuses.py` builds both.
+command and a trace repeat the finding. `semantics/property_forms/excuses.py` builds both.
 """
 
 from collections import Counter

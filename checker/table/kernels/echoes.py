@@ -1,4 +1,4 @@
-"""Compiled: takes the echoes of a state at once; see `splitbrain.semantics.echoes`."""
+"""Compiled: takes the echoes of a state at once; see `splitbrain.semantics.reductions.echoes`."""
 
 from splitbrain.table.encoding.offsets import channel_field, visible_fields
 from splitbrain.table.encoding.schema import MEMO_UNION, UNION, Tables, memo_get, memo_key

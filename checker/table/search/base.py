@@ -14,7 +14,7 @@ from splitbrain.search.reductions.sleep_sets import may_sleep
 from splitbrain.search.reductions.symmetry import Symmetry
 from splitbrain.search.request import SearchRequest
 from splitbrain.search.runs import Run
-from splitbrain.semantics.merged_views import can_track_reads
+from splitbrain.semantics.calls.merged_views import can_track_reads
 from splitbrain.semantics.state import ClusterState
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.system import System

@@ -18,7 +18,7 @@ from typing import Any, NamedTuple
 from splitbrain.errors import AssumptionError, ModelError, SplitbrainError, UsageError
 from splitbrain.search.checkpoints.policy import CheckpointPolicy, difference
 from splitbrain.search.checkpoints.stage import SEARCH
-from splitbrain.semantics.early_messages import Pair
+from splitbrain.semantics.reductions.early_messages import Pair
 from splitbrain.semantics.watchdog import Stopped
 from splitbrain.table.encoding import schema as a
 from splitbrain.table.encoding.packing import WIDEST, RowLayout

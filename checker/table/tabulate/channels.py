@@ -3,7 +3,7 @@
 from collections.abc import Callable, Iterable
 from typing import Any
 
-from splitbrain.semantics.early_messages import Pair
+from splitbrain.semantics.reductions.early_messages import Pair
 from splitbrain.semantics.system import System
 from splitbrain.spec.protocol import Envelope
 from splitbrain.spec.values import order_key

@@ -4,10 +4,10 @@ from collections.abc import Iterator, Mapping, Sequence
 from operator import le
 from typing import Any
 
+from splitbrain.semantics.calls.process_views import UNSEEN
 from splitbrain.semantics.fair_steps import label_of
 from splitbrain.semantics.network import Flight
-from splitbrain.semantics.process_views import UNSEEN
-from splitbrain.semantics.reductions import Observes
+from splitbrain.semantics.reductions.observations import Observes
 from splitbrain.semantics.state import ClusterState
 from splitbrain.semantics.system import System
 from splitbrain.spec.properties import Event

@@ -7,7 +7,7 @@ from typing import Any, NamedTuple
 
 from splitbrain.errors import ModelError
 from splitbrain.search.monitor import Monitor
-from splitbrain.semantics.process_views import UNSEEN
+from splitbrain.semantics.calls.process_views import UNSEEN
 from splitbrain.spec.locality import Fields
 from splitbrain.table.encoding import schema as a
 from splitbrain.table.encoding.capacities import NORMAL

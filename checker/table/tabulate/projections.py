@@ -17,14 +17,14 @@ import attrs
 
 from splitbrain.errors import ModelError
 from splitbrain.host.undo import UndoScope, hold, set_attribute
-from splitbrain.semantics.process_views import UNSEEN
-from splitbrain.semantics.system import System
-from splitbrain.semantics.view_reads import (
+from splitbrain.semantics.calls.process_views import UNSEEN
+from splitbrain.semantics.calls.view_reads import (
     RECORDING_LOCK,
     can_be_recorded,
     follows_from_fields,
     intercept_reads,
 )
+from splitbrain.semantics.system import System
 from splitbrain.spec.properties import Property
 from splitbrain.spec.values import Exact
 

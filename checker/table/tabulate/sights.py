@@ -6,7 +6,7 @@ from operator import getitem
 from typing import Any
 
 from splitbrain.errors import ModelError
-from splitbrain.semantics.process_views import UNSEEN
+from splitbrain.semantics.calls.process_views import UNSEEN
 from splitbrain.semantics.system import System
 from splitbrain.spec.properties import Property
 from splitbrain.table.encoding import schema as a

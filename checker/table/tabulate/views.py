@@ -3,7 +3,7 @@
 from contextlib import suppress
 
 from splitbrain.errors import ModelError
-from splitbrain.semantics.merged_views import Representatives
+from splitbrain.semantics.calls.merged_views import Representatives
 from splitbrain.semantics.system import System
 from splitbrain.spec.locality import Fields
 from splitbrain.table.encoding import schema as a

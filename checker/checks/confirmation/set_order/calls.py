@@ -10,8 +10,8 @@ import attrs
 from splitbrain.errors import ModelError
 from splitbrain.search.determinism import behaviour, holds, place_of
 from splitbrain.search.monitor import Monitor
-from splitbrain.semantics.invoke import place
-from splitbrain.semantics.memoised_call import MemoisedCall
+from splitbrain.semantics.calls.invoke import place
+from splitbrain.semantics.calls.memoised_call import MemoisedCall
 from splitbrain.semantics.system import System
 from splitbrain.spec.properties import Property
 from splitbrain.spec.protocol import Protocol

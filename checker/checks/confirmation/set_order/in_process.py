@@ -11,7 +11,7 @@ from splitbrain.checks.confirmation.set_order.module_copies import ModuleCopies
 from splitbrain.checks.confirmation.set_order.orders import ORDER_COUNT, Order
 from splitbrain.host.undo import pause_garbage_collection, restoring
 from splitbrain.search.monitor import Monitor
-from splitbrain.semantics.forms import same_form
+from splitbrain.semantics.property_forms.forms import same_form
 from splitbrain.semantics.system import System
 from splitbrain.spec.claims.majority import declared_name
 from splitbrain.spec.properties import folds_of

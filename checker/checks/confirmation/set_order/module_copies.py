@@ -29,7 +29,7 @@ from splitbrain.checks.confirmation.set_order.orders import reordered
 from splitbrain.loading.expressions import function_source
 from splitbrain.loading.local_classes import LOCALS, SCALARS
 from splitbrain.search.determinism import Copies
-from splitbrain.semantics.invoke import Effect
+from splitbrain.semantics.calls.invoke import Effect
 from splitbrain.spec.properties import Property
 from splitbrain.spec.protocol import Protocol
 from splitbrain.spec.values import SET_ORDER, Id, value_type

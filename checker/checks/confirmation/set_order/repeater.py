@@ -7,7 +7,7 @@ from splitbrain.checks.confirmation.set_order.calls import Call, Differences, re
 from splitbrain.host.exiting import exit_quickly
 from splitbrain.loading.job_process import read_job, refuse_to_load
 from splitbrain.semantics.environment import Environment
-from splitbrain.semantics.reductions import Observes
+from splitbrain.semantics.reductions.observations import Observes
 from splitbrain.semantics.system import System
 from splitbrain.spec.properties import Fold, Property
 from splitbrain.spec.protocol import Protocol

@@ -5,9 +5,9 @@ from typing import Any, Protocol
 
 from splitbrain.errors import ModelError
 from splitbrain.search.hunt.view_fields import is_member, reported
-from splitbrain.semantics.invoke import call, place
+from splitbrain.semantics.calls.invoke import call, place
+from splitbrain.semantics.calls.voters import declared_voter_sets, has_majorities, is_collection
 from splitbrain.semantics.system import System
-from splitbrain.semantics.voters import declared_voter_sets, has_majorities, is_collection
 
 
 class Observable(Protocol):

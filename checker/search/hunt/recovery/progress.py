@@ -8,7 +8,7 @@ from splitbrain.search.hunt.recovery.membership import Membership
 from splitbrain.search.hunt.recovery.requests import RETRY_ROUNDS, RetriedRequest
 from splitbrain.search.hunt.recovery.rounds import Rounds
 from splitbrain.search.hunt.view_fields import is_member, reported
-from splitbrain.semantics.invoke import call, place
+from splitbrain.semantics.calls.invoke import call, place
 from splitbrain.spec.real_code.recovery import needs_leader
 
 # Each stage completes the sentence "n1 and n2 did not ...".

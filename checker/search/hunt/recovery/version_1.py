@@ -18,7 +18,7 @@ from splitbrain.search.hunt.recovery.progress import (
 )
 from splitbrain.search.hunt.recovery.requests import RETRY_ROUNDS
 from splitbrain.search.hunt.recovery.rounds import Rounds
-from splitbrain.semantics.invoke import call
+from splitbrain.semantics.calls.invoke import call
 from splitbrain.semantics.network import Flight
 from splitbrain.semantics.shares import process_share
 from splitbrain.semantics.state import ClusterState

@@ -23,7 +23,7 @@ from splitbrain.search.hunt.view_fields import (
     term,
     version,
 )
-from splitbrain.semantics.invoke import call
+from splitbrain.semantics.calls.invoke import call
 from splitbrain.spec.real_code.recovery import needs_leader
 
 #: The rounds before each reading of the views. After the last, the cluster is suspect.

@@ -11,7 +11,7 @@ from splitbrain.search.failure import NO_FAILURE
 from splitbrain.search.hunt.baseline import without_numbers
 from splitbrain.search.hunt.plans.ops import Sample
 from splitbrain.search.hunt.sampling.sampled_walk import NO_LIMIT, SampledWalk, rebooted_nodes
-from splitbrain.semantics.process_views import marked_down
+from splitbrain.semantics.calls.process_views import marked_down
 from splitbrain.semantics.watchdog import calls_model
 from splitbrain.spec.clients import Linearizability, anomaly, quick_verdict
 from splitbrain.spec.properties import Fold, Property

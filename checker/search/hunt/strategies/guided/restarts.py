@@ -18,7 +18,7 @@ from splitbrain.search.hunt.strategies.guided.rarity import Rarity, RestartPoint
 from splitbrain.search.hunt.strategies.guided.short_walk import FOLLOW_UPS, ShortWalk
 from splitbrain.search.hunt.walk import WalkEndedError
 from splitbrain.semantics.outages import has_detector
-from splitbrain.semantics.reductions import Observes
+from splitbrain.semantics.reductions.observations import Observes
 from splitbrain.semantics.state import Action, ClusterState
 from splitbrain.semantics.system import System
 

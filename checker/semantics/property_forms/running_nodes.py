@@ -20,8 +20,8 @@ from typing import Any
 
 import attrs
 
-from splitbrain.semantics.excuses import observation, taking_world
-from splitbrain.semantics.handlers import ModelCache
+from splitbrain.semantics.calls.handlers import ModelCache
+from splitbrain.semantics.property_forms.excuses import observation, taking_world
 from splitbrain.spec.properties import Observation, Property
 from splitbrain.spec.protocol import Protocol
 from splitbrain.spec.values import Id, is_record

@@ -5,8 +5,8 @@ from functools import cached_property
 from typing import Any
 
 from splitbrain.errors import CallError, ModelError
-from splitbrain.semantics.beginnings import Beginnings
-from splitbrain.semantics.invoke import (
+from splitbrain.semantics.calls.beginnings import Beginnings
+from splitbrain.semantics.calls.invoke import (
     HandlerCall,
     place,
 )

@@ -18,8 +18,8 @@ from typing import Any
 import attrs
 
 from splitbrain.errors import CallError
+from splitbrain.semantics.calls.handlers import ModelCache
 from splitbrain.semantics.environment import Budget, Environment
-from splitbrain.semantics.handlers import ModelCache
 from splitbrain.semantics.system import System
 from splitbrain.spec.claims.majority import running_in, side_of
 from splitbrain.spec.properties import Observation, Property, Situation

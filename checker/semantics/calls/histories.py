@@ -6,11 +6,11 @@ from itertools import permutations
 from typing import Any
 
 from splitbrain.errors import CallError, ModelError
-from splitbrain.semantics.handlers import ModelCache
-from splitbrain.semantics.invoke import FAULTS, accept, raised
-from splitbrain.semantics.memoised_call import MemoisedCall
-from splitbrain.semantics.merged_views import Declaration, IncompleteFieldsError, MergedViews
-from splitbrain.semantics.process_views import UNSEEN
+from splitbrain.semantics.calls.handlers import ModelCache
+from splitbrain.semantics.calls.invoke import FAULTS, accept, raised
+from splitbrain.semantics.calls.memoised_call import MemoisedCall
+from splitbrain.semantics.calls.merged_views import Declaration, IncompleteFieldsError, MergedViews
+from splitbrain.semantics.calls.process_views import UNSEEN
 from splitbrain.semantics.watchdog import calls_model
 from splitbrain.spec.properties import Fold
 

@@ -4,7 +4,7 @@ from collections.abc import Callable, Sequence
 from typing import Any
 
 from splitbrain.errors import ModelError
-from splitbrain.semantics.invoke import Effect
+from splitbrain.semantics.calls.invoke import Effect
 from splitbrain.spec.protocol import NAMED, Handler, Link
 
 

@@ -8,8 +8,8 @@ are.
 
 from typing import Any
 
-from splitbrain.semantics.dead_messages import DeadMessages
-from splitbrain.semantics.early_messages import Pair
+from splitbrain.semantics.reductions.dead_messages import DeadMessages
+from splitbrain.semantics.reductions.early_messages import Pair
 from splitbrain.spec.protocol import Envelope
 
 

@@ -1,7 +1,7 @@
 """What a function refers to, found without calling it.
 
 Its names suggest the fields that it will read. Its objects show whether it could recognise a view with
-`is`, which reads no field and so escapes `splitbrain.semantics.view_reads`.
+`is`, which reads no field and so escapes `splitbrain.semantics.calls.view_reads`.
 """
 
 import dis

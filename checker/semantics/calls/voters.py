@@ -4,7 +4,7 @@ from collections.abc import Callable, Collection, Iterable, Set
 from typing import Any
 
 from splitbrain.errors import ModelError
-from splitbrain.semantics.invoke import call, place
+from splitbrain.semantics.calls.invoke import call, place
 from splitbrain.spec.values import Id
 
 

@@ -11,13 +11,13 @@ from collections.abc import Callable, Iterator, Sequence
 from itertools import islice
 from typing import Any
 
-from splitbrain.semantics.early_messages import EarlyMessages, Pair
+from splitbrain.semantics.calls.handlers import ModelCache
+from splitbrain.semantics.calls.invoke import Effect, are_effects
+from splitbrain.semantics.calls.memoised_call import MemoisedCall
 from splitbrain.semantics.environment import Environment
-from splitbrain.semantics.handlers import ModelCache
-from splitbrain.semantics.invoke import Effect, are_effects
-from splitbrain.semantics.memoised_call import MemoisedCall
 from splitbrain.semantics.network import Flight
-from splitbrain.semantics.reductions import Observes
+from splitbrain.semantics.reductions.early_messages import EarlyMessages, Pair
+from splitbrain.semantics.reductions.observations import Observes
 from splitbrain.spec.protocol import Envelope, Handler
 
 #: Kinds of local events that need no budget, and so decide whether a state is quiescent.

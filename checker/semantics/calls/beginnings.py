@@ -12,9 +12,9 @@ from typing import Any
 import attrs
 
 from splitbrain.errors import ModelError
-from splitbrain.semantics.invoke import FAULTS, accept, call, misused, place, raised
-from splitbrain.semantics.memoised_call import MemoisedCall
-from splitbrain.semantics.nested_durability import check_nested_durability, durable_names
+from splitbrain.semantics.calls.invoke import FAULTS, accept, call, misused, place, raised
+from splitbrain.semantics.calls.memoised_call import MemoisedCall
+from splitbrain.semantics.calls.nested_durability import check_nested_durability, durable_names
 from splitbrain.semantics.storage import memory
 from splitbrain.spec.added_fields import extended
 from splitbrain.spec.protocol import Cluster, Envelope, Protocol

@@ -7,8 +7,8 @@ from collections.abc import Mapping
 
 import attrs
 
-from splitbrain.semantics.excuses import MajorityExcuse, as_declared, with_majority
-from splitbrain.semantics.running_nodes import MetByRunningNodes, by_running_nodes
+from splitbrain.semantics.property_forms.excuses import MajorityExcuse, as_declared, with_majority
+from splitbrain.semantics.property_forms.running_nodes import MetByRunningNodes, by_running_nodes
 from splitbrain.spec.claims.majority import SUFFIX, asks_for_progress
 from splitbrain.spec.properties import REACHABLE_SUFFIX, Property
 from splitbrain.spec.protocol import Protocol

@@ -8,8 +8,8 @@ from collections.abc import Callable
 from functools import cache
 from typing import Any
 
-from splitbrain.semantics.handlers import ModelCache
-from splitbrain.semantics.invoke import Effect
+from splitbrain.semantics.calls.handlers import ModelCache
+from splitbrain.semantics.calls.invoke import Effect
 from splitbrain.semantics.watchdog import calls_model
 from splitbrain.spec.protocol import Envelope, Handler, Outcome
 

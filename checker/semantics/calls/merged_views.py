@@ -14,8 +14,8 @@ from typing import Any
 import attrs
 
 from splitbrain.host.undo import hold, restoring
-from splitbrain.semantics.references import References
-from splitbrain.semantics.view_reads import RECORDING_LOCK, ReadRecorder, can_be_recorded
+from splitbrain.semantics.calls.references import References
+from splitbrain.semantics.calls.view_reads import RECORDING_LOCK, ReadRecorder, can_be_recorded
 from splitbrain.semantics.watchdog import calls_model
 from splitbrain.spec.locality import Fields, projection_key
 from splitbrain.spec.properties import Fold, Property

@@ -12,7 +12,7 @@ from typing import Any
 
 import attrs
 
-from splitbrain.semantics.conflicts import ConflictTest, Views
+from splitbrain.semantics.property_forms.conflicts import ConflictTest, Views
 from splitbrain.spec.claims.majority import SUFFIX, Quorum
 from splitbrain.spec.properties import Observation, Property, Situation, Word, make_property
 from splitbrain.spec.protocol import Protocol

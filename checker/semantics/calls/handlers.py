@@ -7,11 +7,9 @@ from itertools import chain
 from typing import Any
 
 from splitbrain.errors import CallError, ModelError
-from splitbrain.semantics.beginnings import Beginnings, process_ids
-from splitbrain.semantics.dispatch import Dispatch
-from splitbrain.semantics.environment import Storage
-from splitbrain.semantics.event_names import handler_label
-from splitbrain.semantics.invoke import (
+from splitbrain.semantics.calls.beginnings import Beginnings, process_ids
+from splitbrain.semantics.calls.dispatch import Dispatch
+from splitbrain.semantics.calls.invoke import (
     Effect,
     HandlerCall,
     accept,
@@ -20,9 +18,11 @@ from splitbrain.semantics.invoke import (
     is_within,
     misused,
 )
-from splitbrain.semantics.links import unanswered_meetings, without_reply
-from splitbrain.semantics.memoised_call import MemoisedCall
-from splitbrain.semantics.process_views import UNSEEN, is_shown, marked_down
+from splitbrain.semantics.calls.links import unanswered_meetings, without_reply
+from splitbrain.semantics.calls.memoised_call import MemoisedCall
+from splitbrain.semantics.calls.process_views import UNSEEN, is_shown, marked_down
+from splitbrain.semantics.environment import Storage
+from splitbrain.semantics.event_names import handler_label
 from splitbrain.semantics.shifting import Shifts
 from splitbrain.semantics.storage import FLUSH, crashed, memory, stuck
 from splitbrain.spec.components import components

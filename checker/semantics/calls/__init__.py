@@ -1,0 +1,1 @@
+"""Calls the handlers, views and histories of a model, and caches their results."""

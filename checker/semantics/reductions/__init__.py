@@ -1,0 +1,1 @@
+"""The reductions that change the transition system. `observations.py` decides which are allowed."""
