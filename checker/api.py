@@ -33,7 +33,7 @@ from splitbrain.spec.properties import Property
 from splitbrain.spec.protocol import Protocol
 
 if TYPE_CHECKING:
-    from splitbrain.runs.controls import Controls
+    from splitbrain.runs.comparisons.controls import Controls
     from splitbrain.traces.trace import Trace
 
 
@@ -110,7 +110,7 @@ class CheckReport:
         return {r.property.name: self._trace(r) for r in self.report.decisive}
 
     def _trace(self, result: Result) -> "Trace":
-        from splitbrain.runs.comparison import record_compared
+        from splitbrain.runs.comparisons.comparison import record_compared
 
         return record_compared(self.report, result, self._controls)
 
@@ -324,7 +324,7 @@ def check_model(
 
 
 def _control(plan: Plan, fixed: Protocol) -> "Controls":
-    from splitbrain.runs.controls import Control, control_plan
+    from splitbrain.runs.comparisons.controls import Control, control_plan
 
     if not isinstance(fixed, Protocol):
         raise UsageError(f"compare: {fixed!r} is not an instance of a model, such as Raft(terms=1)")

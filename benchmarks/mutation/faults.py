@@ -37,7 +37,7 @@ GRANTS = {
     "catalogue/regression.py": (),
     "runs/opening.py": (),
     "runs/schedule_replay.py": (),
-    "runs/log_matching.py": (),
+    "runs/logs/log_matching.py": (),
     "cli/commands/sweep.py": (),
     "loading/lint.py": (),
     "reproduce/staging.py": (),

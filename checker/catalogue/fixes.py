@@ -9,7 +9,7 @@ from splitbrain.catalogue.catalogue import Bug, model_of_bug, plan_of_bug, read
 from splitbrain.checks.plan import Plan
 from splitbrain.errors import UsageError
 from splitbrain.loading.registry import Model, find_installed, model_of
-from splitbrain.runs.controls import Control, Controls, changed_plan
+from splitbrain.runs.comparisons.controls import Control, Controls, changed_plan
 from splitbrain.traces.trace import KnownBug
 
 

@@ -23,7 +23,7 @@ from splitbrain.checks.report import Report
 from splitbrain.errors import ModelError, SplitbrainError, UsageError
 from splitbrain.loading.registry import find
 from splitbrain.runs import recording
-from splitbrain.runs.comparison import record_compared
+from splitbrain.runs.comparisons.comparison import record_compared
 from splitbrain.runs.rerun import rerun
 from splitbrain.runs.stored import plan_of
 from splitbrain.search.monitor import Verdict

@@ -9,8 +9,8 @@ from itertools import islice
 from attrs import evolve
 
 from splitbrain.errors import CallError, StepError
-from splitbrain.runs.comparison import compared
-from splitbrain.runs.controls import Controls
+from splitbrain.runs.comparisons.comparison import compared
+from splitbrain.runs.comparisons.controls import Controls
 from splitbrain.runs.simulation import Simulation
 from splitbrain.traces.diagrams.drawing import Diagram
 from splitbrain.traces.naming import rename, role_names, with_roles

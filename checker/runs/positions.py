@@ -8,8 +8,8 @@ from typing import Any
 import attrs
 
 from splitbrain.runs.events import EventTest, event_of
+from splitbrain.runs.explanations.step_code import StepCode, code_of_step
 from splitbrain.runs.recording import Recorder
-from splitbrain.runs.step_code import StepCode, code_of_step
 from splitbrain.search.runs import Run
 from splitbrain.semantics.outages import MESSAGE_LOST
 from splitbrain.semantics.state import Action, ClusterState, Move

@@ -13,7 +13,6 @@ from splitbrain.checks.report import Report, Result
 from splitbrain.errors import CallError, UsageError
 from splitbrain.loading.registry import Model
 from splitbrain.migrations.parameters import upgrade_trace_parameters
-from splitbrain.runs.annotations import annotated, with_recovery
 from splitbrain.runs.claims import (
     culprits,
     failure_claim,
@@ -22,8 +21,9 @@ from splitbrain.runs.claims import (
     supported_claim,
 )
 from splitbrain.runs.events import Events, event_of
+from splitbrain.runs.explanations.annotations import annotated, with_recovery
+from splitbrain.runs.explanations.unseen import unseen_fields
 from splitbrain.runs.opening import Attempt, TraceOpener, as_stored, best_of
-from splitbrain.runs.unseen import unseen_fields
 from splitbrain.search.failure import NO_FAILURE
 from splitbrain.search.livelock import COMING_TO_REST
 from splitbrain.search.runs import Run

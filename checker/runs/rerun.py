@@ -10,8 +10,8 @@ from splitbrain.checks.plan import Plan
 from splitbrain.errors import UsageError
 from splitbrain.loading.registry import Model
 from splitbrain.migrations.parameters import upgrade_trace_parameters
-from splitbrain.runs.comparison import compared
-from splitbrain.runs.controls import Controls
+from splitbrain.runs.comparisons.comparison import compared
+from splitbrain.runs.comparisons.controls import Controls
 from splitbrain.runs.library_log import log_of
 from splitbrain.runs.opening import TraceOpener
 from splitbrain.runs.recording import Recorder, trace_of

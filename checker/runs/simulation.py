@@ -22,7 +22,7 @@ from splitbrain.errors import ModelError, StepError, UsageError, did_you_mean
 from splitbrain.loading.ignored_settings import check_settings
 from splitbrain.loading.registry import Model, model_of
 from splitbrain.migrations.variants import model_of_trace
-from splitbrain.runs.annotations import annotated
+from splitbrain.runs.explanations.annotations import annotated
 from splitbrain.runs.opening import TraceOpener
 from splitbrain.runs.positions import Position, Step, retrace
 from splitbrain.runs.recording import Recorder, trace_with, upgraded

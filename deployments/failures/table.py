@@ -26,7 +26,7 @@ from splitbrain.failures.gates import parallel_rollout
 from splitbrain.failures.preparation import Check
 from splitbrain.failures.unspecified import Verdicts
 from splitbrain.loading.registry import find
-from splitbrain.runs.controls import Control, changed_plan
+from splitbrain.runs.comparisons.controls import Control, changed_plan
 from splitbrain.search.monitor import Verdict
 from splitbrain.search.request import SearchRequest
 from splitbrain.traces.trace import Trace

@@ -7,7 +7,7 @@ from attrs import evolve
 
 from splitbrain import Budget, Id
 from splitbrain.cli.commands import sweep
-from splitbrain.runs.event_log import matches
+from splitbrain.runs.logs.event_log import matches
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.traces.errors import TraceError
 from tests.support.cli_samples import write_catalogue, write_model

@@ -9,8 +9,8 @@ from pathlib import Path
 import pytest
 
 from splitbrain import ids
-from splitbrain.runs import validation
-from splitbrain.runs.event_log import wrong_type
+from splitbrain.runs.logs import validation
+from splitbrain.runs.logs.event_log import wrong_type
 from tests.support.output_schema import VALIDATOR
 from tests.support.places import ROOT
 

@@ -18,7 +18,7 @@ from splitbrain.loading.fingerprint import fingerprint
 from splitbrain.loading.lint import lint
 from splitbrain.loading.transfer import MARK
 from splitbrain.models.paxos.model import Paxos
-from splitbrain.runs.step_code import code_of
+from splitbrain.runs.explanations.step_code import code_of
 from splitbrain.search.checkpoints.model_code import ModelCode
 from splitbrain.search.reductions.verified import is_patched
 from splitbrain.spec.ownership import BY_LOCATION, Owner, ownership_of

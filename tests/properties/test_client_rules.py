@@ -16,7 +16,7 @@ from splitbrain.properties.linearizability import (
 )
 from splitbrain.properties.objects import Register, linearizable
 from splitbrain.properties.views.operations import OperationView
-from splitbrain.runs.conflict import watched
+from splitbrain.runs.explanations.conflict import watched
 
 LINEARIZABLE = linearizable(Register())
 WRITER, READER = ids("client", 2)

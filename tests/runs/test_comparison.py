@@ -14,8 +14,8 @@ from splitbrain.cli.options.named_bug import find_bug
 from splitbrain.errors import UsageError
 from splitbrain.loading.entry_points import entry_points
 from splitbrain.loading.registry import find, model_of
-from splitbrain.runs.comparison import record_compared
-from splitbrain.runs.controls import Control, control_plan
+from splitbrain.runs.comparisons.comparison import record_compared
+from splitbrain.runs.comparisons.controls import Control, control_plan
 from splitbrain.runs.rerun import rerun
 from splitbrain.traces.diagrams.dot import to_dot
 from splitbrain.traces.diagrams.drawing import draw
@@ -345,6 +345,6 @@ def test_a_fix_is_judged_by_all_its_outcomes(monkeypatch, most, violates):
         report = check(Jumping(nodes=1), compare=Jumping(nodes=1, far=far))
         return report.traces["is_patient"].explanation.comparison.violates
 
-    monkeypatch.setattr("splitbrain.runs.comparison.MOST_OUTCOMES", most)
+    monkeypatch.setattr("splitbrain.runs.comparisons.comparison.MOST_OUTCOMES", most)
     assert verdict(10) is True
     assert verdict(2) is violates

@@ -4,7 +4,7 @@ import pytest
 from attrs import evolve, frozen
 
 import splitbrain as sb
-from splitbrain.runs.culprits import mentioned
+from splitbrain.runs.explanations.culprits import mentioned
 from splitbrain.traces.diagrams.legend import used_marks
 from splitbrain.traces.wording.story import story
 

@@ -9,7 +9,7 @@ from attrs import evolve, frozen
 import splitbrain as sb
 from splitbrain.catalogue.fixes import catalogued_fixes
 from splitbrain.loading.registry import find
-from splitbrain.runs import conflict, explanation, needed_faults
+from splitbrain.runs.explanations import conflict, explanation, needed_faults
 from splitbrain.runs.rerun import explained
 from splitbrain.traces.diagrams.html import to_html
 from splitbrain.traces.render import render

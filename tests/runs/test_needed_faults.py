@@ -3,7 +3,7 @@
 from attrs import evolve, frozen
 
 import splitbrain as sb
-from splitbrain.runs.following import Follower
+from splitbrain.runs.comparisons.following import Follower
 
 N1, N2 = sb.ids("n", 2)
 

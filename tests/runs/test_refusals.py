@@ -6,7 +6,7 @@ import pytest
 from attrs import evolve, frozen
 
 from splitbrain import Id, Outcome, Protocol, check, invariant, timeout
-from splitbrain.runs.following import Follower
+from splitbrain.runs.comparisons.following import Follower
 from splitbrain.runs.simulation import Simulation
 from tests.runs.voting import VotesOnce, Voting
 

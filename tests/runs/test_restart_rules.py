@@ -6,7 +6,7 @@ import pytest
 from attrs import evolve, frozen
 
 import splitbrain as sb
-from splitbrain.runs.validation import validate
+from splitbrain.runs.logs.validation import validate
 from splitbrain.search.api import Limits
 
 

@@ -11,7 +11,7 @@ from splitbrain.catalogue.catalogue import plan_of_bug, read
 from splitbrain.loading.entry_points import entry_points
 from splitbrain.loading.registry import find
 from splitbrain.runs import positions
-from splitbrain.runs.handler_calls import call_of
+from splitbrain.runs.explanations.handler_calls import call_of
 from splitbrain.runs.simulation import Simulation
 from splitbrain.semantics.storage import memory
 from splitbrain.spec.protocol import Outcome

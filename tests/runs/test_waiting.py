@@ -4,7 +4,7 @@ import pytest
 
 import splitbrain as sb
 from splitbrain.properties.messages import no_stuck_messages
-from splitbrain.runs import waiting
+from splitbrain.runs.explanations import waiting
 from splitbrain.traces.wording.story import story
 from splitbrain.traces.wording.summary import final_table_lines
 from tests.support.lock_server import Unreleased, with_property

@@ -10,7 +10,7 @@ import pytest
 from splitbrain import Epoch, FrozenDict, Outcome, check, durable, ids
 from splitbrain.errors import ModelError, UnsoundError
 from splitbrain.properties.views.leaders import LeaderView
-from splitbrain.runs.event_log import matches
+from splitbrain.runs.logs.event_log import matches
 from splitbrain.semantics.calls.view_reads import follows_from_fields
 from splitbrain.semantics.shifting import Shifts
 from splitbrain.spec.stored_values import stored_value

@@ -7,7 +7,7 @@ import pytest
 from attrs import evolve, frozen
 
 import splitbrain as sb
-from splitbrain.runs.following import Follower
+from splitbrain.runs.comparisons.following import Follower
 from splitbrain.traces.formats import itf
 from splitbrain.traces.messages import flights
 from splitbrain.traces.render import render

@@ -92,9 +92,9 @@ def graph(
         plan, largest if merge_by is None else max_states or LARGEST, merges=merge_by is not None
     )
     # Imported after the size check, because networkx is slow to load.
-    from splitbrain.runs.graph_files import MOST_DETAILED, WRITERS
-    from splitbrain.runs.merged_graph import merged_graph
-    from splitbrain.runs.state_graph import state_graph
+    from splitbrain.runs.graphs.graph_files import MOST_DETAILED, WRITERS
+    from splitbrain.runs.graphs.merged_graph import merged_graph
+    from splitbrain.runs.graphs.state_graph import state_graph
 
     made = state_graph(plan)
     counts = {"states": len(made), "transitions": made.number_of_edges()}

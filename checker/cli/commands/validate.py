@@ -23,8 +23,8 @@ from splitbrain.cli.options.search_options import SHARE, SecondsType, SizeType
 from splitbrain.cli.output import json_option, print_json
 from splitbrain.errors import INTERRUPTED, UsageError
 from splitbrain.host.memory import obtainable, resident
+from splitbrain.runs.logs.validation import Validation, validate
 from splitbrain.runs.simulation import Simulation
-from splitbrain.runs.validation import Validation, validate
 from splitbrain.search.api import Limits
 from splitbrain.traces.characters import printable
 from splitbrain.traces.render import render, writable

@@ -12,7 +12,7 @@ from splitbrain.errors import UsageError
 from splitbrain.loading.registry import Model, find
 
 if TYPE_CHECKING:
-    from splitbrain.runs.controls import Controls
+    from splitbrain.runs.comparisons.controls import Controls
 
 compare_option = click.option(
     "--compare",
@@ -28,7 +28,7 @@ def named_control(plan: Plan, words: Sequence[str], usual: "Controls | None") ->
     usual: the controls without the option, which may know the bug and this control.
     """
     # Most checks compare nothing.
-    from splitbrain.runs.controls import Control, changed_plan
+    from splitbrain.runs.comparisons.controls import Control, changed_plan
 
     names = [word for word in words if "=" not in word]
     if len(names) > 1:

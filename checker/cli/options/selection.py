@@ -13,7 +13,7 @@ from splitbrain.traces.wording.assumptions import Assumption
 if TYPE_CHECKING:
     from splitbrain.configuration.conclusions import Configuration
     from splitbrain.failures.sweeping import Case, Finding
-    from splitbrain.runs.controls import Control, Controls
+    from splitbrain.runs.comparisons.controls import Control, Controls
 
 
 def _catalogued_fixes(plan: Plan, violated: str) -> Iterable["Control"]:

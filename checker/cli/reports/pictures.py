@@ -15,7 +15,7 @@ from splitbrain.search.monitor import Verdict
 from splitbrain.traces.errors import TraceError
 
 if TYPE_CHECKING:
-    from splitbrain.runs.controls import Controls
+    from splitbrain.runs.comparisons.controls import Controls
 
 #: The formats that show a run without a further program, unlike DOT and Mermaid.
 _DIAGRAM_SUFFIXES = (".svg", ".html", ".png", ".pdf")
@@ -65,7 +65,7 @@ def write_pictures(
     if not out and not inline:
         return pictures
     # Imported lazily, because most checks write no trace.
-    from splitbrain.runs.comparison import record_compared
+    from splitbrain.runs.comparisons.comparison import record_compared
     from splitbrain.traces.formats.files import require_expendable
     from splitbrain.traces.formats.itf import dump
     from splitbrain.traces.naming import rename

@@ -34,7 +34,7 @@ from splitbrain.traces.wording.scope import counted, listed
 
 if TYPE_CHECKING:
     from splitbrain.failures.sweeping import Sweep
-    from splitbrain.runs.controls import Controls
+    from splitbrain.runs.comparisons.controls import Controls
 
 COLOURS = {
     Verdict.HOLDS: "green",
@@ -203,7 +203,7 @@ def _print_runs(
         whole = [run for run in runs if run.property.name not in similar]
     for result in whole:
         # Imported lazily, because many checks have no trace.
-        from splitbrain.runs.comparison import record_compared
+        from splitbrain.runs.comparisons.comparison import record_compared
         from splitbrain.runs.library_log import log_excerpt
         from splitbrain.traces.text.trace_text import StepListing
         from splitbrain.traces.wording.comparison_text import suggestion

@@ -7,7 +7,7 @@ import pytest
 
 from splitbrain import Id, Recovery, request, timeout
 from splitbrain.errors import ModelError
-from splitbrain.runs.annotations import repeating_steps
+from splitbrain.runs.explanations.annotations import repeating_steps
 from splitbrain.search.hunt.recovery import progress
 from splitbrain.search.hunt.recovery.endings import Ending, endings, surviving_messages
 from splitbrain.search.hunt.recovery.membership import Membership

@@ -3,7 +3,7 @@
 from collections.abc import Iterator, Sequence
 from typing import Any
 
-from splitbrain.runs.event_log import LogLine, matches
+from splitbrain.runs.logs.event_log import LogLine, matches
 from splitbrain.runs.positions import Step
 from splitbrain.semantics.state import ClusterState
 from splitbrain.semantics.storage import memory

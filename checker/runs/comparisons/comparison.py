@@ -15,10 +15,10 @@ from splitbrain.checks.plan import Plan, select_properties
 from splitbrain.checks.report import Report, Result
 from splitbrain.errors import CallError
 from splitbrain.host.undo import restoring
-from splitbrain.runs.controls import Control, Controls, changes_text, variant_text
-from splitbrain.runs.explanation import time_limit
-from splitbrain.runs.following import Follower
-from splitbrain.runs.needed_faults import MOST_FOLLOWING, holds_in
+from splitbrain.runs.comparisons.controls import Control, Controls, changes_text, variant_text
+from splitbrain.runs.comparisons.following import Follower
+from splitbrain.runs.explanations.explanation import time_limit
+from splitbrain.runs.explanations.needed_faults import MOST_FOLLOWING, holds_in
 from splitbrain.runs.recording import record
 from splitbrain.search.graphs import breadth_first
 from splitbrain.search.livelock import COMING_TO_REST

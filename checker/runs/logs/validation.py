@@ -17,8 +17,8 @@ import attrs
 
 from splitbrain.errors import CallError, UsageError
 from splitbrain.host.undo import restoring
-from splitbrain.runs.event_log import LogLine, read_logs, wrong_type
-from splitbrain.runs.log_matching import Cursor, Matcher
+from splitbrain.runs.logs.event_log import LogLine, read_logs, wrong_type
+from splitbrain.runs.logs.log_matching import Cursor, Matcher
 from splitbrain.runs.positions import Position, Step
 from splitbrain.runs.recording import Recorder
 from splitbrain.runs.simulation import Simulation

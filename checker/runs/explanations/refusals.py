@@ -7,8 +7,8 @@ from typing import Any
 from attrs import evolve
 
 from splitbrain.loading.source import tree_of
-from splitbrain.runs.conditions import deciding_condition
-from splitbrain.runs.handler_calls import MethodCall, call_of, execute, handler_of
+from splitbrain.runs.explanations.conditions import deciding_condition
+from splitbrain.runs.explanations.handler_calls import MethodCall, call_of, execute, handler_of
 from splitbrain.search.sources import is_shipped
 from splitbrain.semantics.state import Action, ClusterState
 from splitbrain.semantics.storage import FLUSH, memory

@@ -9,7 +9,7 @@ from typing import Any
 
 import attrs
 
-from splitbrain.runs.conflict import CellChange, Conflict
+from splitbrain.runs.explanations.conflict import CellChange, Conflict
 from splitbrain.spec.frozen_dict import FrozenDict
 from splitbrain.spec.values import Id
 

@@ -8,9 +8,9 @@ from itertools import pairwise
 
 import attrs
 
-from splitbrain.runs.culprits import culprits_of
-from splitbrain.runs.explanation import explain
-from splitbrain.runs.step_code import StepCode, code_of
+from splitbrain.runs.explanations.culprits import culprits_of
+from splitbrain.runs.explanations.explanation import explain
+from splitbrain.runs.explanations.step_code import StepCode, code_of
 from splitbrain.search.hunt.recovery.stalls import first_stall
 from splitbrain.search.monitor import Monitor
 from splitbrain.search.runs import Run

@@ -10,7 +10,7 @@ import graphviz
 import networkx as nx
 
 from splitbrain.errors import UsageError
-from splitbrain.runs.state_graph import Graph
+from splitbrain.runs.graphs.state_graph import Graph
 from splitbrain.traces.characters import printable
 from splitbrain.traces.diagrams.dot import image, quoted
 from splitbrain.traces.diagrams.picture import AMBER, CODE, FAINT, INK, RED, SLATE, WHITE

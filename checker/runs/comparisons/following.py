@@ -7,8 +7,8 @@ from typing import Any
 
 from attrs import evolve
 
+from splitbrain.runs.explanations.refusals import refusal
 from splitbrain.runs.recording import Recorder
-from splitbrain.runs.refusals import refusal
 from splitbrain.search.repeating import counterparts, event_outcomes
 from splitbrain.search.runs import Run
 from splitbrain.semantics.state import Action, ClusterState, Move

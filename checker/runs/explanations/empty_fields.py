@@ -4,7 +4,7 @@ from collections.abc import Iterator
 from copy import copy
 from itertools import pairwise
 
-from splitbrain.runs.handler_calls import MethodCall, call_of
+from splitbrain.runs.explanations.handler_calls import MethodCall, call_of
 from splitbrain.search.runs import Run
 from splitbrain.semantics.state import Action, ClusterState
 from splitbrain.semantics.system import System

@@ -9,8 +9,8 @@ from contextlib import suppress
 from typing import Any
 
 from splitbrain.checks.diagnosis.parts import fields_of
-from splitbrain.runs.conflict import watched
-from splitbrain.runs.handler_calls import MethodCall, call_of
+from splitbrain.runs.explanations.conflict import watched
+from splitbrain.runs.explanations.handler_calls import MethodCall, call_of
 from splitbrain.search.runs import Run
 from splitbrain.semantics.state import Action, ClusterState
 from splitbrain.semantics.storage import memory

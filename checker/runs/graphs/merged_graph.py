@@ -7,7 +7,7 @@ from typing import Any
 import networkx as nx
 
 from splitbrain.errors import UsageError, did_you_mean
-from splitbrain.runs.state_graph import Graph
+from splitbrain.runs.graphs.state_graph import Graph
 
 Attributes = Mapping[str, Any]
 

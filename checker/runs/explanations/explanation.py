@@ -10,12 +10,12 @@ from attrs import evolve, frozen
 
 from splitbrain.host.signals import Timer
 from splitbrain.host.undo import restoring
-from splitbrain.runs.conflict import STATUS_FIELDS, Cell, CellChange, Conflict
-from splitbrain.runs.conflicting_items import writes_of_items
-from splitbrain.runs.culprits import mentioned
-from splitbrain.runs.empty_fields import empty_fields
-from splitbrain.runs.needed_faults import fault_steps, try_faults
-from splitbrain.runs.waiting import waiting_cells
+from splitbrain.runs.explanations.conflict import STATUS_FIELDS, Cell, CellChange, Conflict
+from splitbrain.runs.explanations.conflicting_items import writes_of_items
+from splitbrain.runs.explanations.culprits import mentioned
+from splitbrain.runs.explanations.empty_fields import empty_fields
+from splitbrain.runs.explanations.needed_faults import fault_steps, try_faults
+from splitbrain.runs.explanations.waiting import waiting_cells
 from splitbrain.search.failure import NO_FAILURE
 from splitbrain.search.livelock import COMING_TO_REST
 from splitbrain.search.runs import Run

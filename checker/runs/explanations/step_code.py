@@ -13,8 +13,8 @@ from types import CodeType
 from attrs import evolve
 
 from splitbrain.host.undo import restoring
-from splitbrain.runs.explanation import time_limit
-from splitbrain.runs.handler_calls import call_of, execute
+from splitbrain.runs.explanations.explanation import time_limit
+from splitbrain.runs.explanations.handler_calls import call_of, execute
 from splitbrain.search.runs import Run
 from splitbrain.search.sources import is_shipped
 from splitbrain.semantics.state import Action, ClusterState

@@ -1,0 +1,1 @@
+"""Compares a counterexample with the same events on a control."""

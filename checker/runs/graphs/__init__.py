@@ -1,0 +1,1 @@
+"""The state graph of a model, as data and as files."""

@@ -1,0 +1,1 @@
+"""Decides whether the log of a real system is a run of a model."""
