@@ -123,7 +123,7 @@ def brief_checks(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch
     """Save seconds in each check of a test's own model, unless the test asks for `full_work`."""
     if "full_work" not in request.fixturenames:
         monkeypatch.setattr("splitbrain.deep.schedule.DEEP_WORK", BRIEF_DEEP_WORK)
-        monkeypatch.setattr("splitbrain.implementation.key_test.LEAST_STEPS", 200)
+        monkeypatch.setattr("splitbrain.implementation.stepping.key_test.LEAST_STEPS", 200)
         monkeypatch.setattr("splitbrain.spec.real_code.recovery.SLOW_ELECTION_ROUNDS", 600)
 
 

@@ -61,7 +61,7 @@ def main() -> None:
     """Replace the clock before the checker imports it, and run the attempt."""
     time.monotonic = CpuClock()
     # A deadlocked driver uses no CPU, so its timeout needs the real clock.
-    vars(import_module("splitbrain.implementation.driver"))["monotonic"] = wall_clock
+    vars(import_module("splitbrain.implementation.drivers.driver"))["monotonic"] = wall_clock
     # The command `splitbrain` has the same thresholds.
     gc.set_threshold(100_000, 20, 100)
     from benchmarks.recall.attempts import hunt_fault, hunt_row, hunt_unmodified

@@ -19,10 +19,10 @@ capabilities of the `Subject`.
 **One step:**
 
 1. A handler of the model turns a message, timeout, request or restart into an `Input` (`node.py`).
-2. A `StepTable` (`steps.py`) obtains a node in the right state from the `Runtime` (`runtime.py`),
-   and gives it the input.
-3. The node returns an `Observation`: its view (`views.py`), its enabled events (`guards.py`), its
-   messages, and its answers to clients (`clients.py`).
+2. A `StepTable` (`stepping/steps.py`) obtains a node in the right state from the `Runtime`
+   (`runtime.py`), and gives it the input.
+3. The node returns an `Observation`: its view (`view_data/views.py`), its enabled events (`guards.py`),
+   its messages, and its answers to clients (`clients.py`).
 4. The handler returns the new key and the messages. The engine supplies the network and the faults.
 
 **There are two tables of steps.** Exhaustive searches use `HistoryTable`. Its keys are digests of the
@@ -35,8 +35,8 @@ run the walks of `search/hunt/`. A `Mode` says how the two options differ, and `
 widens the scope of a hunt. A trace stores its `Harness`: the rules for random numbers and recovery
 under which the code ran.
 
-**Confirmation.** Before a report, `live_run.py` repeats each counterexample on fresh nodes, which stay
-alive for the whole run. Before "holds", `key_test.py` also tests that inputs which lead to the same key
-lead to the same behaviour. `comparisons/` refuses a property that compares a field of a view with a
-value that it can never equal.
+**Confirmation.** Before a report, `stepping/live_run.py` repeats each counterexample on fresh nodes,
+which stay alive for the whole run. Before "holds", `stepping/key_test.py` also tests that inputs which
+lead to the same key lead to the same behaviour. `comparisons/` refuses a property that compares a field
+of a view with a value that it can never equal.
 """

@@ -14,7 +14,7 @@ import attrs
 from splitbrain.implementation.caches import BoundedCache
 from splitbrain.implementation.events import Variant
 from splitbrain.implementation.node import Answer, Input, Observation
-from splitbrain.implementation.views import json_value, view_fields
+from splitbrain.implementation.view_data.views import json_value, view_fields
 from splitbrain.spec.clients import ClientEvent
 from splitbrain.spec.linearizability.answers import has_type
 from splitbrain.spec.objects import SequentialObject

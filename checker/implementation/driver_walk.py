@@ -28,11 +28,11 @@ from typing import Any
 from splitbrain.errors import CallError, ModelError
 from splitbrain.implementation.clients import ClientEvents, arguments_of
 from splitbrain.implementation.cluster import ClusterSetup
-from splitbrain.implementation.driver_runtime import DriverRuntime, cluster_members
+from splitbrain.implementation.drivers.driver_runtime import DriverRuntime, cluster_members
+from splitbrain.implementation.drivers.replies import decode_answer
 from splitbrain.implementation.events import Variant
 from splitbrain.implementation.node import EventStatus, Observation, PanicError
-from splitbrain.implementation.replies import decode_answer
-from splitbrain.implementation.views import json_value
+from splitbrain.implementation.view_data.views import json_value
 from splitbrain.search.hunt.plans.ops import LOOK, Op, Sample
 from splitbrain.search.hunt.sampling.sampled_walk import NO_LIMIT, SampledWalk
 from splitbrain.search.hunt.walk import WalkEndedError

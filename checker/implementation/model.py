@@ -13,10 +13,10 @@ from splitbrain.implementation.cluster import ClusterSetup
 from splitbrain.implementation.declarations import Declarations, read_declarations, variants_of
 from splitbrain.implementation.durability import counting_voters
 from splitbrain.implementation.events import DeclaredEvent
-from splitbrain.implementation.histories import HistoryTable
 from splitbrain.implementation.node import START, Input, Message, with_inputs
 from splitbrain.implementation.parameters import check_option_values, model_field
-from splitbrain.implementation.steps import Local, StepTable
+from splitbrain.implementation.stepping.histories import HistoryTable
+from splitbrain.implementation.stepping.steps import Local, StepTable
 from splitbrain.implementation.subject import RealCode
 from splitbrain.spec.clients import linearizability
 from splitbrain.spec.events import DiskLost, Restart

@@ -7,10 +7,10 @@ from typing import TYPE_CHECKING, Any, ClassVar
 from splitbrain.errors import ModelError
 from splitbrain.implementation.adapter import Adapter
 from splitbrain.implementation.declarations import Declarations
+from splitbrain.implementation.in_process.object_runtime import ObjectRuntime
 from splitbrain.implementation.isolation import Clock
 from splitbrain.implementation.labels import default_label
 from splitbrain.implementation.locations import definition_site
-from splitbrain.implementation.object_runtime import ObjectRuntime
 from splitbrain.implementation.runtime import Runtime
 from splitbrain.spec.protocol import declared_handlers
 from splitbrain.spec.signatures import check_signature

@@ -13,16 +13,16 @@ from splitbrain.implementation.adjusted_properties import (
 from splitbrain.implementation.cluster import ClusterSetup
 from splitbrain.implementation.comparisons.functions import check_comparisons
 from splitbrain.implementation.declarations import Declarations
-from splitbrain.implementation.driver_runtime import DriverRuntime
 from splitbrain.implementation.driver_walk import DriverWalk
-from splitbrain.implementation.histories import HistoryTable
-from splitbrain.implementation.inputs import exported_lines
-from splitbrain.implementation.key_test import check_keys
-from splitbrain.implementation.live_nodes import LiveNodes
-from splitbrain.implementation.live_run import LiveRun
-from splitbrain.implementation.logged_run import collect_log
+from splitbrain.implementation.drivers.driver_runtime import DriverRuntime
 from splitbrain.implementation.parameters import default_bounds, misused_members
-from splitbrain.implementation.steps import Local, StepTable
+from splitbrain.implementation.stepping.histories import HistoryTable
+from splitbrain.implementation.stepping.inputs import exported_lines
+from splitbrain.implementation.stepping.key_test import check_keys
+from splitbrain.implementation.stepping.live_nodes import LiveNodes
+from splitbrain.implementation.stepping.live_run import LiveRun
+from splitbrain.implementation.stepping.logged_run import collect_log
+from splitbrain.implementation.stepping.steps import Local, StepTable
 from splitbrain.spec.properties import Property
 from splitbrain.spec.protocol import Handler, Protocol
 from splitbrain.spec.real_code.harness import Harness

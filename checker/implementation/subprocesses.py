@@ -6,10 +6,10 @@ from typing import Any, ClassVar
 
 from splitbrain.errors import ModelError
 from splitbrain.implementation.adapter import Adapter
-from splitbrain.implementation.builds import forget_build
 from splitbrain.implementation.declarations import Declarations
-from splitbrain.implementation.driver_runtime import DriverRuntime
-from splitbrain.implementation.node_processes import NodeProcessRuntime
+from splitbrain.implementation.drivers.builds import forget_build
+from splitbrain.implementation.drivers.driver_runtime import DriverRuntime
+from splitbrain.implementation.drivers.node_processes import NodeProcessRuntime
 from splitbrain.implementation.parameters import is_command
 from splitbrain.implementation.runtime import Runtime
 from splitbrain.spec.protocol import Protocol

@@ -11,7 +11,7 @@ from typing import Any
 import attrs
 
 from splitbrain.errors import ModelError
-from splitbrain.implementation.conversion import member_of
+from splitbrain.implementation.view_data.conversion import member_of
 from splitbrain.traces.plain import is_record, plain
 
 

@@ -12,7 +12,7 @@ from typing import Any
 
 import attrs
 
-from splitbrain.implementation.shapes import UNDECLARED, AnnotationShape, field_types
+from splitbrain.implementation.view_data.shapes import UNDECLARED, AnnotationShape, field_types
 from splitbrain.spec.real_code.view_forms import ViewForm
 
 #: The most combinations of mappings, or of enums, that are tried. It covers four fields.

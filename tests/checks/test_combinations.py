@@ -190,7 +190,7 @@ def features_of(name):
 )
 def test_each_pair_gives_the_recorded_result(command, tmp_path, monkeypatch, name, first):
     monkeypatch.setattr(long_search, "find_spec", lambda name: True)
-    monkeypatch.setattr("splitbrain.implementation.key_test.LEAST_STEPS", 20)
+    monkeypatch.setattr("splitbrain.implementation.stepping.key_test.LEAST_STEPS", 20)
     model = name
     folders = count()
     found = []

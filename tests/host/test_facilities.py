@@ -14,7 +14,7 @@ import pytest
 from splitbrain.host import memory, processes, processors
 from splitbrain.host.files import locked, sync
 from splitbrain.host.pages import LARGE_PAGE
-from splitbrain.implementation.driver import Driver, DriverError
+from splitbrain.implementation.drivers.driver import Driver, DriverError
 from splitbrain.table.native.buffer import Block
 from splitbrain.table.native.cache import compiled
 from tests.support.places import ROOT

@@ -17,8 +17,8 @@ from splitbrain.host.memory import growth_limit
 from splitbrain.host.signals import deferring_termination
 from splitbrain.host.undo import UndoScope, on_exit, restoring, set_attribute
 from splitbrain.implementation import isolation
-from splitbrain.implementation.coroutines import refusing_dropped_coroutines
-from splitbrain.implementation.event_loops import EventLoops
+from splitbrain.implementation.in_process.coroutines import refusing_dropped_coroutines
+from splitbrain.implementation.in_process.event_loops import EventLoops
 from splitbrain.implementation.log_capture import LogBuffer, capturing_python_log
 from splitbrain.loading import registry
 from splitbrain.loading.offline import _current, offline

@@ -8,7 +8,7 @@ import time
 import pytest
 
 from splitbrain.checks.hunts import hunting
-from splitbrain.implementation import builds
+from splitbrain.implementation.drivers import builds
 from splitbrain.loading.transfer import MARK
 from tests.support.processes import assert_ended
 

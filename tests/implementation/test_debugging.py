@@ -10,9 +10,10 @@ from pathlib import Path
 import pytest
 
 from splitbrain.checks.hunts import hunting
-from splitbrain.implementation import driver, logged_run
+from splitbrain.implementation.drivers import driver
 from splitbrain.implementation.log_capture import LogBuffer, capturing_python_log
-from splitbrain.implementation.views import ViewBuilder
+from splitbrain.implementation.stepping import logged_run
+from splitbrain.implementation.view_data.views import ViewBuilder
 from splitbrain.loading.transfer import MARK
 from splitbrain.properties.views.leaders import LeaderView
 from splitbrain.traces.titles import titled

@@ -96,7 +96,7 @@ def test_the_reason_names_the_voters():
 
 
 def test_a_sole_voter_needs_no_learner(monkeypatch):
-    monkeypatch.setattr("splitbrain.implementation.key_test.LEAST_STEPS", 10)
+    monkeypatch.setattr("splitbrain.implementation.stepping.key_test.LEAST_STEPS", 10)
     assert check(Hasty.model(), requests=1).verdict == "holds"
 
 

@@ -10,9 +10,10 @@ from contextlib import closing
 import pytest
 
 from splitbrain import Implementation, Subprocess, check, request
-from splitbrain.implementation import caches, driver, stderr_log
-from splitbrain.implementation.conversion import MAX_DEPTH
-from splitbrain.implementation.driver import Driver, DriverError, ExitError
+from splitbrain.implementation import caches
+from splitbrain.implementation.drivers import driver, stderr_log
+from splitbrain.implementation.drivers.driver import Driver, DriverError, ExitError
+from splitbrain.implementation.view_data.conversion import MAX_DEPTH
 from splitbrain.properties.views.leaders import LeaderView
 from splitbrain.spec.objects import SequentialObject
 from splitbrain.traces.render import render

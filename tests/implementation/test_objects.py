@@ -19,8 +19,8 @@ from splitbrain import Outcome, Protocol, Simulation, bound, request, timeout, u
 from splitbrain.errors import ModelError, UnsoundError, UsageError
 from splitbrain.explore.runs import Runs
 from splitbrain.explore.server import ExplorerApp
-from splitbrain.implementation import key_test
 from splitbrain.implementation.fingerprint import Fingerprint
+from splitbrain.implementation.stepping import key_test
 from splitbrain.loading.transfer import MARK
 from splitbrain.properties.election import terms_never_fall
 from splitbrain.properties.views.leaders import LeaderView

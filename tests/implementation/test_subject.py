@@ -7,7 +7,7 @@ import pytest
 
 from splitbrain import Implementation, Simulation, bound, request, timeout
 from splitbrain.errors import ModelError
-from splitbrain.implementation import key_test
+from splitbrain.implementation.stepping import key_test
 from splitbrain.properties.objects import KeyValue
 from splitbrain.properties.views.leaders import LeaderView
 from splitbrain.spec.subject import subject_of

@@ -8,7 +8,8 @@ from pathlib import Path
 
 import pytest
 
-from splitbrain.implementation import driver, key_test
+from splitbrain.implementation.drivers import driver
+from splitbrain.implementation.stepping import key_test
 from tests.support.processes import HUNG, assert_ended, wait_for
 
 ADAPTER = """

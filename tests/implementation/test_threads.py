@@ -13,7 +13,7 @@ import psutil
 import pytest
 
 from splitbrain.checks.hunts import hunting
-from splitbrain.implementation import driver
+from splitbrain.implementation.drivers import driver
 from splitbrain.implementation.subject import RealCode
 from splitbrain.loading.transfer import MARK
 from splitbrain.search.repeating import FRESH_NODE_TRIES

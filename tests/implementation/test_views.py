@@ -9,7 +9,7 @@ from attrs import Factory, define, field, frozen, make_class
 
 from splitbrain import FrozenDict, Id, ids
 from splitbrain.errors import ModelError
-from splitbrain.implementation.views import ViewBuilder, json_value
+from splitbrain.implementation.view_data.views import ViewBuilder, json_value
 from splitbrain.spec.values import Interned
 from splitbrain.traces.plain import plain
 

@@ -13,7 +13,7 @@ import pytest
 
 from splitbrain import Simulation, bound, check, invariant, timeout
 from splitbrain.errors import ModelError
-from splitbrain.implementation import driver
+from splitbrain.implementation.drivers import driver
 from splitbrain.traces.render import render
 from tests.implementation.voters import Forgetful, Voter
 from tests.support.processes import HUNG, assert_ended

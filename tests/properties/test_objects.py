@@ -10,7 +10,7 @@ import pytest
 from attrs import frozen
 
 from splitbrain import check
-from splitbrain.implementation.views import make_value
+from splitbrain.implementation.view_data.views import make_value
 from splitbrain.loading.registry import find
 from splitbrain.properties.linearizability import linearizable_register
 from splitbrain.properties.objects import Log, Register, linearizable

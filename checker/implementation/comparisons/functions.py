@@ -17,7 +17,7 @@ from splitbrain.implementation.comparisons.inferred_types import (
     type_of_constant,
 )
 from splitbrain.implementation.declarations import Declarations
-from splitbrain.implementation.views import view_classes
+from splitbrain.implementation.view_data.views import view_classes
 from splitbrain.spec.properties import Fold, Property
 from splitbrain.spec.values import is_record
 

@@ -28,7 +28,7 @@ from splitbrain.implementation.comparisons.mismatches import (
     member_mismatches,
     mismatches,
 )
-from splitbrain.implementation.shapes import field_types
+from splitbrain.implementation.view_data.shapes import field_types
 from splitbrain.loading.source import closure_of, tree_of
 from splitbrain.spec.ownership import BY_LOCATION, Owner
 from splitbrain.spec.values import Id

@@ -6,7 +6,7 @@ from inspect import getattr_static
 from types import FunctionType, ModuleType
 from typing import Any, NamedTuple
 
-from splitbrain.implementation.shapes import AnnotationShape
+from splitbrain.implementation.view_data.shapes import AnnotationShape
 
 #: A constant that is nested more deeply may contain itself.
 _MAX_DEPTH = 4

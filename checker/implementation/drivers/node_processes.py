@@ -4,8 +4,8 @@ import os
 from collections.abc import Sequence
 
 from splitbrain.implementation.declarations import Declarations
-from splitbrain.implementation.driver import Driver
-from splitbrain.implementation.driver_runtime import DriverNode, DriverRuntime
+from splitbrain.implementation.drivers.driver import Driver
+from splitbrain.implementation.drivers.driver_runtime import DriverNode, DriverRuntime
 from splitbrain.implementation.log_capture import LogBuffer
 from splitbrain.implementation.node import Input
 from splitbrain.spec.values import Id

@@ -3,10 +3,10 @@
 from random import Random
 
 from splitbrain.errors import CallError, ModelError
-from splitbrain.implementation.differences import difference
-from splitbrain.implementation.histories import HistoryTable
 from splitbrain.implementation.node import START, Input, InputHistory, history_text
-from splitbrain.implementation.steps import NodeState
+from splitbrain.implementation.stepping.differences import difference
+from splitbrain.implementation.stepping.histories import HistoryTable
+from splitbrain.implementation.stepping.steps import NodeState
 
 #: The length of one random walk.
 WALK_STEPS = 30

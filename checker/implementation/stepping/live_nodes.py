@@ -14,7 +14,7 @@ from splitbrain.implementation.node import (
     PanicError,
 )
 from splitbrain.implementation.runtime import LiveNode, Runtime
-from splitbrain.implementation.steps import Local, NodeState, StepTable, history_key
+from splitbrain.implementation.stepping.steps import Local, NodeState, StepTable, history_key
 from splitbrain.spec.real_code.panics import Panicked, with_panic
 
 

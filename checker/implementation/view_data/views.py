@@ -9,10 +9,15 @@ from typing import Any
 import attrs
 
 from splitbrain.implementation.caches import BoundedCache
-from splitbrain.implementation.conversion import UNCHANGED_TYPES, Converter
 from splitbrain.implementation.log_capture import warn
-from splitbrain.implementation.shapes import UNDECLARED, AnnotationShape, FieldType, field_types
-from splitbrain.implementation.view_values import Number
+from splitbrain.implementation.view_data.conversion import UNCHANGED_TYPES, Converter
+from splitbrain.implementation.view_data.shapes import (
+    UNDECLARED,
+    AnnotationShape,
+    FieldType,
+    field_types,
+)
+from splitbrain.implementation.view_data.view_values import Number
 from splitbrain.spec.inspection.locations import class_location
 from splitbrain.spec.real_code.view_forms import ViewForm
 from splitbrain.spec.values import Id, inspect, order_key, value_type

@@ -16,11 +16,15 @@ from splitbrain.errors import CallError, ModelError, SplitbrainError
 from splitbrain.host.undo import UndoScope, restoring
 from splitbrain.implementation.caches import BoundedCache
 from splitbrain.implementation.cluster import ClusterSetup
-from splitbrain.implementation.coroutines import NeverRunError, refusing_dropped_coroutines
 from splitbrain.implementation.declarations import Declarations
-from splitbrain.implementation.event_loops import EventLoops
 from splitbrain.implementation.fingerprint import Fingerprint, OpaqueError
 from splitbrain.implementation.guards import evaluate_guards
+from splitbrain.implementation.in_process.coroutines import (
+    NeverRunError,
+    refusing_dropped_coroutines,
+)
+from splitbrain.implementation.in_process.event_loops import EventLoops
+from splitbrain.implementation.in_process.outbox import Outbox, Snapshot
 from splitbrain.implementation.isolation import Isolation
 from splitbrain.implementation.labels import label_of, labelled_message
 from splitbrain.implementation.locations import raise_site
@@ -39,9 +43,13 @@ from splitbrain.implementation.node import (
     Sent,
     by_destination,
 )
-from splitbrain.implementation.outbox import Outbox, Snapshot
 from splitbrain.implementation.runtime import Runtime
-from splitbrain.implementation.views import NEW_FIELD_ADVICE, ViewBuilder, json_fields, view_fields
+from splitbrain.implementation.view_data.views import (
+    NEW_FIELD_ADVICE,
+    ViewBuilder,
+    json_fields,
+    view_fields,
+)
 from splitbrain.spec.inspection.missing_imports import import_advice
 from splitbrain.spec.values import Id, is_record
 

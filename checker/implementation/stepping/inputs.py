@@ -5,8 +5,8 @@ from typing import Any, Literal, NamedTuple
 
 from splitbrain.errors import CallError
 from splitbrain.implementation.node import START, Answer, Input
-from splitbrain.implementation.steps import Local, NodeState, StepTable
-from splitbrain.implementation.views import json_value
+from splitbrain.implementation.stepping.steps import Local, NodeState, StepTable
+from splitbrain.implementation.view_data.views import json_value
 from splitbrain.search.runs import Run
 from splitbrain.semantics.state import Action
 from splitbrain.spec.real_code.panics import Panicked

@@ -1,10 +1,10 @@
 """Repeats a run on fresh nodes to collect the library's log, which a search does not keep."""
 
 from splitbrain.errors import CallError, ModelError
-from splitbrain.implementation.inputs import NodeEvent, node_events
 from splitbrain.implementation.log_capture import LogBuffer
 from splitbrain.implementation.node import CodeNode, Observation, PanicError
-from splitbrain.implementation.steps import StepTable
+from splitbrain.implementation.stepping.inputs import NodeEvent, node_events
+from splitbrain.implementation.stepping.steps import StepTable
 from splitbrain.search.runs import Run
 from splitbrain.spec.real_code.panics import Panicked
 from splitbrain.spec.values import Id

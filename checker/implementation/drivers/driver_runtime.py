@@ -8,21 +8,21 @@ from collections.abc import Sequence
 from typing import Any
 
 from splitbrain.errors import CallError, ModelError, SplitbrainError, UnsoundError
-from splitbrain.implementation.builds import build_seconds, ensure_built
 from splitbrain.implementation.caches import BoundedCache
 from splitbrain.implementation.cluster import ClusterSetup
 from splitbrain.implementation.declarations import Declarations
-from splitbrain.implementation.driver import (
+from splitbrain.implementation.drivers.builds import build_seconds, ensure_built
+from splitbrain.implementation.drivers.driver import (
     PLANS_VERSION,
     Driver,
     DriverError,
     ExitError,
     HangError,
 )
+from splitbrain.implementation.drivers.replies import Reply, ReplyDecoder, ReportedPanicError
 from splitbrain.implementation.locations import member_folder
 from splitbrain.implementation.log_capture import LogBuffer
 from splitbrain.implementation.node import CodeNode, Input, InputHistory, Observation, PanicError
-from splitbrain.implementation.replies import Reply, ReplyDecoder, ReportedPanicError
 from splitbrain.implementation.runtime import Runtime
 from splitbrain.search.hunt.sampling.sampled_walk import MIN_PLAN_TIMEOUT_SECONDS
 from splitbrain.semantics.watchdog import calls_model

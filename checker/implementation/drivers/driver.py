@@ -12,8 +12,8 @@ from time import monotonic
 from splitbrain.host.exiting import closed_at_exit
 from splitbrain.host.pipes import Pipes, await_exits, open_pipes
 from splitbrain.host.processes import child
+from splitbrain.implementation.drivers.stderr_log import EXCERPT_BYTES, MAX_REQUEST_BYTES, StderrLog
 from splitbrain.implementation.log_capture import LogBuffer
-from splitbrain.implementation.stderr_log import EXCERPT_BYTES, MAX_REQUEST_BYTES, StderrLog
 
 #: The longest reply.
 MAX_REPLY_BYTES = 16 << 20

@@ -7,7 +7,7 @@ from typing import Any
 from splitbrain.errors import ModelError
 from splitbrain.implementation.cluster import ClusterSetup
 from splitbrain.implementation.node import Answer
-from splitbrain.implementation.views import make_value
+from splitbrain.implementation.view_data.views import make_value
 from splitbrain.spec.values import Id
 
 

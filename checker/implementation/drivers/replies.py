@@ -19,7 +19,7 @@ from splitbrain.implementation.node import (
     Sent,
     by_destination,
 )
-from splitbrain.implementation.views import MARSHAL_VERSION, ViewBuilder, make_value
+from splitbrain.implementation.view_data.views import MARSHAL_VERSION, ViewBuilder, make_value
 from splitbrain.spec.values import Id
 
 

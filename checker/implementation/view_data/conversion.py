@@ -8,8 +8,13 @@ from enum import Enum
 from typing import Any
 
 from splitbrain.errors import ModelError
-from splitbrain.implementation.shapes import AS_GIVEN, UNDECLARED, AnnotationShape, field_types
-from splitbrain.implementation.view_values import (
+from splitbrain.implementation.view_data.shapes import (
+    AS_GIVEN,
+    UNDECLARED,
+    AnnotationShape,
+    field_types,
+)
+from splitbrain.implementation.view_data.view_values import (
     BytesText,
     Entries,
     Items,

@@ -5,11 +5,11 @@ from typing import Any
 import attrs
 
 from splitbrain.errors import ModelError
-from splitbrain.implementation.differences import difference
-from splitbrain.implementation.inputs import NodeEvent, node_events
-from splitbrain.implementation.live_nodes import LiveNodes
 from splitbrain.implementation.node import CodeNode, InputHistory, Message, PanicError, history_text
-from splitbrain.implementation.steps import StepTable
+from splitbrain.implementation.stepping.differences import difference
+from splitbrain.implementation.stepping.inputs import NodeEvent, node_events
+from splitbrain.implementation.stepping.live_nodes import LiveNodes
+from splitbrain.implementation.stepping.steps import StepTable
 from splitbrain.search.repeating import step_text
 from splitbrain.search.runs import Run
 from splitbrain.spec.real_code.panics import Panicked, panic_group

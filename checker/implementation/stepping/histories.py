@@ -7,7 +7,6 @@ import attrs
 from splitbrain.errors import CallError, ModelError
 from splitbrain.host.undo import restoring
 from splitbrain.implementation.cluster import ClusterSetup
-from splitbrain.implementation.differences import difference
 from splitbrain.implementation.node import (
     START,
     CodeNode,
@@ -17,7 +16,8 @@ from splitbrain.implementation.node import (
     history_text,
 )
 from splitbrain.implementation.runtime import Runtime
-from splitbrain.implementation.steps import Local, NodeState, StepTable, history_key
+from splitbrain.implementation.stepping.differences import difference
+from splitbrain.implementation.stepping.steps import Local, NodeState, StepTable, history_key
 from splitbrain.search.chance import noticed
 from splitbrain.spec.values import Id
 

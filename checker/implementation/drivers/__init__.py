@@ -1,0 +1,1 @@
+"""Runs the nodes of a `Subprocess` adapter in driver processes."""

@@ -1,0 +1,1 @@
+"""Runs the nodes of an `Implementation` adapter as objects in this process."""

@@ -1,0 +1,1 @@
+"""Converts the ordinary data of real code to views and results."""
