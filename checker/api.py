@@ -13,12 +13,12 @@ from typing import TYPE_CHECKING, Any, get_args
 import attrs
 
 from splitbrain.checks.check import check
-from splitbrain.checks.default_reductions import with_default_reductions
 from splitbrain.checks.diagnosis.met_goals import warn_of_met_goals
 from splitbrain.checks.gate import gate
 from splitbrain.checks.long_search import with_storage
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.planner import named_reductions, options_of, refuse, requested_plan
+from splitbrain.checks.reducing.default_reductions import with_default_reductions
 from splitbrain.checks.report import Report, Result
 from splitbrain.checks.vacuity import NO_STEP
 from splitbrain.errors import UsageError
@@ -65,8 +65,8 @@ class CheckReport:
 
     def _repr_html_(self) -> str:
         """The verdicts and diagrams, for Jupyter."""
-        from splitbrain.checks.assumptions import assumptions
-        from splitbrain.checks.summary import headline, remarks
+        from splitbrain.checks.wording.assumptions import assumptions
+        from splitbrain.checks.wording.summary import headline, remarks
         from splitbrain.traces.notebook import fragment
 
         report = self.report
@@ -169,7 +169,7 @@ class CheckReport:
 
     def _warn_of_doubts(self) -> None:
         """A test that passes prints no report."""
-        from splitbrain.checks.summary import unlisted_text
+        from splitbrain.checks.wording.summary import unlisted_text
 
         if text := unlisted_text(self.report.plan):
             warnings.warn(text, stacklevel=3)
@@ -178,8 +178,8 @@ class CheckReport:
 
     def _raise_violation(self) -> None:
         if self.verdict is Verdict.VIOLATED:
-            from splitbrain.checks.assumptions import NO_DETECTOR
             from splitbrain.checks.diagnosis.outages import outage_remarks
+            from splitbrain.checks.wording.assumptions import NO_DETECTOR
             from splitbrain.traces.text.trace_text import trace_text
 
             trace = trace_text(next(iter(self.traces.values())))

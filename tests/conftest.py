@@ -13,7 +13,7 @@ from typing import Any
 import pytest
 
 import splitbrain.cli.commands.audit  # noqa: F401  Its help must show the default that `patience` replaces.
-from splitbrain.checks import fallback
+from splitbrain.checks.execution import fallback
 from splitbrain.deep.schedule import StageWork
 from splitbrain.failures import result_cache
 from splitbrain.loading import entry_points

@@ -13,7 +13,7 @@ GRANTS = {
     "search/monitor.py": ("verdict",),
     "search/progress/settling.py": (),
     "checks/crashed_nodes.py": (),
-    "checks/set_attempt.py": (),
+    "checks/reducing/set_attempt.py": (),
     "runs/continuation.py": ("_judged",),
     "checks/report.py": ("exit_code",),
     "api.py": ("assert_holds",),

@@ -13,8 +13,8 @@ from benchmarks.recall.launcher import REFRESH_SECONDS
 from benchmarks.recall.rows import NODES, plan_of
 from splitbrain.checks import planner
 from splitbrain.checks.check import check
-from splitbrain.checks.hunts import hunting
-from splitbrain.checks.hunts.summary import HuntSummary
+from splitbrain.checks.hunt_runner import hunting
+from splitbrain.checks.hunt_runner.summary import HuntSummary
 from splitbrain.checks.plan import Plan
 from splitbrain.loading.registry import Model, find
 from splitbrain.runs.recording import record

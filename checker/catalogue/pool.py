@@ -16,7 +16,7 @@ from contextlib import contextmanager, suppress
 from multiprocessing.connection import Connection, wait
 from typing import Any, TypeVar
 
-from splitbrain.checks import fallback
+from splitbrain.checks.execution import fallback
 from splitbrain.errors import UsageError
 from splitbrain.host.processors import MOST_WORKERS
 from splitbrain.host.signals import deferring_interrupt, deferring_termination

@@ -10,15 +10,15 @@ from splitbrain.checks.crashed_nodes import without_crashed_nodes
 from splitbrain.checks.dead_senders import (
     settle_dead_senders,
 )
-from splitbrain.checks.likeness import find_groups_in_time
+from splitbrain.checks.execution.tally import Tally
 from splitbrain.checks.long_search import discard_interim_checkpoint
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.planner import plan_searches
+from splitbrain.checks.reducing.likeness import find_groups_in_time
 from splitbrain.checks.report import (
     Report,
 )
 from splitbrain.checks.sequence import SearchSequence, Shared
-from splitbrain.checks.tally import Tally
 from splitbrain.search.api import Progress
 from splitbrain.search.hunt.modes import EPISODES_ONLY, HUNT_IN_MODEL, Mode
 from splitbrain.search.monitor import Verdict
@@ -93,6 +93,6 @@ def _scout(stack: ExitStack, plan: Plan, mode: Mode) -> Scout:
 
 def _start_helpers(stack: ExitStack, plan: Plan, mode: Mode) -> Helpers:
     # Imported late, because only a long search needs processes.
-    from splitbrain.checks.hunts.scout_workers import ScoutWorkers
+    from splitbrain.checks.hunt_runner.side_workers import ScoutWorkers
 
     return ScoutWorkers(stack, plan, mode)

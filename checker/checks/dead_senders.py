@@ -24,10 +24,10 @@ from collections.abc import Callable
 
 import attrs
 
+from splitbrain.checks.execution.task import Task
 from splitbrain.checks.plan import Plan, change_environment
 from splitbrain.checks.planner import is_allowed, kind_of
 from splitbrain.checks.report import Report, Result, merged
-from splitbrain.checks.task import Task
 from splitbrain.search.monitor import Verdict
 from splitbrain.search.request import EPOCH_SHIFT, REDUCTIONS
 from splitbrain.semantics.outages import has_detector, is_delivery_from, lasting_crashes

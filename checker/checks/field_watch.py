@@ -10,9 +10,9 @@ from typing import Any
 
 import attrs
 
+from splitbrain.checks.execution.tally import Tally
+from splitbrain.checks.execution.task import Task
 from splitbrain.checks.read_names import names_read
-from splitbrain.checks.tally import Tally
-from splitbrain.checks.task import Task
 from splitbrain.loading.expressions import attributes_of, view_attributes
 from splitbrain.semantics.shifting import Shifts
 from splitbrain.spec.epochs import spread_of

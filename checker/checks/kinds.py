@@ -6,9 +6,9 @@ from typing import Any, NamedTuple
 
 import attrs
 
-from splitbrain.checks.engines import SearchResult, search
+from splitbrain.checks.execution.engines import SearchResult, search
+from splitbrain.checks.execution.task import Task
 from splitbrain.checks.plan import Plan, change_environment, environment_with, requested_environment
-from splitbrain.checks.task import Task
 from splitbrain.loading.scope import without_effect
 from splitbrain.search.api import ENDLESS, EPISODES, HUNT_SECONDS, WALK_DEPTH, Counts
 from splitbrain.search.hunt.modes import (
@@ -84,7 +84,7 @@ class Exhaustive(SearchKind):
             if not task.needs_passes:
                 return search(task)
             # Imported late, for the start-up time of a plain check.
-            from splitbrain.checks.passes import search_in_passes
+            from splitbrain.checks.execution.passes import search_in_passes
 
             return search_in_passes(task)
 
@@ -136,7 +136,7 @@ class GuidedWalks(SearchKind):
 
     def run(self, plan: Plan, task: Task) -> SearchResult:
         # Imported late, because no other search needs processes.
-        from splitbrain.checks.hunts.hunting import hunt
+        from splitbrain.checks.hunt_runner.hunting import hunt
 
         return hunt(plan, task, **self._options(plan))
 

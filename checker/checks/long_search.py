@@ -10,11 +10,11 @@ from typing import Any
 
 from attrs import evolve
 
-from splitbrain.checks.auto_reduction import with_reductions
 from splitbrain.checks.combinations import CHECKPOINT, CLUSTER, SPILL
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.planner import plan_searches
 from splitbrain.checks.position import stored_descriptions
+from splitbrain.checks.reducing.auto_reduction import with_reductions
 from splitbrain.errors import AssumptionError, UsageError
 from splitbrain.migrations.checkpoints import ReleasedCode
 from splitbrain.search.checkpoints.model_code import ModelCode

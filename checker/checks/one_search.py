@@ -10,12 +10,14 @@ from splitbrain.checks.confirmation.confirm import confirm, confirm_subject
 from splitbrain.checks.dead_senders import (
     examine_second_copies,
 )
-from splitbrain.checks.engines import SearchResult
-from splitbrain.checks.field_inference import FieldInference, review_guess
+from splitbrain.checks.execution.engines import SearchResult
+from splitbrain.checks.execution.tally import Tally
+from splitbrain.checks.execution.task import Task
 from splitbrain.checks.field_watch import record_unchanged_fields
-from splitbrain.checks.hunts.unevaluated import unevaluated
+from splitbrain.checks.hunt_runner.unevaluated import unevaluated
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.planner import PlannedSearch, kind_of
+from splitbrain.checks.reducing.field_inference import FieldInference, review_guess
 from splitbrain.checks.refining import with_refinements
 from splitbrain.checks.report import (
     Report,
@@ -23,8 +25,6 @@ from splitbrain.checks.report import (
     Seconds,
     allowed_faults,
 )
-from splitbrain.checks.tally import Tally
-from splitbrain.checks.task import Task
 from splitbrain.checks.verdicts import results_of
 from splitbrain.errors import NotApplicableError, SplitbrainError
 from splitbrain.host.undo import restoring

@@ -55,7 +55,7 @@ class Plan:
     saved_runs: tuple[SavedRun, ...] = ()
     #: If it is set, a hunt with one worker reports a violation only in a run that it accepts.
     is_claimed: RunFilter | None = None
-    #: The processes that seem interchangeable, if the model declares none; see `likeness.py`.
+    #: The processes that seem interchangeable, if the model declares none; see `reducing/likeness.py`.
     found_groups: tuple[tuple[Id, ...], ...] = ()
 
     def searched(self, **changes: Any) -> "Plan":

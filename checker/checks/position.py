@@ -5,9 +5,9 @@ from typing import Any
 
 import attrs
 
+from splitbrain.checks.execution.tally import Tally
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.planner import PlannedSearch
-from splitbrain.checks.tally import Tally
 from splitbrain.search.checkpoints.stage import SEARCH
 from splitbrain.search.request import DEAD_MESSAGES, SYMMETRY
 from splitbrain.semantics.calls.beginnings import process_ids

@@ -4,9 +4,9 @@ from collections.abc import Callable
 
 import attrs
 
-from splitbrain.checks.engines import SearchResult
+from splitbrain.checks.execution.engines import SearchResult
+from splitbrain.checks.execution.task import Task
 from splitbrain.checks.plan import Plan
-from splitbrain.checks.task import Task
 from splitbrain.search.runs import Run
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.spec.refinement import Refinement

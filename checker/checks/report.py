@@ -5,10 +5,10 @@ from collections.abc import Iterable, Mapping, Sequence
 
 import attrs
 
+from splitbrain.checks.execution.tally import Tally
 from splitbrain.checks.kinds import BreadthFirst, SearchKind
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.planner import PlannedSearch, kind_of
-from splitbrain.checks.tally import Tally
 from splitbrain.checks.vacuity import is_idle
 from splitbrain.errors import INTERRUPTED, ModelError
 from splitbrain.loading.scope import faults, without_effect

@@ -7,12 +7,10 @@ from typing import Any, NamedTuple
 
 import attrs
 
-from splitbrain.checks.auto_reduction import SizeTest, with_reductions
 from splitbrain.checks.dead_senders import (
     prepare_second_copies,
 )
-from splitbrain.checks.field_inference import FieldInference
-from splitbrain.checks.likeness import Groups, GroupTest, find_groups
+from splitbrain.checks.execution.tally import Tally
 from splitbrain.checks.long_search import (
     has_next_checkpoint,
     with_next_checkpoint,
@@ -22,14 +20,16 @@ from splitbrain.checks.one_search import new_task, run_search
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.planner import PlannedSearch, may_try_set_network, plan_searches
 from splitbrain.checks.position import ATTEMPT, CHECK, Position, describe_search
+from splitbrain.checks.reducing.auto_reduction import SizeTest, with_reductions
+from splitbrain.checks.reducing.field_inference import FieldInference
+from splitbrain.checks.reducing.likeness import Groups, GroupTest, find_groups
+from splitbrain.checks.reducing.shortcuts import Shortcuts
+from splitbrain.checks.reducing.turns import Turns
 from splitbrain.checks.report import (
     Report,
     Seconds,
     merged,
 )
-from splitbrain.checks.shortcuts import Shortcuts
-from splitbrain.checks.tally import Tally
-from splitbrain.checks.turns import Turns
 from splitbrain.errors import NotApplicableError, SplitbrainError, UnsoundError
 from splitbrain.search.api import Counts, Progress
 from splitbrain.search.checkpoints.stage import SEARCH, Stage
@@ -250,7 +250,7 @@ class SearchSequence:
     def _try_set_network(self) -> None:
         """Give an attempt its turn. The properties that it leaves open return to their own search."""
         # Imported late, because only a large search needs it.
-        from splitbrain.checks.set_attempt import SetAttempt
+        from splitbrain.checks.reducing.set_attempt import SetAttempt
 
         assert self._turns
         own = attrs.evolve(self._plan, properties=self._waiting[0].properties)

@@ -3,11 +3,11 @@
 from collections import defaultdict
 from collections.abc import Collection, Iterator, Sequence
 
-from splitbrain.checks.assumptions import beyond_limits, declared_conditions
 from splitbrain.checks.grades import Grade
-from splitbrain.checks.link_caveats import loss_caveats
 from splitbrain.checks.plan import Plan
-from splitbrain.checks.scope_words import has_fault_budget
+from splitbrain.checks.wording.assumptions import beyond_limits, declared_conditions
+from splitbrain.checks.wording.link_caveats import loss_caveats
+from splitbrain.checks.wording.scope_words import has_fault_budget
 from splitbrain.deep.excuses import can_be_excused
 from splitbrain.deep.faults import FAULTS
 from splitbrain.deep.rows import BASE, COMBINATIONS, DeepRow

@@ -2,7 +2,7 @@
 
 from functools import cache
 
-from splitbrain.checks.link_caveats import blind_to_loss
+from splitbrain.checks.wording.link_caveats import blind_to_loss
 from splitbrain.deep.findings import DeepFinding
 from splitbrain.deep.rows import BASE, COMBINATIONS, DeepRow
 from splitbrain.deep.scope_claims import ScopeClaims

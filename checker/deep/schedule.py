@@ -7,15 +7,15 @@ from typing import NamedTuple
 import attrs
 
 from splitbrain.checks.check import check
-from splitbrain.checks.link_caveats import (
+from splitbrain.checks.plan import Plan
+from splitbrain.checks.report import Report
+from splitbrain.checks.wording.link_caveats import (
     CLEAN_CRASHES,
     NO_LOSS,
     RESENT_MESSAGES,
     assumes_clean_crashes,
     spared_messages,
 )
-from splitbrain.checks.plan import Plan
-from splitbrain.checks.report import Report
 from splitbrain.deep.beyond_declarations import search_beyond_declarations
 from splitbrain.deep.coverage import caveats
 from splitbrain.deep.episodes import Episodes

@@ -4,12 +4,12 @@ from typing import Literal
 
 import attrs
 
-from splitbrain.checks.assumptions import NO_DETECTOR, outside_bound, scope_of
 from splitbrain.checks.grades import Grade
 from splitbrain.checks.report import EXIT, STUCK, Report
-from splitbrain.checks.summary import is_short
 from splitbrain.checks.vacuity import NO_STEP
 from splitbrain.checks.verdicts import ENDLESS_REPORTS
+from splitbrain.checks.wording.assumptions import NO_DETECTOR, outside_bound, scope_of
+from splitbrain.checks.wording.summary import is_short
 from splitbrain.deep.coverage import coverage, pass_text
 from splitbrain.deep.findings import DeepFinding
 from splitbrain.deep.rows import COMBINATIONS, DeepRow

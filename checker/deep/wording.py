@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 from splitbrain.checks.grades import Grade
 from splitbrain.checks.plan import Plan
-from splitbrain.checks.scope_words import has_fault_budget
+from splitbrain.checks.wording.scope_words import has_fault_budget
 from splitbrain.deep.excuses import can_be_excused
 from splitbrain.deep.faults import FAULTS, total
 from splitbrain.deep.findings import DeepFinding

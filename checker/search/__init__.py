@@ -62,6 +62,6 @@ Further modules:
 - `work.py` counts a search's work.
 
 A pass rests on `Exploration.complete`, `reductions/verified.py`, `semantics/calls/merged_views.py`,
-`semantics/calls/references.py`, `checks/passes.py`, `checks/shortcuts.py` and
+`semantics/calls/references.py`, `checks/execution/passes.py`, `checks/reducing/shortcuts.py` and
 `checks/confirmation/confirm.py`. `checks/verdicts.py` and `checks/vacuity.py` may withdraw it.
 """

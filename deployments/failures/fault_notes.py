@@ -2,8 +2,8 @@
 
 from collections.abc import Iterable, Iterator
 
-from splitbrain.checks.link_caveats import assumes_clean_crashes
 from splitbrain.checks.plan import Plan
+from splitbrain.checks.wording.link_caveats import assumes_clean_crashes
 from splitbrain.configuration.scenarios import DISK_STALL, PARTIAL_PARTITION, ROLLING_RESTART
 from splitbrain.failures.cells import Cell
 from splitbrain.failures.jobs import Job

@@ -142,7 +142,11 @@ class Searcher:
     def _compile(self) -> None:
         """Compile missing kernels once; otherwise each search would start a compiler of its own."""
         # Imported late: cached results need no kernels.
-        from splitbrain.checks.compiling import is_optimisation_due, may_draft, start_for_table
+        from splitbrain.checks.execution.compiling import (
+            is_optimisation_due,
+            may_draft,
+            start_for_table,
+        )
 
         draft = may_draft(self.request) and not (self._is_deep or is_optimisation_due())
         compilation = self.compilation or start_for_table(draft)

@@ -7,12 +7,12 @@ import pytest
 
 from splitbrain import check
 from splitbrain.catalogue import catalogue
-from splitbrain.checks import auto_reduction
 from splitbrain.checks.check import check as check_plan
-from splitbrain.checks.default_reductions import with_default_reductions
+from splitbrain.checks.execution.tally import Tally
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.planner import plan_searches
-from splitbrain.checks.tally import Tally
+from splitbrain.checks.reducing import auto_reduction
+from splitbrain.checks.reducing.default_reductions import with_default_reductions
 from splitbrain.errors import SplitbrainError
 from splitbrain.loading.registry import installed
 from splitbrain.models.paxos.model import Paxos

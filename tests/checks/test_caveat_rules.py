@@ -7,7 +7,7 @@ from attrs import evolve, frozen
 
 import splitbrain as sb
 from splitbrain.checks.confirmation import confirm
-from splitbrain.checks.summary import remarks
+from splitbrain.checks.wording.summary import remarks
 from splitbrain.errors import ModelError
 from splitbrain.loading.registry import find
 from tests.support.claims import write_model

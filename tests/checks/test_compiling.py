@@ -10,8 +10,8 @@ import llvmlite.binding as llvm
 import pytest
 
 from benchmarks.models.raft_election import RaftElection
-from splitbrain.checks import compiling
 from splitbrain.checks.check import check
+from splitbrain.checks.execution import compiling
 from splitbrain.checks.plan import Plan
 from splitbrain.errors import KernelError
 from splitbrain.failures import searcher

@@ -328,7 +328,7 @@ def with_goal(write, condition):
 
 
 def test_a_hunt_must_meet_a_listed_goal(command, write, monkeypatch):
-    monkeypatch.setattr("splitbrain.checks.hunts.hunting.MAX_FURTHER_WALKS", 20)
+    monkeypatch.setattr("splitbrain.checks.hunt_runner.hunting.MAX_FURTHER_WALKS", 20)
     assert command("check", with_goal(write, "len(views[0].jobs) > 1"), *CI) == 21
     assert "--ci failed: no walk reached goal" in command.out
     assert "seed 0: 25 walks" in command.out

@@ -11,15 +11,15 @@ from attrs import evolve
 
 import splitbrain
 from splitbrain.checks import scope_trials
-from splitbrain.checks.auto_reduction import SizeTest
 from splitbrain.checks.check import check
 from splitbrain.checks.diagnosis import advisor
 from splitbrain.checks.diagnosis.growth import growing
 from splitbrain.checks.diagnosis.inactivity import inactivity
 from splitbrain.checks.diagnosis.variety import Variety
-from splitbrain.checks.likeness import find_groups
 from splitbrain.checks.plan import Plan, change_environment
-from splitbrain.checks.summary import coverage, remarks
+from splitbrain.checks.reducing.auto_reduction import SizeTest
+from splitbrain.checks.reducing.likeness import find_groups
+from splitbrain.checks.wording.summary import coverage, remarks
 from splitbrain.cli.options.model_options import choose
 from splitbrain.cli.reports import progress
 from splitbrain.loading.registry import Model, installed

@@ -6,8 +6,8 @@ import pytest
 from attrs import evolve
 
 from splitbrain import check
-from splitbrain.checks import auto_reduction, gain
 from splitbrain.checks.plan import Plan
+from splitbrain.checks.reducing import auto_reduction, gain
 from splitbrain.search.exhaustive import Explorer
 from splitbrain.search.side_hunt import schedule as portfolio
 from splitbrain.semantics.stop_reason import StopReason

@@ -8,8 +8,8 @@ import pytest
 from attrs import evolve
 
 from benchmarks.models.raft_election import RaftElection
-from splitbrain.checks import engines
 from splitbrain.checks.check import check
+from splitbrain.checks.execution import engines
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.report import Report
 from splitbrain.cli.main import run
@@ -151,7 +151,7 @@ def test_an_interrupt_between_the_engines_keeps_the_results(monkeypatch):
         """No process is leader."""
         return not any(view.leads for view in views)
 
-    monkeypatch.setattr("splitbrain.checks.compiling.compile_missing", interrupt)
+    monkeypatch.setattr("splitbrain.checks.execution.compiling.compile_missing", interrupt)
     whole = plan()
     report = check(evolve(whole, properties=(nobody_leads, *whole.properties)))
     assert report.exploration.interrupted

@@ -9,7 +9,7 @@ from attrs import evolve, field, frozen
 
 import splitbrain as sb
 from splitbrain import Id, Outcome, Protocol, check, timeout
-from splitbrain.checks.field_inference import FieldInference
+from splitbrain.checks.reducing.field_inference import FieldInference
 from splitbrain.errors import ModelError, UnsoundError
 from splitbrain.properties.election import leaders_elected, terms_never_fall
 from splitbrain.search.monitor import Monitor

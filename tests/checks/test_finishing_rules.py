@@ -5,9 +5,10 @@ from attrs import evolve, frozen
 
 import splitbrain as sb
 from splitbrain import Outcome, Send
-from splitbrain.checks import likeness, pass_schedule, turns
-from splitbrain.checks.tally import Tally
-from splitbrain.checks.turns import Turns
+from splitbrain.checks.execution import pass_schedule
+from splitbrain.checks.execution.tally import Tally
+from splitbrain.checks.reducing import likeness, turns
+from splitbrain.checks.reducing.turns import Turns
 from splitbrain.search.api import Counts
 from tests.oracle.comparison import eagerly, finishing_disagreement, searched  # noqa: F401
 from tests.oracle.finishing_witnesses import Beats, Climbs
@@ -103,7 +104,7 @@ def test_endless_echoes_are_given_up(monkeypatch):
         def receive(self, s, msg):
             return Outcome(s, [Send(s.id, Bit(msg.value + 1))])
 
-    monkeypatch.setattr("splitbrain.checks.passes.MOST_ECHOED_MESSAGES", 10)
+    monkeypatch.setattr("splitbrain.checks.execution.passes.MOST_ECHOED_MESSAGES", 10)
     report = sb.check(with_properties(Answers, nothing_arrives), max_states=100, **ECHOES)
     assert report.verdict == "violated"
 

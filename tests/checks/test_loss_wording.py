@@ -7,9 +7,9 @@ import pytest
 from attrs import evolve, frozen
 
 import splitbrain as sb
-from splitbrain.checks.assumptions import scope_of
-from splitbrain.checks.link_caveats import loss_caveats, untried_losses
-from splitbrain.checks.scope_words import scope_line
+from splitbrain.checks.wording.assumptions import scope_of
+from splitbrain.checks.wording.link_caveats import loss_caveats, untried_losses
+from splitbrain.checks.wording.scope_words import scope_line
 from splitbrain.semantics.environment import CrashMode, Links, Timing
 from splitbrain.semantics.network import NetworkKind
 from tests.support.verdicts import conditions

@@ -11,15 +11,15 @@ import splitbrain as sb
 from splitbrain.api import CheckReport
 from splitbrain.checks import verdicts
 from splitbrain.checks.confirmation import confirm
+from splitbrain.checks.execution.tally import Tally
+from splitbrain.checks.execution.task import Task
 from splitbrain.checks.gate import gate
-from splitbrain.checks.hunts import hunting
-from splitbrain.checks.hunts import team as hunt_team
-from splitbrain.checks.hunts.summary import HuntSummary
-from splitbrain.checks.hunts.unevaluated import unevaluated
-from splitbrain.checks.hunts.workers import WorkerReport
+from splitbrain.checks.hunt_runner import hunting
+from splitbrain.checks.hunt_runner import team as hunt_team
+from splitbrain.checks.hunt_runner.summary import HuntSummary
+from splitbrain.checks.hunt_runner.unevaluated import unevaluated
+from splitbrain.checks.hunt_runner.workers import WorkerReport
 from splitbrain.checks.report import Result, merged
-from splitbrain.checks.tally import Tally
-from splitbrain.checks.task import Task
 from splitbrain.cli.options.model_options import choose
 from splitbrain.loading.fingerprint import fingerprint
 from splitbrain.properties.election import terms_never_fall

@@ -84,7 +84,7 @@ def test_a_false_claim_of_symmetry_is_given_up():
 @engines
 def test_a_pass_that_is_never_confirmed_does_not_hold(engine, monkeypatch):
     monkeypatch.setattr(DeadMessages, "refine", lambda self: True)
-    monkeypatch.setattr("splitbrain.checks.passes.MOST_PASSES", 2)
+    monkeypatch.setattr("splitbrain.checks.execution.passes.MOST_PASSES", 2)
     model = Paxos(ballots=1)
     report = check(model, reduce=["dead-messages"], engine=engine)
     assert report.reductions == [] and report.distinct == check(model).distinct

@@ -4,7 +4,7 @@ import pytest
 from attrs import evolve, frozen
 
 import splitbrain as sb
-from splitbrain.checks import passes
+from splitbrain.checks.execution import passes
 from splitbrain.errors import NotApplicableError
 
 ENGINES = pytest.mark.parametrize(

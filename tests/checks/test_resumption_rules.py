@@ -8,9 +8,9 @@ from attrs import evolve, frozen
 
 import splitbrain as sb
 from splitbrain import Outcome, Send
-from splitbrain.checks.auto_reduction import SizeTest
 from splitbrain.checks.check import check
 from splitbrain.checks.plan import Plan
+from splitbrain.checks.reducing.auto_reduction import SizeTest
 from splitbrain.errors import AssumptionError, UsageError
 from splitbrain.loading.registry import Model
 from splitbrain.search.api import Limits

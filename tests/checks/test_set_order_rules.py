@@ -6,9 +6,9 @@ from types import ModuleType, SimpleNamespace
 import pytest
 
 from splitbrain import check
-from splitbrain.checks.auto_reduction import SizeTest
 from splitbrain.checks.confirmation import confirm
 from splitbrain.checks.confirmation.set_order import calls, hash_seeds
+from splitbrain.checks.reducing.auto_reduction import SizeTest
 from splitbrain.errors import ModelError
 from splitbrain.semantics.stop_reason import StopReason
 

@@ -11,7 +11,7 @@ from splitbrain.checks.check import check
 from splitbrain.checks.diagnosis import stuck_messages
 from splitbrain.checks.diagnosis.stuck_messages import stuck_message
 from splitbrain.checks.plan import Plan, change_environment
-from splitbrain.checks.summary import remarks
+from splitbrain.checks.wording.summary import remarks
 from splitbrain.errors import ModelError
 from splitbrain.loading.registry import Model
 from splitbrain.properties.messages import can_drain

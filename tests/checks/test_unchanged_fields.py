@@ -2,8 +2,8 @@
 
 import pytest
 
-from splitbrain.checks.hunts import hunting
-from splitbrain.checks.hunts.team import HuntTeam
+from splitbrain.checks.hunt_runner import hunting
+from splitbrain.checks.hunt_runner.team import HuntTeam
 from splitbrain.loading.transfer import MARK
 from tests.support.cli_samples import write_model
 

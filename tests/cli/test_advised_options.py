@@ -58,6 +58,6 @@ def test_advice_for_the_reference_engine_drops_checkpoints(command, tmp_path, mo
     def overflow(*args):
         raise TableLimitError("choose --engine reference")
 
-    monkeypatch.setattr("splitbrain.checks.compiling.search_and_optimise", overflow)
+    monkeypatch.setattr("splitbrain.checks.execution.compiling.search_and_optimise", overflow)
     assert command("check", write_model(tmp_path), "--checkpoint", tmp_path / "saved") == 2
     assert "omit --checkpoint" in command.err

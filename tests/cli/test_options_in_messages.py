@@ -27,7 +27,7 @@ PRINTED_BY = {
     "checker/cli/commands/projects.py": ("new",),
     "checker/cli/options/search_options.py": SEARCHES,
     "checker/cli/*": ("check",),
-    "checker/checks/hunts/summary.py": ("check",),
+    "checker/checks/hunt_runner/summary.py": ("check",),
     "checker/checks/long_search.py": ("check",),
     "checker/checks/*": SEARCHES,
     "checker/table/search/checkpoint*": ("check",),

@@ -5,7 +5,7 @@ from typing import get_args
 import attrs
 import pytest
 
-from splitbrain.checks.scope_words import is_fault_free
+from splitbrain.checks.wording.scope_words import is_fault_free
 from splitbrain.cli.options.model_options import choose
 from splitbrain.semantics.environment import CUTS, Budget, Environment
 from splitbrain.traces.wording.assumptions import Assumption, table_lines

@@ -5,8 +5,8 @@ from typing import Any
 
 import pytest
 
-from splitbrain.checks.default_reductions import with_default_reductions
 from splitbrain.checks.plan import Plan
+from splitbrain.checks.reducing.default_reductions import with_default_reductions
 from splitbrain.checks.report import EXIT
 from splitbrain.failures import sweeping
 from splitbrain.failures.sweeping import Case, Finding, Smaller, sweep

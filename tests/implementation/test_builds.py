@@ -7,7 +7,7 @@ import time
 
 import pytest
 
-from splitbrain.checks.hunts import hunting
+from splitbrain.checks.hunt_runner import hunting
 from splitbrain.implementation.drivers import builds
 from splitbrain.loading.transfer import MARK
 from tests.support.processes import assert_ended

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from splitbrain.checks.hunts import hunting
+from splitbrain.checks.hunt_runner import hunting
 from splitbrain.implementation.drivers import driver
 from splitbrain.implementation.log_capture import LogBuffer, capturing_python_log
 from splitbrain.implementation.stepping import logged_run

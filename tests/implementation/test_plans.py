@@ -94,7 +94,7 @@ def test_a_panic_in_a_plan_can_be_accepted(hunt, tmp_path):
 
 @pytest.mark.release("toolchain")
 def test_workers_sample_their_walks_too(hunt, monkeypatch):
-    monkeypatch.setattr("splitbrain.checks.hunts.hunting.ALONE_SECONDS", 0)
+    monkeypatch.setattr("splitbrain.checks.hunt_runner.hunting.ALONE_SECONDS", 0)
     monkeypatch.delenv(MARK)
     # This process then samples none.
     monkeypatch.setattr("splitbrain.search.hunt.sampling.shares.FIRST_STEPWISE_WALKS", 100)

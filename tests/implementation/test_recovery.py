@@ -5,7 +5,7 @@ import json
 import pytest
 
 from splitbrain import Budget, Environment, Recovery, Simulation, at_rest, bound, check, timeout
-from splitbrain.checks.hunts import hunting
+from splitbrain.checks.hunt_runner import hunting
 from splitbrain.errors import ModelError, UnsoundError, UsageError
 from splitbrain.loading.transfer import MARK
 from tests.implementation import stores
@@ -106,7 +106,7 @@ def test_a_wrong_declaration_is_an_error(members, error):
 
 def test_a_report_names_a_property_that_was_never_evaluated(monkeypatch):
     # Without requests, further walks would wait in vain for an answered operation.
-    monkeypatch.setattr("splitbrain.checks.hunts.hunting.MAX_FURTHER_WALKS", 1)
+    monkeypatch.setattr("splitbrain.checks.hunt_runner.hunting.MAX_FURTHER_WALKS", 1)
 
     @at_rest()
     def settled(views):

@@ -12,7 +12,7 @@ from pathlib import Path
 import psutil
 import pytest
 
-from splitbrain.checks.hunts import hunting
+from splitbrain.checks.hunt_runner import hunting
 from splitbrain.implementation.drivers import driver
 from splitbrain.implementation.subject import RealCode
 from splitbrain.loading.transfer import MARK

@@ -6,7 +6,8 @@ from contextlib import ExitStack
 import pytest
 
 from splitbrain import check
-from splitbrain.checks.hunts import hunting, scout_workers
+from splitbrain.checks.hunt_runner import hunting
+from splitbrain.checks.hunt_runner import side_workers as scout_workers
 from splitbrain.loading.job_process import OTHER_MODEL
 from splitbrain.loading.registry import find_all
 from splitbrain.loading.transfer import MARK, TransferError

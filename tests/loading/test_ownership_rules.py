@@ -10,7 +10,7 @@ from splitbrain import check
 from splitbrain.checks.confirmation.set_order import hash_seeds
 from splitbrain.checks.diagnosis.inactivity import inactivity
 from splitbrain.checks.diagnosis.unrun_lines import unrun_lines
-from splitbrain.checks.summary import remarks
+from splitbrain.checks.wording.summary import remarks
 from splitbrain.errors import ModelError
 from splitbrain.loading.attribute_uses import use_of
 from splitbrain.loading.blame import blamed, located_message

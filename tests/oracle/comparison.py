@@ -6,8 +6,8 @@ import pytest
 
 from splitbrain.checks.check import check
 from splitbrain.checks.plan import Plan, change_environment
+from splitbrain.checks.reducing.turns import Turns
 from splitbrain.checks.report import Report
-from splitbrain.checks.turns import Turns
 from splitbrain.loading.registry import Model
 from splitbrain.search.api import Limits
 from splitbrain.search.request import REDUCTIONS, SearchRequest
@@ -57,10 +57,10 @@ def searched(case, reduce=frozenset(), engine="auto"):
 def eagerly(monkeypatch):
     """Make every attempt, test every level, and take any group for symmetric until it is verified."""
     monkeypatch.setattr(Turns, "ends_ordinary", lambda self, symmetry, totals: True)
-    monkeypatch.setattr("splitbrain.checks.pass_schedule.MIN_STATES", 0)
-    monkeypatch.setattr("splitbrain.checks.likeness._are_alike", lambda *arguments: True)
+    monkeypatch.setattr("splitbrain.checks.execution.pass_schedule.MIN_STATES", 0)
+    monkeypatch.setattr("splitbrain.checks.reducing.likeness._are_alike", lambda *arguments: True)
     # The properties would record the states of these walks.
-    monkeypatch.setattr("splitbrain.checks.likeness._WALK_COUNT", 0)
+    monkeypatch.setattr("splitbrain.checks.reducing.likeness._WALK_COUNT", 0)
 
 
 def finishing_disagreement(case, expected, applied):

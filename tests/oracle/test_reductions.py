@@ -9,10 +9,10 @@ import pytest
 from attrs import asdict
 
 from splitbrain import Protocol, assumes
-from splitbrain.checks.auto_reduction import SizeTest
 from splitbrain.checks.check import check
+from splitbrain.checks.execution.tally import Tally
 from splitbrain.checks.plan import Plan, change_environment
-from splitbrain.checks.tally import Tally
+from splitbrain.checks.reducing.auto_reduction import SizeTest
 from splitbrain.loading.registry import Model
 from splitbrain.search.api import Limits
 from splitbrain.search.checkpoints.sharding import Sharding

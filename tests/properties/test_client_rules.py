@@ -4,7 +4,7 @@ import pytest
 from attrs import evolve, frozen
 
 from splitbrain import Id, Outcome, Protocol, Simulation, check, ids, timeout
-from splitbrain.checks.summary import remarks
+from splitbrain.checks.wording.summary import remarks
 from splitbrain.errors import ModelError
 from splitbrain.properties.clients import is_client
 from splitbrain.properties.linearizability import (

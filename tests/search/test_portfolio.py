@@ -8,11 +8,11 @@ import pytest
 
 import splitbrain
 from benchmarks.recall.rows import plan_of
-from splitbrain.checks.auto_reduction import SizeTest
 from splitbrain.checks.check import check
-from splitbrain.checks.hunts import scout_workers
+from splitbrain.checks.hunt_runner import side_workers as scout_workers
 from splitbrain.checks.plan import Plan, requested_environment, select_properties
 from splitbrain.checks.planner import named_reductions
+from splitbrain.checks.reducing.auto_reduction import SizeTest
 from splitbrain.checks.report import Report
 from splitbrain.loading import job_process
 from splitbrain.loading.registry import find

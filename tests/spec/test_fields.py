@@ -14,8 +14,8 @@ from attrs import evolve, frozen
 
 import splitbrain as sb
 from splitbrain import Id, Outcome, Protocol, Simulation, check, timeout, to, upon
-from splitbrain.checks.field_inference import FieldInference
 from splitbrain.checks.long_search import with_storage
+from splitbrain.checks.reducing.field_inference import FieldInference
 from splitbrain.properties.election import terms_never_fall
 from splitbrain.properties.views.leaders import LeaderView
 from splitbrain.search.checkpoints.policy import REVISION

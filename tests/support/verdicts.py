@@ -1,6 +1,6 @@
 """The conditions of a verdict, for tests that search them."""
 
-from splitbrain.checks.assumptions import assumptions
+from splitbrain.checks.wording.assumptions import assumptions
 from splitbrain.traces.wording.assumptions import prose
 
 

@@ -3,7 +3,7 @@
 import pytest
 
 import splitbrain as sb
-from splitbrain.checks import engines
+from splitbrain.checks.execution import engines
 from splitbrain.semantics.system import System
 from splitbrain.table.encoding import schema
 from splitbrain.table.encoding.interning import TableLimitError

@@ -18,8 +18,8 @@ from benchmarks.models.raft_election import RaftElection
 from splitbrain import Budget, Environment, Id, Outcome, invariant, reachable, timeout
 from splitbrain.catalogue.catalogue import Scope, plan_of_bug, plan_of_scope, read
 from splitbrain.checks import dead_senders
-from splitbrain.checks.engines import Task, search
-from splitbrain.checks.tally import Tally
+from splitbrain.checks.execution.engines import Task, search
+from splitbrain.checks.execution.tally import Tally
 from splitbrain.loading.registry import find, installed
 from splitbrain.models.raft.model import Raft
 from splitbrain.search.api import Limits

@@ -6,10 +6,10 @@ from functools import partial
 import attrs
 
 from splitbrain.checks.confirmation.reordering import reorder_runs
-from splitbrain.checks.engines import SearchResult
+from splitbrain.checks.execution.engines import SearchResult
+from splitbrain.checks.execution.task import Task
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.planner import kind_of
-from splitbrain.checks.task import Task
 from splitbrain.errors import SplitbrainError
 from splitbrain.loading.transfer import MARK, TransferError
 from splitbrain.search.api import VERIFYING, Counts, Exploration

@@ -15,11 +15,11 @@ import attrs
 import click
 
 from splitbrain.checks.check import check
-from splitbrain.checks.default_reductions import with_default_reductions
 from splitbrain.checks.diagnosis.met_goals import warn_of_met_goals
 from splitbrain.checks.gate import gate
 from splitbrain.checks.long_search import with_storage
 from splitbrain.checks.plan import Plan
+from splitbrain.checks.reducing.default_reductions import with_default_reductions
 from splitbrain.checks.report import Report
 from splitbrain.cli.click_extensions import Command
 from splitbrain.cli.failure import listing_all_errors
@@ -322,7 +322,7 @@ def _check_deeply(arguments: CheckArguments) -> int:
 
 def _start_drafts(arguments: CheckArguments) -> "Compilation | None":
     """In a new installation, compile on another core while the readers are imported."""
-    from splitbrain.checks.compiling import may_draft, start_for_table
+    from splitbrain.checks.execution.compiling import may_draft, start_for_table
 
     if arguments.deep or not may_draft(arguments.request):
         return None

@@ -15,8 +15,8 @@ from splitbrain.checks.client_views import skipped_view_remarks
 from splitbrain.checks.diagnosis.unchanged_fields import unchanged_field_remarks
 from splitbrain.checks.diagnosis.undecided import ways_to_decide
 from splitbrain.checks.grades import Grade, result_word
-from splitbrain.checks.scope_words import scope_line
-from splitbrain.checks.summary import unlisted_text
+from splitbrain.checks.wording.scope_words import scope_line
+from splitbrain.checks.wording.summary import unlisted_text
 from splitbrain.cli.click_extensions import WORDS
 from splitbrain.cli.options.check_arguments import CheckArguments
 from splitbrain.cli.options.deep_options import effort_for, space_of

@@ -13,7 +13,7 @@ import click
 from attrs import evolve
 
 from splitbrain.catalogue import catalogue
-from splitbrain.checks.scope_words import scope_line
+from splitbrain.checks.wording.scope_words import scope_line
 from splitbrain.cli.click_extensions import Command
 from splitbrain.cli.options.completion import complete_model
 from splitbrain.cli.options.model_options import GROUPS, choose, model_options, single_plan

@@ -6,10 +6,10 @@ from typing import Any
 import attrs
 import click
 
-from splitbrain.checks.engines import search
+from splitbrain.checks.execution.engines import search
+from splitbrain.checks.execution.tally import Tally
+from splitbrain.checks.execution.task import Task
 from splitbrain.checks.plan import Plan
-from splitbrain.checks.tally import Tally
-from splitbrain.checks.task import Task
 from splitbrain.cli.click_extensions import Command
 from splitbrain.cli.options.model_options import (
     GROUPS,

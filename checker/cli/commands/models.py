@@ -14,7 +14,7 @@ from rich.text import Text
 
 from splitbrain.catalogue.catalogue import read
 from splitbrain.checks.plan import Plan, environment_with, select_properties
-from splitbrain.checks.scope_words import scope_line
+from splitbrain.checks.wording.scope_words import scope_line
 from splitbrain.cli.commands.bugs import bug_facts, show_bug
 from splitbrain.cli.options.completion import complete_model
 from splitbrain.cli.options.named_bug import is_bug_name

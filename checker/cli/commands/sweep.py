@@ -15,13 +15,13 @@ import click
 from attrs import evolve
 
 from splitbrain.catalogue.grid import Grid, GridPoint
-from splitbrain.checks.assumptions import caveats
 from splitbrain.checks.check import check
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.planner import further_reductions, named_reductions
 from splitbrain.checks.report import EXIT, Report
-from splitbrain.checks.scope_words import scope_line, searched_plan
-from splitbrain.checks.summary import unlisted_text
+from splitbrain.checks.wording.assumptions import caveats
+from splitbrain.checks.wording.scope_words import scope_line, searched_plan
+from splitbrain.checks.wording.summary import unlisted_text
 from splitbrain.cli.click_extensions import Command
 from splitbrain.cli.failure import attempt
 from splitbrain.cli.options.model_options import (
@@ -201,8 +201,8 @@ def _run(
 def _checked(plan: Plan, progress: Progress, may_reduce: bool) -> tuple[Plan, Report]:
     """Check a point. One that proves large begins again with --reduce, unless --max-states is given.
 
-    The rule of `checks/auto_reduction.py` would change the state counts in a grid: it reduces a
-    symmetric model much earlier, and never a search that is about to end.
+    The rule of `checks/reducing/auto_reduction.py` would change the state counts in a grid: it reduces
+    a symmetric model much earlier, and never a search that is about to end.
     """
     request = plan.request
     reduced = plan.searched(reduce=named_reductions(True))

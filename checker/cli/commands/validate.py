@@ -8,8 +8,8 @@ from typing import Any
 import attrs
 import click
 
-from splitbrain.checks.link_caveats import untried_losses
-from splitbrain.checks.scope_words import scope_line
+from splitbrain.checks.wording.link_caveats import untried_losses
+from splitbrain.checks.wording.scope_words import scope_line
 from splitbrain.cli.click_extensions import Command
 from splitbrain.cli.failure import attempt
 from splitbrain.cli.options.model_options import (

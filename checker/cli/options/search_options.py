@@ -7,8 +7,8 @@ from typing import Any, TypeVar, get_args
 import attrs
 import click
 
-from splitbrain.checks.default_reductions import permitted_reductions
 from splitbrain.checks.planner import options_of, refuse
+from splitbrain.checks.reducing.default_reductions import permitted_reductions
 from splitbrain.cli.options.checkpoint import without_options
 from splitbrain.host.memory import obtainable, resident
 from splitbrain.host.processors import cores

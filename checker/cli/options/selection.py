@@ -4,9 +4,9 @@ from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from types import MappingProxyType
 from typing import TYPE_CHECKING, Any, NamedTuple
 
-from splitbrain.checks.assumptions import assumptions
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.report import Report
+from splitbrain.checks.wording.assumptions import assumptions
 from splitbrain.errors import UsageError
 from splitbrain.traces.wording.assumptions import Assumption
 

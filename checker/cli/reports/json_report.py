@@ -12,14 +12,14 @@ from splitbrain.checks.diagnosis.inactivity import inactivity
 from splitbrain.checks.diagnosis.stuck_messages import stuck_message
 from splitbrain.checks.diagnosis.unchanged_fields import unchanged_field_remarks, unchanged_fields
 from splitbrain.checks.diagnosis.unrun_lines import unrun_lines
-from splitbrain.checks.link_caveats import (
+from splitbrain.checks.plan import Plan
+from splitbrain.checks.report import Report, Result
+from splitbrain.checks.wording.link_caveats import (
     assumes_clean_crashes,
     assumes_reliable_links,
     blind_to_loss,
 )
-from splitbrain.checks.plan import Plan
-from splitbrain.checks.report import Report, Result
-from splitbrain.checks.summary import unlisted_properties
+from splitbrain.checks.wording.summary import unlisted_properties
 from splitbrain.cli.failure import failure_of
 from splitbrain.cli.options.selection import Selection
 from splitbrain.cli.reports.pictures import Pictures

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.report import Report
-from splitbrain.checks.summary import coverage
+from splitbrain.checks.wording.summary import coverage
 from splitbrain.cli.reports.next_step import NextStep
 from splitbrain.search.api import Counts
 from splitbrain.search.monitor import Verdict

@@ -11,7 +11,7 @@ import click
 from splitbrain.checks.plan import Plan, change_environment
 from splitbrain.checks.report import Report
 from splitbrain.checks.scope_trials import rank_scopes
-from splitbrain.checks.scope_words import bounding_knobs
+from splitbrain.checks.wording.scope_words import bounding_knobs
 from splitbrain.cli.click_extensions import WORDS
 from splitbrain.cli.options.checkpoint import LIMIT_OPTIONS, without_options
 from splitbrain.cli.options.model_options import choose

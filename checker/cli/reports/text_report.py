@@ -14,8 +14,8 @@ from rich.text import Text
 from splitbrain.checks.gate import Gate
 from splitbrain.checks.kinds import Figures
 from splitbrain.checks.report import Report, Result
-from splitbrain.checks.scope_words import bounding_knobs, is_fault_free, size_text
-from splitbrain.checks.summary import headline, remarks
+from splitbrain.checks.wording.scope_words import bounding_knobs, is_fault_free, size_text
+from splitbrain.checks.wording.summary import headline, remarks
 from splitbrain.cli.options.selection import Selection
 from splitbrain.cli.reports.answers import hosts, print_answer
 from splitbrain.cli.reports.json_report import settings_of

@@ -2,7 +2,7 @@
 
 The declaration is only a hint. The function gets real views, and its result stands for other views
 only if the call has shown that it uses nothing else. Otherwise the declaration is ignored from then on.
-Fields that `splitbrain.checks.field_inference` has guessed are tested in the same way.
+Fields that `splitbrain.checks.reducing.field_inference` has guessed are tested in the same way.
 """
 
 from collections import Counter

@@ -13,7 +13,7 @@ from attrs import evolve, frozen
 import splitbrain as sb
 from splitbrain.checks import kinds
 from splitbrain.checks.check import check
-from splitbrain.checks.hunts import hunting
+from splitbrain.checks.hunt_runner import hunting
 from splitbrain.loading.registry import find
 from splitbrain.loading.transfer import MARK
 from splitbrain.search.api import ENDLESS, Limits

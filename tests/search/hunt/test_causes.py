@@ -3,7 +3,7 @@
 import pytest
 
 from splitbrain import check, timeout
-from splitbrain.checks.hunts import hunting
+from splitbrain.checks.hunt_runner import hunting
 from splitbrain.loading.transfer import MARK
 from splitbrain.search.hunt import findings
 from splitbrain.search.hunt.causes import MAX_SUSPECTS, Causes

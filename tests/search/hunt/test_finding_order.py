@@ -4,10 +4,10 @@ import re
 from types import SimpleNamespace
 
 from splitbrain import Implementation, Recovery, check, invariant, timeout
-from splitbrain.checks.hunts import findings as hunt_findings
-from splitbrain.checks.hunts import groups as hunt_groups
-from splitbrain.checks.hunts.findings import Findings
-from splitbrain.checks.hunts.groups import grouped
+from splitbrain.checks.hunt_runner import findings as hunt_findings
+from splitbrain.checks.hunt_runner import groups as hunt_groups
+from splitbrain.checks.hunt_runner.findings import Findings
+from splitbrain.checks.hunt_runner.groups import grouped
 from splitbrain.cli.reports.text_report import _similar_findings
 from splitbrain.properties.views.leaders import LeaderView
 from splitbrain.search.hunt.findings import Investigation

@@ -7,8 +7,8 @@ from pathlib import Path
 import pytest
 
 from splitbrain import Id, Recovery, check
-from splitbrain.checks.hunts import findings as hunt_findings
-from splitbrain.checks.hunts import hunting
+from splitbrain.checks.hunt_runner import findings as hunt_findings
+from splitbrain.checks.hunt_runner import hunting
 from splitbrain.errors import UsageError
 from splitbrain.loading.transfer import MARK
 from splitbrain.properties.replication import log_matching

@@ -9,7 +9,7 @@ from attrs import evolve, frozen
 import splitbrain as sb
 from benchmarks.recall.rows import TUNED_ROWS, plan_of
 from splitbrain.checks.check import check
-from splitbrain.checks.hunts import hunting
+from splitbrain.checks.hunt_runner import hunting
 from splitbrain.checks.plan import change_environment
 from splitbrain.cli.reports.progress import Ticker
 from splitbrain.loading import job_process

@@ -272,7 +272,7 @@ def test_a_precondition_must_be_met_before_the_recovery_phase(precondition):
 
 def test_the_operations_of_a_recovery_phase_are_not_counted(monkeypatch):
     # Without requests, further walks would wait in vain for an answered operation.
-    monkeypatch.setattr("splitbrain.checks.hunts.hunting.MAX_FURTHER_WALKS", 1)
+    monkeypatch.setattr("splitbrain.checks.hunt_runner.hunting.MAX_FURTHER_WALKS", 1)
     tallies = hunt(SmallRaft.model(), walks=3, requests=0).exploration.counts.tallies
     assert tallies["recovery_steps"] > 0
     assert tallies["operations"] == 0

@@ -5,7 +5,7 @@ from typing import TYPE_CHECKING, NamedTuple, TypeVar
 
 import attrs
 
-from splitbrain.checks.tally import Tally
+from splitbrain.checks.execution.tally import Tally
 from splitbrain.search.api import WALK_DEPTH, Counts, Enough, Limits, Progress
 from splitbrain.search.episodes.applicability import episodes_apply
 from splitbrain.search.monitor import Monitor
@@ -52,13 +52,14 @@ class Task(NamedTuple):
     reduction_tests: tuple[Callable[[int], None], ...] = ()
     #: Those of the previous pass.
     earlier_tables: "SystemTables | None" = None
-    #: Whether a complete search must tell if second copies can matter; see `dead_senders.py`.
+    #: Whether a complete search must tell if second copies can matter; see `checks/dead_senders.py`.
     examines_second_copies: bool = False
     #: False if the user has asked for the symmetry by name.
     may_drop_symmetry: bool = False
-    #: Whether its set network stands in for the model's own; see `set_attempt.py`.
+    #: Whether its set network stands in for the model's own; see `checks/reducing/set_attempt.py`.
     is_attempt: bool = False
-    #: The names of the properties for which a stronger one stands in; see `shortcuts.py`.
+    #: The names of the properties for which a stronger one stands in; see
+    #: `checks/reducing/shortcuts.py`.
     replaced: frozenset[str] = frozenset()
 
     @property

@@ -8,7 +8,7 @@ from collections.abc import Mapping
 
 import attrs
 
-from splitbrain.checks.task import Task
+from splitbrain.checks.execution.task import Task
 from splitbrain.errors import ModelError
 from splitbrain.search.request import DEFERRED_REPLIES
 from splitbrain.search.sources import is_shipped_check

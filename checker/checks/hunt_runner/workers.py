@@ -12,7 +12,7 @@ from typing import Any, NamedTuple, TextIO
 import attrs
 
 from splitbrain.checks.field_watch import FieldWatch
-from splitbrain.checks.hunts.findings import unrepeated_finding
+from splitbrain.checks.hunt_runner.findings import unrepeated_finding
 from splitbrain.errors import ModelError
 from splitbrain.host.exiting import exit_quickly
 from splitbrain.host.pipes import await_exits

@@ -2,7 +2,7 @@
 
 `hunting.py` coordinates the walks, which `team.py` shares among the processes of `workers.py`. Their
 findings wait in `queue.py`, are shortened and confirmed in `findings.py`, and ordered in `groups.py`.
-`replays.py` repeats the saved runs of earlier hunts. `scout_workers.py` runs the hunt beside an
+`replays.py` repeats the saved runs of earlier hunts. `side_workers.py` runs the hunt beside an
 exhaustive search.
 
 `checks/gate.py` decides `--ci`, from the gaps that `summary.py` and `unevaluated.py` list. A pass also

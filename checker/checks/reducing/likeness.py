@@ -11,8 +11,8 @@ from itertools import islice
 import attrs
 
 from splitbrain.checks.cheap_walks import STYLE_COUNT, monitored_walks
+from splitbrain.checks.execution.tally import Tally
 from splitbrain.checks.plan import Plan
-from splitbrain.checks.tally import Tally
 from splitbrain.errors import ModelError, NotApplicableError
 from splitbrain.host.undo import restoring
 from splitbrain.search.monitor import Monitor

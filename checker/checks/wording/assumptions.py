@@ -4,17 +4,22 @@ from collections.abc import Collection, Iterator, Sequence
 
 import attrs
 
-from splitbrain.checks.link_caveats import (
+from splitbrain.checks.plan import Plan
+from splitbrain.checks.planner import is_allowed
+from splitbrain.checks.report import Report, Result
+from splitbrain.checks.wording.link_caveats import (
     covered_losses,
     loss_caveats,
     narrower_rules,
     spared_messages,
     untried_losses,
 )
-from splitbrain.checks.plan import Plan
-from splitbrain.checks.planner import is_allowed
-from splitbrain.checks.report import Report, Result
-from splitbrain.checks.scope_words import own_crashes, searched_plan, size_and_bounds, usual_scope
+from splitbrain.checks.wording.scope_words import (
+    own_crashes,
+    searched_plan,
+    size_and_bounds,
+    usual_scope,
+)
 from splitbrain.errors import CallError
 from splitbrain.search.failure import NO_FAILURE
 from splitbrain.search.monitor import Verdict

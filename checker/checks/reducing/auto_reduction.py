@@ -13,11 +13,11 @@ from typing import NamedTuple
 
 import attrs
 
-from splitbrain.checks.gain import dead_message_gain
-from splitbrain.checks.likeness import Groups, candidate_groups
+from splitbrain.checks.execution.tally import Tally
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.planner import PlannedSearch, plan_searches
-from splitbrain.checks.tally import Tally
+from splitbrain.checks.reducing.gain import dead_message_gain
+from splitbrain.checks.reducing.likeness import Groups, candidate_groups
 from splitbrain.errors import ModelError
 from splitbrain.search.reductions.symmetry import count_renamings
 from splitbrain.search.request import DEAD_MESSAGES, SYMMETRY

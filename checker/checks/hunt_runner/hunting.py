@@ -14,18 +14,18 @@ from typing import Any
 
 import attrs
 
-from splitbrain.checks.engines import SearchResult
+from splitbrain.checks.execution.engines import SearchResult
+from splitbrain.checks.execution.task import Task
 from splitbrain.checks.field_watch import FieldWatch
-from splitbrain.checks.hunts.findings import Findings
-from splitbrain.checks.hunts.groups import grouped
-from splitbrain.checks.hunts.queue import FindingQueue
-from splitbrain.checks.hunts.replays import SavedRunReplays
-from splitbrain.checks.hunts.summary import NO_FAILOVER, HuntSummary
-from splitbrain.checks.hunts.team import HuntTeam
-from splitbrain.checks.hunts.unevaluated import unevaluated
-from splitbrain.checks.hunts.workers import HuntJob
+from splitbrain.checks.hunt_runner.findings import Findings
+from splitbrain.checks.hunt_runner.groups import grouped
+from splitbrain.checks.hunt_runner.queue import FindingQueue
+from splitbrain.checks.hunt_runner.replays import SavedRunReplays
+from splitbrain.checks.hunt_runner.summary import NO_FAILOVER, HuntSummary
+from splitbrain.checks.hunt_runner.team import HuntTeam
+from splitbrain.checks.hunt_runner.unevaluated import unevaluated
+from splitbrain.checks.hunt_runner.workers import HuntJob
 from splitbrain.checks.plan import Plan
-from splitbrain.checks.task import Task
 from splitbrain.loading.fingerprint import fingerprint
 from splitbrain.search.api import ENDLESS, HUNTING, Counts, Exploration
 from splitbrain.search.hunt.goals import with_goals

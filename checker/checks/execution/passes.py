@@ -8,10 +8,10 @@ from typing import Any, NamedTuple
 
 import attrs
 
-from splitbrain.checks.engines import SearchResult, after_level, search
-from splitbrain.checks.pass_schedule import PassSchedule
-from splitbrain.checks.tally import Tally
-from splitbrain.checks.task import Task
+from splitbrain.checks.execution.engines import SearchResult, after_level, search
+from splitbrain.checks.execution.pass_schedule import PassSchedule
+from splitbrain.checks.execution.tally import Tally
+from splitbrain.checks.execution.task import Task
 from splitbrain.errors import ModelError, NotApplicableError, SplitbrainError
 from splitbrain.search.api import Exploration
 from splitbrain.search.checkpoints.stage import Stage

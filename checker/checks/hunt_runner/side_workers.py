@@ -7,7 +7,7 @@ from time import monotonic, process_time
 
 import attrs
 
-from splitbrain.checks.hunts.workers import (
+from splitbrain.checks.hunt_runner.workers import (
     REPORT_INTERVAL_SECONDS,
     SILENT_SECONDS,
     HuntJob,

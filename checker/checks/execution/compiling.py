@@ -10,7 +10,7 @@ from contextlib import suppress
 from time import monotonic, process_time
 from typing import TypeVar
 
-from splitbrain.checks.task import Task
+from splitbrain.checks.execution.task import Task
 from splitbrain.errors import KernelError
 from splitbrain.search.api import COMPILING, Counts
 from splitbrain.search.request import SearchRequest

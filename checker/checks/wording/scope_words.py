@@ -5,9 +5,9 @@ from typing import Any
 
 import attrs
 
-from splitbrain.checks.link_caveats import narrower_rules
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.report import Report
+from splitbrain.checks.wording.link_caveats import narrower_rules
 from splitbrain.loading.scope import has_fixed_processes
 from splitbrain.spec.epochs import spread_of
 from splitbrain.spec.knobs import Knob

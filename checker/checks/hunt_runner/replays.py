@@ -2,7 +2,7 @@
 
 from collections.abc import Iterable
 
-from splitbrain.checks.hunts.queue import FindingQueue
+from splitbrain.checks.hunt_runner.queue import FindingQueue
 from splitbrain.search.hunt.baseline import Baseline
 from splitbrain.search.hunt.hunter import Hunter
 from splitbrain.search.hunt.saved_runs import ReplayOutcome, replay

@@ -9,8 +9,8 @@ from collections.abc import Mapping, Sequence
 from math import inf
 from typing import Any
 
-from splitbrain.checks.gain import message_gain
-from splitbrain.checks.tally import Tally
+from splitbrain.checks.execution.tally import Tally
+from splitbrain.checks.reducing.gain import message_gain
 from splitbrain.search.reductions.symmetry import Symmetry
 from splitbrain.search.side_hunt.projection import is_near_end, projected
 from splitbrain.search.work import STATES_PER_UNIT, LevelMeter

@@ -5,8 +5,8 @@ from collections.abc import Sequence
 from contextlib import ExitStack
 from time import monotonic
 
-from splitbrain.checks.hunts.queue import FindingQueue
-from splitbrain.checks.hunts.workers import (
+from splitbrain.checks.hunt_runner.queue import FindingQueue
+from splitbrain.checks.hunt_runner.workers import (
     REPORT_INTERVAL_SECONDS,
     SILENT_SECONDS,
     HuntJob,

@@ -3,8 +3,8 @@
 from collections import defaultdict
 from collections.abc import Sequence
 
-from splitbrain.checks.hunts.findings import Findings, unrepeated_finding
-from splitbrain.checks.hunts.workers import WorkerReport
+from splitbrain.checks.hunt_runner.findings import Findings, unrepeated_finding
+from splitbrain.checks.hunt_runner.workers import WorkerReport
 from splitbrain.errors import ModelError
 from splitbrain.search.failure import NO_FAILURE
 from splitbrain.search.hunt.causes import Sighting

@@ -11,8 +11,8 @@ from typing import TYPE_CHECKING, NamedTuple
 
 import attrs
 
-from splitbrain.checks import fallback
-from splitbrain.checks.task import Task, with_file
+from splitbrain.checks.execution import fallback
+from splitbrain.checks.execution.task import Task, with_file
 from splitbrain.errors import KernelError
 from splitbrain.search.api import Counts, Enough, Exploration
 from splitbrain.search.monitor import Monitor
@@ -45,7 +45,7 @@ class SearchResult(NamedTuple):
     workers: int = 1
     #: In seconds.
     compiling: float = 0.0
-    #: See `splitbrain.checks.passes`.
+    #: See `splitbrain.checks.execution.passes`.
     passes: int = 1
     #: For the next of those passes.
     tables: "SystemTables | None" = None
@@ -90,7 +90,11 @@ def search(task: Task) -> SearchResult:
 def _large_search(task: Task, begun: float, either: bool) -> SearchResult:
     """Search on the table engine. With `either`, the reference engine is the fallback."""
     # The table engine is imported lazily, to save small searches tens of milliseconds.
-    from splitbrain.checks.compiling import compile_missing, may_draft, search_and_optimise
+    from splitbrain.checks.execution.compiling import (
+        compile_missing,
+        may_draft,
+        search_and_optimise,
+    )
     from splitbrain.table.native.cache import compiled
 
     draft = may_draft(task.request)
@@ -175,7 +179,7 @@ class _CompiledError(Exception):
 
 def _meanwhile(task: Task, draft: bool) -> SearchResult | None:
     """Search on the reference engine during compilation. Returns None if that finishes first."""
-    from splitbrain.checks.compiling import wait_for
+    from splitbrain.checks.execution.compiling import wait_for
     from splitbrain.table.native.cache import Compilation
 
     begun = monotonic()

@@ -1,0 +1,1 @@
+"""Runs one search of a check: its engine, its passes and their counts."""

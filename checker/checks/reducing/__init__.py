@@ -1,0 +1,1 @@
+"""Decides which reductions and cheaper searches a check tries, and when."""

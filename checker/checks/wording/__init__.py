@@ -1,0 +1,1 @@
+"""The scope, the assumptions and the outcome of a check in words."""
