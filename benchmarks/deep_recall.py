@@ -24,9 +24,9 @@ from splitbrain import deep_check
 from splitbrain.catalogue.catalogue import Bug, model_of_bug, plan_of_bug, read
 from splitbrain.checks.planner import requested_plan
 from splitbrain.deep.claim import FaultClaim
+from splitbrain.deep.coordinator import Effort
 from splitbrain.deep.excuses import excusing
 from splitbrain.deep.findings import DeepFinding
-from splitbrain.deep.ledger import Effort
 from splitbrain.deep.progress import BASE_ACTIVITY, DeepListener
 from splitbrain.deep.schedule import deep_table
 from splitbrain.deep.space import Space, TrialScope

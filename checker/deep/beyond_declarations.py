@@ -8,8 +8,8 @@ limit.
 from collections.abc import Iterator
 from typing import NamedTuple
 
+from splitbrain.deep.coordinator import Ledger
 from splitbrain.deep.findings import DeepFinding
-from splitbrain.deep.ledger import Ledger
 from splitbrain.deep.rows import DECLARATIONS, DeepRow
 from splitbrain.deep.scope_claims import Names
 from splitbrain.deep.space import Space, TrialScope

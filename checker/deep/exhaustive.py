@@ -3,7 +3,7 @@
 from collections.abc import Iterator, Sequence
 from itertools import chain
 
-from splitbrain.deep.ledger import Ledger
+from splitbrain.deep.coordinator import Ledger
 from splitbrain.deep.point_searches import PointSearches, Target
 from splitbrain.deep.points import Point, Points
 from splitbrain.deep.space import Space

@@ -11,7 +11,7 @@ again.
 from collections.abc import Iterable, Iterator, Sequence
 from typing import NamedTuple
 
-from splitbrain.deep.ledger import Ledger
+from splitbrain.deep.coordinator import Ledger
 from splitbrain.deep.requiredness import never_required
 from splitbrain.deep.rows import DeepRow
 from splitbrain.deep.space import Space, TrialScope

@@ -3,8 +3,8 @@
 from collections.abc import Iterator
 from typing import NamedTuple
 
+from splitbrain.deep.coordinator import Ledger
 from splitbrain.deep.findings import DeepFinding
-from splitbrain.deep.ledger import Ledger
 from splitbrain.deep.points import Point, Points
 from splitbrain.deep.requiredness import never_required
 from splitbrain.deep.rows import Shortfall

@@ -5,7 +5,7 @@ from functools import cache
 from itertools import combinations_with_replacement, product
 from typing import NamedTuple
 
-from splitbrain.deep.ledger import Ledger
+from splitbrain.deep.coordinator import Ledger
 from splitbrain.deep.space import Space, TrialScope
 from splitbrain.deep.variations import MIN_NODES, OPTIONAL, OWN_FAULTS, Variation, scope_with
 from splitbrain.semantics.environment import LOSS_RULES

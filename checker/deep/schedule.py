@@ -17,11 +17,11 @@ from splitbrain.checks.wording.link_caveats import (
     spared_messages,
 )
 from splitbrain.deep.beyond_declarations import search_beyond_declarations
+from splitbrain.deep.coordinator import Effort, Ledger
 from splitbrain.deep.coverage import caveats
 from splitbrain.deep.episodes import Episodes
 from splitbrain.deep.excuses import excusing
 from splitbrain.deep.exhaustive import ExhaustiveSearches
-from splitbrain.deep.ledger import Effort, Ledger
 from splitbrain.deep.most_crashes import MostCrashes
 from splitbrain.deep.progress import BASE_ACTIVITY, DeepListener
 from splitbrain.deep.space import Space, TrialScope

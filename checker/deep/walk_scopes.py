@@ -9,8 +9,8 @@ from collections import defaultdict
 from collections.abc import Iterator
 from typing import Any, NamedTuple
 
+from splitbrain.deep.coordinator import Ledger
 from splitbrain.deep.faults import total
-from splitbrain.deep.ledger import Ledger
 from splitbrain.deep.scope_claims import Names
 from splitbrain.deep.space import BUDGETS, Space, TrialScope
 from splitbrain.deep.variations import FAULT_BUDGETS, Variation, scope_with

@@ -5,7 +5,7 @@ from collections.abc import Collection, Mapping
 from itertools import count
 from typing import TypeVar
 
-from splitbrain.deep.ledger import Ledger
+from splitbrain.deep.coordinator import Ledger
 from splitbrain.deep.scope_claims import Names
 from splitbrain.deep.space import Space, TrialScope
 from splitbrain.deep.trials import SETUP_WORK, Trial, TrialOutcome, TrialResult

@@ -7,7 +7,7 @@ from attrs import evolve, frozen
 
 import splitbrain as sb
 from splitbrain.checks.grades import Grade
-from splitbrain.deep.ledger import Effort, Ledger
+from splitbrain.deep.coordinator import Effort, Ledger
 from splitbrain.deep.points import Point, Points
 from splitbrain.deep.progress import DeepListener
 from splitbrain.deep.schedule import StageWork

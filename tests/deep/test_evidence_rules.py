@@ -7,7 +7,7 @@ import pytest
 
 from splitbrain import deep_check
 from splitbrain.deep import workers
-from splitbrain.deep.ledger import Effort, Ledger
+from splitbrain.deep.coordinator import Effort, Ledger
 from splitbrain.deep.progress import DeepListener
 from splitbrain.deep.shrinking import GUESS_WORK
 from splitbrain.deep.trials import Resources, Trial, TrialOutcome, TrialResult, run_trial

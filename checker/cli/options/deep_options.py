@@ -8,7 +8,7 @@ import click
 from splitbrain.cli.options.check_arguments import CheckArguments
 from splitbrain.cli.options.search_options import is_given
 from splitbrain.cli.options.selection import Selection
-from splitbrain.deep.ledger import Effort
+from splitbrain.deep.coordinator import Effort
 from splitbrain.deep.schedule import (
     MAX_MEMORY_BYTES,
     effort_of,
