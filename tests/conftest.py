@@ -48,8 +48,8 @@ BRIEF_DEEP_WORK = StageWork(small_scope=16_000, row=16_000, pair=16_000, pairs=0
 TIME_LIMITS = (
     "checks.diagnosis.advisor.LARGE_SECONDS",
     "checks.cheap_walks._SECONDS",
-    "checks.hunts.team.SILENT_SECONDS",
-    "checks.hunts.scout_workers.SILENT_SECONDS",
+    "checks.hunt_runner.team.SILENT_SECONDS",
+    "checks.hunt_runner.side_workers.SILENT_SECONDS",
     "checks.scope_trials.MAX_SECONDS",
     "cli.commands.deployment.SECONDS",
     "cli.reports.progress.HINT",
@@ -60,7 +60,7 @@ TIME_LIMITS = (
     "deep.workers.LATE_SECONDS",
     "failures.searcher.SECONDS",
     "failures.sweeping.SECONDS",
-    "runs.explanation.SECONDS",
+    "runs.explanations.explanation.SECONDS",
     "search.hunt.self_test.MAX_SECONDS",
     "semantics.watchdog.LONG",
 )

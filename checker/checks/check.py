@@ -23,8 +23,8 @@ from splitbrain.search.api import Progress
 from splitbrain.search.hunt.modes import EPISODES_ONLY, HUNT_IN_MODEL, Mode
 from splitbrain.search.monitor import Verdict
 from splitbrain.search.request import SYMMETRY
-from splitbrain.search.side_hunt.schedule import Scouts
-from splitbrain.search.side_hunt.walker import Helpers, Scout
+from splitbrain.search.side_hunt.schedule import SideWalkers
+from splitbrain.search.side_hunt.walker import Helpers, SideWalker
 
 
 def check(plan: Plan, progress: Progress | None = None, begun: float | None = None) -> Report:
@@ -72,27 +72,27 @@ def _run_searches(plan: Plan, progress: Progress | None, begun: float) -> Report
     if (plan.request.symmetry or SYMMETRY in plan.request.reduce) and not is_resumed:
         plan = attrs.evolve(plan, found_groups=find_groups_in_time(plan, begun))
     with ExitStack() as stack:
-        context = Shared(_scouts(stack, plan), Tally(), progress, begun)
+        context = Shared(_walkers(stack, plan), Tally(), progress, begun)
         return SearchSequence(plan, context).run()
 
 
-def _scouts(stack: ExitStack, plan: Plan) -> Scouts:
+def _walkers(stack: ExitStack, plan: Plan) -> SideWalkers:
     request = plan.request
-    walks = _scout(stack, plan, HUNT_IN_MODEL) if request.limits.work is None else None
+    walks = _walker(stack, plan, HUNT_IN_MODEL) if request.limits.work is None else None
     mode = attrs.evolve(EPISODES_ONLY, ends_at_finding=request.until == "violated")
-    episodes = _scout(stack, plan, mode) if request.episodes == "also" else None
-    return Scouts(walks, episodes)
+    episodes = _walker(stack, plan, mode) if request.episodes == "also" else None
+    return SideWalkers(walks, episodes)
 
 
-def _scout(stack: ExitStack, plan: Plan, mode: Mode) -> Scout:
+def _walker(stack: ExitStack, plan: Plan, mode: Mode) -> SideWalker:
     # The states of real code are keys into a table of this process.
     can_share = plan.can_share_walks and plan.subject.is_pure
     start_helpers = partial(_start_helpers, stack, plan, mode) if can_share else None
-    return Scout(plan.system, plan.properties, plan.request.limits.depth, mode, start_helpers)
+    return SideWalker(plan.system, plan.properties, plan.request.limits.depth, mode, start_helpers)
 
 
 def _start_helpers(stack: ExitStack, plan: Plan, mode: Mode) -> Helpers:
     # Imported late, because only a long search needs processes.
-    from splitbrain.checks.hunt_runner.side_workers import ScoutWorkers
+    from splitbrain.checks.hunt_runner.side_workers import SideWorkers
 
-    return ScoutWorkers(stack, plan, mode)
+    return SideWorkers(stack, plan, mode)

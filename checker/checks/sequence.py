@@ -35,7 +35,7 @@ from splitbrain.search.api import Counts, Progress
 from splitbrain.search.checkpoints.stage import SEARCH, Stage
 from splitbrain.search.monitor import Verdict
 from splitbrain.search.request import SET_NETWORK, SYMMETRY
-from splitbrain.search.side_hunt.schedule import Scouts
+from splitbrain.search.side_hunt.schedule import SideWalkers
 from splitbrain.semantics.calls.merged_views import (
     Declaration,
     IncompleteFieldsError,
@@ -49,7 +49,7 @@ from splitbrain.traces.wording.scope import listed
 class Shared(NamedTuple):
     """What the searches of a check share."""
 
-    scouts: Scouts | None
+    walkers: SideWalkers | None
     tally: Tally
     progress: Progress | None
     begun: float
@@ -287,7 +287,7 @@ class SearchSequence:
     def _seek_goals(self, plan: Plan) -> Report:
         """Check reachability properties alone, for which a hunt does not look."""
         # The checkpoint belongs to the attempt.
-        context = self._context._replace(scouts=None)
+        context = self._context._replace(walkers=None)
         return SearchSequence(without_checkpoints(plan), context, self._dropped).run()
 
     def _drop_found_groups(self) -> None:
@@ -305,7 +305,7 @@ class SearchSequence:
             plan, self._system_for(plan, search), search, self._tally, self._context.begun
         )
         task = task._replace(
-            scouts=self._context.scouts,
+            walkers=self._context.walkers,
             progress=self._context.progress and self._report_progress,
             is_large=self._is_over,
             is_attempt=self._is_over is not None,

@@ -21,9 +21,9 @@ This is how the package gets there:
 4. A `Trial` (`trials.py`) is the check of one scope, such as one crash and one restart. It has a budget
    of *work*, which counts only what both engines agree on, so its result is the same on every machine.
    The check asks `workers.py` for one result at a time, and workers only begin the next trials early.
-5. The `Ledger` (`coordinator.py`) has the state that the stages share, and its docstring gives the
+5. The `Coordinator` (`coordinator.py`) has the state that the stages share, and its docstring gives the
    invariants. When the trial violates `one_leader`, `shrinking.py` finds the minimal scope of that run,
-   and the ledger keeps the run as a `DeepFinding`.
+   and the coordinator keeps the run as a `DeepFinding`.
 6. `rows.py` grades each row, and `table.py` gives the verdict. `wording.py` describes the rows,
    `coverage.py` says what a pass has shown, and `next_steps.py` points to the manual after a failure.
 

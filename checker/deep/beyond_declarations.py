@@ -8,7 +8,7 @@ limit.
 from collections.abc import Iterator
 from typing import NamedTuple
 
-from splitbrain.deep.coordinator import Ledger
+from splitbrain.deep.coordinator import Coordinator
 from splitbrain.deep.findings import DeepFinding
 from splitbrain.deep.rows import DECLARATIONS, DeepRow
 from splitbrain.deep.scope_claims import Names
@@ -42,23 +42,23 @@ class _Declaration(NamedTuple):
     trials: list[Trial]
 
 
-def search_beyond_declarations(space: Space, ledger: Ledger, work: int) -> None:
+def search_beyond_declarations(space: Space, coordinator: Coordinator, work: int) -> None:
     """Add a row that has, for each declaration, the first failure without that declaration."""
     # The description of a shipped model explains its declarations.
-    if ledger.findings.has_failure() or is_shipped(space.model.protocol):
+    if coordinator.findings.has_failure() or is_shipped(space.model.protocol):
         return
-    ledger.progress.activity = "beyond the declarations"
+    coordinator.progress.activity = "beyond the declarations"
     row = DeepRow(DECLARATIONS, "beyond declarations", is_claimed=False)
     kinds = _loss_rules, _excuses, _limits_of_repeated_faults
-    for declaration in (each for kind in kinds for each in kind(space, ledger, work)):
-        if finding := _first_failure(ledger, declaration):
+    for declaration in (each for kind in kinds for each in kind(space, coordinator, work)):
+        if finding := _first_failure(coordinator, declaration):
             row.findings.append(finding)
     if row.findings:
-        ledger.rows.insert(row)
+        coordinator.rows.insert(row)
 
 
-def _loss_rules(space: Space, ledger: Ledger, work: int) -> Iterator[_Declaration]:
-    claims = _claims(space, ledger, _SINGLE_OUTAGES)
+def _loss_rules(space: Space, coordinator: Coordinator, work: int) -> Iterator[_Declaration]:
+    claims = _claims(space, coordinator, _SINGLE_OUTAGES)
     for rule, losing in LOSS_RULES.items():
         word = getattr(space.environment, rule)
         if word in ("auto", losing) or rule in space.rules:
@@ -68,8 +68,8 @@ def _loss_rules(space: Space, ledger: Ledger, work: int) -> Iterator[_Declaratio
         yield _Declaration(f'The model declares {rule}="{word}".', trials)
 
 
-def _excuses(space: Space, ledger: Ledger, work: int) -> Iterator[_Declaration]:
-    for prop in ledger.claims.properties:
+def _excuses(space: Space, coordinator: Coordinator, work: int) -> Iterator[_Declaration]:
+    for prop in coordinator.claims.properties:
         if prop.holds == "with-all-nodes":
             suffix = SUFFIX
             outages = _SINGLE_OUTAGES
@@ -78,38 +78,42 @@ def _excuses(space: Space, ledger: Ledger, work: int) -> Iterator[_Declaration]:
             outages = _LOSSES_OF_MAJORITY
         else:
             continue
-        claims = _claims(space, ledger, outages)
+        claims = _claims(space, coordinator, outages)
         scopes = [scope for scope, names in claims.items() if prop.name in names]
         trials = [Trial(scope, (prop.name + suffix,), work) for scope in scopes]
         yield _Declaration(f'It declares holds="{prop.holds}".', trials)
 
 
-def _limits_of_repeated_faults(space: Space, ledger: Ledger, work: int) -> Iterator[_Declaration]:
+def _limits_of_repeated_faults(
+    space: Space, coordinator: Coordinator, work: int
+) -> Iterator[_Declaration]:
     """The known limits such as "crashes>1". They have no rows, so other stages may miss them."""
-    shown = {(each.limit, each.name) for each in ledger.findings}
-    larger = ledger.rows.larger_clusters()
-    for reason, rules in ledger.claims.claim.repeated_faults():
+    shown = {(each.limit, each.name) for each in coordinator.findings}
+    larger = coordinator.rows.larger_clusters()
+    for reason, rules in coordinator.claims.claim.repeated_faults():
         trials = []
         for parameters in ({}, *(each.parameters for each in larger)):
             scope = space.scope(parameters, rules | space.implied_rules)
             names = [
-                name for name in ledger.claims.split(scope).unclaimed if (reason, name) not in shown
+                name
+                for name in coordinator.claims.split(scope).unclaimed
+                if (reason, name) not in shown
             ]
             names = [
                 n
                 for n in names
-                if ledger.claims.claim.declared_limit(space.plan(scope), n) == reason
+                if coordinator.claims.claim.declared_limit(space.plan(scope), n) == reason
             ]
             if names:
                 trials.append(Trial(scope, tuple(names), work))
         yield _Declaration(reason, trials)
 
 
-def _claims(space: Space, ledger: Ledger, outages: Outages) -> dict[TrialScope, Names]:
+def _claims(space: Space, coordinator: Coordinator, outages: Outages) -> dict[TrialScope, Names]:
     """The scope of each outage, with the properties that the model claims in that scope."""
-    variations = {each.name: each for each in ledger.rows.by_variation if each.has_changes}
+    variations = {each.name: each for each in coordinator.rows.by_variation if each.has_changes}
     scopes = [
-        ledger.claims.row_scope(variations[name])
+        coordinator.claims.row_scope(variations[name])
         if count == 1
         else scope_with(space, count * [variations[name]])
         for name, count in outages
@@ -117,17 +121,17 @@ def _claims(space: Space, ledger: Ledger, outages: Outages) -> dict[TrialScope, 
     ]
     # The user's options may have fixed the faults, and a fixed fault has no row.
     scopes.append(space.scope({}, space.implied_rules))
-    return {scope: names for scope in scopes if (names := ledger.claims.split(scope).claimed)}
+    return {scope: names for scope in scopes if (names := coordinator.claims.split(scope).claimed)}
 
 
 def _with(space: Space, scope: TrialScope, rule: str) -> TrialScope:
     return space.scope(dict(scope.parameters), dict(scope.rules) | {rule: LOSS_RULES[rule]})
 
 
-def _first_failure(ledger: Ledger, declaration: _Declaration) -> DeepFinding | None:
-    runner = ledger.runner
+def _first_failure(coordinator: Coordinator, declaration: _Declaration) -> DeepFinding | None:
+    runner = coordinator.runner
     waiting = [trial._replace(seeks_suspect=True) for trial in declaration.trials]
-    while waiting and not ledger.runner.must_stop():
+    while waiting and not coordinator.runner.must_stop():
         trial = waiting.pop(0)
         result = runner.run(trial, waiting)
         if result is None:

@@ -42,7 +42,7 @@ class Effort(NamedTuple):
     deadline: float | None = None
 
 
-class Ledger:
+class Coordinator:
     """Connects the parts that hold the state of one deep check.
 
     Each part owns one kind of state, and uses only parts that precede it in this list:
@@ -57,11 +57,11 @@ class Ledger:
 
     A stage runs a trial, and then records either its failure or its result:
 
-        result = ledger.run(trial)
+        result = coordinator.run(trial)
         if result is None:
             return  # A signal or the time limit has ended the check.
         if result.has_failed:
-            ledger.findings.add_failure(row, trial, result)
+            coordinator.findings.add_failure(row, trial, result)
         else:
             row.add(trial, result, required, checked)
 

@@ -3,7 +3,7 @@
 from collections import defaultdict
 from itertools import count
 
-from splitbrain.deep.coordinator import Ledger
+from splitbrain.deep.coordinator import Coordinator
 from splitbrain.deep.scope_claims import Names
 from splitbrain.deep.space import Space, TrialScope
 from splitbrain.deep.trials import SETUP_WORK, Trial, TrialOutcome, TrialResult
@@ -21,9 +21,9 @@ SPENT_SHARE = 0.5
 class Episodes:
     """Runs hunts that take only rounds of episodes."""
 
-    def __init__(self, space: Space, ledger: Ledger) -> None:
+    def __init__(self, space: Space, coordinator: Coordinator) -> None:
         self._space = space
-        self._ledger = ledger
+        self._coordinator = coordinator
         # The base scope has the rounds of seed 0 beside its breadth-first search.
         self._seeds = count(1)
         #: The scopes in which further rounds would show nothing new.
@@ -32,21 +32,21 @@ class Episodes:
     def search_early(self, work: int) -> tuple[Trial, TrialResult] | None:
         """Search the base scope, and then its other bounds and sizes, giving each search this work.
 
-        Returns the first failure. The caller must record that failure later, because the ledger takes
-        no finding before it has the result of the base scope.
+        Returns the first failure. The caller must record that failure later, because the coordinator
+        takes no finding before it has the result of the base scope.
         """
-        ledger = self._ledger
+        coordinator = self._coordinator
         rows = [each for each in variations_of(self._space) if each.has_changes and not each.fault]
         # A further request or term is likelier to matter than a further node, and costs less.
         rows.sort(key=lambda row: row.nodes is not None)
         scopes = [TrialScope(), *(scope_with(self._space, [row, OWN_FAULTS]) for row in rows)]
         trials = []
         for scope in scopes:
-            if names := self._screened(scope, ledger.claims.split(scope).claimed):
+            if names := self._screened(scope, coordinator.claims.split(scope).claimed):
                 trials.append(self._trial(scope, names, work))
         for index, trial in enumerate(trials):
-            ledger.progress.activity = f"episodes: {index + 1} of {len(trials)}"
-            result = ledger.runner.run(trial, trials[index + 1 :])
+            coordinator.progress.activity = f"episodes: {index + 1} of {len(trials)}"
+            result = coordinator.runner.run(trial, trials[index + 1 :])
             if result is None:
                 break
             if result.outcome is TrialOutcome.VIOLATED:
@@ -59,21 +59,25 @@ class Episodes:
         Args:
             scale: The factor by which a time limit has raised the work of the check.
         """
-        ledger = self._ledger
-        if ledger.runner.must_stop() or ledger.findings.has_failure() or ledger.work.remaining <= 0:
+        coordinator = self._coordinator
+        if (
+            coordinator.runner.must_stop()
+            or coordinator.findings.has_failure()
+            or coordinator.work.remaining <= 0
+        ):
             return
-        ledger.progress.activity = "episodes"
+        coordinator.progress.activity = "episodes"
         weights: dict[WalkScope, float] = defaultdict(float)
-        for each, weight in WalkScopes(self._space, ledger).weighted().items():
+        for each, weight in WalkScopes(self._space, coordinator).weighted().items():
             if names := self._screened(each.scope, each.names):
                 weights[WalkScope(each.scope, names)] += weight
         while trials := self._divide_work(weights, scale):
             for index, trial in enumerate(trials):
-                result = ledger.run(trial, trials[index + 1 :])
+                result = coordinator.run(trial, trials[index + 1 :])
                 if result is None:
                     return
-                ledger.findings.add_failure(ledger.rows.combinations, trial, result)
-                if ledger.findings.has_failure():
+                coordinator.findings.add_failure(coordinator.rows.combinations, trial, result)
+                if coordinator.findings.has_failure():
                     return
                 has_ended_early = result.work - SETUP_WORK < SPENT_SHARE * trial.work
                 if has_ended_early or result.outcome is TrialOutcome.VIOLATED:
@@ -82,7 +86,7 @@ class Episodes:
     def _divide_work(self, weights: dict[WalkScope, float], scale: int) -> list[Trial]:
         open_weights = {each: weights[each] for each in weights if each.scope not in self._closed}
         trials = []
-        for each, share in shares_of(self._ledger.work.remaining, open_weights).items():
+        for each, share in shares_of(self._coordinator.work.remaining, open_weights).items():
             trial = self._trial(each.scope, each.names, min(share, scale * MAX_WORK))
             trials.append(trial._replace(applies_claim=True))
         return trials

@@ -3,7 +3,7 @@
 from collections.abc import Iterator, Sequence
 from itertools import chain
 
-from splitbrain.deep.coordinator import Ledger
+from splitbrain.deep.coordinator import Coordinator
 from splitbrain.deep.point_searches import PointSearches, Target
 from splitbrain.deep.points import Point, Points
 from splitbrain.deep.space import Space
@@ -27,18 +27,18 @@ class ExhaustiveSearches:
     Each public method takes the most work for a single search. A search that needs more is cut off.
     """
 
-    def __init__(self, space: Space, ledger: Ledger) -> None:
-        self._ledger = ledger
-        self._points = Points(space, ledger)
-        self._searches = PointSearches(space, ledger, self._points)
-        self._needs_progress = any(map(asks_for_progress, ledger.claims.properties))
+    def __init__(self, space: Space, coordinator: Coordinator) -> None:
+        self._coordinator = coordinator
+        self._points = Points(space, coordinator)
+        self._searches = PointSearches(space, coordinator, self._points)
+        self._needs_progress = any(map(asks_for_progress, coordinator.claims.properties))
 
     def search_small_scopes(self, work: int) -> None:
         """Search each claimed row in its smallest scope, and then briefly at full size."""
         points = self._points
         descents = [points.descent(each) for each in points.variations]
         smallest = [each[-1] for each in descents if each[-1].nodes <= points.own_nodes]
-        if self._ledger.rows.base.has_violation:
+        if self._coordinator.rows.base.has_violation:
             # No row can hold, and the work that is left finds more at full size.
             smallest = []
         full = [each[0] for each in descents]
@@ -66,22 +66,22 @@ class ExhaustiveSearches:
             pair_work: The work for each frequent pair. Idle workers begin those pairs during the last
                 rows.
         """
-        ledger = self._ledger
+        coordinator = self._coordinator
         variations = sorted(self._points.variations, key=self._points.weight, reverse=True)
         targets = [Target(self._points.at_full_size(each)) for each in variations]
         for target, trial, upcoming in self._pending("rows at full size", targets, work):
             # The violation of one property must not hide the violation of another property in a later
             # row.
-            is_exempt = ledger.findings.open_names and ledger.work.allows_exemptions
-            if not is_exempt and ledger.work.remaining < work:
+            is_exempt = coordinator.findings.open_names and coordinator.work.allows_exemptions
+            if not is_exempt and coordinator.work.remaining < work:
                 return
-            spent_before = ledger.work.spent
+            spent_before = coordinator.work.spent
             pairs = (self._searches.trial(each, pair_work) for each in self._frequent_targets())
             self._searches.search(target, trial, chain(upcoming, filter(None, pairs)))
             if is_exempt:
-                ledger.work.exempt(ledger.work.spent - spent_before)
+                coordinator.work.exempt(coordinator.work.spent - spent_before)
             for variation in self._points.row_variations(target.point):
-                ledger.progress.show_row(ledger.rows.by_variation[variation])
+                coordinator.progress.show_row(coordinator.rows.by_variation[variation])
 
     def descend(self, work: int, *, is_claimed: bool) -> None:
         """Search each row in ever smaller scopes, until a search is complete."""
@@ -90,7 +90,7 @@ class ExhaustiveSearches:
         while descents:
             targets = [Target(each[0], is_claimed) for each in descents]
             self._search_all(stage, targets, work)
-            if is_claimed and not self._ledger.findings.has_failure():
+            if is_claimed and not self._coordinator.findings.has_failure():
                 last_chances = [Target(each[0]) for each in descents if _is_last_chance(each)]
                 self._search_all(stage, last_chances, LAST_CHANCE_FACTOR * work)
             descents = [
@@ -105,12 +105,12 @@ class ExhaustiveSearches:
         The row of such a fault holds for the other properties, and would otherwise hide a failure that
         the author knows of.
         """
-        ledger = self._ledger
-        if ledger.findings.has_failure():
+        coordinator = self._coordinator
+        if coordinator.findings.has_failure():
             return
         targets = []
         for variation in self._points.variations:
-            split = ledger.claims.row_split(variation)
+            split = coordinator.claims.row_split(variation)
             if variation.fault and split.claimed and split.unclaimed:
                 targets.append(Target(self._points.at_full_size(variation), is_claimed=False))
         self._search_all("declared limits", targets, work)
@@ -122,7 +122,7 @@ class ExhaustiveSearches:
         messages would then hold if that fault were searched alone.
         """
         points = self._points
-        if self._ledger.findings.has_failure() or not points.has_own_faults:
+        if self._coordinator.findings.has_failure() or not points.has_own_faults:
             return
         faults = sorted((each for each in points.variations if each.fault), key=self._cost)
         forms = [points.other_form(points.at_full_size(each)) for each in faults]
@@ -131,7 +131,7 @@ class ExhaustiveSearches:
 
     def search_frequent_pairs(self, work: int) -> None:
         """Search each frequent fault twice in a run, and together with each bound."""
-        if self._ledger.findings.open_names:
+        if self._coordinator.findings.open_names:
             self._search_all("pairs", [*self._frequent_targets()], work)
 
     def _frequent_targets(self) -> Iterator[Target]:
@@ -145,14 +145,14 @@ class ExhaustiveSearches:
         """
         for variation in self._points.variations:
             point = self._points.at_full_size(variation)
-            row = self._ledger.rows.by_variation.get(variation)
+            row = self._coordinator.rows.by_variation.get(variation)
             if row and not row.is_exhausted and self._is_complete(point):
                 yield self._points.other_form(point)
 
     def search_other_pairs(self, work: int) -> None:
         """Spend the rest of the stage on the rows that remain open, and then on all other pairs."""
         # Listing the pairs of a large model takes seconds, during which the workers are idle.
-        if not self._ledger.findings.open_names or self._ledger.work.remaining < work:
+        if not self._coordinator.findings.open_names or self._coordinator.work.remaining < work:
             return
         points = self._points
         rows = [points.at_full_size(each) for each in sorted(points.variations, key=self._cost)]
@@ -194,7 +194,7 @@ class ExhaustiveSearches:
 
     def _search_all(self, stage: str, targets: Sequence[Target], work: int) -> None:
         for target, trial, upcoming in self._pending(stage, targets, work):
-            if self._ledger.work.remaining < work:
+            if self._coordinator.work.remaining < work:
                 return
             self._searches.search(target, trial, upcoming)
 
@@ -202,13 +202,13 @@ class ExhaustiveSearches:
         self, stage: str, targets: Sequence[Target], work: int
     ) -> Iterator[tuple[Target, Trial, Iterator[Trial]]]:
         """Yield each target that needs a search, with its trial and the trials that probably follow."""
-        ledger = self._ledger
+        coordinator = self._coordinator
         targets = [each for each in targets if self._searches.trial(each, work)]
         for index, target in enumerate(targets):
-            if ledger.runner.must_stop():
+            if coordinator.runner.must_stop():
                 return
             # A new finding may have changed the properties of this target.
             if trial := self._searches.trial(target, work):
-                ledger.progress.activity = f"{stage}: {index + 1} of {len(targets)}"
+                coordinator.progress.activity = f"{stage}: {index + 1} of {len(targets)}"
                 later = (self._searches.trial(each, work) for each in targets[index + 1 :])
                 yield target, trial, filter(None, later)

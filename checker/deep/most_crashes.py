@@ -11,7 +11,7 @@ again.
 from collections.abc import Iterable, Iterator, Sequence
 from typing import NamedTuple
 
-from splitbrain.deep.coordinator import Ledger
+from splitbrain.deep.coordinator import Coordinator
 from splitbrain.deep.requiredness import never_required
 from splitbrain.deep.rows import DeepRow
 from splitbrain.deep.space import Space, TrialScope
@@ -40,22 +40,22 @@ class _Series(NamedTuple):
 class MostCrashes:
     """Adds a row for `max_crashes`, and a row for as many restarts if the model claims restarts."""
 
-    def __init__(self, space: Space, ledger: Ledger) -> None:
+    def __init__(self, space: Space, coordinator: Coordinator) -> None:
         self._space = space
-        self._ledger = ledger
+        self._coordinator = coordinator
         self._rows: dict[Variation, DeepRow] = {}
         self._faults: list[Variation] = []
         if "crashes" in space.rules:
             return
         most = claimed_crashes(space.protocol)
-        for variation, usual_row in ledger.rows.by_variation.items():
+        for variation, usual_row in coordinator.rows.by_variation.items():
             if (
                 variation.name in ("crashes", "restarts")
-                and ledger.claims.row_split(variation).claimed
+                and coordinator.claims.row_split(variation).claimed
             ):
                 self._faults.append(variation)
                 if most:
-                    ledger.rows.insert(self._new_row(variation, most), usual_row)
+                    coordinator.rows.insert(self._new_row(variation, most), usual_row)
 
     def _new_row(self, variation: Variation, most: int) -> DeepRow:
         title = f"claimed {amount(most, 'crashes')}"
@@ -63,7 +63,7 @@ class MostCrashes:
             title += f" and {amount(most, 'restarts')}"
         row = DeepRow(f"max_{variation.name}", title, variation.name)
         scope = self._scope(variation, most)
-        if self._ledger.claims.split(scope).claimed:
+        if self._coordinator.claims.split(scope).claimed:
             self._rows[variation] = row
         else:
             row.refuse(self._space.refusal(scope) or "a limit of the model covers every property")
@@ -89,13 +89,13 @@ class MostCrashes:
             work: The work of a search at the model's own size.
             scale: A factor for the work of all searches.
         """
-        ledger = self._ledger
+        coordinator = self._coordinator
         series = [*self._at_own_size(scale * work), *self._in_larger_clusters(scale * EXTRA_WORK)]
         for at, (claimed, weaker, amount_of_work) in enumerate(series):
-            if ledger.findings.has_failure() or ledger.runner.must_stop():
+            if coordinator.findings.has_failure() or coordinator.runner.must_stop():
                 return
             later = (self._trial(s.claimed, s.work) for s in series[at + 1 :] if s.claimed)
-            row = ledger.rows.combinations
+            row = coordinator.rows.combinations
             if claimed and not self._search_claimed(
                 row, claimed, amount_of_work, filter(None, later)
             ):
@@ -112,11 +112,11 @@ class MostCrashes:
                 yield _Series(None, weaker, work)
 
     def _in_larger_clusters(self, work: int) -> Iterator[_Series]:
-        ledger = self._ledger
-        for size in ledger.rows.larger_clusters():
-            if not ledger.claims.row_split(size).claimed:
+        coordinator = self._coordinator
+        for size in coordinator.rows.larger_clusters():
+            if not coordinator.claims.row_split(size).claimed:
                 continue
-            row = ledger.rows.by_variation[size]
+            row = coordinator.rows.by_variation[size]
             for fault in self._faults:
                 claimed, *weaker = self._scopes(fault, size)
                 # If the cluster is too large even without a crash, fewer crashes would hardly reach
@@ -140,11 +140,11 @@ class MostCrashes:
 
     def _trial(self, scope: TrialScope, work: int) -> Trial | None:
         """The trial of the claimed properties in a scope, or None if the model claims nothing there."""
-        names = self._ledger.claims.split(scope).claimed
+        names = self._coordinator.claims.split(scope).claimed
         if not names:
             return None
         trial = Trial(scope, names, work)
-        return trial._replace(seeks_suspect=self._ledger.findings.needs_suspects(trial))
+        return trial._replace(seeks_suspect=self._coordinator.findings.needs_suspects(trial))
 
     def _search_claimed(
         self, row: DeepRow, scope: TrialScope, work: int, upcoming: Iterable[Trial] = ()
@@ -153,7 +153,7 @@ class MostCrashes:
 
         Returns whether the scope is still open, so that the weaker claims are worth a search.
         """
-        self._ledger.progress.activity = "the claimed crashes"
+        self._coordinator.progress.activity = "the claimed crashes"
         trial = self._trial(scope, work)
         if trial is None:
             return True
@@ -167,7 +167,7 @@ class MostCrashes:
         return True
 
     def _search_weaker(self, scopes: Iterable[TrialScope], work: int) -> None:
-        row = self._ledger.rows.combinations
+        row = self._coordinator.rows.combinations
         for trial in filter(None, (self._trial(scope, work) for scope in scopes)):
             result = None if self._shows_known_failure(row, trial) else self._run(row, trial)
             if result is None or not result.is_complete:
@@ -175,11 +175,11 @@ class MostCrashes:
 
     def _shows_known_failure(self, row: DeepRow, trial: Trial) -> bool:
         """Whether a known failure recurs in the scope of a trial. The row then shows that failure."""
-        ledger = self._ledger
+        coordinator = self._coordinator
         names = trial.properties
-        failures = [each for each in ledger.findings if each.is_failure and each.name in names]
+        failures = [each for each in coordinator.findings if each.is_failure and each.name in names]
         known = [each for each in failures if each.recurs_in(self._space, trial.scope)]
-        if not (ledger.rows.base.has_violation or row is ledger.rows.combinations):
+        if not (coordinator.rows.base.has_violation or row is coordinator.rows.combinations):
             row.findings += known
         return bool(known)
 
@@ -187,20 +187,20 @@ class MostCrashes:
         self, row: DeepRow, trial: Trial, upcoming: Iterable[Trial] = ()
     ) -> TrialResult | None:
         """Run and record a trial. Returns its result, or None if it has failed or did not run."""
-        ledger = self._ledger
-        result = ledger.run(trial, upcoming)
+        coordinator = self._coordinator
+        result = coordinator.run(trial, upcoming)
         if result is None:
             return None
-        finding = ledger.findings.add_failure(row, trial, result)
-        if finding and finding not in row.findings and row is not ledger.rows.combinations:
+        finding = coordinator.findings.add_failure(row, trial, result)
+        if finding and finding not in row.findings and row is not coordinator.rows.combinations:
             row.findings.append(finding)
         if result.has_failed:
             return None
-        if trial.takes_walks or row is ledger.rows.combinations:
+        if trial.takes_walks or row is coordinator.rows.combinations:
             row.add_sample(trial, result)
         else:
             checked = {*trial.properties}
-            required = checked & {*ledger.claims.split(trial.scope).required}
+            required = checked & {*coordinator.claims.split(trial.scope).required}
             exempt = never_required(self._space, trial, result, row.budget)
             row.add(trial, result, required, checked, exempt=exempt)
             row.add_full_size(trial, result, checked)

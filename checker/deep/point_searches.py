@@ -3,7 +3,7 @@
 from collections.abc import Iterator
 from typing import NamedTuple
 
-from splitbrain.deep.coordinator import Ledger
+from splitbrain.deep.coordinator import Coordinator
 from splitbrain.deep.findings import DeepFinding
 from splitbrain.deep.points import Point, Points
 from splitbrain.deep.requiredness import never_required
@@ -27,9 +27,9 @@ class Target(NamedTuple):
 class PointSearches:
     """Runs the searches of targets, and knows which targets are still worth more work."""
 
-    def __init__(self, space: Space, ledger: Ledger, points: Points) -> None:
+    def __init__(self, space: Space, coordinator: Coordinator, points: Points) -> None:
         self._space = space
-        self._ledger = ledger
+        self._coordinator = coordinator
         self._points = points
         # Symmetry is verified for each pair of local states that a poll reads. In Kafka with four
         # nodes, that takes ten times as long as the search without reductions.
@@ -63,7 +63,7 @@ class PointSearches:
         if not names or self._work_of_cuts(target.point) > work:
             return None
         trial = Trial(self._points.scope_of(target.point), names, work, may_reduce=self._may_reduce)
-        return trial._replace(seeks_suspect=self._ledger.findings.needs_suspects(trial))
+        return trial._replace(seeks_suspect=self._coordinator.findings.needs_suspects(trial))
 
     def _work_of_cuts(self, point: Point) -> int:
         """The least work for the first level of a search, which has a fault state for each partition.
@@ -77,13 +77,13 @@ class PointSearches:
 
     def _properties(self, target: Target) -> Names:
         """The properties of a target that are not yet known to fail in its scope."""
-        ledger = self._ledger
+        coordinator = self._coordinator
         point = target.point
         scope = self._points.scope_of(point)
-        split = ledger.claims.split(scope)
+        split = coordinator.claims.split(scope)
         if not any(split):
             return ()
-        confirmed = [each for each in ledger.findings if not each.doubt]
+        confirmed = [each for each in coordinator.findings if not each.doubt]
         known = [each for each in confirmed if each.recurs_in(self._space, scope)]
         failures = [each for each in known if each.is_failure]
         if any(each.is_error for each in failures):
@@ -93,34 +93,38 @@ class PointSearches:
             variation = variation or self._points.resizes.get(point.nodes)
             if (
                 variation is None
-                or ledger.rows.base.findings
-                or ledger.rows.by_variation[variation].findings
+                or coordinator.rows.base.findings
+                or coordinator.rows.by_variation[variation].findings
             ):
                 return ()
-            own = ledger.claims.row_split(variation).unclaimed
+            own = coordinator.claims.row_split(variation).unclaimed
             return _without(tuple(name for name in split.unclaimed if name in own), known)
-        rows = [ledger.rows.by_variation[each] for each in self._points.row_variations(point)]
+        rows = [coordinator.rows.by_variation[each] for each in self._points.row_variations(point)]
         are_rows_violated = point.variations and all(row.has_violation for row in rows)
-        if ledger.rows.base.has_violation or are_rows_violated:
+        if coordinator.rows.base.has_violation or are_rows_violated:
             # No row could hold, so a second counterexample to a property would add little.
-            failures = [each for each in ledger.findings if each.is_failure]
+            failures = [each for each in coordinator.findings if each.is_failure]
         return _without(split.claimed, failures)
 
     def search(self, target: Target, trial: Trial, upcoming: Iterator[Trial]) -> None:
         """Run the trial of a target. After a violation, repeat the trial with the other properties."""
-        ledger = self._ledger
+        coordinator = self._coordinator
         point = target.point
         variations = self._points.row_variations(point)
-        row = ledger.rows.by_variation[variations[0]] if variations else ledger.rows.combinations
-        while trial.properties and (result := ledger.run(trial, upcoming)):
+        row = (
+            coordinator.rows.by_variation[variations[0]]
+            if variations
+            else coordinator.rows.combinations
+        )
+        while trial.properties and (result := coordinator.run(trial, upcoming)):
             if not result.has_failed:
                 self._latest[target] = trial.work, result
                 if point.variations and not variations:
-                    ledger.rows.combinations.add_sample(trial, result)
+                    coordinator.rows.combinations.add_sample(trial, result)
                 for variation in variations:
                     self._add_to_row(variation, point, trial, result)
                 return
-            finding = ledger.findings.add_failure(row, trial, result)
+            finding = coordinator.findings.add_failure(row, trial, result)
             if finding:
                 self._share_finding(point, finding)
             if finding is None or finding.limit or finding.is_error:
@@ -144,12 +148,12 @@ class PointSearches:
         for variation in self._points.row_variations(point):
             is_own = variation in point.variations or variation.nodes
             if is_own and not self._shortfall(point, variation).missing_nodes:
-                self._ledger.rows.repeat_in_row(variation, finding)
+                self._coordinator.rows.repeat_in_row(variation, finding)
 
     def _add_to_row(
         self, variation: Variation, point: Point, trial: Trial, result: TrialResult
     ) -> None:
-        split = self._ledger.claims.row_split(variation)
+        split = self._coordinator.claims.row_split(variation)
         wanted = {*(split.claimed or split.unclaimed)}
         checked = {*split.claimed, *split.unclaimed}
         if variation is OPTIONAL:
@@ -160,7 +164,7 @@ class PointSearches:
             undecided = tuple(each for each in result.undecided if each.name in wanted)
             trial = trial._replace(properties=names)
             result = result._replace(undecided=undecided)
-        row = self._ledger.rows.by_variation[variation]
+        row = self._coordinator.rows.by_variation[variation]
         is_undecided = row.is_exhausted and row.held is None
         if variation.fault and variation.has_changes and point.has_own_faults and is_undecided:
             # The model's own restarts must not hide that a lone crash leaves a goal open.

@@ -5,7 +5,7 @@ from functools import cache
 from itertools import combinations_with_replacement, product
 from typing import NamedTuple
 
-from splitbrain.deep.coordinator import Ledger
+from splitbrain.deep.coordinator import Coordinator
 from splitbrain.deep.space import Space, TrialScope
 from splitbrain.deep.variations import MIN_NODES, OPTIONAL, OWN_FAULTS, Variation, scope_with
 from splitbrain.semantics.environment import LOSS_RULES
@@ -29,12 +29,16 @@ class Point(NamedTuple):
 class Points:
     """Derives the points from the rows that the model accepts."""
 
-    def __init__(self, space: Space, ledger: Ledger) -> None:
+    def __init__(self, space: Space, coordinator: Coordinator) -> None:
         self._space = space
-        self._ledger = ledger
+        self._coordinator = coordinator
         self.own_nodes: int = space.protocol.nodes
         self.scope_of = cache(self._build_scope)
-        usable = [each for each in ledger.rows.by_variation if any(ledger.claims.row_split(each))]
+        usable = [
+            each
+            for each in coordinator.rows.by_variation
+            if any(coordinator.claims.row_split(each))
+        ]
         #: The variation for each other number of nodes.
         self.resizes = {each.nodes: each for each in usable if each.nodes}
         # A partition gives a simpler finding than a crash with a restart, so it is searched first.
@@ -74,8 +78,8 @@ class Points:
         variations = [self.resizes[point.nodes]] if point.nodes != self.own_nodes else []
         if point.nodes <= self.own_nodes:
             shared = [OPTIONAL, OWN_FAULTS] if point.has_own_faults else [OPTIONAL]
-            rows = self._ledger.rows.by_variation
-            if self._ledger.rows.base.held is None:
+            rows = self._coordinator.rows.by_variation
+            if self._coordinator.rows.base.held is None:
                 shared += [each for each in rows if each.is_implied]
             variations += [each for each in shared if each in rows]
         return variations
@@ -96,7 +100,7 @@ class Points:
         return other if self._is_refused(point) and not self._is_refused(other) else point
 
     def _is_refused(self, point: Point) -> bool:
-        return not any(self._ledger.claims.split(self.scope_of(point)))
+        return not any(self._coordinator.claims.split(self.scope_of(point)))
 
     def other_form(self, point: Point) -> Point:
         """The point with the model's own faults added, or removed if it already has those faults."""
@@ -144,7 +148,7 @@ class Points:
 
         A cluster that is more than one node larger than the base scope is left out.
         """
-        claimed = [*filter(self._ledger.rows.is_ever_claimed, self._faults)]
+        claimed = [*filter(self._coordinator.rows.is_ever_claimed, self._faults)]
         highest = max(map(self.weight, claimed), default=0)
         for fault in claimed:
             if self.weight(fault) < highest:
@@ -155,7 +159,7 @@ class Points:
 
     def claimed_pairs(self) -> Iterator[tuple[Variation, Variation]]:
         """All pairs of variations that the model claims at some size."""
-        claimed = filter(self._ledger.rows.is_ever_claimed, [*self._faults, *self._bounds])
+        claimed = filter(self._coordinator.rows.is_ever_claimed, [*self._faults, *self._bounds])
         for first, second in combinations_with_replacement(claimed, 2):
             if _can_combine(first, second):
                 yield first, second

@@ -17,7 +17,7 @@ from splitbrain.checks.wording.link_caveats import (
     spared_messages,
 )
 from splitbrain.deep.beyond_declarations import search_beyond_declarations
-from splitbrain.deep.coordinator import Effort, Ledger
+from splitbrain.deep.coordinator import Coordinator, Effort
 from splitbrain.deep.coverage import caveats
 from splitbrain.deep.episodes import Episodes
 from splitbrain.deep.excuses import excusing
@@ -113,13 +113,13 @@ def effort_of(request: SearchRequest, begun: float, reductions: frozenset[str]) 
 class _Stages:
     """The searches after the base scope. `scale` multiplies the work of a stage."""
 
-    def __init__(self, space: Space, ledger: Ledger, episodes: Episodes) -> None:
+    def __init__(self, space: Space, coordinator: Coordinator, episodes: Episodes) -> None:
         self._space = space
-        self._ledger = ledger
+        self._coordinator = coordinator
         self._episodes = episodes
-        self._exhaustive = ExhaustiveSearches(space, ledger)
-        self._walks = Walks(space, ledger)
-        self._most_crashes = MostCrashes(space, ledger)
+        self._exhaustive = ExhaustiveSearches(space, coordinator)
+        self._walks = Walks(space, coordinator)
+        self._most_crashes = MostCrashes(space, coordinator)
 
     def search_first_round(self) -> None:
         self._exhaustive.search_small_scopes(DEEP_WORK.small_scope)
@@ -131,17 +131,17 @@ class _Stages:
         self.take_walks(DEEP_WORK.walks, scale=1)
         self._walks.search_beyond_claim(self._exhaustive.inert_faults())
         self._walks.sample_unsearched_rows()
-        self._ledger.work.begin_stage(DECLARED_LIMIT_ROWS * DEEP_WORK.row)
+        self._coordinator.work.begin_stage(DECLARED_LIMIT_ROWS * DEEP_WORK.row)
         self._exhaustive.search_declared_limits(DEEP_WORK.row)
-        self._ledger.work.begin_stage(DEEP_WORK.pairs)
+        self._coordinator.work.begin_stage(DEEP_WORK.pairs)
         self._exhaustive.search_limits_with_own_faults(DEEP_WORK.pair)
-        search_beyond_declarations(self._space, self._ledger, DEEP_WORK.pair)
+        search_beyond_declarations(self._space, self._coordinator, DEEP_WORK.pair)
 
     def search_rows(self, scale: int) -> None:
-        self._ledger.work.begin_stage()
+        self._coordinator.work.begin_stage()
         self._most_crashes.search_own_size(scale * DEEP_WORK.row)
         # After a violation in the base scope, the table lists only findings, so a row gets less.
-        row_work = DEEP_WORK.pair if self._ledger.rows.base.has_violation else DEEP_WORK.row
+        row_work = DEEP_WORK.pair if self._coordinator.rows.base.has_violation else DEEP_WORK.row
         self._exhaustive.search_rows(scale * row_work, scale * DEEP_WORK.pair)
         self._exhaustive.descend(scale * DEEP_WORK.pair, is_claimed=True)
 
@@ -149,7 +149,7 @@ class _Stages:
         self._most_crashes.search_without_rows(DEEP_WORK.row, scale)
 
     def search_pairs(self, scale: int) -> None:
-        work = self._ledger.work
+        work = self._coordinator.work
         spent_before = work.spent
         self._exhaustive.search_frequent_pairs(scale * DEEP_WORK.pair)
         work.begin_stage(scale * DEEP_WORK.pairs, since=spent_before)
@@ -158,9 +158,9 @@ class _Stages:
 
     def take_walks(self, work: int, scale: int) -> None:
         """Give this work to the walks, and as much again to the episodes."""
-        self._ledger.work.begin_stage(scale * work)
+        self._coordinator.work.begin_stage(scale * work)
         self._walks.search(scale)
-        self._ledger.work.begin_stage(scale * work)
+        self._coordinator.work.begin_stage(scale * work)
         self._episodes.search_widely(scale)
 
 
@@ -170,28 +170,28 @@ class _Schedule:
     ) -> None:
         self._space = space
         self._effort = effort
-        self._ledger = Ledger(stack, space, effort, listener)
-        self._episodes = Episodes(space, self._ledger)
+        self._coordinator = Coordinator(stack, space, effort, listener)
+        self._episodes = Episodes(space, self._coordinator)
 
     def run(self) -> Table:
-        ledger = self._ledger
-        if not ledger.claims.names:
+        coordinator = self._coordinator
+        if not coordinator.claims.names:
             raise UsageError(
                 "a deep check looks for violations, and a reachable property has none: add an invariant"
             )
         base, early_failure = self._begin()
-        ledger.add_base(base)
+        coordinator.add_base(base)
         try:
-            if ledger.findings.open_names and not base.exploration.failure:
-                ledger.rows.add_variations()
+            if coordinator.findings.open_names and not base.exploration.failure:
+                coordinator.rows.add_variations()
                 if early_failure:
-                    ledger.findings.add_failure(ledger.rows.combinations, *early_failure)
-                    ledger.work.limit_after_early_violation()
+                    coordinator.findings.add_failure(coordinator.rows.combinations, *early_failure)
+                    coordinator.work.limit_after_early_violation()
                 self._search_variations()
             if self._effort.deadline is not None:
-                ledger.add_early_failures()
+                coordinator.add_early_failures()
         except KeyboardInterrupt:
-            ledger.runner.is_interrupted = True
+            coordinator.runner.is_interrupted = True
         return self._table(base)
 
     def _begin(self) -> tuple[Report, tuple[Trial, TrialResult] | None]:
@@ -200,7 +200,7 @@ class _Schedule:
         Returns the report of the base scope. If the episodes find a failure, the base scope stays
         incomplete, and that failure is returned too.
         """
-        ledger = self._ledger
+        coordinator = self._coordinator
         base = self._search_base(pauses=True)
         if base.exploration.stopped != StopReason("paused"):
             return base, None
@@ -209,44 +209,44 @@ class _Schedule:
         try:
             failure = self._episodes.search_early(EARLY_EPISODES_WORK)
         except KeyboardInterrupt:
-            ledger.runner.is_interrupted = True
+            coordinator.runner.is_interrupted = True
             return base, None
-        if failure or ledger.runner.must_stop():
+        if failure or coordinator.runner.must_stop():
             return base, failure
-        ledger.progress.activity = BASE_ACTIVITY
+        coordinator.progress.activity = BASE_ACTIVITY
         return self._search_base(pauses=False), None
 
     def _search_variations(self) -> None:
-        ledger = self._ledger
-        stages = _Stages(self._space, ledger, self._episodes)
+        coordinator = self._coordinator
+        stages = _Stages(self._space, coordinator, self._episodes)
         stages.search_first_round()
         scale = 1
         while self._effort.deadline is not None and not (
-            ledger.runner.must_stop() or ledger.findings.has_failure()
+            coordinator.runner.must_stop() or coordinator.findings.has_failure()
         ):
             scale *= ROUND_FACTOR
-            spent_before = ledger.work.spent
+            spent_before = coordinator.work.spent
             stages.search_rows(scale)
             stages.search_crashes(scale)
             stages.search_pairs(scale)
             stages.take_walks(DEEP_WORK.walks, scale)
-            if ledger.work.spent == spent_before:
+            if coordinator.work.spent == spent_before:
                 return
 
     def _table(self, base: Report) -> Table:
-        ledger = self._ledger
-        rows = ledger.rows.final()
-        observations = ledger.trials.observations
-        is_interrupted = ledger.runner.is_interrupted
+        coordinator = self._coordinator
+        rows = coordinator.rows.final()
+        observations = coordinator.trials.observations
+        is_interrupted = coordinator.runner.is_interrupted
         table = Table(
-            self._space, base, rows, [*ledger.claims.names], is_interrupted=is_interrupted
+            self._space, base, rows, [*coordinator.claims.names], is_interrupted=is_interrupted
         )
         if observations.doubt:
             trial, table.open_goal = observations.doubt
             plan = excusing(self._space, trial.scope, [table.open_goal.name])
             command = self._space.command(trial.scope, plan.properties[0].options)
             table.notes.append(f"to see why {table.open_goal.name} is undetermined: {command}")
-        properties = self._ledger.claims.claim.properties(base.plan)
+        properties = self._coordinator.claims.claim.properties(base.plan)
         table.caveats += caveats(base.plan, properties, observations.limited)
         if observations.has_untested_retries:
             table.caveats.append(
@@ -257,15 +257,15 @@ class _Schedule:
         table.link_caveats += self._link_caveats(table)
         optional = self._space.optional_properties(base.plan)
         if omitted := [
-            prop.name for prop in optional if self._ledger.claims.claim.is_left_out(prop)
+            prop.name for prop in optional if self._coordinator.claims.claim.is_left_out(prop)
         ]:
             table.notes.append(f"not claimed with these options, so left out: {', '.join(omitted)}")
         if table.failures:
-            self._ledger.rows.combinations.reason = "skipped after the violation"
+            self._coordinator.rows.combinations.reason = "skipped after the violation"
         elif silent := base.silent_handlers(observations.fired):
             table.notes.append(f"never happened in any search: {', '.join(silent)}")
-        if ledger.rows.by_variation and (
-            unvaried := unvaried_bounds(self._space, [*ledger.rows.by_variation])
+        if coordinator.rows.by_variation and (
+            unvaried := unvaried_bounds(self._space, [*coordinator.rows.by_variation])
         ):
             table.notes.append(f"bounds that were not varied: {', '.join(unvaried)}")
         return table
@@ -292,7 +292,7 @@ class _Schedule:
         Args:
             pauses: Whether the search ends where a plain check would begin to take episodes.
         """
-        engine, reductions, memory, seconds = self._ledger.runner.resources()
+        engine, reductions, memory, seconds = self._coordinator.runner.resources()
         limits = Limits(memory=memory, work=BASE_WORK)
         if seconds is not None:
             limits = Limits(seconds=seconds / 2, memory=memory, work=BASE_WORK << 20)
@@ -304,4 +304,4 @@ class _Schedule:
             episodes="only" if pauses else "also",
         )
         plan = attrs.evolve(self._space.plan(TrialScope()), request=request)
-        return check(plan, lambda counts: self._ledger.progress.tick())
+        return check(plan, lambda counts: self._coordinator.progress.tick())

@@ -9,7 +9,7 @@ from collections import defaultdict
 from collections.abc import Iterator
 from typing import Any, NamedTuple
 
-from splitbrain.deep.coordinator import Ledger
+from splitbrain.deep.coordinator import Coordinator
 from splitbrain.deep.faults import total
 from splitbrain.deep.scope_claims import Names
 from splitbrain.deep.space import BUDGETS, Space, TrialScope
@@ -57,13 +57,13 @@ class _Choice(NamedTuple):
 class WalkScopes:
     """Derives the scopes of the walks from the model's claim."""
 
-    def __init__(self, space: Space, ledger: Ledger) -> None:
+    def __init__(self, space: Space, coordinator: Coordinator) -> None:
         self._space = space
-        self._ledger = ledger
-        variations = [each for each in ledger.rows.by_variation if each.has_changes]
-        self._claimed = [each for each in variations if ledger.claims.row_split(each).claimed]
+        self._coordinator = coordinator
+        variations = [each for each in coordinator.rows.by_variation if each.has_changes]
+        self._claimed = [each for each in variations if coordinator.claims.row_split(each).claimed]
         self._faults = [
-            each for each in variations if each.fault and ledger.rows.is_ever_claimed(each)
+            each for each in variations if each.fault and coordinator.rows.is_ever_claimed(each)
         ]
         if all(handler.kind != "disk-failed" for handler in handlers(space.model.protocol)):
             # A failed disk is then just a crash. With four crashes in all, few walks would keep a
@@ -85,8 +85,8 @@ class WalkScopes:
             narrow = scope_with(self._space, self._with_higher_bounds(choice))
             scope = self._with_all_faults(narrow)
             if (
-                names := self._ledger.claims.split(narrow).claimed
-                or self._ledger.claims.split(scope).claimed
+                names := self._coordinator.claims.split(narrow).claimed
+                or self._coordinator.claims.split(scope).claimed
             ):
                 weights[WalkScope(scope, names, choice.has_restarts)] += choice.weight
         return weights
@@ -123,7 +123,7 @@ class WalkScopes:
         A bound of 0 does not rise, because 0 often turns a feature off or means "unlimited".
         """
         values = [getattr(self._space.protocol, name) for name in variation.parameters]
-        is_limited = bool(self._ledger.claims.row_split(variation).unclaimed)
+        is_limited = bool(self._coordinator.claims.row_split(variation).unclaimed)
         return variation.raises_bound and 0 not in values and not is_limited
 
     def _is_separate(self, variation: Variation) -> bool:
@@ -131,21 +131,21 @@ class WalkScopes:
         if "cuts" in rules:
             # A budget does not show which shape of partition a run has spent, so a known limit for one
             # shape would apply to all shapes.
-            return bool(self._ledger.claims.row_split(variation).unclaimed)
+            return bool(self._coordinator.claims.row_split(variation).unclaimed)
         base = self._space.environment
         return any(name in rules and rules[name] != getattr(base, name) for name in _SEPARATE_RULES)
 
     def _with_higher_bounds(self, choice: _Choice) -> list[Variation]:
         """Raise the bounds together, except where the model would refuse the scope or claim less."""
         variations = choice.variations
-        claimed = {*self._ledger.claims.split(scope_with(self._space, variations)).claimed}
+        claimed = {*self._coordinator.claims.split(scope_with(self._space, variations)).claimed}
         rising = [*filter(self._is_rising, self._claimed)]
         if not choice.has_restarts and self._space.environment.budget.requests > 1:
             # Whole walks spend all requests, and two suffice for logs to diverge.
             rising = [each for each in rising if each.parameters]
         for variation in choice.rise * rising:
             wider = [*variations, variation]
-            if claimed <= {*self._ledger.claims.split(scope_with(self._space, wider)).claimed}:
+            if claimed <= {*self._coordinator.claims.split(scope_with(self._space, wider)).claimed}:
                 variations = wider
         return variations
 
@@ -155,7 +155,7 @@ class WalkScopes:
         parameters = dict(scope.parameters)
         rules = dict.fromkeys(FAULT_BUDGETS, 0) | space.implied_rules | dict(scope.rules)
         most_crashes = 0
-        if any(self._ledger.claims.split(scope)):
+        if any(self._coordinator.claims.split(scope)):
             most_crashes = claimed_crashes(space.build(parameters)) or 0
         for variation in self._faults:
             if not self._is_separate(variation):
@@ -163,7 +163,7 @@ class WalkScopes:
                 if variation.name in ("crashes", "restarts"):
                     wider[variation.name] = max(wider[variation.name], most_crashes)
                 candidate = space.scope(parameters, wider)
-                if any(self._ledger.claims.split(candidate)):
+                if any(self._coordinator.claims.split(candidate)):
                     rules = wider
                     scope = candidate
         return scope
@@ -171,7 +171,7 @@ class WalkScopes:
     def _with_fault(self, rules: dict[str, Any], variation: Variation) -> dict[str, Any]:
         base = self._space.environment
         repeated = scope_with(self._space, FAULT_COUNT * [variation])
-        count = FAULT_COUNT if self._ledger.claims.split(repeated).claimed else 1
+        count = FAULT_COUNT if self._coordinator.claims.split(repeated).claimed else 1
         rules = dict(rules)
         for name, value in variation.rules.items():
             if name in BUDGETS:

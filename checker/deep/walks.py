@@ -5,7 +5,7 @@ from collections.abc import Collection, Mapping
 from itertools import count
 from typing import TypeVar
 
-from splitbrain.deep.coordinator import Ledger
+from splitbrain.deep.coordinator import Coordinator
 from splitbrain.deep.scope_claims import Names
 from splitbrain.deep.space import Space, TrialScope
 from splitbrain.deep.trials import SETUP_WORK, Trial, TrialOutcome, TrialResult
@@ -35,9 +35,9 @@ def shares_of(work: float, weights: Mapping[T, float]) -> dict[T, int]:
 class Walks:
     """Runs hunts, each with a budget of work."""
 
-    def __init__(self, space: Space, ledger: Ledger) -> None:
+    def __init__(self, space: Space, coordinator: Coordinator) -> None:
         self._space = space
-        self._ledger = ledger
+        self._coordinator = coordinator
         self._numbers = count()
         #: For each scope, how many hunts have ended before they spent their work, as when they show
         #: nothing new.
@@ -51,18 +51,18 @@ class Walks:
         Args:
             scale: The factor by which a time limit has raised the work of the check.
         """
-        ledger = self._ledger
+        coordinator = self._coordinator
         if (
-            ledger.runner.must_stop()
-            or not ledger.findings.open_names
-            or ledger.work.remaining < MIN_WORK
+            coordinator.runner.must_stop()
+            or not coordinator.findings.open_names
+            or coordinator.work.remaining < MIN_WORK
         ):
             return
-        ledger.progress.activity = "guided walks"
-        weights = WalkScopes(self._space, ledger).weighted()
+        coordinator.progress.activity = "guided walks"
+        weights = WalkScopes(self._space, coordinator).weighted()
         while trials := self._divide_work(weights, scale):
             for index, (trial, walk_scope) in enumerate(trials.items()):
-                result = ledger.run(trial, [*trials][index + 1 :])
+                result = coordinator.run(trial, [*trials][index + 1 :])
                 if result is None:
                     return
                 self._add_result(trial, result)
@@ -75,7 +75,7 @@ class Walks:
     def _divide_work(self, weights: dict[WalkScope, float], scale: int) -> dict[Trial, WalkScope]:
         open_weights = {each: weights[each] for each in weights if self._is_open(each, scale)}
         trials = {}
-        for each, share in shares_of(self._ledger.work.remaining, open_weights).items():
+        for each, share in shares_of(self._coordinator.work.remaining, open_weights).items():
             trial = self._trial(
                 each.scope, self._open(each.names), share, has_restarts=each.has_restarts
             )
@@ -87,7 +87,7 @@ class Walks:
         return bool(self._open(each.names)) and not is_finished
 
     def _open(self, names: Names) -> Names:
-        return tuple(name for name in names if not self._ledger.findings.is_violated(name))
+        return tuple(name for name in names if not self._coordinator.findings.is_violated(name))
 
     def _trial(
         self, scope: TrialScope, names: Names, work: int, *, has_restarts: bool = True
@@ -96,17 +96,17 @@ class Walks:
         return Trial(scope, names, work, "hunt", seed)
 
     def _add_result(self, trial: Trial, result: TrialResult) -> None:
-        ledger = self._ledger
-        finding = ledger.findings.add_failure(ledger.rows.combinations, trial, result)
+        coordinator = self._coordinator
+        finding = coordinator.findings.add_failure(coordinator.rows.combinations, trial, result)
         if finding and not finding.is_error:
             return
         if result.has_failed or result.outcome is TrialOutcome.REFUSED or result.is_complete:
             self._closed.add(trial.scope)
             return
-        ledger.rows.combinations.add_sample(trial, result)
+        coordinator.rows.combinations.add_sample(trial, result)
         plan = self._space.plan(trial.scope)
-        for variation, row in ledger.rows.by_variation.items():
-            claimed = {*ledger.claims.row_split(variation).claimed}
+        for variation, row in coordinator.rows.by_variation.items():
+            claimed = {*coordinator.claims.row_split(variation).claimed}
             if claimed and claimed <= {*trial.properties} and variation.is_in(plan):
                 row.add_sample(trial, result)
 
@@ -116,15 +116,17 @@ class Walks:
         Args:
             inert: The faults that have made no difference in the breadth-first searches.
         """
-        ledger = self._ledger
-        if ledger.findings.has_failure():
+        coordinator = self._coordinator
+        if coordinator.findings.has_failure():
             return
-        ledger.progress.activity = "guided walks beyond the claim"
+        coordinator.progress.activity = "guided walks beyond the claim"
         rows = [
-            each for each in ledger.rows.by_variation if ledger.claims.row_split(each).unclaimed
+            each
+            for each in coordinator.rows.by_variation
+            if coordinator.claims.row_split(each).unclaimed
         ]
-        rows = [each for each in rows if not ledger.rows.by_variation[each].findings]
-        unfinished = [each for each in rows if not ledger.rows.by_variation[each].is_exhausted]
+        rows = [each for each in rows if not coordinator.rows.by_variation[each].findings]
+        unfinished = [each for each in rows if not coordinator.rows.by_variation[each].is_exhausted]
         # The author expects these rows to fail, so "holds" for two nodes would mislead most.
         declared = [*filter(self._has_declared_limit, unfinished)]
         choices = [(each, [each, OWN_FAULTS]) for each in unfinished if each not in declared]
@@ -136,20 +138,22 @@ class Walks:
         trials = {}
         for variation, variations in choices:
             scope = scope_with(self._space, variations)
-            if names := ledger.claims.split(scope).unclaimed:
+            if names := coordinator.claims.split(scope).unclaimed:
                 work = max(UNCLAIMED_WORK // len(choices), MIN_WORK)
                 trials[self._trial(scope, names, work)] = variation
         self._sample_rows(trials)
 
     def _has_declared_limit(self, variation: Variation) -> bool:
-        ledger = self._ledger
-        plan = self._space.plan(ledger.claims.row_scope(variation))
-        return any(ledger.claims.claim.declared_limit(plan, name) for name in ledger.claims.names)
+        coordinator = self._coordinator
+        plan = self._space.plan(coordinator.claims.row_scope(variation))
+        return any(
+            coordinator.claims.claim.declared_limit(plan, name) for name in coordinator.claims.names
+        )
 
     def _larger_cluster(self) -> Variation | None:
-        ledger = self._ledger
-        larger = ledger.rows.larger_clusters()
-        return next((each for each in larger if ledger.claims.row_split(each).claimed), None)
+        coordinator = self._coordinator
+        larger = coordinator.rows.larger_clusters()
+        return next((each for each in larger if coordinator.claims.row_split(each).claimed), None)
 
     def sample_unsearched_rows(self) -> None:
         """Hunt in each claimed row that has no result yet.
@@ -157,25 +161,27 @@ class Walks:
         A check passes only if each claimed row has some result, so this method ignores the remaining
         work.
         """
-        ledger = self._ledger
+        coordinator = self._coordinator
         trials = {}
-        for variation, row in ledger.rows.by_variation.items():
-            names = ledger.claims.row_split(variation).claimed
-            if names and row.is_unsearched and not ledger.findings.has_failure():
-                trials[self._trial(ledger.claims.row_scope(variation), names, MIN_WORK)] = variation
+        for variation, row in coordinator.rows.by_variation.items():
+            names = coordinator.claims.row_split(variation).claimed
+            if names and row.is_unsearched and not coordinator.findings.has_failure():
+                trials[self._trial(coordinator.claims.row_scope(variation), names, MIN_WORK)] = (
+                    variation
+                )
         self._sample_rows(trials)
 
     def _sample_rows(self, trials: dict[Trial, Variation]) -> None:
-        ledger = self._ledger
+        coordinator = self._coordinator
         for index, (trial, variation) in enumerate(trials.items()):
-            row = ledger.rows.by_variation[variation]
-            if row.findings or ledger.findings.has_failure():
+            row = coordinator.rows.by_variation[variation]
+            if row.findings or coordinator.findings.has_failure():
                 continue
-            result = ledger.run(trial, [*trials][index + 1 :])
+            result = coordinator.run(trial, [*trials][index + 1 :])
             if result is None:
                 return
-            if finding := ledger.findings.add_failure(row, trial, result):
-                ledger.rows.repeat_in_row(variation, finding)
+            if finding := coordinator.findings.add_failure(row, trial, result):
+                coordinator.rows.repeat_in_row(variation, finding)
             elif result.outcome is TrialOutcome.REFUSED:
                 row.refuse(result.reason)
             else:

@@ -17,7 +17,7 @@ from splitbrain.errors import SplitbrainError
 from splitbrain.loading.registry import installed
 from splitbrain.models.paxos.model import Paxos
 from splitbrain.search.request import REDUCTIONS
-from splitbrain.search.side_hunt import schedule as portfolio
+from splitbrain.search.side_hunt import schedule
 from splitbrain.table.tabulate.groups import GroupTables
 from tests.checks import dials
 from tests.checks.dials import (
@@ -38,7 +38,7 @@ def reduce_after(monkeypatch, states):
         if name.startswith("STATES_"):
             monkeypatch.setattr(auto_reduction, name, states)
     monkeypatch.setattr(auto_reduction, "MIN_GROWTH", 1)
-    monkeypatch.setattr(portfolio, "MAX_LAST_STEPS", 0)
+    monkeypatch.setattr(schedule, "MAX_LAST_STEPS", 0)
 
 
 @pytest.fixture
@@ -109,8 +109,8 @@ def test_an_error_in_the_model_is_still_reported(early):
 
 
 def test_a_hunt_precedes_the_change(early, monkeypatch):
-    monkeypatch.setattr(portfolio, "STATES_PER_LAST_STEP", 0.01)
-    monkeypatch.setattr(portfolio, "MAX_LAST_STEPS", 500)
+    monkeypatch.setattr(schedule, "STATES_PER_LAST_STEP", 0.01)
+    monkeypatch.setattr(schedule, "MAX_LAST_STEPS", 500)
     report = check(Dials(), reduce="auto", properties=["is_never_full"])
     assert (report.verdict, report.reductions) == ("violated", [])
 
@@ -227,7 +227,7 @@ def test_many_distinct_parts_start_the_reductions_at_one_point_in_both_engines(m
         return check(Dials(nodes=4), reduce="auto", engine=engine).report.reduced_after
 
     monkeypatch.setattr(auto_reduction, "COUNTED_STATES", (15,))
-    monkeypatch.setattr(portfolio, "MAX_LAST_STEPS", 0)
+    monkeypatch.setattr(schedule, "MAX_LAST_STEPS", 0)
     monkeypatch.setattr(auto_reduction, "MIN_GROWTH", 1)
     # The first 15 states have three values of each dial, and the empty history.
     for parts, expected in ((13, 15), (14, None)):

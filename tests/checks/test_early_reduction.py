@@ -9,7 +9,7 @@ from splitbrain import check
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.reducing import auto_reduction, gain
 from splitbrain.search.exhaustive import Explorer
-from splitbrain.search.side_hunt import schedule as portfolio
+from splitbrain.search.side_hunt import schedule
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.system import System
 from tests.checks.dials import Dials, WithFailingClaim
@@ -32,7 +32,7 @@ def test_a_sample_of_all_states_gives_the_exact_gain(monkeypatch):
 def sampling(monkeypatch):
     monkeypatch.setattr(auto_reduction, "STATES_BEFORE_SAMPLE", 300)
     monkeypatch.setattr(auto_reduction, "STATES_WORTH_PASSES", 300)
-    monkeypatch.setattr(portfolio, "MAX_LAST_STEPS", 0)
+    monkeypatch.setattr(schedule, "MAX_LAST_STEPS", 0)
     # A symmetry would multiply the gain.
     monkeypatch.setattr("splitbrain.checks.sequence.find_groups", lambda plan: ())
 

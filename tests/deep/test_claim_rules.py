@@ -7,7 +7,7 @@ from attrs import evolve, frozen
 
 import splitbrain as sb
 from splitbrain.checks.grades import Grade
-from splitbrain.deep.coordinator import Effort, Ledger
+from splitbrain.deep.coordinator import Coordinator, Effort
 from splitbrain.deep.points import Point, Points
 from splitbrain.deep.progress import DeepListener
 from splitbrain.deep.schedule import StageWork
@@ -102,10 +102,12 @@ def test_a_plain_scope_keeps_the_implied_detector_and_decides_no_row():
 
     space = Space(model_of(Suspicious), Suspicious(), {}, {}, (), all_properties=False)
     with ExitStack() as stack:
-        ledger = Ledger(stack, space, Effort(Resources(), workers=1), DeepListener())
-        ledger.rows.add_variations()
-        partition = next(each for each in ledger.rows.by_variation if each.name == "partitions")
-        points = Points(space, ledger)
+        coordinator = Coordinator(stack, space, Effort(Resources(), workers=1), DeepListener())
+        coordinator.rows.add_variations()
+        partition = next(
+            each for each in coordinator.rows.by_variation if each.name == "partitions"
+        )
+        points = Points(space, coordinator)
         full = Point(3, (partition,))
         plain = full._replace(is_plain=True)
         assert dict(points.scope_of(plain).rules) == {"partitions": 1, "detector": "perfect"}

@@ -7,7 +7,7 @@ import pytest
 
 from splitbrain import deep_check
 from splitbrain.deep import workers
-from splitbrain.deep.coordinator import Effort, Ledger
+from splitbrain.deep.coordinator import Coordinator, Effort
 from splitbrain.deep.progress import DeepListener
 from splitbrain.deep.shrinking import GUESS_WORK
 from splitbrain.deep.trials import Resources, Trial, TrialOutcome, TrialResult, run_trial
@@ -132,9 +132,11 @@ def give_up(self, s, replies):
     space = space_of(write_pings(tmp_path, body, kind="shipped(at_rest)"))
     trial = Trial(space.scope({}, {"crashes": 2}), ("goal",), 40_000)
     with ExitStack() as stack:
-        ledger = Ledger(stack, space, Effort(Resources(), workers=1), DeepListener())
-        ledger.findings.add_failure(ledger.rows.combinations, trial, ledger.run(trial))
-    assert ledger.findings.has_failure()
+        coordinator = Coordinator(stack, space, Effort(Resources(), workers=1), DeepListener())
+        coordinator.findings.add_failure(
+            coordinator.rows.combinations, trial, coordinator.run(trial)
+        )
+    assert coordinator.findings.has_failure()
 
 
 def test_a_suspicion_that_depends_on_the_voters_only_leaves_its_row_undetermined(tmp_path):

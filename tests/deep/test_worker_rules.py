@@ -46,7 +46,7 @@ def test_an_early_violation_counts_only_with_a_time_limit(monkeypatch, time_limi
     def ask_for_one_of_two(schedule):
         scopes = [schedule._space.scope({}, {"crashes": 1, "restarts": n}) for n in (0, 1)]
         harmless, failing = (Trial(scope, ("one_leader",), 40_000) for scope in scopes)
-        assert schedule._ledger.run(harmless, [failing]).is_complete
+        assert schedule._coordinator.run(harmless, [failing]).is_complete
 
     monkeypatch.setattr("splitbrain.deep.schedule._Schedule._search_variations", ask_for_one_of_two)
     monkeypatch.setattr(workers, "JobProcess", InstantWorker)

@@ -6,8 +6,7 @@ from contextlib import ExitStack
 import pytest
 
 from splitbrain import check
-from splitbrain.checks.hunt_runner import hunting
-from splitbrain.checks.hunt_runner import side_workers as scout_workers
+from splitbrain.checks.hunt_runner import hunting, side_workers
 from splitbrain.loading.job_process import OTHER_MODEL
 from splitbrain.loading.registry import find_all
 from splitbrain.loading.transfer import MARK, TransferError
@@ -62,7 +61,7 @@ def test_a_patched_model_has_the_same_finding_with_two_workers(patched, monkeypa
 def test_the_hunt_beside_a_search_gets_no_walks_of_another_model(patched):
     plan = check(patched).report.plan
     with ExitStack() as stack:
-        helpers = scout_workers.ScoutWorkers(stack, plan.searched(workers=2), HUNT_IN_MODEL)
+        helpers = side_workers.SideWorkers(stack, plan.searched(workers=2), HUNT_IN_MODEL)
         helpers.order(range(1))
         assert helpers.summary(0, Watchdog()) is None
 

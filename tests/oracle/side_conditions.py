@@ -17,7 +17,11 @@ class Condition(NamedTuple):
         return self.witness() if callable(self.witness) else QuorumModel(self.witness)
 
 
-CHOICE, DEAD, CACHE = "checks.planner", "semantics.dead_messages", "semantics.handlers"
+CHOICE, DEAD, CACHE = (
+    "checks.planner",
+    "semantics.reductions.dead_messages",
+    "semantics.calls.handlers",
+)
 STEPS, CLOSURES = "search.deferred.steps", "search.deferred.closures"
 
 CONDITIONS = {
@@ -92,7 +96,7 @@ CONDITIONS = {
     ),
 }
 
-ATTEMPT, MONOTONE = "checks.set_attempt", "Reductions(environment, observed).hides_delays"
+ATTEMPT, MONOTONE = "checks.reducing.set_attempt", "Reductions(environment, observed).hides_delays"
 
 #: Those of echoes, of an attempt on a set network, and of a found symmetry.
 FINISHING_CONDITIONS = {
@@ -109,7 +113,7 @@ FINISHING_CONDITIONS = {
         CHOICE, "environment.heals_at_rest or ", "", finishing_witnesses.echo_before_healing
     ),
     "an echo spends no budget": Condition(
-        "semantics.echoes",
+        "semantics.reductions.echoes",
         "first.world == second.world",
         "True",
         finishing_witnesses.request_that_only_sends,

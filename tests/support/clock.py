@@ -5,11 +5,11 @@ from importlib import import_module
 
 _MODULES = (
     "checks.check",
-    "checks.engines",
-    "checks.hunts.findings",
-    "checks.hunts.team",
-    "checks.hunts.workers",
-    "checks.hunts.hunting",
+    "checks.execution.engines",
+    "checks.hunt_runner.findings",
+    "checks.hunt_runner.team",
+    "checks.hunt_runner.workers",
+    "checks.hunt_runner.hunting",
     "checks.one_search",
     "search.reference",
     "semantics.watchdog",

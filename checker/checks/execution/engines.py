@@ -17,7 +17,7 @@ from splitbrain.errors import KernelError
 from splitbrain.search.api import Counts, Enough, Exploration
 from splitbrain.search.monitor import Monitor
 from splitbrain.search.request import Engine
-from splitbrain.search.side_hunt.schedule import Companion
+from splitbrain.search.side_hunt.schedule import SideHunt
 from splitbrain.semantics.stop_reason import StopReason
 
 if TYPE_CHECKING:
@@ -127,7 +127,7 @@ def _large_search(task: Task, begun: float, either: bool) -> SearchResult:
     return found._replace(exploration=exploration, compiling=compiling)
 
 
-def after_level(task: Task, companion: Companion | None, state_cost: int = 1) -> Enough:
+def after_level(task: Task, side_hunt: SideHunt | None, state_cost: int = 1) -> Enough:
     """The test of whether one breadth-first search ends after a level."""
     work_test = task.work_test(state_cost)
 
@@ -135,17 +135,17 @@ def after_level(task: Task, companion: Companion | None, state_cost: int = 1) ->
         totals = task.tally.counts.totals
         totals.append(distinct)
         spent = work_test(distinct) if work_test else None
-        if companion and (stopped := companion.find_end(distinct)):
+        if side_hunt and (stopped := side_hunt.find_end(distinct)):
             return stopped
         for test in task.reduction_tests:
             test(distinct)
         if not spent and task.is_large and task.is_large([state_cost * n for n in totals]):
-            return None if companion and companion.needs_more_levels() else StopReason("large")
+            return None if side_hunt and side_hunt.needs_more_levels() else StopReason("large")
         # A finding of the hunt will soon end the search.
-        is_ending = spent or (companion and companion.has_enough)
+        is_ending = spent or (side_hunt and side_hunt.has_enough)
         if not is_ending and task.is_refuted and task.is_refuted(totals):
             return StopReason("refuted")
-        if companion and (stopped := companion.search_by_episodes()):
+        if side_hunt and (stopped := side_hunt.search_by_episodes()):
             return stopped
         return spent
 
@@ -158,8 +158,8 @@ def _reference(task: Task, *, goes_on: bool = False) -> SearchResult:
     from splitbrain.search.walks import Walker
 
     monitor = task.monitor()
-    companion = task.companion(monitor)
-    exhaustive = partial(Explorer, enough=after_level(task, companion), goes_on=goes_on)
+    side_hunt = task.side_hunt(monitor)
+    exhaustive = partial(Explorer, enough=after_level(task, side_hunt), goes_on=goes_on)
     explorer = (Walker if task.request.takes_walks else exhaustive)(
         task.system,
         monitor,
@@ -170,7 +170,7 @@ def _reference(task: Task, *, goes_on: bool = False) -> SearchResult:
         progress=task.progress_of(monitor),
         watchdog=task.watchdog,
     )
-    return SearchResult(_explored(task, explorer, companion), monitor, "reference")
+    return SearchResult(_explored(task, explorer, side_hunt), monitor, "reference")
 
 
 class _CompiledError(Exception):
@@ -219,7 +219,7 @@ def _search_tables(task: Task, file: "TableFile | None") -> SearchResult:
 
     monitor = task.monitor()
     workers = task.request.workers if task.request.has_levels else 1
-    companion = task.companion(monitor)
+    side_hunt = task.side_hunt(monitor)
     explorer = TableExplorer(
         task.system,
         monitor,
@@ -227,13 +227,13 @@ def _search_tables(task: Task, file: "TableFile | None") -> SearchResult:
         symmetry=task.symmetry,
         progress=task.progress_of(monitor),
         watchdog=task.watchdog,
-        enough=after_level(task, companion),
+        enough=after_level(task, side_hunt),
         file=file,
         earlier_tables=task.earlier_tables,
     )
     if task.unsaved is not None:
         task.unsaved.append(explorer.save)
-    exploration = _explored(task, explorer, companion)
+    exploration = _explored(task, explorer, side_hunt)
     lacks_answer = task.examines_second_copies and task.system.second_copies_can_matter is None
     if lacks_answer and exploration.complete and file and file.is_restored:
         # The file is of an incomplete search, and has none of the calls that the answer needs.
@@ -243,10 +243,10 @@ def _search_tables(task: Task, file: "TableFile | None") -> SearchResult:
 
 
 def _explored(
-    task: Task, explorer: "ReferenceSearch | TableExplorer", companion: Companion | None
+    task: Task, explorer: "ReferenceSearch | TableExplorer", side_hunt: SideHunt | None
 ) -> Exploration:
-    """Run the search, and add the findings of its companion hunt."""
+    """Run the search, and add the findings of its side hunt."""
     explorer.counts.coverage.update(dict.fromkeys(task.coverage, 0))
     task.tally.counts = explorer.counts
     exploration = explorer.explore()
-    return companion.complete(exploration) if companion else exploration
+    return side_hunt.complete(exploration) if side_hunt else exploration

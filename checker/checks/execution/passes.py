@@ -143,12 +143,12 @@ def _one_pass(
         explorer = _deferring_explorer(task)
     monitor = explorer.monitor
     explorer.counts.coverage.update(dict.fromkeys(task.coverage, 0))
-    companion = task.companion(monitor, RELATIVE_STATE_COST)
+    side_hunt = task.side_hunt(monitor, RELATIVE_STATE_COST)
     task.tally.counts = explorer.counts
-    enough = after_level(task, companion, RELATIVE_STATE_COST)
+    enough = after_level(task, side_hunt, RELATIVE_STATE_COST)
     exploration = explorer.explore(task.watchdog, task.progress_of(monitor), enough)
     return SearchResult(
-        companion.complete(exploration) if companion else exploration, monitor, "reference"
+        side_hunt.complete(exploration) if side_hunt else exploration, monitor, "reference"
     ), explorer
 
 

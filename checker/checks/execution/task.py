@@ -12,7 +12,7 @@ from splitbrain.search.monitor import Monitor
 from splitbrain.search.reductions.symmetry import Symmetry
 from splitbrain.search.request import SYMMETRY, SearchRequest
 from splitbrain.search.side_hunt.episode_schedule import EpisodeSchedule
-from splitbrain.search.side_hunt.schedule import Companion, Scouts, is_large_cluster
+from splitbrain.search.side_hunt.schedule import SideHunt, SideWalkers, is_large_cluster
 from splitbrain.search.work import LevelMeter
 from splitbrain.semantics.calls.links import undeclared_polls
 from splitbrain.semantics.stop_reason import StopReason
@@ -43,7 +43,7 @@ class Task(NamedTuple):
     #: Collects callbacks that cache the tables after confirmation; None disables the cache.
     unsaved: list[Callable[[], None]] | None = None
     #: They hunt beside a breadth-first search.
-    scouts: Scouts | None = None
+    walkers: SideWalkers | None = None
     #: Given the number of states after each level, whether another search should take over.
     is_large: Callable[[Sequence[int]], bool] | None = None
     #: Given the number of states after each level, whether another pass should take over.
@@ -82,15 +82,15 @@ class Task(NamedTuple):
         """Whether a reduction rests on assumptions that only the end of a pass confirms."""
         return bool(self.reductions - {SYMMETRY})
 
-    def companion(self, monitor: Monitor, cost: int = 1) -> Companion | None:
+    def side_hunt(self, monitor: Monitor, cost: int = 1) -> SideHunt | None:
         """The schedule of the walks beside a breadth-first search that may end early."""
         request = self.request
         if not request.has_levels or request.until == "explored" or request.checkpoints:
             return None
-        if self.scouts is None or all(prop.is_progress for prop in self.properties):
+        if self.walkers is None or all(prop.is_progress for prop in self.properties):
             return None
-        return Companion(
-            self.scouts,
+        return SideHunt(
+            self.walkers,
             monitor,
             request.until,
             self.watchdog,

@@ -1,4 +1,5 @@
-"""The processes that take a `Scout`'s walks while the search runs. They take only ordered walks."""
+"""The processes that take a `SideWalker`'s walks while the search runs. They take only ordered
+walks."""
 
 import json
 import sys
@@ -38,7 +39,7 @@ def _process_count(plan: Plan, mode: Mode) -> int:
     return min(wanted, MAX_PROCESSES)
 
 
-class ScoutWorkers:
+class SideWorkers:
     """Deals the walks out in turn. The caller takes those of a process that is missing or silent."""
 
     def __init__(self, stack: ExitStack, plan: Plan, mode: Mode) -> None:
@@ -101,7 +102,7 @@ class ScoutWorkers:
     def _report_times(self) -> None:
         """Tell `benchmarks.critical_path` which CPU time was spent in parallel."""
         if self._cpu_seconds:
-            sys.audit("splitbrain.processes", "companion hunt", [*self._cpu_seconds.values()])
+            sys.audit("splitbrain.processes", "side hunt", [*self._cpu_seconds.values()])
 
 
 def serve() -> None:

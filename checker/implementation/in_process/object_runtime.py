@@ -57,7 +57,12 @@ from splitbrain.spec.values import Id, is_record
 SEARCHED_LEVELS = 5
 #: An exception that one of these modules raises during an event is a mistake of the adapter, such as
 #: a message to an unknown node or a missing `receive`. Any other is a panic of the library.
-_CALLBACK_MODULES = (__name__, Outbox.__module__, ClusterSetup.__module__, f"{__package__}.objects")
+_CALLBACK_MODULES = (
+    __name__,
+    Outbox.__module__,
+    ClusterSetup.__module__,
+    "splitbrain.implementation.objects",
+)
 
 
 class ObjectRuntime(Runtime):

@@ -1,7 +1,7 @@
 """A hunt beside a breadth-first search, to find deep violations early.
 
 In a scope too large to complete, a walk may quickly reach a violation at a depth that the search
-never does. A `Companion` therefore allows some walks after each level, and more in a large cluster.
+never does. A `SideHunt` therefore allows some walks after each level, and more in a large cluster.
 After a finding the search continues for a while, because its own counterexample would be a shortest
 one. A search that is long, and far from its end, also pauses for rounds of episodes, which
 `episode_schedule.py` allots. The schedule counts states and steps, never time, so the result is the
@@ -21,7 +21,7 @@ from splitbrain.search.monitor import Monitor
 from splitbrain.search.request import Until
 from splitbrain.search.side_hunt.episode_schedule import EpisodeSchedule
 from splitbrain.search.side_hunt.projection import projected
-from splitbrain.search.side_hunt.walker import Scout
+from splitbrain.search.side_hunt.walker import SideWalker
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.watchdog import Watchdog, run_until_stopped
 from splitbrain.spec.values import Id
@@ -64,19 +64,19 @@ def is_large_cluster(ids: Iterable[Id]) -> bool:
     return max(Counter(id.kind for id in ids).values()) >= LARGE_CLUSTER
 
 
-class Scouts(NamedTuple):
+class SideWalkers(NamedTuple):
     """They serve all searches and passes of one check."""
 
     #: None if whoever counts the work of the check also decides when to take walks.
-    walks: Scout | None
+    walks: SideWalker | None
     #: None if a search ends where the episodes would begin.
-    episodes: Scout | None
+    episodes: SideWalker | None
 
 
 class _Allowance(NamedTuple):
     """The walks that are due after a level."""
 
-    scout: Scout
+    walker: SideWalker
     #: The total of all its walks since the start.
     effort: int
     #: The number of states, and the properties that the search had decided, at that level.
@@ -84,12 +84,12 @@ class _Allowance(NamedTuple):
     decided: frozenset[str]
 
 
-class Companion:
+class SideHunt:
     """Schedules the hunt beside one breadth-first search, and adds its results."""
 
     def __init__(
         self,
-        scouts: Scouts,
+        walkers: SideWalkers,
         monitor: Monitor,
         until: Until,
         watchdog: Watchdog,
@@ -106,8 +106,8 @@ class Companion:
             schedule: None if episodes do not apply.
             show_episodes: Called before each of their rounds, to report progress.
         """
-        self._scout = scouts.walks
-        self._episode_scout = scouts.episodes
+        self._walker = walkers.walks
+        self._episode_walker = walkers.episodes
         self._schedule = schedule
         self._show_episodes = show_episodes
         self._watchdog = watchdog
@@ -117,8 +117,8 @@ class Companion:
         self._until = until
         self._cost = cost
         self._totals: list[int] = []
-        #: By their names: the scout that has each.
-        self._findings: dict[str, Scout] = {}
+        #: By their names: the walker that has each.
+        self._findings: dict[str, SideWalker] = {}
         self._enough = 0
         self._due: _Allowance | None = None
 
@@ -137,14 +137,14 @@ class Companion:
         if self._enough:
             is_over = distinct >= self._enough and size > GROWTH_AFTER_FINDING * distinct
             return self._reason_after_finding() if is_over else None
-        if self._scout is None:
+        if self._walker is None:
             return None
         steps = steps_due(work)
         if self._is_hopeless and distinct >= EARLY_STATES:
             steps += min(distinct, EARLY_STEPS)
         if not steps or size <= MIN_GROWTH * distinct:
             return None
-        self._due = _Allowance(self._scout, steps, distinct, decided)
+        self._due = _Allowance(self._walker, steps, distinct, decided)
         # A finding never ends the search before the next level is complete, so that may begin.
         self._catch_up(waits=False)
         return None
@@ -158,15 +158,17 @@ class Companion:
         if self._enough:
             return None
         distinct = self._totals[-1]
-        if self._episode_scout is None:
+        if self._episode_walker is None:
             return StopReason("paused")
         decided = frozenset(self._monitor.decided)
-        self._due = _Allowance(self._episode_scout, work, distinct, decided)
+        self._due = _Allowance(self._episode_walker, work, distinct, decided)
         self._catch_up()
         if not self._enough:
             return None
         # The search is already long, so it goes on only if it may soon reach a run as deep.
-        deepest = max((scout.length_of(name) for name, scout in self._findings.items()), default=0)
+        deepest = max(
+            (walker.length_of(name) for name, walker in self._findings.items()), default=0
+        )
         levels = deepest - len(self._totals)
         is_near = projected(self._totals, levels) <= GROWTH_AFTER_FINDING * distinct
         return None if is_near else self._reason_after_finding()
@@ -184,22 +186,22 @@ class Companion:
         due = self._due
         if due is None:
             return
-        scout = due.scout
+        walker = due.walker
         while not self._collect_findings(due):
-            if scout.effort >= due.effort or self._watchdog.stop_reason():
+            if walker.effort >= due.effort or self._watchdog.stop_reason():
                 break
-            if scout.delegate(due.effort) and not waits:
+            if walker.delegate(due.effort) and not waits:
                 return
-            if scout is self._episode_scout:
+            if walker is self._episode_walker:
                 self._show_episodes()
-            scout.walk(self._watchdog)
+            walker.walk(self._watchdog)
         self._due = None
 
     def _collect_findings(self, due: _Allowance) -> bool:
         """Returns whether they suffice. Later walks are ignored, although they may have been taken."""
-        for found in [[], *due.scout.found_within(due.effort)]:
+        for found in [[], *due.walker.found_within(due.effort)]:
             wanted = self._names.difference(self._findings)
-            self._findings |= {name: due.scout for name in found if name in wanted}
+            self._findings |= {name: due.walker for name in found if name in wanted}
             if self._suffice(due.decided, {*self._findings}):
                 self._enough = GROWTH_AFTER_FINDING * due.states
                 return True
@@ -210,13 +212,13 @@ class Companion:
 
         It should not if a finding will soon end it, or if the hunt of a large cluster is unfinished.
         """
-        if self._scout is None:
+        if self._walker is None:
             return self.has_enough
         self._catch_up()
         if not self._enough:
             states = self._totals[-1]
             steps = min(states // STATES_PER_LAST_STEP, MAX_LAST_STEPS)
-            self._due = _Allowance(self._scout, steps, states, frozenset(self._monitor.decided))
+            self._due = _Allowance(self._walker, steps, states, frozenset(self._monitor.decided))
             self._catch_up()
         return self.has_enough or (self._is_hopeless and self._totals[-1] < EARLY_STEPS)
 
@@ -234,13 +236,13 @@ class Companion:
         if exploration.complete or exploration.failure:
             return exploration
         if exploration.stopped == StopReason("refuted"):
-            # The scouts keep them for the next pass.
+            # The walkers keep them for the next pass.
             return exploration
         if stopped := run_until_stopped(self._catch_up):
             exploration = attrs.evolve(exploration, stopped=stopped)
         found = {
-            name: scout.finding(name, self._monitor)
-            for name, scout in self._findings.items()
+            name: walker.finding(name, self._monitor)
+            for name, walker in self._findings.items()
             if name not in self._monitor.decided
         }
         return with_findings(exploration, self._monitor, found)

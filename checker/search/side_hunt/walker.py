@@ -1,4 +1,4 @@
-"""The walks or episodes beside the breadth-first searches of one check. `portfolio` schedules them.
+"""The walks or episodes beside the breadth-first searches of one check. `schedule.py` schedules them.
 
 Walks count in the order of their numbers. Other processes may take them ahead of time, and this one
 then repeats only those with a finding, so no result depends on who took a walk.
@@ -49,7 +49,7 @@ class Helpers(Protocol):
         """Wait for a walk. Returns None if the caller must take it."""
 
 
-class Scout:
+class SideWalker:
     """The hunt of one check. It has a system of its own, so it serves every search and pass."""
 
     def __init__(

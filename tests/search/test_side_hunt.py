@@ -9,7 +9,7 @@ import pytest
 import splitbrain
 from benchmarks.recall.rows import plan_of
 from splitbrain.checks.check import check
-from splitbrain.checks.hunt_runner import side_workers as scout_workers
+from splitbrain.checks.hunt_runner import side_workers
 from splitbrain.checks.plan import Plan, requested_environment, select_properties
 from splitbrain.checks.planner import named_reductions
 from splitbrain.checks.reducing.auto_reduction import SizeTest
@@ -23,8 +23,7 @@ from splitbrain.search.hunt.hunter import Hunter
 from splitbrain.search.hunt.modes import EPISODES_ONLY, HUNT_IN_MODEL
 from splitbrain.search.request import SearchRequest
 from splitbrain.search.shortening import shorten
-from splitbrain.search.side_hunt import schedule as portfolio
-from splitbrain.search.side_hunt import walker as scout
+from splitbrain.search.side_hunt import schedule, walker
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.spec.properties import invariant
 
@@ -53,9 +52,9 @@ def found(report: Report) -> tuple[object, ...]:
 @pytest.fixture
 def early(monkeypatch):
     """Hunt beside a small search, as if it had no end in sight."""
-    monkeypatch.setattr(portfolio, "MIN_STATES", 50)
-    monkeypatch.setattr(portfolio, "STATES_PER_STEP", 0.01)
-    monkeypatch.setattr(portfolio, "projected", lambda totals: float("inf"))
+    monkeypatch.setattr(schedule, "MIN_STATES", 50)
+    monkeypatch.setattr(schedule, "STATES_PER_STEP", 0.01)
+    monkeypatch.setattr(schedule, "projected", lambda totals: float("inf"))
 
 
 def test_walks_find_a_violation_that_the_search_would_find_late(early):
@@ -80,8 +79,8 @@ def late_finding() -> Plan:
 def delegating(monkeypatch):
     """Start other processes after the first walk."""
     monkeypatch.delenv(MARK)
-    monkeypatch.setattr(scout, "OWN_WALKS", 1)
-    monkeypatch.setattr(scout, "ALONE_SECONDS", 0)
+    monkeypatch.setattr(walker, "OWN_WALKS", 1)
+    monkeypatch.setattr(walker, "ALONE_SECONDS", 0)
 
 
 @pytest.fixture
@@ -115,13 +114,13 @@ def test_the_check_takes_the_walks_of_a_failed_process(early, delegating, monkey
     command = [sys.executable, "-c", code] if code else ["/absent/python"]
     monkeypatch.setattr(job_process, "interpreter", lambda *_: (command, None))
     if "sleep" in command[-1]:
-        monkeypatch.setattr(scout_workers, "SILENT_SECONDS", 0)
+        monkeypatch.setattr(side_workers, "SILENT_SECONDS", 0)
     plan = late_finding()
     assert found(check(plan.searched(workers=2))) == found(check(plan))
 
 
 def test_the_searches_of_a_check_take_each_walk_once(early, own_walks, monkeypatch):
-    monkeypatch.setattr(portfolio, "STATES_PER_STEP", 10)
+    monkeypatch.setattr(schedule, "STATES_PER_STEP", 10)
     monkeypatch.setattr(SizeTest, "is_large", lambda self, totals: totals[-1] > 100)
     report = splitbrain.check(Paxos(ballots=1), reduce="auto").report
     assert report.reduced_after
@@ -156,13 +155,13 @@ def test_a_violation_in_a_walk_ends_the_search_though_other_properties_are_open(
     assert [result.verdict for result in report.results] == ["violated", "holds", "undetermined"]
     assert report.exploration.stopped == StopReason("violated")
     most = 2 * report.exploration.counts.distinct
-    monkeypatch.setattr(portfolio, "STATES_PER_STEP", 1)
+    monkeypatch.setattr(schedule, "STATES_PER_STEP", 1)
     longer = check(plan.searched(until="decided", limits=Limits(states=most)))
     assert longer.exploration.stopped == StopReason("states", most)
 
 
 def test_a_search_that_finds_it_itself_shows_a_shortest_run(early, monkeypatch):
-    monkeypatch.setattr(portfolio, "GROWTH_AFTER_FINDING", 100)
+    monkeypatch.setattr(schedule, "GROWTH_AFTER_FINDING", 100)
     report = check(unsafe(engine="table"))
     broken = report.results[0]
     assert broken.found is None and not report.exploration.walked
@@ -191,12 +190,12 @@ def test_walks_change_nothing_where_everything_is_searched(request):
 )
 def test_a_search_ends_soon_if_its_levels_are_about_to_shrink(sizes, ends_soon):
     totals = list(accumulate(sizes, initial=1))
-    assert (portfolio.projected(totals) <= 4 * totals[-1]) is ends_soon
+    assert (schedule.projected(totals) <= 4 * totals[-1]) is ends_soon
 
 
 def test_the_share_of_the_hunt_falls_but_its_steps_keep_growing():
     millions = 0, 1, 4, 16, 64
-    assert [portfolio.steps_due(n * 10**6) for n in millions] == [0, 2_500, 10_000, 20_000, 40_000]
+    assert [schedule.steps_due(n * 10**6) for n in millions] == [0, 2_500, 10_000, 20_000, 40_000]
 
 
 @pytest.mark.parametrize(
@@ -205,12 +204,12 @@ def test_the_share_of_the_hunt_falls_but_its_steps_keep_growing():
 )
 def test_only_episodes_and_the_walks_of_a_large_cluster_get_every_core(nodes, mode, processes):
     plan = plan_of("paxos/own-value-beats-accepted", nodes)[0].searched(workers=4)
-    assert scout_workers._process_count(plan, mode) == processes
+    assert side_workers._process_count(plan, mode) == processes
 
 
 def test_a_nearly_finished_search_takes_no_walks(early, monkeypatch):
-    monkeypatch.setattr(portfolio, "projected", lambda totals: 2 * totals[-1])
-    monkeypatch.setattr(portfolio.Scout, "walk", None)
+    monkeypatch.setattr(schedule, "projected", lambda totals: 2 * totals[-1])
+    monkeypatch.setattr(schedule.SideWalker, "walk", None)
     assert len(check(unsafe(engine="table")).results[0].run) - 1 == DEPTH
 
 
