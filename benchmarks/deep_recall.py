@@ -128,10 +128,12 @@ class Score(NamedTuple):
 def space_of(model: Model, bug: Bug, *, control: bool) -> Space:
     """The faulty variant or its control, with the settings of a row that are no bounds."""
     model = model_of_bug(model, bug, control)
-    given: Mapping[str, Any] = {key: bug.set[key] for key in bug.set if not model.knob(key).bounds}
+    given: Mapping[str, Any] = {
+        key: bug.set[key] for key in bug.set if not model.parameter(key).bounds
+    }
     if control:
         given = {**given, **bug.control}
-    settings = {model.knob(key).name: value for key, value in given.items()}
+    settings = {model.parameter(key).name: value for key, value in given.items()}
     plan = requested_plan(model, model.build(settings), SearchRequest(), {}, (), False)
     return Space.around(plan, settings, {}, (), all_properties=False)
 

@@ -44,7 +44,7 @@ from splitbrain.deep.faults import FAULTS
 from splitbrain.failures.systems import GROUP, installed_systems
 from splitbrain.loading.registry import Model, find, installed
 from splitbrain.properties import views as families
-from splitbrain.spec.knobs import value_text
+from splitbrain.spec.parameters import value_text
 from splitbrain.traces.render import render
 
 ROOT = Path(__file__).resolve().parent.parent

@@ -19,9 +19,9 @@ def test_a_witness_may_vary_only_what_the_hunt_varies():
     model = find(str(ROOT / "examples/implementations/raft_rs/raft_rs.py"))
     schedule = read(str(RUNS / "tuning/rejections-survive.trace"))
     assert outside_scope(schedule, model) == []
-    knobs = {**schedule.knobs, "inflight": 7}
+    parameters = {**schedule.knobs, "inflight": 7}
     world = {**schedule.world, "crashes": 99}
-    wider = attrs.evolve(schedule, knobs=knobs, world=world)
+    wider = attrs.evolve(schedule, knobs=parameters, world=world)
     assert outside_scope(wider, model) == ["inflight", "crashes"]
 
 

@@ -35,7 +35,8 @@ def hunt_row(name: str, seed: int, seconds: float) -> dict[str, Any]:
     control, _ = plan_of(name, NODES, control=True)
     cost, traces = _hunt(plan, seed, seconds)
     outcomes = [
-        without_fault(attrs.evolve(trace, knobs=control.knobs()), control.model) for trace in traces
+        without_fault(attrs.evolve(trace, knobs=control.parameters()), control.model)
+        for trace in traces
     ]
     return _result(cost, traces, outcomes)
 

@@ -29,7 +29,7 @@ def outside_scope(schedule: Schedule, model: Model) -> list[str]:
     """The parameters and budgets of a run with a value that the default hunt does not use."""
     request = SearchRequest(search="hunt")
     hunt = requested_plan(model, model.build({}), request, {}, (), all_properties=False)
-    defaults = hunt.knobs() | hunt.scope()
+    defaults = hunt.parameters() | hunt.scope()
     stored = plan_of(schedule, model)
     bounds, budgets = hunt.subject.hunt_scope(()) or ({}, {})
     allowed: dict[str, Any] = {
@@ -38,7 +38,7 @@ def outside_scope(schedule: Schedule, model: Model) -> list[str]:
     allowed |= hunt.options
     return [
         name
-        for name, value in (stored.knobs() | stored.scope()).items()
+        for name, value in (stored.parameters() | stored.scope()).items()
         if value not in allowed.get(name, [defaults.get(name)])
     ]
 

@@ -25,7 +25,7 @@ def fix_of(model: Model, bug: Bug) -> Controls:
         fixed = changed_plan(plan, model_of_bug(model, bug, control=True), changes)
         values = plan.values()
         has_defect = all(
-            values[knob] == value for knob, value in plan.model.values(bug.set).items()
+            values[parameter] == value for parameter, value in plan.model.values(bug.set).items()
         )
         name = read(model).full_name(bug)
         known = None
@@ -44,7 +44,7 @@ def _majority(plan: Plan) -> int:
 def _lacks_majority(plan: Plan, bug: Bug) -> bool:
     """Whether a quorum that the row raises to a majority is below that of the plan's nodes."""
     values = plan.values()
-    return any(values[knob] < _majority(plan) for knob in plan.model.values(bug.control))
+    return any(values[parameter] < _majority(plan) for parameter in plan.model.values(bug.control))
 
 
 def _carries_over(model: Model, bug: Bug, plan: Plan, violated: str) -> bool:
@@ -66,9 +66,13 @@ def _carries_over(model: Model, bug: Bug, plan: Plan, violated: str) -> bool:
     processes = row.protocol.processes()
     if min(numbers) <= len(processes) and processes != plan.protocol.processes():
         return False
-    settings = {name: value for name, value in bug.set.items() if not row.model.knob(name).bounds}
+    settings = {
+        name: value for name, value in bug.set.items() if not row.model.parameter(name).bounds
+    }
     values = plan.values()
-    return all(values[knob] == value for knob, value in row.model.values(settings).items())
+    return all(
+        values[parameter] == value for parameter, value in row.model.values(settings).items()
+    )
 
 
 def _numbers_in(values: Mapping[str, Any]) -> list[int]:
@@ -92,15 +96,19 @@ def catalogued_fixes(plan: Plan, violated: str) -> Iterator[Control]:
         return
     values = plan.values()
     scope = plan.scope()
-    defaults = {knob.name: knob.default for knob in plan.model.knobs()}
+    defaults = {parameter.name: parameter.default for parameter in plan.model.parameters()}
     ranked = []
     for bug in read(model).bugs:
         if bug.variant != variant:
             continue
         given = plan.model.values(bug.set)
-        unlike = {knob for knob, value in (defaults | given).items() if values[knob] != value}
+        unlike = {
+            parameter
+            for parameter, value in (defaults | given).items()
+            if values[parameter] != value
+        }
         fixed = model_of_bug(model, bug, control=True).values(bug.control).keys() & values.keys()
-        is_chosen = variant or any(values[knob] != defaults[knob] for knob in fixed)
+        is_chosen = variant or any(values[parameter] != defaults[parameter] for parameter in fixed)
         is_row = bug.property == violated and unlike.isdisjoint(given)
         if bug.control_is_majority:
             has_defect = _lacks_majority(plan, bug) and (is_chosen or bug.property == violated)

@@ -168,7 +168,11 @@ def _checkpoints(
     settings = identity(plan)
     code = ReleasedCode(type(plan.protocol), settings["knobs"])
     code.digests()
-    defaults = {knob.name: str(knob.default) for knob in plan.model.knobs() if knob.name != "nodes"}
+    defaults = {
+        parameter.name: str(parameter.default)
+        for parameter in plan.model.parameters()
+        if parameter.name != "nodes"
+    }
     policy = CheckpointPolicy(
         directory,
         settings,
@@ -273,7 +277,7 @@ def identity(plan: Plan) -> Mapping[str, Any]:
     """The settings that must match for one search to resume another."""
     return {
         "model": plan.model.name,
-        "knobs": {name: str(value) for name, value in plan.knobs().items()},
+        "knobs": {name: str(value) for name, value in plan.parameters().items()},
         "scope": {name: str(value) for name, value in plan.scope().items()},
         "properties": [
             prop.expression or _name_with_voters(plan, prop) for prop in plan.properties

@@ -172,7 +172,7 @@ class Plan:
         """All fields of the algorithm by name, `nodes` among them."""
         return attrs.asdict(self.protocol, recurse=False)
 
-    def knobs(self) -> dict[str, Any]:
+    def parameters(self) -> dict[str, Any]:
         """The model's parameters as plain data; `nodes` belongs to the scope."""
         fields = attrs.fields(type(self.protocol))
         return {

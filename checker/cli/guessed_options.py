@@ -15,7 +15,7 @@ from splitbrain.cli.foreign_options import EQUIVALENTS, Equivalent
 from splitbrain.errors import SplitbrainError
 from splitbrain.loading.registry import find
 from splitbrain.semantics.environment import CUTS, Environment
-from splitbrain.spec.knobs import Knob
+from splitbrain.spec.parameters import Parameter
 
 
 def typed_option(ctx: click.Context, reported: str, args: Sequence[str]) -> str:
@@ -33,8 +33,8 @@ def intended_option(ctx: click.Context, unknown: str, args: Sequence[str]) -> st
     """Return what to write in place of the option `unknown`, such as `--search dfs`, or ""."""
     name = unknown.lstrip("-")
     options = {option.name: option for option in ctx.command.params}
-    if "settings" in options and (knob := _parameter(ctx, name, args)):
-        return f"--set {knob.name}={_value(knob, unknown, args)}"
+    if "settings" in options and (parameter := _parameter(ctx, name, args)):
+        return f"--set {parameter.name}={_value(parameter, unknown, args)}"
     flag = "--" + name.lower().replace("_", "-")
     if flag in _flags(ctx):
         return flag
@@ -71,7 +71,7 @@ def _choices(option: click.Parameter) -> Sequence[str]:
     return get_args(rule.type) if rule else ()
 
 
-def _parameter(ctx: click.Context, name: str, args: Sequence[str]) -> Knob | None:
+def _parameter(ctx: click.Context, name: str, args: Sequence[str]) -> Parameter | None:
     lenient = click.Context(ctx.command, resilient_parsing=True, ignore_unknown_options=True)
     values, rest, _ = ctx.command.make_parser(lenient).parse_args(list(args))
     # If the unknown option comes first, the model is among the remaining words.
@@ -81,14 +81,14 @@ def _parameter(ctx: click.Context, name: str, args: Sequence[str]) -> Knob | Non
             continue
         for spelling in (name, name.replace("-", "_")):
             with suppress(SplitbrainError), redirect_stdout(sys.stderr):
-                return find(word if ".py" in word else word.partition("/")[0]).knob(spelling)
+                return find(word if ".py" in word else word.partition("/")[0]).parameter(spelling)
     return None
 
 
-def _value(knob: Knob, unknown: str, args: Sequence[str]) -> str:
+def _value(parameter: Parameter, unknown: str, args: Sequence[str]) -> str:
     """The value that follows the option, if the parameter can have it, or else a placeholder."""
     words = [part for arg in args for part in arg.split("=", 1)]
     value = dict(pairwise(words)).get(unknown, "-")
-    if knob.choices() and value not in knob.choices():
-        return "|".join(knob.choices())
+    if parameter.choices() and value not in parameter.choices():
+        return "|".join(parameter.choices())
     return "VALUE" if value.startswith("-") else shlex.quote(value)

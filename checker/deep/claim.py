@@ -28,7 +28,7 @@ from splitbrain.spec.claims.tolerance import (
     declared_tolerance,
 )
 from splitbrain.spec.inspection.locations import class_location
-from splitbrain.spec.knobs import parse_value
+from splitbrain.spec.parameters import parse_value
 from splitbrain.spec.properties import Property
 from splitbrain.traces.wording.scope import amount
 
@@ -233,9 +233,11 @@ class FaultClaim:
             raise self._unknown("role or process", name, process_names(protocol))
 
     def _validate_bound(self, name: str, values: tuple[Any, ...]) -> None:
-        knobs = {knob.name: knob for knob in self._space.model.knobs()}
-        if name not in knobs or (self._is_own() and not knobs[name].bounds):
-            raise self._unknown("bound", name, [each for each in knobs if knobs[each].bounds])
+        parameters = {parameter.name: parameter for parameter in self._space.model.parameters()}
+        if name not in parameters or (self._is_own() and not parameters[name].bounds):
+            raise self._unknown(
+                "bound", name, [each for each in parameters if parameters[each].bounds]
+            )
         if not self._is_own():
             # The subclass may accept fewer values, and the table then shows the others as refused.
             return
@@ -267,16 +269,16 @@ class FaultClaim:
         return _Limit(conditions, properties, reason)
 
     def _comparison(self, name: str, comparison: str, text: str) -> _Condition:
-        knobs = {knob.name: knob for knob in self._space.model.knobs()}
-        if name not in (*knobs, *_FAULTS, "requests"):
-            raise self._unknown("fault or parameter", name, [*_FAULTS, "requests", *knobs])
-        if name not in knobs or comparison in "<>":
+        parameters = {parameter.name: parameter for parameter in self._space.model.parameters()}
+        if name not in (*parameters, *_FAULTS, "requests"):
+            raise self._unknown("fault or parameter", name, [*_FAULTS, "requests", *parameters])
+        if name not in parameters or comparison in "<>":
             if not text.isdecimal():
                 raise self._error(f"{name}{comparison}{text} needs a whole number")
-            fault = None if name in knobs else _FAULTS.get(name)
+            fault = None if name in parameters else _FAULTS.get(name)
             return _Condition(name, comparison, int(text), fault)
         try:
-            return _Condition(name, comparison, parse_value(knobs[name], text))
+            return _Condition(name, comparison, parse_value(parameters[name], text))
         except SplitbrainError as error:
             if self._is_own():
                 raise self._error(str(error)) from error

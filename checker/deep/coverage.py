@@ -15,7 +15,7 @@ from splitbrain.deep.space import Space, TrialScope
 from splitbrain.deep.variations import OWN_FAULTS, is_lowered
 from splitbrain.deep.wording import TEXT_WORDS, RowWords, changes_in, cluster_text
 from splitbrain.spec.claims.majority import Quorum, claimed_crashes
-from splitbrain.spec.knobs import value_text
+from splitbrain.spec.parameters import value_text
 from splitbrain.spec.properties import Property
 from splitbrain.traces.wording.assumptions import Assumption, Kind
 from splitbrain.traces.wording.scope import amount, listed

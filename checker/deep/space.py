@@ -15,7 +15,7 @@ from splitbrain.semantics.environment import FAULT_OF_RULE, LOSS_RULES, Budget, 
 from splitbrain.semantics.property_forms.excuses import as_declared
 from splitbrain.semantics.shares import is_unlimited
 from splitbrain.spec.claims.tolerance import declared_tolerance
-from splitbrain.spec.knobs import value_text
+from splitbrain.spec.parameters import value_text
 from splitbrain.spec.properties import Property
 from splitbrain.spec.protocol import Protocol, handlers
 

@@ -13,7 +13,7 @@ from splitbrain.loading.scope import has_fixed_processes, without_effect
 from splitbrain.semantics.calls.nested_durability import durable_names
 from splitbrain.semantics.shares import is_unlimited
 from splitbrain.spec.claims.tolerance import declared_tolerance
-from splitbrain.spec.knobs import Knob, value_text
+from splitbrain.spec.parameters import Parameter, value_text
 from splitbrain.spec.protocol import handlers
 from splitbrain.traces.wording.scope import amount
 
@@ -142,55 +142,65 @@ def _request_variations(space: Space) -> Iterator[Variation]:
 
 def _bound_variations(space: Space) -> Iterator[Variation]:
     _, tolerance = declared_tolerance(space.model.protocol)
-    for knob in _free_bounds(space):
-        present = getattr(space.protocol, knob.name)
-        is_declared = knob.name in tolerance.bounds
-        values = tolerance.bounds[knob.name] if is_declared else _usual_values(knob, present)
-        is_listed = is_declared or bool(knob.choices())
-        is_repeatable = type(present) is int and knob.name != "nodes" and not is_listed
+    for parameter in _free_bounds(space):
+        present = getattr(space.protocol, parameter.name)
+        is_declared = parameter.name in tolerance.bounds
+        values = (
+            tolerance.bounds[parameter.name] if is_declared else _usual_values(parameter, present)
+        )
+        is_listed = is_declared or bool(parameter.choices())
+        is_repeatable = type(present) is int and parameter.name != "nodes" and not is_listed
         for value in values:
             if value_text(value) == value_text(present):
                 continue
-            name = f"{knob.name}={value_text(value)}"
-            title = amount(value, "nodes") if knob.name == "nodes" else name
+            name = f"{parameter.name}={value_text(value)}"
+            title = amount(value, "nodes") if parameter.name == "nodes" else name
             # A scope is plain data, which a worker reads from JSON.
             plain = value if type(value) in (int, bool, float) else value_text(value)
-            yield Variation(name, title, {knob.name: plain}, is_repeatable=is_repeatable)
+            yield Variation(name, title, {parameter.name: plain}, is_repeatable=is_repeatable)
 
 
-def _free_bounds(space: Space) -> list[Knob]:
-    knobs = [knob for knob in space.model.knobs() if knob.bounds and knob.name not in space.values]
+def _free_bounds(space: Space) -> list[Parameter]:
+    parameters = [
+        parameter
+        for parameter in space.model.parameters()
+        if parameter.bounds and parameter.name not in space.values
+    ]
     if has_fixed_processes(space.protocol):
-        return [knob for knob in knobs if knob.name != "nodes"]
-    return knobs
+        return [parameter for parameter in parameters if parameter.name != "nodes"]
+    return parameters
 
 
-def _usual_values(knob: Knob, present: Any) -> list[Any]:
-    if knob.name == "nodes":
+def _usual_values(parameter: Parameter, present: Any) -> list[Any]:
+    if parameter.name == "nodes":
         return [present + change for change in NODE_CHANGES if present + change >= MIN_NODES]
     if type(present) is bool:
         return [not present]
-    if knob.choices():
-        return [*knob.choices()]
+    if parameter.choices():
+        return [*parameter.choices()]
     return [present + 1] if type(present) is int else []
 
 
 def unvaried_bounds(space: Space, variations: list[Variation]) -> list[str]:
     """The bounds that the user has left open, but for which no other value is known."""
     varied = {name for variation in variations for name in variation.parameters}
-    return [knob.name for knob in _free_bounds(space) if knob.name not in varied]
+    return [parameter.name for parameter in _free_bounds(space) if parameter.name not in varied]
 
 
 def lowest_bounds(space: Space) -> tuple[dict[str, int], dict[str, int]]:
     """The parameters and the budget of requests of a small scope."""
     _, tolerance = declared_tolerance(space.model.protocol)
     parameters = {}
-    for knob in _free_bounds(space):
-        present = getattr(space.protocol, knob.name)
-        is_free = knob.name != "nodes" and knob.name not in tolerance.bounds and not knob.choices()
+    for parameter in _free_bounds(space):
+        present = getattr(space.protocol, parameter.name)
+        is_free = (
+            parameter.name != "nodes"
+            and parameter.name not in tolerance.bounds
+            and not parameter.choices()
+        )
         # Zero often means "no bound".
         if is_free and type(present) is int and present > 1:
-            parameters[knob.name] = _lowest(present)
+            parameters[parameter.name] = _lowest(present)
     requests = space.environment.budget.requests
     if requests > 1 and not is_unlimited(requests):
         return parameters, {"requests": _lowest(requests)}

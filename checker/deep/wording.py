@@ -15,7 +15,7 @@ from splitbrain.deep.rows import BASE, COMBINATIONS, DeepRow
 from splitbrain.deep.space import Space, TrialScope
 from splitbrain.deep.variations import is_lowered
 from splitbrain.spec.claims.majority import Quorum
-from splitbrain.spec.knobs import value_text
+from splitbrain.spec.parameters import value_text
 from splitbrain.spec.properties import Property
 from splitbrain.spec.protocol import Protocol
 from splitbrain.traces.wording.scope import amount, budget_words, counted, listed

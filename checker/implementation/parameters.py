@@ -8,8 +8,8 @@ import attrs
 
 from splitbrain.errors import ModelError, UsageError
 from splitbrain.spec.inspection.missing_imports import import_advice
-from splitbrain.spec.knobs import check_value, knobs_of
 from splitbrain.spec.options import MODEL_OPTION, Option, option_of
+from splitbrain.spec.parameters import check_value, parameters_of
 from splitbrain.spec.protocol import BOUND, Protocol
 
 #: The class of the results of `bound(...)`, `setting(...)` and `option(...)`.
@@ -100,11 +100,11 @@ def read_options(adapter: type, parameters: Collection[str]) -> dict[str, Option
 
 def check_option_values(model: type[Protocol], options: Mapping[str, Option]) -> None:
     """Raise ModelError if an option lists a value that its type does not allow."""
-    knobs = {knob.name: knob for knob in knobs_of(model)}
+    parameters = {parameter.name: parameter for parameter in parameters_of(model)}
     for name, option in options.items():
         for value in option.values:
             try:
-                check_value(knobs[name], value)
+                check_value(parameters[name], value)
             except UsageError as error:
                 raise ModelError(f"{option.location}: the option {error}") from error
 

@@ -9,7 +9,7 @@ from splitbrain.loading.blame import located_message
 from splitbrain.loading.lint import errors_in, unreceived
 from splitbrain.loading.registry import check_class, unchecked_models
 from splitbrain.loading.resuming import Resumed, failed_frame
-from splitbrain.spec.knobs import check_overrides
+from splitbrain.spec.parameters import check_overrides
 from splitbrain.spec.protocol import Protocol, handlers
 
 

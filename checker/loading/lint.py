@@ -20,7 +20,7 @@ from splitbrain.loading.unlisted import unlisted
 from splitbrain.spec.claims.default_properties import default_properties
 from splitbrain.spec.claims.views import classes_in
 from splitbrain.spec.components import components
-from splitbrain.spec.knobs import knobs_of
+from splitbrain.spec.parameters import parameters_of
 from splitbrain.spec.properties import Property
 from splitbrain.spec.protocol import Handler, Outcome, Protocol, Send, handlers, to
 from splitbrain.spec.roles import belongs, named
@@ -65,7 +65,9 @@ def _bounds(protocol: type[Protocol], table: tuple[Handler, ...]) -> Iterator[Li
         # A limit would leave them without a verdict.
         return
     # Rules of the algorithm also read `nodes`.
-    bounds = {knob.name for knob in knobs_of(protocol) if knob.bounds} - {"nodes"}
+    bounds = {parameter.name for parameter in parameters_of(protocol) if parameter.bounds} - {
+        "nodes"
+    }
     for handler in table:
         if handler.kind == "request":
             # Progress properties ignore client requests.
@@ -73,15 +75,15 @@ def _bounds(protocol: type[Protocol], table: tuple[Handler, ...]) -> Iterator[Li
         function = getattr(protocol, handler.name)
         for reached, tree in reachable(protocol, function):
             for condition in _refusals(tree):
-                for knob in _compared(protocol, reached, condition) & bounds:
-                    text = f"{handler.name} does nothing beyond the bound {knob}"
+                for parameter in _compared(protocol, reached, condition) & bounds:
+                    text = f"{handler.name} does nothing beyond the bound {parameter}"
                     yield finding_at(reached, condition, "bound", f"{text}: {_remedy(handler)}")
         if handler.when is None or (guard := tree_of(handler.when)) is None:
             continue
         for part in conjuncts(guard.body) if isinstance(guard, ast.Lambda) else [guard]:
             remedy = _remedy(handler, part)
-            for knob in _compared(protocol, handler.when, part) & bounds:
-                text = f"when stops {handler.name} at the bound {knob}"
+            for parameter in _compared(protocol, handler.when, part) & bounds:
+                text = f"when stops {handler.name} at the bound {parameter}"
                 yield finding_at(handler.when, guard, "bound", f"{text}: {remedy}")
             for field in _counted(tree_of(function)) & _capped(part):
                 text = f"the guard (when) of {handler.name} bounds the counter {field}"
@@ -137,9 +139,9 @@ def _compared(protocol: type[Protocol], function: Any, condition: ast.AST) -> se
         part for tree in trees for part in ast.walk(tree) if isinstance(part, ast.Compare)
     ]
     return {
-        knob
+        parameter
         for comparison in comparisons
-        for knob in _attributes(comparison, "self")
+        for parameter in _attributes(comparison, "self")
         if _attributes(comparison, "s")
     }
 

@@ -28,8 +28,8 @@ from splitbrain.loading.scope import has_fixed_processes
 from splitbrain.loading.source_import import install_finder
 from splitbrain.spec.inspection.locations import class_location, has_location
 from splitbrain.spec.inspection.missing_imports import import_advice
-from splitbrain.spec.knobs import Knob, check_value, knobs_of, parse_value
 from splitbrain.spec.options import options_of
+from splitbrain.spec.parameters import Parameter, check_value, parameters_of, parse_value
 from splitbrain.spec.properties import Property
 from splitbrain.spec.protocol import Protocol, declared_handlers, handlers
 from splitbrain.spec.signatures import check_signatures
@@ -74,9 +74,9 @@ class Model:
         base = self.name.rpartition(":")[0] or self.name
         return attrs.evolve(find(f"{base}:{name}"), invariants=self.invariants)
 
-    def knobs(self) -> tuple[Knob, ...]:
+    def parameters(self) -> tuple[Parameter, ...]:
         """The parameters, in the order of definition."""
-        return knobs_of(self.protocol)
+        return parameters_of(self.protocol)
 
     def build(self, values: Mapping[str, Any]) -> Protocol:
         """Instantiate the model with these parameters: see `values`. Raises UsageError."""
@@ -92,7 +92,7 @@ class Model:
         except (ValueError, TypeError) as error:
             raise UsageError(f"{self.name}: {error}") from error
         # Traces also store the default.
-        given = nodes not in (None, self.knob("nodes").default)
+        given = nodes not in (None, self.parameter("nodes").default)
         if given and has_fixed_processes(protocol):
             names = ", ".join(map(str, protocol.processes()))
             raise UsageError(f"nodes has no effect: {self.name} always has the nodes {names}")
@@ -100,39 +100,42 @@ class Model:
 
     def values(self, values: Mapping[str, Any]) -> dict[str, Any]:
         """Resolve parameter names, and parse values that are strings. Raises UsageError."""
-        for knob in self.knobs():
-            if knob.default is not attrs.NOTHING and not isinstance(knob.default, attrs.Factory):  # type: ignore[arg-type]
+        for parameter in self.parameters():
+            is_computed = isinstance(parameter.default, attrs.Factory)  # type: ignore[arg-type]
+            if parameter.default is not attrs.NOTHING and not is_computed:
                 try:
-                    check_value(knob, knob.default)
+                    check_value(parameter, parameter.default)
                 except UsageError as error:
                     raise ModelError(
-                        f"{class_location(self.protocol, knob.name)}: the default of {error}"
+                        f"{class_location(self.protocol, parameter.name)}: the default of {error}"
                     ) from error
         chosen: dict[str, Any] = {}
         for name, value in values.items():
-            knob = self.knob(name)
-            option = options_of(self.protocol).get(knob.name)
+            parameter = self.parameter(name)
+            option = options_of(self.protocol).get(parameter.name)
             is_declared = option and any(value is each for each in option.values)
             is_text = isinstance(value, str) and not is_declared
-            chosen[knob.name] = parse_value(knob, value) if is_text else value
-            check_value(knob, chosen[knob.name])
+            chosen[parameter.name] = parse_value(parameter, value) if is_text else value
+            check_value(parameter, chosen[parameter.name])
         return chosen
 
-    def knob(self, name: str) -> Knob:
+    def parameter(self, name: str) -> Parameter:
         """Find a parameter by its name, its setting, or the last part of that setting."""
-        knobs = self.knobs()
-        found = [k for k in knobs if name in (k.name, k.setting) and name] or [
-            k for k in knobs if k.setting and k.setting.rpartition(".")[2] == name
+        parameters = self.parameters()
+        found = [k for k in parameters if name in (k.name, k.setting) and name] or [
+            k for k in parameters if k.setting and k.setting.rpartition(".")[2] == name
         ]
         if len(found) == 1:
             return found[0]
         if found:
             settings = " or ".join(k.setting for k in found)
             raise UsageError(f"{name} matches several settings: write {settings}")
-        names = [n for k in knobs for n in (k.name, k.setting, k.setting.rpartition(".")[2]) if n]
+        names = [
+            n for k in parameters for n in (k.name, k.setting, k.setting.rpartition(".")[2]) if n
+        ]
         raise UsageError(
             f"{self.name} has no parameter or setting {name!r}{did_you_mean(name, names)}; it has"
-            f" {', '.join(k.name for k in knobs)}"
+            f" {', '.join(k.name for k in parameters)}"
         )
 
 

@@ -10,7 +10,7 @@ from splitbrain.errors import UsageError
 from splitbrain.loading.registry import Model
 from splitbrain.migrations.removed_parameters import REMOVED
 from splitbrain.migrations.variants import combine, find_stored, shipped_bases
-from splitbrain.spec.knobs import Knob, check_value, knobs_of, parse_value
+from splitbrain.spec.parameters import Parameter, check_value, parameters_of, parse_value
 from splitbrain.spec.protocol import Protocol
 
 #: The only removed parameter whose values cannot be listed.
@@ -63,7 +63,7 @@ def _translate(
     protocol: type[Protocol], values: Mapping[str, Any]
 ) -> tuple[list[str], dict[str, Any]]:
     """The variants and the current parameters that are equivalent to these values."""
-    current = {knob.name: knob for knob in knobs_of(protocol)}
+    current = {parameter.name: parameter for parameter in parameters_of(protocol)}
     variants = []
     rest = dict(values)
     for name, replacements in _replacements(protocol).items():
@@ -98,13 +98,13 @@ def _replacements(protocol: type[Protocol]) -> dict[str, dict[Any, str]]:
     }
 
 
-def _inherited(protocol: type[Protocol]) -> dict[str, Knob]:
+def _inherited(protocol: type[Protocol]) -> dict[str, Parameter]:
     """The current parameters of the shipped model from which a class derives."""
     shipped, *_ = shipped_bases(protocol).values()
-    return {knob.name: knob for knob in knobs_of(shipped)}
+    return {parameter.name: parameter for parameter in parameters_of(shipped)}
 
 
-def _removed_parameter(protocol: type[Protocol], name: str) -> Knob:
+def _removed_parameter(protocol: type[Protocol], name: str) -> Parameter:
     """A removed or narrowed parameter, with a type that accepts its former values."""
     values = tuple(_replacements(protocol)[name])
     default = values[0]
@@ -114,7 +114,7 @@ def _removed_parameter(protocol: type[Protocol], name: str) -> Knob:
     kind: Any = bool | None if default is None else type(default)
     if kind is str:
         kind = Literal[values]
-    return Knob(name, kind, default, protocol, "", least=0 if kind is int else None)
+    return Parameter(name, kind, default, protocol, "", least=0 if kind is int else None)
 
 
 @cache

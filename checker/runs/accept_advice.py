@@ -10,7 +10,7 @@ from splitbrain.checks.plan import Plan
 from splitbrain.checks.report import Report
 from splitbrain.errors import UsageError
 from splitbrain.search.api import ENDLESS
-from splitbrain.spec.knobs import value_text
+from splitbrain.spec.parameters import value_text
 from splitbrain.spec.properties import Property
 from splitbrain.spec.protocol import Protocol
 from splitbrain.spec.shorthands import name_of

@@ -100,7 +100,7 @@ def trace_with(
     lanes = tuple(steps[0].state.processes)
     return Trace(
         model=plan.model.name,
-        knobs=plan.knobs(),
+        knobs=plan.parameters(),
         scope=plan.scope(),
         property=prop.name if prop else "",
         sentence=prop.sentence if prop else "",
@@ -110,9 +110,10 @@ def trace_with(
         lanes=lanes,
         steps=steps,
         chosen=tuple(
-            knob.name
-            for knob in plan.model.knobs()
-            if knob.name != "nodes" and getattr(plan.protocol, knob.name) != knob.default
+            parameter.name
+            for parameter in plan.model.parameters()
+            if parameter.name != "nodes"
+            and getattr(plan.protocol, parameter.name) != parameter.default
         ),
         ending=_ending(prop),
         auxiliary=getattr(plan.protocol, "_auxiliary_fields", ()),
@@ -149,14 +150,14 @@ def plan_of(trace: Trace, model: Model) -> Plan:
 
 
 def upgraded(trace: Trace, model: Model) -> tuple[Trace, Model]:
-    """The trace and its model, with removed knobs replaced by variants. Raises UsageError."""
+    """The trace and its model, with removed parameters replaced by variants. Raises UsageError."""
     old = {name: None if value == NOTHING else value for name, value in trace.knobs.items()}
     model, new = upgrade_trace_parameters(model, old)
     if new == old:
         return trace, model
-    knobs = {name: stored_value(value) for name, value in new.items()}
-    chosen = tuple(name for name, value in new.items() if value != model.knob(name).default)
-    return attrs.evolve(trace, model=model.name, knobs=knobs, chosen=chosen), model
+    parameters = {name: stored_value(value) for name, value in new.items()}
+    chosen = tuple(name for name, value in new.items() if value != model.parameter(name).default)
+    return attrs.evolve(trace, model=model.name, knobs=parameters, chosen=chosen), model
 
 
 def claimed(plan: Plan) -> Property:
@@ -194,7 +195,7 @@ def replayed(trace: Trace, model: Model) -> Replay:
         return Replay(0, f"the model has changed: {error}")
     plan = opener.plan
     stored = {**trace.knobs, **trace.scope}
-    now = {**plan.knobs(), **plan.scope()}
+    now = {**plan.parameters(), **plan.scope()}
     for name, value in stored.items():
         # Compare as text, because True == 1 in Python.
         then = json.dumps(value, sort_keys=True)

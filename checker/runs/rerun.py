@@ -101,7 +101,7 @@ def _assumed(schedule: Schedule, model: Model, plan: Plan) -> tuple[str, ...]:
     rules = [rule for rule in rules if rule in plan.scope()]
     _, values = upgrade_trace_parameters(model, schedule.knobs)
     named = {*values, *schedule.world}
-    return tuple(name for name in ("nodes", *plan.knobs(), *rules) if name not in named)
+    return tuple(name for name in ("nodes", *plan.parameters(), *rules) if name not in named)
 
 
 def _first_change(recorder: Recorder, run: Run, lines: Sequence[str]) -> str:

@@ -91,11 +91,11 @@ def save_unrepeated(report: Report, folder: Path, prefix: str = "") -> Report:
 
 def _inputs_only(report: Report, unrepeated: Unrepeated) -> Trace:
     """A trace without steps. They would not replay, but the inputs have the original messages."""
-    knobs = {**report.plan.knobs(), **unrepeated.settings}
-    nodes = knobs.pop("nodes", report.plan.protocol.nodes)
+    parameters = {**report.plan.parameters(), **unrepeated.settings}
+    nodes = parameters.pop("nodes", report.plan.protocol.nodes)
     return Trace(
         model=report.plan.model.name,
-        knobs=knobs,
+        knobs=parameters,
         scope={"nodes": nodes},
         property=unrepeated.property_name,
         sentence="",

@@ -1,8 +1,8 @@
 """The language in which models are written: values, handlers and properties. It searches nothing.
 
 A **model** is a frozen subclass of `Protocol` (`protocol.py`), whose fields are its parameters
-(`knobs.py`). `initial` gives each process its local state. A **handler** is a method that takes one
-local state and one event, and returns an `Outcome`: the next local state and the messages to send.
+(`parameters.py`). `initial` gives each process its local state. A **handler** is a method that takes
+one local state and one event, and returns an `Outcome`: the next local state and the messages to send.
 Events are messages, timeouts, client requests, and the faults and reports in `events.py`. A handler
 is a pure function, and never sees the network; `semantics/` supplies that.
 

@@ -38,14 +38,14 @@ def is_stored_as(value: Any, stored: Any) -> bool:
     return type(own) is type(stored) and own == stored
 
 
-def restored(model: Any, knobs: Mapping[str, Any]) -> dict[str, Any]:
+def restored(model: Any, parameters: Mapping[str, Any]) -> dict[str, Any]:
     """Stored parameters, with the declared value in place of each stored form of one."""
     options = options_of(model)
-    values = dict(knobs)
+    values = dict(parameters)
     for field in attrs.fields(model):
         declared = options[field.name].values if field.name in options else (field.default,)
         for value in declared:
-            if is_stored_as(value, knobs.get(field.name)):
+            if is_stored_as(value, parameters.get(field.name)):
                 values[field.name] = value
     return values
 

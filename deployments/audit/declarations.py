@@ -43,22 +43,25 @@ def with_facts(settings: AuditSettings, inventory: Inventory, row: Prepared) -> 
     notes = {}
     for name, (text, place) in (item for facts in applying for item in facts.values.items()):
         with suppress(UsageError):  # It is a parameter of another system.
-            for knob, value in parse_option(target, name, text).items():
-                if knob not in target.given:
-                    values[knob] = value
-                    places[knob] = place
-                    notes[knob] = declaration(place, f"{name} = {text}")
+            for parameter, value in parse_option(target, name, text).items():
+                if parameter not in target.given:
+                    values[parameter] = value
+                    places[parameter] = place
+                    notes[parameter] = declaration(place, f"{name} = {text}")
     for check in row.checks:
-        for knob in values.keys() & check.spec.parameters.keys():
-            shown = check.spec.parameters[knob]
-            if shown.place and shown.value != values[knob]:
-                message = f"{notes[knob]}, but the files give {shown.value} here"
+        for parameter in values.keys() & check.spec.parameters.keys():
+            shown = check.spec.parameters[parameter]
+            if shown.place and shown.value != values[parameter]:
+                message = f"{notes[parameter]}, but the files give {shown.value} here"
                 fix = "Correct the declaration, or restrict it to other clusters."
                 problem = Diagnostic("input/contradiction", "error", shown.place, message, fix)
-                return noting(Prepared(target, problems=(problem,)), notes[knob])
+                return noting(Prepared(target, problems=(problem,)), notes[parameter])
     require = tuple(column for facts in applying for column in facts.require)
     if values or require:
-        origins = {knob: Origin("option", f"{place} (declared)") for knob, place in places.items()}
+        origins = {
+            parameter: Origin("option", f"{place} (declared)")
+            for parameter, place in places.items()
+        }
         target = evolve(target, given=values | {**target.given}, origins=origins, require=require)
         target = evolve(target, cluster=_without_guesses_of_checks(row))
         row = prepare_within(target, inventory.limits)

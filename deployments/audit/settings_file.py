@@ -328,8 +328,8 @@ def _require_parameter(name: str, value: Located, systems: Sequence[SystemSpec])
             return
         except UsageError as error:
             for rules in target.system.models:
-                knobs = target.model(rules.name).knobs()
-                known += (*rules.facts, *(word for k in knobs for word in (k.name, k.setting)))
+                parameters = target.model(rules.name).parameters()
+                known += (*rules.facts, *(word for k in parameters for word in (k.name, k.setting)))
             if name in known:
                 errors.append(str(error))
     value.reject(errors[0] if errors else f"unknown parameter{did_you_mean(name, known)}")

@@ -27,7 +27,7 @@ class Origin:
 
 @frozen
 class Choice:
-    """A knob whose value the files leave open. All its values are checked."""
+    """A parameter whose value the files leave open. All its values are checked."""
 
     knob: str
     #: The possible values with their names in prose; the likeliest first, numbers in ascending
@@ -70,11 +70,11 @@ class StandIn:
     why: str
 
 
-def _say_nothing(knobs: Mapping[str, Any], safe: bool) -> str:
+def _say_nothing(parameters: Mapping[str, Any], safe: bool) -> str:
     return ""
 
 
-def _know_none(knobs: Mapping[str, Any]) -> StandIn | None:
+def _know_none(parameters: Mapping[str, Any]) -> StandIn | None:
     return None
 
 
@@ -93,7 +93,7 @@ class Configuration:
     #: Why a cluster with these parameters is safe (or not), in the operator's words: the setting
     #: and its line, the consequence and the fix.
     explain: Callable[[Mapping[str, Any], bool], str] = field(default=_say_nothing, eq=False)
-    #: The smaller cluster to look at in place of, or after, one with these knobs.
+    #: The smaller cluster to look at in place of, or after, one with these parameters.
     stand_in: Callable[[Mapping[str, Any]], StandIn | None] = field(default=_know_none, eq=False)
     #: The names of the nodes in the files, if all are named there.
     hosts: tuple[str, ...] = ()

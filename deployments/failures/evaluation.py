@@ -129,9 +129,11 @@ class Evaluator:
         """Return the job that runs a search."""
         check = self.check
         model = check.target.model(search.model) if search.model else check.model
-        knobs = search.parameters if search.model else check.knobs({**values, **search.parameters})
+        parameters = (
+            search.parameters if search.model else check.parameters({**values, **search.parameters})
+        )
         names = tuple(name for names in search.properties.values() for name in names)
-        plan = scenario_plan(model, knobs, search.faults, names)
+        plan = scenario_plan(model, parameters, search.faults, names)
         if search.hunt_only:
             return evolve(Job.of(model, plan), walks=WALKS)
         return Job.of(model, plan, search.symmetry, search.reduce)

@@ -48,7 +48,7 @@ class Job:
     @classmethod
     def of(cls, model: Model, plan: Plan, symmetry: bool = False, reduce: bool = False) -> "Job":
         """Describe a plan."""
-        defaults = {knob.name: knob.default for knob in model.knobs()}
+        defaults = {parameter.name: parameter.default for parameter in model.parameters()}
         usual = attrs.evolve(
             plan, environment=change_environment(own_environment(plan.protocol), {})
         )
@@ -122,10 +122,13 @@ def option_text(value: Any) -> str:
 
 
 def scenario_plan(
-    model: Model, knobs: Mapping[str, Any], changes: Mapping[str, Any], properties: tuple[str, ...]
+    model: Model,
+    parameters: Mapping[str, Any],
+    changes: Mapping[str, Any],
+    properties: tuple[str, ...],
 ) -> Plan:
     """Return the plan with exactly these faults. Raises UsageError if the model objects to them."""
-    protocol = model.build(knobs)
+    protocol = model.build(parameters)
     changes = {**dict.fromkeys(attrs.fields_dict(Budget), 0), **changes}
     if isinstance(changes.get("cuts"), str):
         changes["cuts"] = changes["cuts"].split(",")

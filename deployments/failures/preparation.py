@@ -33,7 +33,7 @@ from splitbrain.configuration.system import CheckSpec, ModelSpec, SystemSpec
 from splitbrain.errors import ConfigurationError, UsageError
 from splitbrain.failures.gates import rollout_gate
 from splitbrain.loading.registry import Model, find_installed
-from splitbrain.spec.knobs import Knob, parse_value
+from splitbrain.spec.parameters import Parameter, parse_value
 from splitbrain.spec.protocol import Protocol
 from splitbrain.spec.releases import EVER, release_of
 
@@ -75,10 +75,10 @@ class Check:
 
     def complete(self, values: Mapping[str, Any]) -> dict[str, Any]:
         """Add the defaults of all other parameters and facts. Raises UsageError."""
-        protocol = self.model.build(self.knobs(values))
+        protocol = self.model.build(self.parameters(values))
         return {**self.rules.facts, **values, **attrs.asdict(protocol, recurse=False)}
 
-    def knobs(self, values: Mapping[str, Any]) -> dict[str, Any]:
+    def parameters(self, values: Mapping[str, Any]) -> dict[str, Any]:
         """Return the values without the facts."""
         return {name: value for name, value in values.items() if name not in self.rules.facts}
 
@@ -314,7 +314,7 @@ def parse_option(target: Target, name: str, text: str) -> dict[str, Any]:
             if name not in rules.facts:
                 return target.model(rules.name).values({name: text})
             default = rules.facts[name]
-            return {name: parse_value(Knob(name, type(default), default, Protocol, ""), text)}
+            return {name: parse_value(Parameter(name, type(default), default, Protocol, ""), text)}
         except UsageError as error:
             errors.append(error)
     raise errors[0] if errors else UsageError(f"{target.system.title} has no model")

@@ -31,7 +31,7 @@ def uses_reader(check: Check) -> bool:
 
 
 def configuration_of(check: Check) -> Configuration:
-    """Describe a check as the knobs of its model, with their origins."""
+    """Describe a check as the parameters of its model, with their origins."""
     spec = check.spec
     target = check.target
     origins = {name: parameter.origin for name, parameter in spec.parameters.items()}
@@ -50,7 +50,7 @@ def configuration_of(check: Check) -> Configuration:
     doubt = "; ".join(dict.fromkeys(_doubts(check)))
     return evolve(
         base,
-        knobs=check.knobs(check.values),
+        knobs=check.parameters(check.values),
         origins=origins,
         open=tuple(c for c in spec.unspecified if c.knob not in check.rules.facts),
         doubt=doubt or target.cluster.doubt or base.doubt,

@@ -47,7 +47,7 @@ class Smaller:
 class Case:
     """One of the clusters that the files allow."""
 
-    #: Of the knobs that they leave open.
+    #: Of the parameters that they leave open.
     values: Mapping[str, Any]
     plan: Plan
     smaller: Smaller | None = None
@@ -176,8 +176,8 @@ def cases_of(
     """Every cluster that the configuration allows.
 
     Args:
-        values: Of the knobs that are decided.
-        plan: How a cluster with these knobs is checked.
+        values: Of the parameters that are decided.
+        plan: How a cluster with these parameters is checked.
     """
     cases = []
     for combination in product(*(choice.values for choice in configuration.open)):

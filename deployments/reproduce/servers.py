@@ -35,11 +35,11 @@ def driver_for(model: Model, protocol: Protocol) -> Driver[Any]:
             )
         raise UsageError(f"{model.name} has no driver; these models have one: {', '.join(known)}")
     driver: Driver[Any] = import_module(module).DRIVER(protocol)
-    for knob in model.knobs():
-        value = getattr(protocol, knob.name)
-        if knob.name not in {"nodes", *driver.parameters} and value != knob.default:
+    for parameter in model.parameters():
+        value = getattr(protocol, parameter.name)
+        if parameter.name not in {"nodes", *driver.parameters} and value != parameter.default:
             raise UsageError(
-                f"{knob.name}={value} cannot be staged: the driver supports only {knob.default!r}"
+                f"{parameter.name}={value} cannot be staged: the driver supports only {parameter.default!r}"
             )
     if len(driver.nodes()) > MAX_NODES:
         raise UsageError(f"{len(driver.nodes())} servers are needed; the limit is {MAX_NODES}")

@@ -90,27 +90,30 @@ def read_facts(documents: Sequence[Document], given: Mapping[str, Any]) -> Patro
         *filter(None, (_dynamic(d, _DCS) for d in files))
     ]
     found = {name: _agreed(name, dynamic) for name in (*_INTEGERS, *_SWITCHES) if name not in given}
-    for knob, name in (("watchdog_mode", _MODE), ("safety_margin", _MARGIN)):
-        if knob not in given:
-            found[knob] = _agreed(name, [file.settings for file in files])
-    settings = {knob: setting for knob, setting in found.items() if setting}
+    for parameter, name in (("watchdog_mode", _MODE), ("safety_margin", _MARGIN)):
+        if parameter not in given:
+            found[parameter] = _agreed(name, [file.settings for file in files])
+    settings = {parameter: setting for parameter, setting in found.items() if setting}
     return PatroniFacts(files=files, has_output=bool(running), dynamic=dynamic, settings=settings)
 
 
 def configure(documents: tuple[Document, ...], given: Mapping[str, Any]) -> Configuration:
     """Return the model's parameters. Raises ConfigurationError."""
     facts = read_facts(documents, given)
-    knobs = {knob: _value(setting) for knob, setting in facts.settings.items()}
-    origins = {knob: Origin("read", str(s.place)) for knob, s in facts.settings.items()}
+    parameters = {parameter: _value(setting) for parameter, setting in facts.settings.items()}
+    origins = {parameter: Origin("read", str(s.place)) for parameter, s in facts.settings.items()}
     if len(facts.names) > 1:
-        knobs["nodes"] = len(facts.names)
+        parameters["nodes"] = len(facts.names)
         origins["nodes"] = Origin("derived", "one for each name")
-    is_open = "watchdog_mode" not in given and knobs.get("watchdog_mode") in (None, "automatic")
+    is_open = "watchdog_mode" not in given and parameters.get("watchdog_mode") in (
+        None,
+        "automatic",
+    )
     if is_open:
-        knobs.pop("watchdog_mode", None)
+        parameters.pop("watchdog_mode", None)
         origins.pop("watchdog_mode", None)
     return Configuration(
-        knobs,
+        parameters,
         origins,
         open=(_DEVICE,) if is_open else (),
         warnings=tuple(_warnings(facts)),

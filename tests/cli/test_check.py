@@ -192,7 +192,7 @@ def test_a_model_without_properties_has_nothing_to_check(command: Command, tmp_p
     assert "declares no properties" in command.err
 
 
-def test_nodes_world_and_knobs_reach_the_model(command: Command) -> None:
+def test_nodes_world_and_parameters_reach_the_model(command: Command) -> None:
     options = ["--nodes=4", "--timing=asynchronous", "--network=fifo", "--cuts=one-way"]
     options += ["--crashes=1", "--set", "quorum=half", "--max-states=50"]
     found = command.json("check", "bully", *options)

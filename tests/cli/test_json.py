@@ -60,7 +60,12 @@ def test_a_counterexample_comes_inline_on_request(command: Command, ring: str) -
 def test_descriptions_of_models_and_bugs(command: Command, blessed: str) -> None:
     assert "bully" in [model["name"] for model in checked(command, "models")["models"]]
     shown = checked(command, "show", blessed)
-    assert [knob["name"] for knob in shown["knobs"]] == ["nodes", "keep", "start", "rounds"]
+    assert [parameter["name"] for parameter in shown["knobs"]] == [
+        "nodes",
+        "keep",
+        "start",
+        "rounds",
+    ]
     assert [p["name"] for p in shown["properties"] if p["promised"]] == ["one_leader"]
     bugs = checked(command, "bugs", "--model", blessed)["bugs"]
     assert [bug["name"] for bug in bugs] == ["ring/RING-1"] and bugs == shown["bugs"]

@@ -44,13 +44,13 @@ def test_a_model_of_ones_own_is_shown_whole(command: Command, tmp_path: Path) ->
 
 @pytest.mark.release(ci=2)
 @pytest.mark.parametrize("model", installed(), ids=lambda model: str(model.name))
-def test_every_installed_model_tells_its_story_knobs_and_bugs(
+def test_every_installed_model_tells_its_story_parameters_and_bugs(
     command: Command, model: Model
 ) -> None:
     assert command("show", model.name) == 0
-    for knob in model.knobs():
-        assert (knob.setting or knob.name) in command.out
-        assert knob.doc, f"{knob.name} has no #: comment"
+    for parameter in model.parameters():
+        assert (parameter.setting or parameter.name) in command.out
+        assert parameter.doc, f"{parameter.name} has no #: comment"
     assert model.story.splitlines()[0] in command.out
     for bug in read(model).bugs if model.catalogue else ():
         assert bug.name in command.out

@@ -153,7 +153,7 @@ def test_a_changed_rule_departs_at_the_step(command: Command, stored: Path, tmp_
         (("properties = (one_leader, ", "properties = ("), "has no property 'one_leader'"),
     ],
 )
-def test_a_model_with_other_knobs_departs_before_the_first_step(
+def test_a_model_with_other_parameters_departs_before_the_first_step(
     command: Command, stored: Path, tmp_path: Path, change: tuple[str, str], why: str
 ) -> None:
     changes = [change, ("return (one_leader,)", "return self.properties")]
@@ -242,8 +242,8 @@ def test_an_invalid_trace_file_is_named(
 @pytest.mark.parametrize("where", ["reason", "model", "knobs", "name"])
 def test_half_a_character_is_told(command: Command, stored: Path, where: str) -> None:
     half = "\ud800"
-    knobs = {half: 1} if where == "name" else {"keep": half}
-    value = knobs if where in ("knobs", "name") else half
+    parameters = {half: 1} if where == "name" else {"keep": half}
+    value = parameters if where in ("knobs", "name") else half
     key = "knobs" if where == "name" else where
     edit(stored, lambda d: d["#meta"]["splitbrain"].update({key: value}))
     assert replay(command, stored) == 2

@@ -14,14 +14,14 @@ from tests.compatibility.frozen import recorded
 INEXACT = {"ack_verified", "count_grants", "ignore_refusals", "keep_vote", "outside_votes"}
 #: Turns off corrections of wrong results, which add states independently of removed parameters.
 UNCORRECTED = {"zab": {"discovery_timeout": False}}
-EXACT = [old for old in recorded("34e2fff", "knobs.json") if INEXACT.isdisjoint(old["set"])]
+EXACT = [old for old in recorded("34e2fff", "parameters.json") if INEXACT.isdisjoint(old["set"])]
 
 
 @pytest.mark.release(ci=20)
 @pytest.mark.parametrize("old", EXACT, ids=lambda old: f"{old['model']} {old['set']}")
 def test_states_per_level(old):
-    model, knobs = replace_removed(find(old["model"]), old["set"])
-    protocol = model.build({**knobs, **UNCORRECTED.get(old["model"], {})})
+    model, parameters = replace_removed(find(old["model"]), old["set"])
+    protocol = model.build({**parameters, **UNCORRECTED.get(old["model"], {})})
     system = Plan(model, protocol, change_environment(protocol.world(), old["world"]), ()).system()
     level = set(system.initial_states())
     visited = set(level)

@@ -14,6 +14,6 @@ NAMES = json.loads(Path(__file__).with_name("stored_names.json").read_bytes())
 def test_a_model_keeps_its_parameters_variants_and_properties(name):
     model = find(name)
     stored = NAMES[name]
-    assert all(model.knob(parameter) for parameter in stored["parameters"])
+    assert all(model.parameter(parameter) for parameter in stored["parameters"])
     assert all(model.variant(variant) for variant in stored["variants"])
     assert set(stored["properties"]) <= {prop.name for prop in model.protocol.properties}

@@ -478,8 +478,8 @@ def test_parameters_reach_the_node_and_can_be_overridden():
     run = Simulation(Longer.model())
     assert [str(run.timeout("n1", "beat").process) for _ in range(3)] == ["n1"] * 3
     assert not run.enabled(process="n1", handler="beat")
-    assert run.plan.knobs() == {"beats": 3}
-    assert run.plan.model.knob("beats").role == "bound"
+    assert run.plan.parameters() == {"beats": 3}
+    assert run.plan.model.parameter("beats").role == "bound"
 
 
 # -- the command line ---------------------------------------------------------------------------

@@ -21,7 +21,7 @@ class Colour(enum.Enum):
 
 
 @frozen
-class Knobs(Protocol):
+class Parameters(Protocol):
     #: How many,
     #: in two lines.
     count: int = 0
@@ -38,12 +38,12 @@ class Knobs(Protocol):
 
 
 @frozen
-class More(Knobs):
+class More(Parameters):
     #: Another comment.
     word: Literal["a", "b", 3] = "b"
 
 
-MODEL = Model("knobs", Knobs)
+MODEL = Model("knobs", Parameters)
 
 
 @pytest.mark.parametrize(
@@ -113,12 +113,12 @@ def test_a_rejected_parameter_is_a_usage_error() -> None:
 
 
 def test_parameters_have_types_defaults_comments_and_settings() -> None:
-    knobs = {knob.name: knob for knob in Model("more", More).knobs()}
-    assert knobs["count"].doc == "How many, in two lines."
-    assert knobs["flag"].doc == ""
-    assert (knobs["word"].doc, knobs["word"].default) == ("Another comment.", "b")
-    assert knobs["quorum"].setting == "first.part.quorum"
-    names = {name: knob.type_name() for name, knob in knobs.items()}
+    parameters = {parameter.name: parameter for parameter in Model("more", More).parameters()}
+    assert parameters["count"].doc == "How many, in two lines."
+    assert parameters["flag"].doc == ""
+    assert (parameters["word"].doc, parameters["word"].default) == ("Another comment.", "b")
+    assert parameters["quorum"].setting == "first.part.quorum"
+    names = {name: parameter.type_name() for name, parameter in parameters.items()}
     assert names["count"] == "int"
     assert names["word"] == "a | b | 3"
     assert names["colour"] == "red | dark_blue"
@@ -147,8 +147,8 @@ def test_two_files_of_one_name_are_two_models(tmp_path: Path) -> None:
     one = find(write_model(tmp_path / "a"))
     two = find(write_model(tmp_path / "b", ("rounds: int", "turns: int"), ("s.passed < self.rounds",
                                             "s.passed < self.turns")))  # fmt: skip
-    assert [k.name for k in one.knobs()] == ["nodes", "keep", "start", "rounds"]
-    assert [k.name for k in two.knobs()] == ["nodes", "keep", "start", "turns"]
+    assert [k.name for k in one.parameters()] == ["nodes", "keep", "start", "rounds"]
+    assert [k.name for k in two.parameters()] == ["nodes", "keep", "start", "turns"]
     assert one.protocol.__module__ != two.protocol.__module__
     assert one.story == two.story == MODEL_STORY
 
@@ -170,7 +170,7 @@ def test_a_parameter_of_an_unknown_type_is_a_model_error(tmp_path: Path) -> None
     with pytest.raises(
         ModelError, match=r"ring.py:[0-9]+: cannot resolve the type of a parameter: .*Nonsense"
     ):
-        find(name).knobs()
+        find(name).parameters()
 
 
 @pytest.mark.parametrize("name", ["raft_reads", "raft-reads"])
@@ -230,7 +230,7 @@ def test_all_numbers_of_the_installed_models_have_a_least_value() -> None:
     free = {
         f"{m.name}.{k.name}"
         for m in installed()
-        for k in m.knobs()
+        for k in m.parameters()
         if k.type is int and k.least is None
     }
     # In Elasticsearch, any value below 1 means that there is no check.

@@ -159,7 +159,7 @@ def common(a: Sequence[Any], b: Sequence[Any]) -> int:
 
 
 def shown(value: Any) -> str:
-    """A model with the knobs that are not at their default; a property's name; else as it is. Of a
+    """A model with the parameters that are not at their default; a property's name; else as it is. Of a
     tuple, its members."""
     if isinstance(value, Property):
         return value.name

@@ -53,7 +53,7 @@ def test_a_cell_is_violated_exactly_if_the_servers_show_it(model, row, tmp_path)
     check = configured(model, ROOT / "tests/systems" / FILES[model], **given).checks[0]
     case = next(check.cases())
     cells = Evaluator(check, Searcher(), Policy()).evaluate(case, [row]).cells
-    values = {knob.name: case[knob.name] for knob in found.knobs()}
+    values = {parameter.name: case[parameter.name] for parameter in found.parameters()}
     questions, seen = EUREKA if system == "eureka" else ROCKETMQ, set()
     for name, schedule in SCHEDULES.items():
         if name.partition(":")[0] == row and name not in OMITTED[system]:

@@ -36,9 +36,9 @@ def raft_file(tmp_path, monkeypatch):
     return file
 
 
-def resumes(digest, **knobs):
+def resumes(digest, **parameters):
     stored = {f"splitbrain:{raft.__name__}": [digest]}
-    return checkpoints.ReleasedCode(raft.Raft, knobs).find_change(stored) is None
+    return checkpoints.ReleasedCode(raft.Raft, parameters).find_change(stored) is None
 
 
 @pytest.mark.smoke

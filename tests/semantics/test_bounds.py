@@ -71,8 +71,8 @@ def two_and_five(views: Any) -> bool:
     return {view.count for view in views} == {2, 5}
 
 
-def answer(*properties: Property, **knobs: Any) -> dict[str, Any]:
-    return assert_agreement(Question(Counting(**knobs), world(), properties, until="explored"))
+def answer(*properties: Property, **parameters: Any) -> dict[str, Any]:
+    return assert_agreement(Question(Counting(**parameters), world(), properties, until="explored"))
 
 
 @pytest.mark.parametrize("most", [0, 1, 3, 6])

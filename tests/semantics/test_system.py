@@ -165,8 +165,8 @@ def test_a_step_without_an_effect_is_not_a_transition() -> None:
 # -- polls ---------------------------------------------------------------------------------------
 
 
-def heard(environment: Any, *names: str, **knobs: Any) -> list[tuple[Any, ...]]:
-    system = System(Asker(**knobs), environment)
+def heard(environment: Any, *names: str, **parameters: Any) -> list[tuple[Any, ...]]:
+    system = System(Asker(**parameters), environment)
     moves = system.successors(after(system, *names))
     return [state.locals[0].heard for action, state in moves if action.kind == "poll"]
 

@@ -61,9 +61,9 @@ def drawn_without(*names: str) -> type[Protocol]:
         for name, member in vars(Drawn).items()
         if isfunction(member) and not name.startswith("__") and name not in names
     }
-    knobs = {name: attrs.field(default=0, type=int) for name in ("seed", "fuel", "parts")}
+    parameters = {name: attrs.field(default=0, type=int) for name in ("seed", "fuel", "parts")}
     called = "DrawnWithout" + "".join(map(str.title, names))
-    return attrs.make_class(called, knobs, bases=(Protocol,), class_body=methods, frozen=True)
+    return attrs.make_class(called, parameters, bases=(Protocol,), class_body=methods, frozen=True)
 
 
 MEETINGS, POLLS = ("swap", "overhear"), ("ask", "rally")
@@ -71,23 +71,23 @@ LACKING = tuple(drawn_without(*names) for names in (MEETINGS, POLLS, MEETINGS + 
 
 
 def drawn(seeds: Any = NUMBERS) -> Any:
-    knobs = {
+    parameters = {
         "seed": seeds,
         "fuel": st.integers(1, 2),
         "parts": st.integers(0, 0x7FF).map(lambda parts: parts | 3),
     }
     alike = st.builds(
-        lambda kind, **knobs: kind(**knobs),
+        lambda kind, **parameters: kind(**parameters),
         st.sampled_from((Drawn, Whispering, DrawnShared, DrawnSeen, *LACKING)),
         nodes=st.integers(2, 3),
-        **knobs,
+        **parameters,
     )
     roles = st.builds(
-        lambda kind, **knobs: kind(**knobs),
+        lambda kind, **parameters: kind(**parameters),
         st.sampled_from((DrawnRoles, DrawnCoordinated)),
         nodes=st.just(2),
         keepers=st.integers(1, 2),
-        **knobs,
+        **parameters,
     )
     return alike | roles
 

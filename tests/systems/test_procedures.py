@@ -109,7 +109,9 @@ def test_procedures_name_only_existing_parameters_and_terms(system):
     runbook = system.runbook()
     parameters = set()
     for model in system.models:
-        parameters.update(model.facts, (knob.name for knob in find_installed(model.name).knobs()))
+        parameters.update(
+            model.facts, (parameter.name for parameter in find_installed(model.name).parameters())
+        )
     for procedure in runbook.procedures:
         placeholders = re.findall(r"\$(\w+)", " ".join(procedure.lines()))
         assert {*procedure.parameters} <= parameters

@@ -189,7 +189,7 @@ def test_another_search_is_refused(capsys: pytest.CaptureFixture[str], tmp_path:
     checked(capsys, "--max-states", 500, "--checkpoint", tmp_path)
     resumed = ("--resume", tmp_path)
     assert "its scope: nodes is 3, here it is 4" in error(capsys, *resumed, "--nodes", 4)
-    assert "its knobs: max_term is 2, here it is 3" in error(
+    assert "its parameters: max_term is 2, here it is 3" in error(
         capsys, *resumed, "--set", "max_term=3"
     )
     assert "its properties is" in error(

@@ -373,7 +373,7 @@ def test_models_that_ask_for_more_than_their_arguments(
 
 
 def test_our_models_ask_for_nothing_else() -> None:
-    """Their settings are read from files, before a search begins: these are among the knobs."""
+    """Their settings are read from files, before a search begins: these are among the parameters."""
     texts = {
         "splitbrain." + ".".join(file.relative_to(ROOT).with_suffix("").parts): file.read_bytes()
         for folder in ("models", "properties")

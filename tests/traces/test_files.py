@@ -72,7 +72,10 @@ Change = Callable[[dict[str, Any]], Any]
             "culprits.0.: n9 is not a proc",
         ),
         (lambda d: d["#meta"]["splitbrain"].update(model=3), "model: must be a string"),
-        (lambda d: d["#meta"]["splitbrain"]["knobs"].update(a=1.5), r"knobs.a: 1.5 is not valid"),
+        (
+            lambda d: d["#meta"]["splitbrain"]["knobs"].update(a=1.5),
+            r"parameters.a: 1.5 is not valid",
+        ),
         (lambda d: d.update(states=[]), "at least the initial state"),
         (lambda d: d.update(states=3), "states: must be a list"),
         (lambda d: d["states"].pop(1), r"states\[1\].#meta.index: must be 1"),

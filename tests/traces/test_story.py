@@ -258,8 +258,8 @@ def test_a_long_value_shown_above_is_not_repeated() -> None:
 
 def test_the_heading_lists_chosen_settings_and_nonzero_bounds() -> None:
     scope = {"nodes": 3, "detector": "none", "cuts": [], "crashes": 0, "restarts": 1}
-    knobs = {"quorum": 1, "lease": False}
-    told = story(Run("n1").trace(knobs=knobs, scope=scope, chosen=("lease",)))
+    parameters = {"quorum": 1, "lease": False}
+    told = story(Run("n1").trace(knobs=parameters, scope=scope, chosen=("lease",)))
     assert told.settings == ("lease = false", "3 nodes; up to 1 restart, no crashes")
 
 

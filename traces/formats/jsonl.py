@@ -15,12 +15,12 @@ def dump(trace: Trace, target: Path) -> bytes:
     """A header, and one line for each input of a node. Raises TraceError."""
     if not trace.inputs:
         raise without_inputs(target)
-    knobs = {name: None if value == NOTHING else value for name, value in trace.knobs.items()}
+    parameters = {name: None if value == NOTHING else value for name, value in trace.knobs.items()}
     header = {
         "format": "splitbrain-run",
         "version": VERSION,
         "nodes": [line["id"] for line in trace.inputs if line["step"] == 0],
-        "parameters": {"nodes": trace.scope["nodes"], **knobs},
+        "parameters": {"nodes": trace.scope["nodes"], **parameters},
         "property": trace.property,
         "message": trace.reason,
     }

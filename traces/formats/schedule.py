@@ -233,7 +233,7 @@ def load(text: str, name: str = "the trace") -> Schedule:
     for key in document.value:
         if key not in (*_KEYS, "version"):
             raise document.wrong(f"unknown key {key!r}: the header accepts {', '.join(_KEYS)}")
-    knobs = document.at("set").record() | document.at("default").record()
+    parameters = document.at("set").record() | document.at("default").record()
     steps = _steps(body, name, head.count("\n") + 3)
     start = steps.pop(0, "")
     # A run without a claim has neither key.
@@ -244,7 +244,7 @@ def load(text: str, name: str = "the trace") -> Schedule:
         raise document.wrong("must have the step at which the model fails")
     return Schedule(
         model=document.at("model").string(),
-        knobs=knobs,
+        knobs=parameters,
         world=document.at("world").record(),
         property=claim,
         reason=reason,

@@ -30,7 +30,7 @@ from splitbrain.search.hunt.trial import Finding
 from splitbrain.search.hunt_outcome import HuntOutcome, Unrepeated
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.system import System
-from splitbrain.spec.knobs import value_text
+from splitbrain.spec.parameters import value_text
 from splitbrain.spec.real_code.recovery import election_rounds, needs_leader
 from splitbrain.traces.wording.scope import amount, listed
 
@@ -249,9 +249,13 @@ class HuntSummary:
                 verb = "uses" if self.lacked_time else "needs"
                 values = [f"{key}={value_text(value)}" for key, value in finding.settings.items()]
                 yield f"the run of {name} {verb} {', '.join(values)}"
-        knobs = self.plan.model.knobs()
-        parameters = [knob.name for knob in knobs if knob.name == "nodes" or not knob.bounds]
-        if varied := [name for name in parameters if name in self.statistics.varied]:
+        parameters = self.plan.model.parameters()
+        names = [
+            parameter.name
+            for parameter in parameters
+            if parameter.name == "nodes" or not parameter.bounds
+        ]
+        if varied := [name for name in names if name in self.statistics.varied]:
             yield f"parameters that varied: {', '.join(varied)}"
-        if fixed := [name for name in parameters if name not in self.statistics.varied]:
+        if fixed := [name for name in names if name not in self.statistics.varied]:
             yield f"parameters that never varied: {', '.join(fixed)}"

@@ -10,7 +10,7 @@ from splitbrain.checks.report import Report
 from splitbrain.checks.wording.link_caveats import narrower_rules
 from splitbrain.loading.scope import has_fixed_processes
 from splitbrain.spec.epochs import spread_of
-from splitbrain.spec.knobs import Knob
+from splitbrain.spec.parameters import Parameter
 from splitbrain.spec.properties import bounds_of
 from splitbrain.spec.stored_values import stored_value
 from splitbrain.traces.plain import short
@@ -36,14 +36,18 @@ def size_text(plan: Plan) -> str:
     return amount(listed([str(size) for size in sizes], "or"), "nodes")
 
 
-def bounding_knobs(plan: Plan) -> list[Knob]:
+def bounding_parameters(plan: Plan) -> list[Parameter]:
     """The parameters that bound the scope, other than the number of nodes."""
-    return [knob for knob in plan.model.knobs() if knob.bounds and knob.name != "nodes"]
+    return [
+        parameter
+        for parameter in plan.model.parameters()
+        if parameter.bounds and parameter.name != "nodes"
+    ]
 
 
-def is_maximum(knob: Knob) -> bool:
+def is_maximum(parameter: Parameter) -> bool:
     """Whether a parameter bounds the runs of the whole cluster, and is no exact number."""
-    return bool(re.match(_MAXIMUM, knob.doc))
+    return bool(re.match(_MAXIMUM, parameter.doc))
 
 
 def scope_line(plan: Plan, keeps_spread: bool = True) -> str:
@@ -64,8 +68,8 @@ def usual_scope(plan: Plan) -> dict[str, Any]:
 def size_and_bounds(plan: Plan, *, keeps_spread: bool) -> str:
     """The nodes and the bounds of the model."""
     values = plan.values()
-    knobs = [k for k in bounding_knobs(plan) if values[k.name] or k.default]
-    bounds = [_bound(plan, knob, keeps_spread) for knob in knobs]
+    parameters = [k for k in bounding_parameters(plan) if values[k.name] or k.default]
+    bounds = [_bound(plan, parameter, keeps_spread) for parameter in parameters]
     bounds += [f"within the bound {bound.name}" for bound in bounds_of(plan.protocol)]
     return ", ".join([size_text(plan), *bounds])
 
@@ -90,16 +94,18 @@ def is_fault_free(plan: Plan) -> bool:
     return not (has_fault_budget(plan) or loses_messages or own_crashes(plan))
 
 
-def _bound(plan: Plan, knob: Knob, keeps_spread: bool) -> str:
-    value = getattr(plan.protocol, knob.name)
-    if spread_of(plan.protocol) == (knob.name, value):
+def _bound(plan: Plan, parameter: Parameter, keeps_spread: bool) -> str:
+    value = getattr(plan.protocol, parameter.name)
+    if spread_of(plan.protocol) == (parameter.name, value):
         distance = f"at most {amount(value, 'rounds')}" if keeps_spread else "any number of rounds"
         return f"terms or ballots {distance} apart"
     # Zero often means "no bound".
-    is_count = type(value) is int and value > 0 and re.fullmatch(r"(?!max_)\w+[^su]s", knob.name)
-    if is_count and is_maximum(knob):
-        return f"up to {amount(value, knob.name.replace('_', ' '))}"
-    return f"{knob.name}={short(stored_value(value))}"
+    is_count = (
+        type(value) is int and value > 0 and re.fullmatch(r"(?!max_)\w+[^su]s", parameter.name)
+    )
+    if is_count and is_maximum(parameter):
+        return f"up to {amount(value, parameter.name.replace('_', ' '))}"
+    return f"{parameter.name}={short(stored_value(value))}"
 
 
 def searched_plan(report: Report) -> tuple[Plan, bool]:

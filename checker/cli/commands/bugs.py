@@ -266,12 +266,12 @@ def _near(path: Path) -> str:
 
 def command(catalogue: Catalogue, bug: Bug, control: bool = False) -> str:
     """The `check` command that runs the bug, or its control."""
-    knobs = {**bug.set, **bug.control} if control else dict(bug.set)
+    parameters = {**bug.set, **bug.control} if control else dict(bug.set)
     model = model_of_bug(catalogue.model, bug, control)
     parts = ["splitbrain", "check", model.name]
-    if "nodes" in knobs:
-        parts += ["--nodes", str(knobs.pop("nodes"))]
-    for name, value in knobs.items():
+    if "nodes" in parameters:
+        parts += ["--nodes", str(parameters.pop("nodes"))]
+    for name, value in parameters.items():
         parts += ["--set", f"{name}={_text(value)}"]
     for name, value in bug.world.items():
         parts += [f"--{name.replace('_', '-')}", _text(value)]

@@ -224,9 +224,11 @@ def _notes(table: Table) -> list[str]:
     if text := unlisted_text(plan):
         notes.append(text)
     numbers = [
-        knob.name
-        for knob in plan.model.knobs()
-        if not knob.bounds and type(knob.default) is int and knob.name not in table.space.values
+        parameter.name
+        for parameter in plan.model.parameters()
+        if not parameter.bounds
+        and type(parameter.default) is int
+        and parameter.name not in table.space.values
     ]
     if numbers and not is_shipped(plan.model.protocol):
         notes.append(
@@ -260,7 +262,7 @@ def _facts(table: Table, pictures: Pictures, traces: dict[DeepFinding, Trace]) -
 
 def _scope_facts(space: Space, scope: TrialScope) -> dict[str, Any]:
     plan = space.plan(scope)
-    return {"knobs": plan.knobs(), "scope": plan.scope()}
+    return {"knobs": plan.parameters(), "scope": plan.scope()}
 
 
 def _row_facts(table: Table, row: DeepRow, findings: list[DeepFinding]) -> dict[str, Any]:

@@ -115,8 +115,10 @@ def _rerun_command(options: Mapping[str, Any], table_check: Check, finding: Find
     if not all(os.path.isfile(name) or os.path.isdir(name) for name in files):
         return job.command
 
-    def plan(model: Model, knobs: Mapping[str, Any]) -> Plan:
-        return evolve(job, model=model.name, parameters=tuple(knobs.items())).plan(SearchRequest())
+    def plan(model: Model, parameters: Mapping[str, Any]) -> Plan:
+        return evolve(job, model=model.name, parameters=tuple(parameters.items())).plan(
+            SearchRequest()
+        )
 
     with suppress(UsageError, ConfigurationError), redirect_stdout(sys.stderr):
         wanted = job.plan(SearchRequest()).values()
@@ -146,8 +148,8 @@ def _representative(table: FailureTable, shown: Finding | None, request: SearchR
     return check(job.plan(evolve(request, limits=evolve(request.limits, seconds=seconds))))
 
 
-def _bare_plan(model: Model, knobs: Mapping[str, Any]) -> Plan:
-    protocol = model.build(knobs)
+def _bare_plan(model: Model, parameters: Mapping[str, Any]) -> Plan:
+    protocol = model.build(parameters)
     return Plan(model, protocol, environment_with(protocol, {}), ())
 
 
@@ -173,7 +175,7 @@ def _json(
     ]
     if not cases:
         plan = selection.plan
-        data |= {"knobs": plan.knobs(), "scope": plan.scope(), "complete": True}
+        data |= {"knobs": plan.parameters(), "scope": plan.scope(), "complete": True}
         data |= {"stopped": "", "stopped_by": None}
     data["limits"] = Audit([judgement]).limits
     return data | table_data(judgement) | {"open": unspecified(choices), "cases": cases}

@@ -28,7 +28,7 @@ from splitbrain.runs.recording import replayed, upgraded
 from splitbrain.runs.rerun import rerun
 from splitbrain.runs.simulation import Simulation
 from splitbrain.search.api import Limits
-from splitbrain.spec.knobs import value_text
+from splitbrain.spec.parameters import value_text
 from splitbrain.traces.formats.schedule import Schedule, dump, load, read
 
 LOOPBACK = "127.0.0.1"
@@ -121,7 +121,7 @@ def _open_trace(
     else:
         trace = upgraded(stored, found)[0]
         outcome = replayed(stored, found)
-    same = trace and (trace.knobs, trace.scope) == (runs.plan.knobs(), runs.plan.scope())
+    same = trace and (trace.knobs, trace.scope) == (runs.plan.parameters(), runs.plan.scope())
     if trace and same and outcome.claim:
         runs.claim(path, trace)
     return selected, runs, path
@@ -158,8 +158,8 @@ def _scope(selected: Selection) -> str:
     """The parameters that were set, and the fault model."""
     protocol = selected.plan.protocol
     changed = [
-        f"{knob.name} = {value_text(getattr(protocol, knob.name))}"
-        for knob in selected.plan.model.knobs()
-        if not knob.bounds and getattr(protocol, knob.name) != knob.default
+        f"{parameter.name} = {value_text(getattr(protocol, parameter.name))}"
+        for parameter in selected.plan.model.parameters()
+        if not parameter.bounds and getattr(protocol, parameter.name) != parameter.default
     ]
     return "; ".join(filter(None, [", ".join(changed), scope_line(selected.plan)]))

@@ -191,7 +191,7 @@ def _command(selected: Selection, cell: Cell) -> str:
     values = {name: getattr(plan.protocol, name) for name in selected.origins} | cell.parameters
     words = ["splitbrain", "check", plan.model.name, "--property", cell.trace.property]
     for name, value in values.items():
-        if value != plan.model.knob(name).default:
+        if value != plan.model.parameter(name).default:
             words += ["--set", f"{name}={'none' if value is None else value}"]
     return shlex.join(words)
 

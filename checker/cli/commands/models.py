@@ -24,7 +24,7 @@ from splitbrain.loading.events import describe_events
 from splitbrain.loading.registry import Model, find, installed
 from splitbrain.loading.scope import has_fixed_processes
 from splitbrain.spec.claims.default_properties import default_properties
-from splitbrain.spec.knobs import Knob, value_text
+from splitbrain.spec.parameters import Parameter, value_text
 from splitbrain.spec.properties import Property, assumptions_of, bounds_of
 from splitbrain.spec.protocol import Protocol
 from splitbrain.spec.subject import subject_of
@@ -115,7 +115,7 @@ def show(model: str, as_json: bool) -> int:
     if description:
         console.print("\n[bold]Description[/]")
         console.print(Markdown(description))
-    _knobs(console, found, protocol)
+    _parameters(console, found, protocol)
     environment = environment_with(protocol, {})
     console.print("\n[bold]Default scope[/]")
     console.print(f"  {escape(scope_line(Plan(found, protocol, environment, ())))}")
@@ -137,15 +137,15 @@ def _described(model: Model) -> dict[str, Any]:
         "story": model.story,
         "knobs": [
             {
-                "name": knob.name,
-                "setting": knob.setting or None,
-                "role": knob.role,
-                "type": knob.type_name(),
-                "choices": list(knob.choices()),
-                "default": plain_value(getattr(protocol, knob.name)),
-                "about": knob.doc,
+                "name": parameter.name,
+                "setting": parameter.setting or None,
+                "role": parameter.role,
+                "type": parameter.type_name(),
+                "choices": list(parameter.choices()),
+                "default": plain_value(getattr(protocol, parameter.name)),
+                "about": parameter.doc,
             }
-            for knob in model.knobs()
+            for parameter in model.parameters()
         ],
         "bounds": [{"name": b.name, "about": b.sentence} for b in bounds_of(protocol)],
         "assumptions": [{"name": a.name, "about": a.sentence} for a in assumptions_of(protocol)],
@@ -187,8 +187,11 @@ def _summary(
     table.add_row("  checks", _first_names([prop.name for prop in defaults]))
     if optional := [prop.name for prop in properties if prop not in defaults]:
         table.add_row("  can also check", _first_names(optional))
-    knobs = _settable_knobs(model, protocol)
-    table.add_row("  parameters", _first_names([knob.setting or knob.name for knob in knobs]))
+    parameters = _settable_parameters(model, protocol)
+    table.add_row(
+        "  parameters",
+        _first_names([parameter.setting or parameter.name for parameter in parameters]),
+    )
     if model.catalogue is not None:
         catalogue = read(model)
         bugs = counted(len(catalogue.bugs), "bugs")
@@ -206,30 +209,36 @@ def _first_names(names: list[str]) -> str:
     return text or "none"
 
 
-def _settable_knobs(model: Model, protocol: Protocol) -> list[Knob]:
+def _settable_parameters(model: Model, protocol: Protocol) -> list[Parameter]:
     if has_fixed_processes(protocol):
-        return [knob for knob in model.knobs() if knob.name != "nodes"]
-    return list(model.knobs())
+        return [parameter for parameter in model.parameters() if parameter.name != "nodes"]
+    return list(model.parameters())
 
 
-def _knobs(console: Console, model: Model, protocol: Protocol) -> None:
+def _parameters(console: Console, model: Model, protocol: Protocol) -> None:
     options = subject_of(protocol).hunt_options(())
     for role, heading in ROLES.items():
-        knobs = [knob for knob in _settable_knobs(model, protocol) if knob.role == role]
-        if not knobs:
+        parameters = [
+            parameter
+            for parameter in _settable_parameters(model, protocol)
+            if parameter.role == role
+        ]
+        if not parameters:
             continue
         console.print(f"\n[bold]{heading}[/]  (check --set NAME=VALUE; the default is in bold)")
         table = _Definitions()
-        for knob in knobs:
-            default = value_text(getattr(protocol, knob.name))
-            values = f"{knob.type_name()} = [bold]{escape(default)}[/]"
-            if choices := knob.choices():
+        for parameter in parameters:
+            default = value_text(getattr(protocol, parameter.name))
+            values = f"{parameter.type_name()} = [bold]{escape(default)}[/]"
+            if choices := parameter.choices():
                 values = " | ".join(f"[bold]{c}[/]" if c == default else c for c in choices)
-            if knob.name in options:
-                tried = (value_text(value) or '""' for value in dict.fromkeys(options[knob.name]))
+            if parameter.name in options:
+                tried = (
+                    value_text(value) or '""' for value in dict.fromkeys(options[parameter.name])
+                )
                 values += f"  (a hunt tries {escape(', '.join(tried))})"
-            table.add_row(f"  [cyan]{knob.setting or knob.name}[/]", values)
-            table.add_row("", f"[dim]{escape(knob.doc)}[/]")
+            table.add_row(f"  [cyan]{parameter.setting or parameter.name}[/]", values)
+            table.add_row("", f"[dim]{escape(parameter.doc)}[/]")
         console.print(table)
 
 

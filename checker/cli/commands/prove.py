@@ -15,7 +15,7 @@ from splitbrain.cli.options.completion import complete_model
 from splitbrain.cli.options.model_options import (
     BUDGETS,
     Times,
-    given_knobs,
+    given_parameters,
     given_rules,
     named_inputs,
     writable_place,
@@ -121,9 +121,9 @@ def prove_command(
     # Keep the model's own output out of the result.
     with redirect_stdout(sys.stderr), StatusLine() as status:
         found = find(model)
-        knobs = given_knobs(found, settings, nodes)
-        protocol = found.build({knob: value for knob, (value, _) in knobs.items()})
-        if "nodes" in knobs and select_property(protocol, name).kind == "invariant":
+        parameters = given_parameters(found, settings, nodes)
+        protocol = found.build({parameter: value for parameter, (value, _) in parameters.items()})
+        if "nodes" in parameters and select_property(protocol, name).kind == "invariant":
             option = "--nodes" if nodes else "--set nodes="
             raise UsageError(
                 f"the proof of an invariant covers every number of nodes: omit {option}"

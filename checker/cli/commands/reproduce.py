@@ -15,7 +15,7 @@ from rich.text import Text
 from splitbrain.catalogue.catalogue import Bug, find_row
 from splitbrain.checks.grades import Grade, result_word
 from splitbrain.cli.commands.bugs import catalogues
-from splitbrain.cli.options.model_options import given_knobs, writable_place
+from splitbrain.cli.options.model_options import given_parameters, writable_place
 from splitbrain.cli.output import json_option, json_text, print_json
 from splitbrain.errors import UsageError
 from splitbrain.reproduce.counterexample import restore
@@ -69,7 +69,7 @@ def reproduce(
         _check_folder(out)
     path, bug = _find(trace)
     example = restore(read(path))
-    given = given_knobs(example.plan.model, settings, None)
+    given = given_parameters(example.plan.model, settings, None)
     changes: Mapping[str, Any] = {name: value for name, (value, _) in given.items()}
     skipped = sorted(skip)
     if control:

@@ -36,10 +36,10 @@ def named_control(plan: Plan, words: Sequence[str], usual: "Controls | None") ->
     model = _model(plan.model, names[0]) if names else plan.model
     changes = {}
     for name, value in split_assignments([word for word in words if "=" in word], "--compare"):
-        knob = model.knob(name).name
-        if knob in changes:
-            raise UsageError(f"--compare gives {knob} twice: give it once")
-        changes[knob] = value
+        parameter = model.parameter(name).name
+        if parameter in changes:
+            raise UsageError(f"--compare gives {parameter} twice: give it once")
+        changes[parameter] = value
     changed_plan(plan, model, changes)
 
     def controls(shown: Plan, violated: str) -> list[Control]:

@@ -70,10 +70,10 @@ def prepare_files(
 def selection_of(check: Check, plan: Planner) -> Selection:
     """The search for one table of a cluster."""
     configuration = configuration_of(check)
-    origins = {knob: str(origin) for knob, origin in configuration.origins.items()}
+    origins = {parameter: str(origin) for parameter, origin in configuration.origins.items()}
     for choice in configuration.open:
         origins[choice.knob] = f"one of {', '.join(choice.values.values())}: {choice.why}"
-    knobs = {"nodes": 1, **configuration.knobs} if check.spec.single else configuration.knobs
-    cases = cases_of(configuration, knobs, partial(plan, check.model))
+    parameters = {"nodes": 1, **configuration.knobs} if check.spec.single else configuration.knobs
+    cases = cases_of(configuration, parameters, partial(plan, check.model))
     reason = partial(reason_for, check)
     return Selection(cases[0].plan, configuration, origins, cases, reason)

@@ -230,15 +230,15 @@ def choose(
         from splitbrain.cli.options.configured import select_search
 
         return select_search(found, config, nodes, settings, plan)
-    given = given_knobs(found, settings, nodes)
-    values = {knob: value for knob, (value, _) in given.items()}
-    origins = {knob: option for knob, (_, option) in given.items()}
+    given = given_parameters(found, settings, nodes)
+    values = {parameter: value for parameter, (value, _) in given.items()}
+    origins = {parameter: option for parameter, (_, option) in given.items()}
     if bug is None:
         return Selection(plan(found, values), None, origins, rules=rules, names=properties)
     # Most commands read no catalogue.
     from splitbrain.catalogue.fixes import fix_of
 
-    preset = {found.knob(knob).name: value for knob, value in bug.set.items()}
+    preset = {found.parameter(parameter).name: value for parameter, value in bug.set.items()}
     origins = dict.fromkeys(preset, name) | origins
     selected = Selection(plan(found, preset | values), None, origins, rules=rules, names=properties)
     return selected._replace(controls=fix_of(correct, bug))
@@ -277,17 +277,19 @@ def given_rules(options: Mapping[str, Any]) -> dict[str, Any]:
     return rules
 
 
-def given_knobs(
+def given_parameters(
     model: Model, settings: Sequence[str], nodes: int | None
 ) -> dict[str, tuple[str, str]]:
     """The value of each parameter on the command line, and the option that gives it."""
     found = {} if nodes is None else {"nodes": (str(nodes), "--nodes")}
     for name, value in split_assignments(settings):
-        knob = model.knob(name).name
-        if knob in found:
-            before, option = found[knob]
-            raise UsageError(f"{knob} is given twice: {before} by {option} and {value} by --set")
-        found[knob] = (value, "--set")
+        parameter = model.parameter(name).name
+        if parameter in found:
+            before, option = found[parameter]
+            raise UsageError(
+                f"{parameter} is given twice: {before} by {option} and {value} by --set"
+            )
+        found[parameter] = (value, "--set")
     return found
 
 

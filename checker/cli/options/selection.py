@@ -24,7 +24,7 @@ def _catalogued_fixes(plan: Plan, violated: str) -> Iterable["Control"]:
 
 
 class Selection(NamedTuple):
-    """A plan, with the origin of each knob's value.
+    """A plan, with the origin of each parameter's value.
 
     cases: the clusters that a configuration allows, including the plan's.
     reason: explains the verdict on one case in terms of the configuration.

@@ -6,7 +6,7 @@ from typing import Any
 import attrs
 
 from splitbrain.checks.plan import environment_with, requested_environment, select_properties
-from splitbrain.cli.options.model_options import check_invariants, given_knobs, given_rules
+from splitbrain.cli.options.model_options import check_invariants, given_parameters, given_rules
 from splitbrain.cli.options.selection import Selection
 from splitbrain.errors import UsageError
 from splitbrain.loading.expressions import invariants_of
@@ -38,7 +38,7 @@ def stored_run(
     simulation = Simulation.from_stored(file, found, prefers_claim=False)
     found = simulation.plan.model
     protocol = simulation.plan.protocol
-    given = given_knobs(found, settings, nodes)
+    given = given_parameters(found, settings, nodes)
     rules = given_rules(changes)
     is_fading = simulation.plan.environment.crash_mode == "fading"
     if is_fading and rules.get("crash_mode") in ("auto", "clean"):
@@ -47,15 +47,18 @@ def stored_run(
     trace = simulation.trace()
     if given or rules:
         stored = schedule.load(schedule.dump(trace))
-        knobs = {**stored.knobs, **{knob: value for knob, (value, _) in given.items()}}
-        protocol = found.build(restored(found.protocol, knobs))
+        parameters = {
+            **stored.knobs,
+            **{parameter: value for parameter, (value, _) in given.items()},
+        }
+        protocol = found.build(restored(found.protocol, parameters))
         world = {**stored.world, **rules}
         # Validates the options together with the rules that the file changes.
         usual = attrs.evolve(simulation.plan, environment=environment_with(protocol, {})).scope()
         requested_environment(
             protocol, {k: v for k, v in world.items() if usual.get(k) != v} | rules
         )
-        changed = attrs.evolve(stored, knobs=knobs, world=world)
+        changed = attrs.evolve(stored, knobs=parameters, world=world)
         simulation = Simulation.from_stored(changed, found, prefers_claim=False)
     if properties and all_properties:
         raise UsageError("--all-properties and --property cannot be combined: omit one")

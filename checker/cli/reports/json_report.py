@@ -37,7 +37,7 @@ def summary(report: Report, selected: Selection, pictures: Pictures) -> dict[str
     failure = exploration.failure
     return {
         "model": plan.model.name,
-        "knobs": plan.knobs(),
+        "knobs": plan.parameters(),
         "scope": plan.scope(),
         "from": selected.start and dict(zip(("trace", "steps"), selected.start, strict=True)),
         "engine": report.engine,
@@ -171,11 +171,11 @@ def settings_of(selected: Selection) -> dict[str, Any]:
     """The value and origin of each parameter."""
     protocol = selected.plan.protocol
     return {
-        knob.setting or knob.name: {
-            "value": plain_value(getattr(protocol, knob.name)),
-            "from": selected.origins.get(knob.name, "default"),
+        parameter.setting or parameter.name: {
+            "value": plain_value(getattr(protocol, parameter.name)),
+            "from": selected.origins.get(parameter.name, "default"),
         }
-        for knob in selected.plan.model.knobs()
+        for parameter in selected.plan.model.parameters()
     }
 
 

@@ -49,5 +49,5 @@ def _changed_causes(plan: Plan, bug: "Bug") -> list[str]:
     if bug.variant or bug.repair:
         return []
     faulty = plan.model.build(bug.set)
-    names = (plan.model.knob(name).name for name in bug.control)
+    names = (plan.model.parameter(name).name for name in bug.control)
     return [name for name in names if getattr(faulty, name) != getattr(plan.protocol, name)]

@@ -11,7 +11,7 @@ import click
 from splitbrain.checks.plan import Plan, change_environment
 from splitbrain.checks.report import Report
 from splitbrain.checks.scope_trials import rank_scopes
-from splitbrain.checks.wording.scope_words import bounding_knobs
+from splitbrain.checks.wording.scope_words import bounding_parameters
 from splitbrain.cli.click_extensions import WORDS
 from splitbrain.cli.options.checkpoint import LIMIT_OPTIONS, without_options
 from splitbrain.cli.options.model_options import choose
@@ -114,13 +114,16 @@ def _smaller_scopes(plan: Plan, options: Mapping[str, Any]) -> Iterator[list[_Sm
 
 
 def _with_smaller_bounds(plan: Plan, options: Mapping[str, Any]) -> Iterator[_SmallerScope]:
-    for knob in bounding_knobs(plan):
-        value = getattr(plan.protocol, knob.name)
+    for parameter in bounding_parameters(plan):
+        value = getattr(plan.protocol, parameter.name)
         # Zero often means "no bound".
         if type(value) is int and value > 1:
-            settings = (*_settings_without(options, knob.name), f"{knob.name}={value - 1}")
-            missed = f"{knob.name} above {value - 1}"
-            yield _SmallerScope(knob.name, {"settings": settings}, missed)
+            settings = (
+                *_settings_without(options, parameter.name),
+                f"{parameter.name}={value - 1}",
+            )
+            missed = f"{parameter.name} above {value - 1}"
+            yield _SmallerScope(parameter.name, {"settings": settings}, missed)
 
 
 def _with_fewer_nodes(

@@ -265,7 +265,7 @@ class TablePrinter:
     def settings(self, check: Check, stated: Collection[str] = ()) -> None:
         """Print each parameter with its origin, and the settings that are not modelled."""
         spec = check.spec
-        names = {knob.name: knob.setting for knob in check.model.knobs()}
+        names = {parameter.name: parameter.setting for parameter in check.model.parameters()}
         values = [(n, option_text(v.value), str(v.origin)) for n, v in spec.parameters.items()]
         values += [(c.knob, " | ".join(c.values.values()), c.why) for c in spec.unspecified]
         values = [(names.get(n) or n, value, origin) for n, value, origin in values if value]

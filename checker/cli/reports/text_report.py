@@ -14,7 +14,7 @@ from rich.text import Text
 from splitbrain.checks.gate import Gate
 from splitbrain.checks.kinds import Figures
 from splitbrain.checks.report import Report, Result
-from splitbrain.checks.wording.scope_words import bounding_knobs, is_fault_free, size_text
+from splitbrain.checks.wording.scope_words import bounding_parameters, is_fault_free, size_text
 from splitbrain.checks.wording.summary import headline, remarks
 from splitbrain.cli.options.selection import Selection
 from splitbrain.cli.reports.answers import hosts, print_answer
@@ -25,7 +25,7 @@ from splitbrain.cli.reports.verdict import print_assumptions, print_verdict_line
 from splitbrain.search.livelock import Livelock, Unsought
 from splitbrain.search.monitor import Verdict
 from splitbrain.search.request import SET_NETWORK, SYMMETRY
-from splitbrain.spec.knobs import value_text
+from splitbrain.spec.parameters import value_text
 from splitbrain.spec.real_code.panics import is_panic_name
 from splitbrain.traces.characters import printable
 from splitbrain.traces.naming import rename, rename_text, role_names
@@ -87,7 +87,8 @@ def print_report(
         # A path must stay on one line, so that it can be copied from a log.
         console.print(escape(remark), soft_wrap=not console.is_terminal and os.sep in remark)
     values = {
-        knob.name: value_text(getattr(plan.protocol, knob.name)) for knob in bounding_knobs(plan)
+        parameter.name: value_text(getattr(plan.protocol, parameter.name))
+        for parameter in bounding_parameters(plan)
     }
     bounds = ", ".join(f"{name}={value}" for name, value in values.items() if value)
     if bounds and verbose and report.verdict is not Verdict.VIOLATED:

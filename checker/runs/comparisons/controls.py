@@ -10,7 +10,7 @@ from splitbrain.checks.plan import Plan, environment_with
 from splitbrain.errors import UsageError
 from splitbrain.loading.registry import Model
 from splitbrain.search.sources import is_shipped
-from splitbrain.spec.knobs import Knob, value_text
+from splitbrain.spec.parameters import Parameter, value_text
 from splitbrain.spec.protocol import Protocol
 from splitbrain.traces.trace import KnownBug
 
@@ -41,11 +41,11 @@ def changed_plan(plan: Plan, model: Model, changes: Mapping[str, Any]) -> Plan:
     A parameter that the plan leaves at its default takes the default of that class.
     """
     values = plan.values()
-    known = {knob.name for knob in model.knobs()}
+    known = {parameter.name for parameter in model.parameters()}
     kept = {
-        knob.name: values[knob.name]
-        for knob in plan.model.knobs()
-        if knob.name in known and values[knob.name] != knob.default
+        parameter.name: values[parameter.name]
+        for parameter in plan.model.parameters()
+        if parameter.name in known and values[parameter.name] != parameter.default
     }
     return control_plan(plan, model, model.build(kept | model.values(changes)))
 
@@ -73,24 +73,24 @@ def changes_text(plan: Plan, control: Plan) -> str:
 def _changes(plan: Plan, control: Plan) -> Iterator[str]:
     if control.model.protocol is not plan.model.protocol:
         yield f"{control.model.protocol.__name__} instead of {plan.model.protocol.__name__}"
-    knobs = {knob.name: knob for knob in control.model.knobs()}
+    parameters = {parameter.name: parameter for parameter in control.model.parameters()}
     ours = plan.scope() | plan.values()
     for name, value in (control.scope() | control.values()).items():
         if name not in ours or ours[name] == value:
             continue
-        knob = knobs.get(name)
-        title = knob.setting if knob and knob.setting else name
-        if knob and _is_unset(knob, ours[name]):
+        parameter = parameters.get(name)
+        title = parameter.setting if parameter and parameter.setting else name
+        if parameter and _is_unset(parameter, ours[name]):
             yield f"{title} = {_text(value)}"
-        elif knob and _is_unset(knob, value):
+        elif parameter and _is_unset(parameter, value):
             yield f"without {title} = {_text(ours[name])}"
         else:
             yield f"{title} = {_text(value)} instead of {_text(ours[name])}"
 
 
-def _is_unset(knob: Knob, value: Any) -> bool:
+def _is_unset(parameter: Parameter, value: Any) -> bool:
     """Whether a value is the placeholder that a shipped model has for "not set"."""
-    return is_shipped(knob.model) and value == knob.default and value in (None, "", -1)
+    return is_shipped(parameter.model) and value == parameter.default and value in (None, "", -1)
 
 
 def _text(value: Any) -> str:

@@ -52,7 +52,7 @@ class _Builder:
         self._numbers: dict[Hashable, int] = {}
         self._graph: Graph = nx.MultiDiGraph(
             model=plan.model.name,
-            knobs=plan.knobs(),
+            knobs=plan.parameters(),
             scope=plan.scope(),
             symmetry=plan.request.symmetry,
             depth=plan.request.limits.depth,

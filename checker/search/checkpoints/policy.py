@@ -52,7 +52,7 @@ class CheckpointPolicy:
     every: float = DEFAULT_INTERVAL_SECONDS
     resume: bool = False
     #: The model's default parameters, in the format of `identity`.
-    default_knobs: Mapping[str, str] = attrs.Factory(dict)
+    default_parameters: Mapping[str, str] = attrs.Factory(dict)
     #: Whether a property or history of the user has `fields=`.
     declares_fields: bool = False
     stage: Stage = attrs.field(factory=Stage, eq=False)
@@ -110,7 +110,7 @@ class CheckpointPolicy:
                 there = absent | there
             if what == "knobs" and isinstance(there, dict):
                 # The code is compatible, so a parameter that it has gained defaults to the old rule.
-                there = {**self.default_knobs, **there}
+                there = {**self.default_parameters, **there}
             # A search may go deeper than the one that it continues.
             goes_deeper = what == "depth" and type(there) is int and (here is None or here > there)
             if there == here or goes_deeper:

@@ -26,7 +26,7 @@ from splitbrain.semantics.event_names import handler_label
 from splitbrain.semantics.shifting import Shifts
 from splitbrain.semantics.storage import FLUSH, crashed, memory, stuck
 from splitbrain.spec.components import components
-from splitbrain.spec.knobs import check_overrides
+from splitbrain.spec.parameters import check_overrides
 from splitbrain.spec.protocol import Envelope, Handler, Protocol
 from splitbrain.spec.roles import belongs, roles_of
 from splitbrain.spec.signatures import limit_takes_model, takes_model, takes_sender

@@ -145,7 +145,7 @@ def table_file(
     # A decided property is no longer evaluated, so tables depend on the order of the states.
     order = request.search, request.seed, limits.walks, limits.depth
     try:
-        knobs = plain(tuple(attrs.asdict(protocol, recurse=False).items()))
+        parameters = plain(tuple(attrs.asdict(protocol, recurse=False).items()))
         texts = {module: _read(file) for module, file in files.items()}
         # Do not cache results of the loaded code under the digest of a later edit.
         if request.loaded_at and any(
@@ -160,7 +160,7 @@ def table_file(
     except (TypeError, OSError):
         return None
     facts = (
-        model.__module__, model.__qualname__, json.dumps(knobs), repr(system.environment),
+        model.__module__, model.__qualname__, json.dumps(parameters), repr(system.environment),
         system.observed, [prop.name for prop in properties], order,
         [prop.excuse.quorum for prop in properties if prop.excuse],
         sys.version, sys.flags.optimize, sys.byteorder, sorted(texts), script,

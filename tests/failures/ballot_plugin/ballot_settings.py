@@ -8,7 +8,7 @@ NAMES = ("cluster", "members", "sync")
 
 
 def configure(documents, given):
-    """The knobs of the model, from the settings of a cluster's nodes."""
+    """The parameters of the model, from the settings of a cluster's nodes."""
     settings = merge(documents, {"members": items, "sync": boolean})
     require_variables(settings.values())
     if "members" not in settings:
@@ -17,7 +17,7 @@ def configure(documents, given):
     kept = sync is None or boolean(sync)
     origin = Origin("read", str(sync.place)) if sync else Origin("default", "sync is on")
 
-    def explain(knobs, safe):
+    def explain(parameters, safe):
         return "" if safe else f"sync is {sync.text}: who restarts may vote twice. Set it to on."
 
     return Configuration(

@@ -64,8 +64,8 @@ def test_a_round_that_acts_on_old_answers() -> None:
 # -- terms ---------------------------------------------------------------------------------
 
 
-def terms(minimum_master_nodes: int = 2, **knobs: Any) -> Any:
-    return bugs.WithTerms(minimum_master_nodes=minimum_master_nodes, **knobs)
+def terms(minimum_master_nodes: int = 2, **parameters: Any) -> Any:
+    return bugs.WithTerms(minimum_master_nodes=minimum_master_nodes, **parameters)
 
 
 def told(version: int, term: int, kept_in: int = 1, master: Id | None = None) -> Any:

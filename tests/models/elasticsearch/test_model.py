@@ -24,8 +24,8 @@ UPDATE = (N1, 1, 4)
 NEW = Cluster(4, N1, 1, ALL)
 
 
-def zen(version: Any = "6.x", minimum_master_nodes: int = 2, **knobs: Any) -> Any:
-    return Elasticsearch(version=version, minimum_master_nodes=minimum_master_nodes, **knobs)
+def zen(version: Any = "6.x", minimum_master_nodes: int = 2, **parameters: Any) -> Any:
+    return Elasticsearch(version=version, minimum_master_nodes=minimum_master_nodes, **parameters)
 
 
 def state(version: int, master: Id = N1, *nodes: Id, term: int = 1) -> Cluster:

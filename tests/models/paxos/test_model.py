@@ -223,9 +223,9 @@ def test_quorum_systems() -> None:
 
 @pytest.mark.parametrize("text", ["0", "4", "a1+a4", "some", "", "a1+"])
 def test_a_quorum_system_that_makes_no_sense_is_refused(text: str) -> None:
-    for knob in ("phase1_quorums", "phase2_quorums"):
+    for parameter in ("phase1_quorums", "phase2_quorums"):
         with pytest.raises(UsageError, match="is not a quorum system of 3 acceptors"):
-            Paxos(**{knob: text})
+            Paxos(**{parameter: text})
 
 
 @pytest.mark.parametrize("text", ["majority", "2", "a1+a2"])

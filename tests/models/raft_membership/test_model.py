@@ -274,6 +274,6 @@ def test_which_servers_are_symmetric() -> None:
         ({"candidates": "1", "terms": 2}, "name one for each of 2 terms"),
     ],
 )
-def test_bad_parameters_are_refused(knobs: dict[str, Any], words: str) -> None:
+def test_bad_parameters_are_refused(parameters: dict[str, Any], words: str) -> None:
     with pytest.raises(UsageError, match=words):
-        RaftMembership(**knobs)
+        RaftMembership(**parameters)

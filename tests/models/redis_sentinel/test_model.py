@@ -136,9 +136,9 @@ def test_min_replicas_to_write_makes_a_lone_master_refuse_writes() -> None:
     ("knobs", "kept"),
     [({"appendonly": True}, [2]), ({}, [0, 1, 2]), ({"save": False}, [0])],
 )
-def test_a_restart_keeps_the_persisted_writes(knobs: dict[str, bool], kept: list[int]) -> None:
+def test_a_restart_keeps_the_persisted_writes(parameters: dict[str, bool], kept: list[int]) -> None:
     master = Instance(R1, writes=((R1, 1), (R1, 2)))
-    after = states(RedisSentinel(**knobs).load(master))
+    after = states(RedisSentinel(**parameters).load(master))
     assert [len(one.writes) for one in after] == kept
 
 

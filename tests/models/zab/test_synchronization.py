@@ -54,8 +54,8 @@ def test_how_a_follower_is_synchronized(data: Log, peer: Any, kept: int, sync: S
     assert Zab(commit_log_count=kept).plan(data, peer) == sync
 
 
-def synchronized(s: Server, of: Server, **knobs: Any) -> Server:
-    outcome = Zab(**knobs).synchronize(s, leadership(of))
+def synchronized(s: Server, of: Server, **parameters: Any) -> Server:
+    outcome = Zab(**parameters).synchronize(s, leadership(of))
     assert isinstance(outcome, Outcome) and not outcome.sends
     return outcome.state  # type: ignore[no-any-return]
 

@@ -12,7 +12,7 @@ from splitbrain.checks.grades import Grade
 from splitbrain.deep import schedule
 from splitbrain.loading.transfer import MARK
 from splitbrain.search.hunt.strategies.mix import hunt_seed
-from splitbrain.search.side_hunt import episode_schedule, schedule, walker
+from splitbrain.search.side_hunt import episode_schedule, walker
 from splitbrain.search.side_hunt.episode_schedule import MIN_LENGTH, EpisodeSchedule
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.traces.formats.schedule import dump
@@ -128,7 +128,7 @@ def test_episodes_change_nothing_in_a_search_that_holds(request):
 
 @pytest.mark.parametrize("growth", [1, 1_000])
 def test_the_search_goes_on_to_a_shortest_run_only_if_that_is_near(early, monkeypatch, growth):
-    monkeypatch.setattr(schedule, "GROWTH_AFTER_FINDING", growth)
+    monkeypatch.setattr("splitbrain.search.side_hunt.schedule.GROWTH_AFTER_FINDING", growth)
     report = check(sb.Simulation(Office(), requests=5).plan)
     assert report.verdict == "violated"
     assert bool(report.exploration.walked) == (growth == 1)

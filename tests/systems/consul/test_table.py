@@ -25,9 +25,9 @@ def violated(row, **values):
     return {cell.question: cell.finding.rule for cell in cells if cell.finding}
 
 
-def search(faults, name, **knobs):
+def search(faults, name, **parameters):
     model = find("consul")
-    job = Job.of(model, scenario_plan(model, {"terms": 3, **knobs}, faults, (name,)))
+    job = Job.of(model, scenario_plan(model, {"terms": 3, **parameters}, faults, (name,)))
     result = Searcher().run([job])[job]
     return str(result.properties[name].verdict)
 
@@ -117,8 +117,8 @@ def test_pre_vote_keeps_an_isolated_server_from_campaigning():
 def test_reduced_bootstrap_splits_like_the_real_one(text):
     real = tuple(map(int, text))
     for expects in (real, reduced(real)):
-        knobs = {"nodes": len(expects), EXPECT: ",".join(map(str, expects))}
-        verdict = search({}, SPLIT, terms=2, established=0, **knobs)
+        parameters = {"nodes": len(expects), EXPECT: ",".join(map(str, expects))}
+        verdict = search({}, SPLIT, terms=2, established=0, **parameters)
         assert verdict == ("violated" if can_split(real) else "holds")
 
 
@@ -132,6 +132,6 @@ def test_reduced_row_agrees_with_the_real_size(nodes, row):
     question, name = (
         ("data-loss", LOSS) if row == "restart" else ("availability", "writes_can_resume")
     )
-    knobs = {"nodes": nodes, "cleanup_dead_servers": False}
-    expected = "violated" if question in violated(row, ephemeral="1", **knobs) else "holds"
-    assert search(faults, name, **knobs) == expected
+    parameters = {"nodes": nodes, "cleanup_dead_servers": False}
+    expected = "violated" if question in violated(row, ephemeral="1", **parameters) else "holds"
+    assert search(faults, name, **parameters) == expected

@@ -18,7 +18,7 @@ from splitbrain.spec.protocol import BODY, BOUND, SETTING, AtLeast, Protocol
 
 
 @attrs.frozen
-class Knob:
+class Parameter:
     """A field of a model."""
 
     name: str
@@ -72,14 +72,14 @@ class Knob:
         return kinds if self.least is None else f"{kinds} from {self.least}"
 
 
-def knobs_of(protocol: type[Protocol]) -> tuple[Knob, ...]:
+def parameters_of(protocol: type[Protocol]) -> tuple[Parameter, ...]:
     """The parameters of a model, in the order of definition."""
     key: type = protocol  # mypy does not accept a class with `__hash__` as hashable.
-    return _knobs_of(key)
+    return _parameters_of(key)
 
 
 @lru_cache(maxsize=64)
-def _knobs_of(protocol: type[Protocol]) -> tuple[Knob, ...]:
+def _parameters_of(protocol: type[Protocol]) -> tuple[Parameter, ...]:
     try:
         hints = get_type_hints(protocol, include_extras=True)
     except NameError as error:
@@ -96,7 +96,7 @@ def _knobs_of(protocol: type[Protocol]) -> tuple[Knob, ...]:
                 if isinstance(bound, AtLeast):
                     least[name] = bound.value
     return tuple(
-        Knob(
+        Parameter(
             f.name,
             hints.get(f.name, Any),
             f.default,
@@ -167,11 +167,11 @@ def value_text(value: Any) -> str:
     return str(value)
 
 
-def parse_value(knob: Knob, text: str) -> Any:
+def parse_value(parameter: Parameter, text: str) -> Any:
     """Parse a command-line value."""
-    if NoneType in knob.options() and text.lower() in ("none", "null", ""):
+    if NoneType in parameter.options() and text.lower() in ("none", "null", ""):
         return None
-    for option in knob.options():
+    for option in parameter.options():
         if option is bool and text.lower() in ("true", "yes", "on", "false", "no", "off"):
             return text.lower() in ("true", "yes", "on")
         if option is int and re.fullmatch("[+-]?[0-9]+", text):
@@ -184,21 +184,21 @@ def parse_value(knob: Knob, text: str) -> Any:
             for member in option:
                 if text.lower() in (member.name.lower(), str(member.value).lower()):
                     return member
-    if knob.judged:
+    if parameter.judged:
         return text
-    if float in knob.options():
+    if float in parameter.options():
         with suppress(ValueError):
             return float(text)
-    raise _not_a_value(knob, text)
+    raise _not_a_value(parameter, text)
 
 
-def check_value(knob: Knob, value: Any) -> None:
+def check_value(parameter: Parameter, value: Any) -> None:
     """Raise UsageError for a value of the wrong type, unless the model has its own validator."""
-    if knob.judged:
+    if parameter.judged:
         return
-    if knob.least is not None and type(value) is int and value < knob.least:
-        raise _not_a_value(knob, value)
-    for option in knob.options():
+    if parameter.least is not None and type(value) is int and value < parameter.least:
+        raise _not_a_value(parameter, value)
+    for option in parameter.options():
         if get_origin(option) is Literal:
             if any(value == v and type(value) is type(v) for v in get_args(option)):
                 return
@@ -208,15 +208,17 @@ def check_value(knob: Knob, value: Any) -> None:
             or (isinstance(value, option) and (option is bool or type(value) is not bool))
         ):
             return
-    raise _not_a_value(knob, value)
+    raise _not_a_value(parameter, value)
 
 
-def _not_a_value(knob: Knob, value: Any) -> UsageError:
-    if choices := knob.choices():
+def _not_a_value(parameter: Parameter, value: Any) -> UsageError:
+    if choices := parameter.choices():
         wanted = f"is not one of {', '.join(choices)}{did_you_mean(str(value), choices)}"
     else:
-        number = "an integer" if knob.least is None else f"an integer of at least {knob.least}"
+        number = (
+            "an integer" if parameter.least is None else f"an integer of at least {parameter.least}"
+        )
         names = {int: number, bool: "true or false", str: "a string", NoneType: "none"}
-        kinds = (names.get(o) or getattr(o, "__name__", str(o)) for o in knob.options())
+        kinds = (names.get(o) or getattr(o, "__name__", str(o)) for o in parameter.options())
         wanted = f"is not {' or '.join(kinds)}"
-    return UsageError(f"{knob.name}: {value!r} {wanted}")
+    return UsageError(f"{parameter.name}: {value!r} {wanted}")
