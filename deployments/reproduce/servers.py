@@ -39,7 +39,8 @@ def driver_for(model: Model, protocol: Protocol) -> Driver[Any]:
         value = getattr(protocol, parameter.name)
         if parameter.name not in {"nodes", *driver.parameters} and value != parameter.default:
             raise UsageError(
-                f"{parameter.name}={value} cannot be staged: the driver supports only {parameter.default!r}"
+                f"{parameter.name}={value} cannot be staged: the driver supports only"
+                f" {parameter.default!r}"
             )
     if len(driver.nodes()) > MAX_NODES:
         raise UsageError(f"{len(driver.nodes())} servers are needed; the limit is {MAX_NODES}")

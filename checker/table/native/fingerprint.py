@@ -19,7 +19,8 @@ _OTHERS = tuple(
         ("host", "__init__.py"),
         ("host", "pages.py"),
         ("host", "processors.py"),
-        ("search", "effort.py"),
+        ("search", "progress", "__init__.py"),
+        ("search", "progress", "effort.py"),
         ("search", "splitmix.py"),
     )
 )
