@@ -266,7 +266,7 @@ def test_which_servers_are_symmetric() -> None:
 
 
 @pytest.mark.parametrize(
-    ("knobs", "words"),
+    ("parameters", "words"),
     [
         ({"members": 4}, "members=4 is not among the 3 servers"),
         ({"target": "1 5"}, "5 is not one of 1, 2, 3"),

@@ -133,7 +133,7 @@ def test_min_replicas_to_write_makes_a_lone_master_refuse_writes() -> None:
 
 
 @pytest.mark.parametrize(
-    ("knobs", "kept"),
+    ("parameters", "kept"),
     [({"appendonly": True}, [2]), ({}, [0, 1, 2]), ({"save": False}, [0])],
 )
 def test_a_restart_keeps_the_persisted_writes(parameters: dict[str, bool], kept: list[int]) -> None:

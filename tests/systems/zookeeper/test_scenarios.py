@@ -97,7 +97,7 @@ def test_a_quorum_by_weight(present, groups, weights, expected):
 
 
 @pytest.mark.parametrize(
-    "knobs", [{"groups": "1:2"}, {"groups": "1:2:3,3"}, {"groups": "a"}, {"weights": "1=2"}]
+    "parameters", [{"groups": "1:2"}, {"groups": "1:2:3,3"}, {"groups": "a"}, {"weights": "1=2"}]
 )
 def test_groups_that_zookeeper_refuses(parameters):
     with pytest.raises(ModelError, match=r"groups|weights"):
