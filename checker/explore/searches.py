@@ -22,7 +22,7 @@ from splitbrain.search.api import HUNTING, Counts
 from splitbrain.search.monitor import Verdict
 from splitbrain.search.runs import Run
 from splitbrain.traces.trace import Trace
-from splitbrain.traces.wording.scope import amount
+from splitbrain.traces.wording.scope import counted, listed
 
 #: The state limit of the first search.
 SMALL = 10_000
@@ -34,11 +34,13 @@ WALKS = 2_000
 class ExplorerSearch:
     """A search from the end of `run`. It has ended once it has a message.
 
+    violated: the properties that the run violates, which the plan omits.
     found, trace: the counterexample, as a run and as a trace.
     """
 
     plan: Plan
     run: Run
+    violated: tuple[str, ...] = ()
     counts: Counts = attrs.field(factory=Counts)
     cancelled: bool = False
     message: str = ""
@@ -50,8 +52,10 @@ class ExplorerSearch:
         """The progress text."""
         counts = self.counts
         if counts.phase == HUNTING:
-            return f"Hunting: {counts.walks:,} walks, {counts.transitions:,} steps"
-        return f"{counts.phase.capitalize()}: {counts.distinct:,} states, depth {counts.depth}"
+            return (
+                f"Hunting: {counted(counts.walks, 'walks')}, {counted(counts.transitions, 'steps')}"
+            )
+        return f"{counts.phase.capitalize()}: {counted(counts.distinct, 'states')}, depth {counts.depth}"
 
     def perform(self) -> None:
         """Search. Raises KeyboardInterrupt if it is interrupted."""
@@ -78,16 +82,8 @@ class ExplorerSearch:
         yield self.plan
 
     def _conclude(self, report: Report) -> str:
-        states = f"{report.exploration.counts.distinct:,}"
         if not report.decisive:
-            unknown = [r for r in report.results if r.verdict is Verdict.UNDETERMINED]
-            if unknown:
-                names = ", ".join(result.property.name for result in unknown)
-                return f"Undetermined after {states} states: {names}: {unknown[0].reason}."
-            return (
-                f"No violation in the {states} states that can follow step {len(self.run) - 1}."
-                " This covers only these continuations, within the scope."
-            )
+            return " ".join(self._findings_without_violation(report))
         result = report.decisive[0]
         assert result.run is not None
         self.trace = record(report, result)
@@ -97,7 +93,26 @@ class ExplorerSearch:
         steps = len(self.found) - len(self.run)
         what = "The model fails" if failed else f"{result.property.name} is violated"
         why = f": {self.trace.reason}" if self.trace.reason else ""
-        return f"{what} after {amount(steps, 'more steps')}{why}."
+        when = f"after {counted(steps, 'more steps')}" if steps else "already at this step"
+        return f"{what} {when}{why}."
+
+    def _findings_without_violation(self, report: Report) -> Iterator[str]:
+        """The sentences that say what is known of each property."""
+        if self.violated:
+            yield f"Already violated in this run, and not searched: {listed(self.violated)}."
+        states = counted(report.exploration.counts.distinct, "states")
+        for result in report.results:
+            name = result.property.name
+            if result.verdict is Verdict.UNDETERMINED:
+                yield f"Undetermined after {states}: {name}: {result.reason.removesuffix('.')}."
+            elif result.verdict is Verdict.VACUOUS:
+                yield f"{name} is vacuous from here: {result.reason.removesuffix('.')}."
+        held = [each.property.name for each in report.results if each.verdict is Verdict.HOLDS]
+        if held:
+            yield (
+                f"No violation of {listed(held)} in the {states} that can follow step"
+                f" {len(self.run) - 1}. This covers only these continuations, within the scope."
+            )
 
 
 class Searches:
@@ -153,4 +168,5 @@ class Searches:
                 raise
         self._running = None
         self._cancelling = False
-        search.message = search.message or f"Cancelled after {search.counts.distinct:,} states."
+        states = counted(search.counts.distinct, "states")
+        search.message = search.message or f"Cancelled after {states}."

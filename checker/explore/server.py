@@ -196,7 +196,7 @@ class ExplorerApp:
         plan = attrs.evolve(plan.searched(limits=self._limits), properties=tuple(left))
         if not plan.properties:
             raise UsageError("no property is left that a further step could violate")
-        self.searches.start(ExplorerSearch(plan, simulation.run))
+        self.searches.start(ExplorerSearch(plan, simulation.run, tuple(violated)))
         return {}
 
     def _search_status(self) -> ResponseReturnValue:

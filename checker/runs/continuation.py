@@ -38,6 +38,10 @@ class _ContinuedSystem(System):
         dead = self.dead_messages
         yield attrs.evolve(end, flight=dead.live(end.locals, end.flight)) if dead else end
 
+    @property
+    def continues_a_run(self) -> bool:
+        return len(self.prefix) > 1
+
     def from_start(self, run: Run) -> Run:
         return (*self.prefix, *run[1:])
 

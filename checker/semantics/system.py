@@ -217,6 +217,11 @@ class System:
                 )
             yield state
 
+    @property
+    def continues_a_run(self) -> bool:
+        """Whether steps of the model precede the initial state of this system."""
+        return False
+
     def from_start(self, run: tuple[Any, ...]) -> tuple[Any, ...]:
         """A run of this system as one that begins in an initial state of the model."""
         return run

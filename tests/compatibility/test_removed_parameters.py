@@ -14,7 +14,7 @@ from tests.compatibility.frozen import recorded
 INEXACT = {"ack_verified", "count_grants", "ignore_refusals", "keep_vote", "outside_votes"}
 #: Turns off corrections of wrong results, which add states independently of removed parameters.
 UNCORRECTED = {"zab": {"discovery_timeout": False}}
-EXACT = [old for old in recorded("34e2fff", "parameters.json") if INEXACT.isdisjoint(old["set"])]
+EXACT = [old for old in recorded("34e2fff", "knobs.json") if INEXACT.isdisjoint(old["set"])]
 
 
 @pytest.mark.release(ci=20)

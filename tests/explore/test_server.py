@@ -139,9 +139,10 @@ def test_every_model_can_be_stepped_searched_and_saved(name):
     message = client.search(path)["message"]
     # These do not hold with their default settings.
     is_known = name in ("elasticsearch", "kubernetes-lease", "mongodb-pv0", "raft-vote-record")
-    assert message.startswith(("No violation", "Undetermined")) or (
-        is_known and "violated" in message
+    assert ("violated" in message and is_known) or re.search(
+        "No violation of|Undetermined", message
     )
+    assert "violated" not in message or is_known
 
 
 def test_an_implementation_is_not_stepped_during_a_search():

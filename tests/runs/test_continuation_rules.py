@@ -21,12 +21,12 @@ def in_term_zero(views):
 UNANSWERED = sb.leads_to(sb.reachable()(in_term_one))(in_term_zero)
 
 
-def continued(prop, *, from_term, **options):
+def continued(prop, *, from_term, engine="reference", **options):
     """The result for one node whose term rises from 0 to 9."""
     simulation = sb.Simulation(variant(properties=(prop,))(nodes=1, most=9))
     for _ in range(from_term):
         simulation.timeout("n1")
-    plan = simulation.plan.searched(engine="reference", **options)
+    plan = simulation.plan.searched(engine=engine, **options)
     (result,) = check_from(simulation.run, plan).results
     return result
 
@@ -47,6 +47,21 @@ def test_an_eventually_goal_that_no_state_meets_is_violated():
 @pytest.mark.parametrize("kind", [sb.invariant, sb.at_rest, sb.recoverable])
 def test_other_properties_can_be_violated_after_a_prefix_that_satisfies_them(kind):
     assert continued(kind()(in_term_zero), from_term=0).verdict == "violated"
+
+
+@pytest.mark.parametrize("engine", ["reference", "table"])
+def test_a_recoverable_goal_that_the_prefix_has_lost_is_violated(engine):
+    result = continued(sb.recoverable()(in_term_one), from_term=2, engine=engine)
+    assert (result.verdict, result.lasso.trapped) == ("violated", 2)
+
+
+def test_a_goal_that_no_state_has_is_vacuous_without_a_prefix():
+    @sb.recoverable()
+    def in_term_ten(views):
+        """The node is in term 10."""
+        return views[0].term == 10
+
+    assert continued(in_term_ten, from_term=0).verdict == "vacuous"
 
 
 def test_a_leads_to_violation_begins_at_its_cause_in_the_prefix():

@@ -27,7 +27,7 @@ class ProgressTest:
         self._goal = Goal(system, self._monitor, prop)
         #: The states that are not known to be in a trap, although they were tested.
         self._escaping: set[ClusterState] = set()
-        self._has_met_goal = False
+        self._has_met_goal = system.continues_a_run
         #: The number of states whose steps it has computed.
         self.expanded = 0
 

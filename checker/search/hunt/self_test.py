@@ -64,8 +64,7 @@ class SelfTest:
         """Elect, write and read in a new cluster, as far as the adapter declares these."""
         start = next(system.initial_states())
         self._check_views(system, ((None, start),))
-        is_continuation = len(system.from_start(((None, start),))) > 1
-        if system.subject.recovery is None or is_continuation:
+        if system.subject.recovery is None or system.continues_a_run:
             return
         begun = monotonic()
         phase = Phase(system, start, Ending(tuple(range(len(system.ids))), loses_messages=False))

@@ -74,6 +74,14 @@ class Goal:
         """Whether only the states in the region of a liveness property owe it."""
         return self.prop.declared.kind in ("eventually", "leads_to")
 
+    @property
+    def must_occur(self) -> bool:
+        """Whether the property is vacuous unless some state of the search has the goal.
+
+        After some steps, a goal that no state has is no sign of a wrong scope: the steps have lost it.
+        """
+        return not (self.prop.tests_retries or self.system.continues_a_run)
+
     def is_met(self, state: ClusterState) -> bool:
         """Whether a state satisfies the goal."""
         return self.monitor.value(self.prop, state) is True
@@ -144,7 +152,7 @@ def find_recovery(
     good = {at for at in asked if goal.is_met_or_excused(states[at])}
     if region is not None:
         asked = [at for at in asked if at in region or at in good]
-    met = goal.prop.tests_retries or any(map(goal.is_met, states))
+    met = not goal.must_occur or any(map(goal.is_met, states))
     after: dict[int, list[int]] = {}
     before: dict[int, list[int]] = {at: [] for at in range(len(states))}
     for at in asked:

@@ -41,7 +41,7 @@ class RecoverySearch(IndexedStates):
         workspace = self._workspace
         self._fit()
         self._met = self._met.replace(marks=Block("int8", self._size), restarts=int(goal.restarts))
-        is_met = self._mark_goal(goal) or goal.prop.tests_retries
+        is_met = self._mark_goal(goal) or not goal.must_occur
         self._mark_excused(goal)
         if region is not None:
             self._set_aside_beyond(region)

@@ -49,10 +49,9 @@ def can_sample(system: System) -> bool:
     if environment.timing == "synchronous" or system.constraints or not system.subject.has_plans():
         return False
     start = next(system.initial_states())
-    is_continuation = len(system.from_start(((None, start),))) > 1
     budget = environment.budget
     budgets = (budget.crashes, budget.restarts, budget.lost_disks, budget.drops, budget.duplicates)
-    return not is_continuation and all(isinstance(each, int) for each in budgets)
+    return not system.continues_a_run and all(isinstance(each, int) for each in budgets)
 
 
 def budgets_of(system: System) -> dict[str, int]:
