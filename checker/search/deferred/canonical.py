@@ -6,7 +6,8 @@ from operator import itemgetter
 from struct import Struct
 from typing import Any
 
-from splitbrain.search.deferred.cells import Cells, Key, Leg, Memo, bits
+from splitbrain.search.deferred.cells import Cells, Key, Leg, bits
+from splitbrain.search.memo import Memo
 from splitbrain.search.symmetry import InternedPermutation, Symmetry
 from splitbrain.spec.values import rename
 

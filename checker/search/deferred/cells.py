@@ -5,13 +5,13 @@ from functools import lru_cache, partial
 from struct import Struct
 from typing import Any, Generic, NamedTuple, TypeVar
 
+from splitbrain.search.memo import Memo
 from splitbrain.semantics.state import ClusterState
 from splitbrain.semantics.system import System
 from splitbrain.semantics.world import World
 from splitbrain.spec.protocol import Envelope
 from splitbrain.spec.values import Exact
 
-K = TypeVar("K")
 V = TypeVar("V")
 
 
@@ -33,17 +33,6 @@ class Leg(NamedTuple):
     process: int
     cell: int
     sent: int
-
-
-class Memo(dict[K, V]):
-    """A dict that computes a missing value."""
-
-    def __init__(self, compute: Callable[[K], V]) -> None:
-        self._compute = compute
-
-    def __missing__(self, key: K) -> V:
-        value = self[key] = self._compute(key)
-        return value
 
 
 #: Pairs of a process and its next cell, by its present one.

@@ -11,9 +11,10 @@ from itertools import chain, combinations, product, repeat
 from operator import or_
 from typing import Any, NamedTuple
 
-from splitbrain.search.deferred.cells import Cells, DeferredState, Key, Leg, Memo, Numbering, bits
+from splitbrain.search.deferred.cells import Cells, DeferredState, Key, Leg, Numbering, bits
 from splitbrain.search.deferred.closures import Closures, End, Offers, Outputs
 from splitbrain.search.deferred.steps import Answers, LocalSteps, LoudChanges
+from splitbrain.search.memo import Memo
 from splitbrain.search.monitor import Monitor
 from splitbrain.spec.properties import Property
 

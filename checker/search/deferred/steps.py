@@ -6,7 +6,8 @@ from functools import cache
 from typing import Any, NamedTuple
 
 from splitbrain.errors import CallError
-from splitbrain.search.deferred.cells import Cells, Memo, Numbering, bits
+from splitbrain.search.deferred.cells import Cells, Numbering, bits
+from splitbrain.search.memo import Memo
 from splitbrain.search.monitor import Monitor
 from splitbrain.semantics.invoke import Effect
 from splitbrain.semantics.world import World

@@ -12,7 +12,8 @@ from typing import Any
 
 from splitbrain.search.episodes.position import Position
 from splitbrain.search.episodes.shapes import Shapes
-from splitbrain.search.episodes.tables import Memo, Tables
+from splitbrain.search.episodes.tables import Tables
+from splitbrain.search.memo import Memo
 from splitbrain.semantics.storage import memory
 
 #: `SomeFields` draws one of these as the number of its fields.

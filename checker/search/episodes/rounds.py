@@ -14,7 +14,8 @@ from splitbrain.search.episodes.screening import Screening
 from splitbrain.search.episodes.settings import draw_settings
 from splitbrain.search.episodes.shapes import Shapes
 from splitbrain.search.episodes.step_kinds import StepKinds
-from splitbrain.search.episodes.tables import LocalStep, Memo, Tables
+from splitbrain.search.episodes.tables import LocalStep, Tables
+from splitbrain.search.memo import Memo
 from splitbrain.search.work import work_of_episodes
 from splitbrain.semantics.reductions import Observes
 from splitbrain.semantics.state import ClusterState

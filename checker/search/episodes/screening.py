@@ -11,7 +11,8 @@ from typing import Any, NamedTuple, NoReturn
 
 import attrs
 
-from splitbrain.search.episodes.tables import LocalStep, Memo, Numbering, Tables
+from splitbrain.search.episodes.tables import LocalStep, Numbering, Tables
+from splitbrain.search.memo import Memo
 from splitbrain.search.monitor import Monitor
 from splitbrain.semantics.network import Flight
 from splitbrain.semantics.state import ClusterState

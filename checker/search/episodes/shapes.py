@@ -9,7 +9,7 @@ from typing import Any, NamedTuple
 
 import attrs
 
-from splitbrain.search.episodes.tables import Memo
+from splitbrain.search.memo import Memo
 from splitbrain.spec.values import Id, is_record, value_type
 
 #: Sums of this many random bits do not collide by chance.

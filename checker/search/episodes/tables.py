@@ -8,6 +8,7 @@ from typing import Any, Generic, NamedTuple, TypeVar
 
 import attrs
 
+from splitbrain.search.memo import Memo
 from splitbrain.semantics.invoke import Effect
 from splitbrain.semantics.storage import memory
 from splitbrain.semantics.system import System
@@ -15,23 +16,10 @@ from splitbrain.semantics.world import World
 from splitbrain.spec.protocol import Envelope
 from splitbrain.spec.values import Id
 
-K = TypeVar("K", bound=Hashable)
 V = TypeVar("V")
 
 #: The faults of `World.harms` that affect the disk of a crashed node.
 DISK_FAULTS = ("disk-lost", "disk-damaged")
-
-
-class Memo(dict[K, V]):
-    """A function as a table. A hit calls no Python code."""
-
-    def __init__(self, compute: Callable[[K], V]) -> None:
-        self._compute = compute
-
-    def __missing__(self, key: K) -> V:
-        value = self._compute(key)
-        self[key] = value
-        return value
 
 
 class Numbering(Generic[V]):
