@@ -91,6 +91,8 @@ STATED_ONCE = {
 def read_module(name: str) -> griffe.Module:
     """Parse one module. Python locates it, because the folders are installed under other names."""
     file = Path(find_spec(name).origin)
+    if file.with_suffix(".pyi").exists():
+        file = file.with_suffix(".pyi")
     source = file.read_text(encoding="utf-8")
     lines = griffe.LinesCollection()
     lines[file] = source.splitlines()
@@ -103,6 +105,8 @@ def definition(path: str) -> griffe.Object:
     """Follow the imports from a member of a module to its definition."""
     module, _, name = path.rpartition(".")
     member = read_module(module).members[name]
+    if path == "splitbrain.check":
+        return definition(member.value.canonical_path)
     return definition(member.target_path) if member.is_alias else member
 
 

@@ -6,7 +6,7 @@ import sys
 #: Models use these beside splitbrain's names, so authors take them for ours.
 ATTRS_NAMES = frozenset({"Factory", "define", "evolve", "field", "frozen"})
 #: Exported, but not by `import *`.
-_UNLISTED_EXPORTS = ("Contenders", "deep_check", "tolerates")
+_UNLISTED_EXPORTS = ("Contenders",)
 
 
 def import_advice(error: BaseException) -> str:

@@ -36,7 +36,7 @@ def test_the_page_matches_the_docstrings(generator):
 
 
 def test_every_exported_name_has_an_entry(generator):
-    exported = {"splitbrain.Contenders", "splitbrain.deep_check", "splitbrain.tolerates"}
+    exported = {"splitbrain.Contenders"}
     for module in (
         "splitbrain",
         "splitbrain.stores",

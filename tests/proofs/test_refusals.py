@@ -1,12 +1,16 @@
 """A model that a proof cannot cover is refused, with its location."""
 
+from types import ModuleType
+
 import pytest
 
+import splitbrain
 from splitbrain import Protocol
 from splitbrain.loading.registry import find
 from splitbrain.proofs import RefusedError, prove
 from splitbrain.proofs.trusted import classes, coverage, operators
 from splitbrain.proofs.trusted.encoding import encode
+from splitbrain.proofs.trusted.source import module_variables
 from splitbrain.spec.protocol import Handler, Kind
 from splitbrain.spec.values import is_record
 from tests.proofs.support import EXAMPLE, EXAMPLE_PROOF, core_verdict, edited, invariant_of, load
@@ -188,3 +192,20 @@ def test_ordinary_python_without_a_translation_is_refused(tmp_path, old, new):
     assert is_record(module.Vote)
     with pytest.raises(RefusedError):
         encode(module.MajorityVote(), module.one_leader, False)
+
+
+def test_a_name_of_splitbrain_is_read_before_its_first_use(tmp_path, monkeypatch):
+    edits = {
+        "from attrs import": "import splitbrain\nfrom attrs import",
+        ASK: f"        _ = splitbrain.Outcome(s)\n{ASK}",
+    }
+    model = load(tmp_path, edited(EXAMPLE, edits)).MajorityVote()
+    monkeypatch.delitem(vars(splitbrain), "Outcome")
+    encode(model, invariant_of(model, "one_leader"), False)
+
+
+def test_the_lazy_names_of_another_module_are_not_read():
+    module = ModuleType("splitbrain")
+    module.__all__ = ["counter"]
+    module.__getattr__ = lambda name: 1
+    assert "counter" not in module_variables(module, "counter")

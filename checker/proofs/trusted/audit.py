@@ -23,7 +23,12 @@ from splitbrain.errors import is_engine
 from splitbrain.proofs.trusted import subset
 from splitbrain.proofs.trusted.classes import check_model_class, check_value_class, own_members
 from splitbrain.proofs.trusted.refusal import RefusedError
-from splitbrain.proofs.trusted.source import FunctionSource, location_of, source_of
+from splitbrain.proofs.trusted.source import (
+    FunctionSource,
+    location_of,
+    module_variables,
+    source_of,
+)
 from splitbrain.proofs.trusted.subset import outside_subset
 from splitbrain.spec.added_fields import rebuilt
 from splitbrain.spec.epochs import Epoch
@@ -176,7 +181,8 @@ class Audit:
             value = source.outer_value(name.id)
             while isinstance(value, ModuleType):
                 node = source.parents[node]
-                value = vars(value)[node.attr if isinstance(node, ast.Attribute) else ""]
+                attribute = node.attr if isinstance(node, ast.Attribute) else ""
+                value = module_variables(value, attribute)[attribute]
         except KeyError:
             raise outside_subset(source.locate(name), f"this use of {name.id}") from None
         if type(value) in (dict, list, set) and _is_only_read(node, source.parents[node]):

@@ -18,7 +18,7 @@ from splitbrain.proofs.trusted.classes import MISSING, find_member, is_stored
 from splitbrain.proofs.trusted.frames import Frame
 from splitbrain.proofs.trusted.paths import Context, DeadEndError
 from splitbrain.proofs.trusted.refusal import RefusedError
-from splitbrain.proofs.trusted.source import location_of
+from splitbrain.proofs.trusted.source import location_of, module_variables
 from splitbrain.proofs.trusted.values import (
     Arithmetic,
     Iterator,
@@ -123,8 +123,8 @@ class Interpreter:
                 return value[name]
             case type() if not is_one_of(value, _LIBRARY):
                 return self._member(value.__mro__, name, MISSING)
-            case ModuleType() if name in vars(value):
-                return self.load(vars(value)[name])
+            case ModuleType() if name in module_variables(value, name):
+                return self.load(module_variables(value, name)[name])
             case Id() if name in ("kind", "number"):
                 return getattr(value, name)
             case Term() if cls is Id and name in ("kind", "number"):

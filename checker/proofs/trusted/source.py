@@ -4,9 +4,10 @@ import ast
 import builtins
 import inspect
 import linecache
+import sys
 from collections.abc import Iterator
 from functools import lru_cache
-from types import CodeType, FunctionType
+from types import CodeType, FunctionType, ModuleType
 from typing import Any
 
 import attrs
@@ -56,6 +57,17 @@ class FunctionSource:
             except ValueError:
                 raise KeyError(name) from None
         return (function.__globals__ if name in function.__globals__ else vars(builtins))[name]
+
+
+def module_variables(module: ModuleType, name: str) -> dict[str, Any]:
+    """Return the namespace of a module, in which to look for this name.
+
+    splitbrain imports a name on first use, which may be in a handler that has not run yet. The
+    `__getattr__` of any other module could return a new value each time, and is not called.
+    """
+    if module is sys.modules["splitbrain"] and name in module.__all__:
+        return {name: getattr(module, name)}
+    return vars(module)
 
 
 def location_of(definition: Any) -> str:

@@ -1,0 +1,67 @@
+"""The API for authors. `__init__.py` imports each of these names on first use."""
+
+from . import errors as errors
+from .api import check_model
+from .deep.api import deep_check as deep_check
+from .errors import StepError as StepError
+from .implementation.objects import Implementation as Implementation
+from .implementation.subprocesses import Subprocess as Subprocess
+from .locks.contenders import Contenders as Contenders
+from .runs.simulation import Simulation as Simulation
+from .semantics.environment import Budget as Budget
+from .semantics.environment import Environment as Environment
+from .semantics.shares import UNLIMITED as UNLIMITED
+from .spec.components import shared as shared
+from .spec.epochs import Epoch as Epoch
+from .spec.epochs import epoch_spread as epoch_spread
+from .spec.events import DiskDamaged as DiskDamaged
+from .spec.events import DiskFailed as DiskFailed
+from .spec.events import DiskLost as DiskLost
+from .spec.events import Drift as Drift
+from .spec.events import Expire as Expire
+from .spec.events import ReadinessProbe as ReadinessProbe
+from .spec.events import Restart as Restart
+from .spec.events import Suspect as Suspect
+from .spec.events import Terminate as Terminate
+from .spec.events import Trust as Trust
+from .spec.fairness import strong as strong
+from .spec.fairness import weak as weak
+from .spec.frozen_dict import FrozenDict as FrozenDict
+from .spec.liveness import eventually as eventually
+from .spec.liveness import eventually_always as eventually_always
+from .spec.liveness import infinitely_often as infinitely_often
+from .spec.liveness import leads_to as leads_to
+from .spec.options import option as option
+from .spec.properties import at_rest as at_rest
+from .spec.properties import history as history
+from .spec.properties import invariant as invariant
+from .spec.properties import reachable as reachable
+from .spec.properties import recoverable as recoverable
+from .spec.properties import step as step
+from .spec.protocol import AtLeast as AtLeast
+from .spec.protocol import Cluster as Cluster
+from .spec.protocol import Count as Count
+from .spec.protocol import Envelope as Envelope
+from .spec.protocol import Outcome as Outcome
+from .spec.protocol import Outcomes as Outcomes
+from .spec.protocol import Protocol as Protocol
+from .spec.protocol import Send as Send
+from .spec.protocol import assumes as assumes
+from .spec.protocol import bound as bound
+from .spec.protocol import meet as meet
+from .spec.protocol import not_inherited as not_inherited
+from .spec.protocol import poll as poll
+from .spec.protocol import request as request
+from .spec.protocol import setting as setting
+from .spec.protocol import timeout as timeout
+from .spec.protocol import to as to
+from .spec.protocol import upon as upon
+from .spec.recovery import Recovery as Recovery
+from .spec.refinement import refines as refines
+from .spec.tolerance import tolerates as tolerates
+from .spec.values import DURABLE as DURABLE
+from .spec.values import Id as Id
+from .spec.values import durable as durable
+from .spec.values import ids as ids
+
+check = check_model
