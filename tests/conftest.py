@@ -16,7 +16,6 @@ import splitbrain.cli.commands.audit  # noqa: F401  Its help must show the defau
 from splitbrain.checks import fallback
 from splitbrain.deep.schedule import StageWork
 from splitbrain.failures import result_cache
-from splitbrain.loading import entry_points
 from splitbrain.loading.transfer import MARK
 from splitbrain.search import sources
 from tests.support.cli_samples import Command, write_catalogue, write_model
@@ -142,6 +141,8 @@ def shared_results(monkeypatch: pytest.MonkeyPatch) -> None:
 def no_cache(monkeypatch: pytest.MonkeyPatch) -> None:
     """Disable cached tables, because a test may have patched the model."""
     monkeypatch.setenv("XDG_CACHE_HOME", os.devnull)
+    # On Windows, platformdirs reads this instead. No folder can be created in a file.
+    monkeypatch.setenv("WIN_PD_OVERRIDE_LOCAL_APPDATA", __file__)
 
 
 @pytest.fixture(autouse=True)
@@ -177,10 +178,8 @@ def once_per_import_path(read: Callable[..., Any]) -> Callable[..., Any]:
 @pytest.fixture(autouse=True, scope="session")
 def cached_entry_points() -> Iterator[None]:
     """Do not read the metadata of every installed package for each model or system that is loaded."""
-    files = entry_points._files
     with pytest.MonkeyPatch.context() as monkeypatch:
         monkeypatch.setattr(metadata, "entry_points", once_per_import_path(metadata.entry_points))
-        monkeypatch.setattr(entry_points, "_files", once_per_import_path(lambda: list(files())))
         yield
 
 

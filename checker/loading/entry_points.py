@@ -1,35 +1,14 @@
-"""Finds the entry points of installed models.
+"""Finds the entry points of installed models."""
 
-Importing `importlib.metadata` takes longer than a small search, so its files are read directly first.
-"""
-
-import os
 import sys
-from collections.abc import Iterator
-from contextlib import suppress
-from importlib import import_module
-from typing import Any
+from collections.abc import Mapping
+from functools import lru_cache
+from typing import TYPE_CHECKING
 
-import attrs
+if TYPE_CHECKING:
+    from importlib.metadata import EntryPoint
 
 GROUP = "splitbrain.models"
-
-
-@attrs.frozen
-class EntryPoint:
-    """An installed model. value: module:class."""
-
-    name: str
-    value: str
-
-    @property
-    def module(self) -> str:
-        """The module that holds the model."""
-        return self.value.partition(":")[0].strip()
-
-    def load(self) -> Any:
-        """Import the model."""
-        return getattr(import_module(self.module), self.value.partition(":")[2].strip())
 
 
 def kebab(name: str) -> str:
@@ -37,42 +16,16 @@ def kebab(name: str) -> str:
     return name.replace("_", "-")
 
 
-def entry_points() -> dict[str, EntryPoint]:
+def entry_points() -> "Mapping[str, EntryPoint]":
     """The entry points of all installed models, by name."""
-    # Imported late, because `find_entry_point` usually suffices.
+    return _entry_points_on(tuple(sys.path))
+
+
+@lru_cache(maxsize=1)
+def _entry_points_on(import_path: tuple[str, ...]) -> "Mapping[str, EntryPoint]":
+    """Cached, because an audit looks up a model for each of its searches."""
+    # Imported late, because the check of a file needs no entry point.
     from importlib import metadata
 
-    found = metadata.entry_points(group=GROUP)
-    entries = {kebab(entry.name): EntryPoint(entry.name, entry.value) for entry in found}
+    entries = {kebab(entry.name): entry for entry in metadata.entry_points(group=GROUP)}
     return dict(sorted(entries.items()))
-
-
-def find_entry_point(name: str) -> EntryPoint | None:
-    """The entry point of this name, if the folders on the path have exactly one."""
-    found = {entry for text in _files() for entry in _read(text) if kebab(entry.name) == name}
-    return found.pop() if len(found) == 1 else None
-
-
-def _files() -> Iterator[str]:
-    """The text of each entry point file on the path."""
-    for folder in sys.path:
-        # A path entry may be an archive, or missing.
-        with suppress(OSError), os.scandir(folder or os.curdir) as packages:
-            for package in packages:
-                if package.name.endswith((".dist-info", ".egg-info")):
-                    with (
-                        suppress(OSError, ValueError),
-                        open(f"{package.path}{os.sep}entry_points.txt", encoding="utf-8") as file,
-                    ):
-                        yield file.read()
-
-
-def _read(text: str) -> Iterator[EntryPoint]:
-    """The entry points of our group in the text of such a file."""
-    group = ""
-    for line in map(str.strip, text.splitlines()):
-        if line.startswith("["):
-            group = line[1:-1].strip()
-        elif group == GROUP and "=" in line and line[0] not in "#;":
-            name, _, value = line.partition("=")
-            yield EntryPoint(name.strip(), value.strip())

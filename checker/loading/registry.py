@@ -7,7 +7,7 @@ import sys
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 from types import ModuleType
-from typing import Any
+from typing import TYPE_CHECKING, Any
 from weakref import WeakSet
 
 import attrs
@@ -23,7 +23,7 @@ from splitbrain.errors import (
     is_engine,
 )
 from splitbrain.host.undo import add_import_folder, restoring
-from splitbrain.loading.entry_points import EntryPoint, entry_points, find_entry_point, kebab
+from splitbrain.loading.entry_points import entry_points, kebab
 from splitbrain.loading.lock_files import guarding, guarding_constructor, module_files
 from splitbrain.loading.products import models_meant
 from splitbrain.loading.scope import has_fixed_processes
@@ -37,6 +37,9 @@ from splitbrain.spec.protocol import LATER_METHODS, Protocol, declared_handlers,
 from splitbrain.spec.signatures import check_signatures
 from splitbrain.spec.subject import subject_class
 from splitbrain.spec.values import MAX_NODES, is_dataclass
+
+if TYPE_CHECKING:
+    from importlib.metadata import EntryPoint
 
 #: The prefix of the module names of users' files.
 USER_FILE_PREFIX = "splitbrain_user_"
@@ -158,7 +161,7 @@ def installed() -> tuple[Model, ...]:
 
 
 @restoring
-def _load(entry: EntryPoint) -> Model:
+def _load(entry: "EntryPoint") -> Model:
     if not entry.module.startswith("splitbrain."):
         install_finder()
     try:
@@ -219,20 +222,18 @@ def find_installed(name: str) -> Model:
     """An installed model, or its variant NAME:CLASS. Never loads a path. Raises UsageError."""
     name, colon, variant = name.partition(":")
     name = kebab(name)
-    entry = find_entry_point(name)
-    if entry is None:
-        entries = entry_points()
-        if name not in entries:
-            if meant := models_meant(name, entries):
-                raise UsageError(
-                    f"unknown model {name!r}: use {' or '.join(meant)}; `splitbrain models`"
-                    " describes each model"
-                )
+    entries = entry_points()
+    if name not in entries:
+        if meant := models_meant(name, entries):
             raise UsageError(
-                f"unknown model {name!r}{did_you_mean(name, entries)}; installed models:"
-                f" {', '.join(entries) or 'none'}; for your own model, use path/to/file.py:Class"
+                f"unknown model {name!r}: use {' or '.join(meant)}; `splitbrain models`"
+                " describes each model"
             )
-        entry = entries[name]
+        raise UsageError(
+            f"unknown model {name!r}{did_you_mean(name, entries)}; installed models:"
+            f" {', '.join(entries) or 'none'}; for your own model, use path/to/file.py:Class"
+        )
+    entry = entries[name]
     model = _load(entry)
     return _bug(model, entry, variant) if colon else model
 
@@ -260,7 +261,7 @@ def model_of(cls: type) -> Model:
 
 
 @restoring
-def _bug(model: Model, entry: EntryPoint, name: str) -> Model:
+def _bug(model: Model, entry: "EntryPoint", name: str) -> Model:
     """The class of this name in `bugs.py` beside an installed model. Raises UsageError."""
     module = f"{entry.module.rpartition('.')[0]}.bugs"
     from importlib import import_module

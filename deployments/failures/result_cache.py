@@ -11,7 +11,7 @@ from importlib import import_module
 
 from splitbrain.failures.jobs import Job, JobResult
 from splitbrain.host.ospath import Path
-from splitbrain.loading.entry_points import find_entry_point
+from splitbrain.loading.entry_points import entry_points
 from splitbrain.table.native import private_files
 
 #: In an editable install, each of these is a separate folder.
@@ -54,7 +54,7 @@ def save(job: Job, result: JobResult) -> None:
 
 
 def _name(job: Job) -> str:
-    entry = find_entry_point(job.model)
+    entry = entry_points().get(job.model)
     if entry is None or not entry.module.startswith("splitbrain.models."):
         return ""
     return sha256(f"{_fingerprint()} {job!r}".encode()).hexdigest()

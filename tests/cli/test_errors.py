@@ -307,7 +307,7 @@ def test_an_environment_that_is_none_is_named(command: Command, tmp_path: Path) 
 
 
 def test_one_broken_package_does_not_hide_the_others(
-    command: Command, monkeypatch: pytest.MonkeyPatch
+    command: Command, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
     from importlib.metadata import EntryPoint
 
@@ -316,6 +316,8 @@ def test_one_broken_package_does_not_hide_the_others(
         EntryPoint("broken", "no_such_package:Model", GROUP),
     ]
     monkeypatch.setattr("importlib.metadata.entry_points", lambda group: entries)
+    # The entry points are read again for another import path.
+    monkeypatch.syspath_prepend(tmp_path)
     assert command("check", "bully", "--max-states", "5") == 20
     assert command("models") == 75
     assert "the installed model broken (no_such_package:Model) cannot be loaded" in command.err

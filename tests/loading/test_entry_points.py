@@ -1,10 +1,10 @@
-"""Installed models are found in the files of their packages as `importlib.metadata` finds them."""
+"""Installed models are found by the entry points of their packages."""
 
 from pathlib import Path
 
 import pytest
 
-from splitbrain.loading.entry_points import EntryPoint, entry_points, find_entry_point
+from splitbrain.loading.entry_points import entry_points
 
 PACKAGE = """\
 [console_scripts]
@@ -13,7 +13,6 @@ pull = nowhere:main
 [splitbrain.models]
 # push = commented:Out
 my_ring = theirs.ring : Ring
-paxos = theirs.paxos:Paxos
 
 [others]
 token = nowhere:Token
@@ -30,20 +29,8 @@ def package(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.syspath_prepend(str(tmp_path))
 
 
-def test_all_installed_models_are_found() -> None:
+@pytest.mark.usefixtures("package")
+def test_a_third_party_model_is_found_beside_the_shipped_ones() -> None:
     entries = entry_points()
-    assert "paxos" in entries
-    assert {name: find_entry_point(name) for name in entries} == entries
-
-
-@pytest.mark.usefixtures("package")
-def test_a_third_party_package_is_found() -> None:
-    found = find_entry_point("my-ring")
-    assert found == EntryPoint("my_ring", "theirs.ring : Ring") == entry_points()["my-ring"]
-    assert found.module == "theirs.ring"
-
-
-@pytest.mark.usefixtures("package")
-@pytest.mark.parametrize("name", ["pull", "push", "token", "paxos"])
-def test_the_quick_lookup_skips_other_groups_and_duplicates(name: str) -> None:
-    assert find_entry_point(name) is None
+    assert entries["my-ring"].module == "theirs.ring"
+    assert entries.keys() & {"paxos", "pull", "push", "token"} == {"paxos"}

@@ -12,13 +12,14 @@ import sys
 import tempfile
 import time
 from contextlib import closing
+from importlib.metadata import EntryPoint
 from pathlib import Path
 
 import pytest
 
 from splitbrain.errors import ConnectionAtLoadError, ModelError, UsageError
 from splitbrain.loading import offline, registry
-from splitbrain.loading.entry_points import EntryPoint
+from splitbrain.loading.entry_points import GROUP
 from splitbrain.loading.job_process import Parcel
 from splitbrain.loading.lock_files import is_lock_file
 from splitbrain.locks.stores.postgres.connection import PORT
@@ -176,7 +177,7 @@ def test_the_search_for_further_errors_is_guarded(command, address):
 def test_an_installed_lock_is_guarded(address):
     write(connecting(address))
     with pytest.raises(ModelError, match="top-level code connects"):
-        registry._load(EntryPoint("job", "job:Job"))
+        registry._load(EntryPoint("job", "job:Job", GROUP))
 
 
 def test_a_worker_is_guarded(address):

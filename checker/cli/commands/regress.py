@@ -29,7 +29,7 @@ from splitbrain.cli.options.model_options import writable_place
 from splitbrain.cli.output import json_option, print_json, reader_left
 from splitbrain.errors import UsageError
 from splitbrain.host.processors import cores
-from splitbrain.loading.entry_points import find_entry_point
+from splitbrain.loading.entry_points import entry_points
 from splitbrain.loading.registry import find_installed
 from splitbrain.search.sources import model_files
 from splitbrain.traces.console import open_console
@@ -45,7 +45,7 @@ UNEXPECTED = 30
 
 def _catalogues_for(names: Sequence[str], model: str | None) -> list[Catalogue]:
     """The catalogues in which to look for these names. Reading all of them imports every model."""
-    if model is None and names and all(map(find_entry_point, names)):
+    if model is None and names and {*names} <= entry_points().keys():
         named = [find_installed(name) for name in sorted({*names})]
         if all(each.catalogue for each in named):
             return [read(each) for each in named]

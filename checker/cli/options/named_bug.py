@@ -4,7 +4,7 @@ from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING, Any
 
 from splitbrain.errors import UsageError
-from splitbrain.loading.entry_points import find_entry_point, kebab
+from splitbrain.loading.entry_points import entry_points, kebab
 from splitbrain.loading.registry import Model, find_installed
 from splitbrain.semantics.environment import FAULT_OF_RULE
 
@@ -15,7 +15,7 @@ if TYPE_CHECKING:
 def is_bug_name(name: str) -> bool:
     """Whether a name has the form MODEL/BUG, for an installed model, and is no path of a file."""
     model, slash, _ = name.partition("/")
-    return bool(slash) and ".py" not in name and find_entry_point(kebab(model)) is not None
+    return bool(slash) and ".py" not in name and kebab(model) in entry_points()
 
 
 def find_bug(name: str) -> tuple[Model, "Bug"]:
