@@ -177,7 +177,7 @@ def failing(place: Any, name: str, at: int) -> Iterator[None]:
 @pytest.mark.release(ci=1)
 @pytest.mark.parametrize(
     ("place", "name"),
-    [(checkpoint_files, "_write"), (os, "fsync"), (Path, "replace"), (Path, "open")],
+    [(checkpoint_files, "_write"), (os, "fsync"), (Path, "replace"), (os, "open")],
     ids=["write", "fsync", "rename", "open"],
 )
 def test_a_disk_that_fails_takes_nothing_from_a_search(

@@ -1,6 +1,5 @@
 """Start-up avoids imports, because a small search is faster than loading many libraries."""
 
-import ast
 import json
 import os
 import platform
@@ -11,7 +10,6 @@ from pathlib import Path
 import click
 import pytest
 
-import splitbrain
 from splitbrain.cli.commands import regress
 from splitbrain.cli.main import cli
 from splitbrain.table.native.cache import compile_all
@@ -26,11 +24,11 @@ from splitbrain.cli.main import run
 assert run(sys.argv[1:]) == 0
 print(*sys.modules, file=sys.stderr)
 """
-#: Modules for arrays, drawing, finding installed models, memory figures that the kernel lacks,
-#: writing counterexamples, compiling and linking.
+#: Modules for arrays, drawing, finding installed models, writing counterexamples, compiling, linking
+#: and locking.
 SPARED = {
-    "numpy", "rich", "importlib.metadata", "psutil", "splitbrain.runs.recording",
-    "splitbrain.traces.trace", "numba", "llvmlite.binding", "hashlib", "subprocess", "tempfile", "yaml",
+    "numpy", "rich", "importlib.metadata", "filelock", "splitbrain.runs.recording",
+    "splitbrain.traces.trace", "numba", "llvmlite.binding", "hashlib", "tempfile", "yaml",
     "networkx", "graphviz",
 }  # fmt: skip
 
@@ -58,7 +56,7 @@ main()
 
 @pytest.mark.skipif(
     (sys.platform, platform.machine()) != ("linux", "x86_64"),
-    reason="not on this machine: psutil and LLVM are needed elsewhere",
+    reason="not on this machine: LLVM is needed elsewhere",
 )
 @pytest.mark.parametrize("engine", ["reference", "table", "auto"])
 def test_a_search_that_holds_loads_only_necessary_modules(tmp_path: Path, engine: str) -> None:
@@ -87,10 +85,6 @@ def test_help_imports_no_command_and_gives_their_summaries(command: Command) -> 
     assert command("--help") == 0 and command.out == done.stdout
 
 
-def test_an_installed_model_is_found_without_importlib_metadata() -> None:
-    assert "importlib.metadata" not in loaded("check", "two-phase-commit", "--nodes", "2", "--json")
-
-
 @pytest.mark.skipif(
     sys.platform != "linux", reason="not on this machine: threads are counted by files of Linux"
 )
@@ -117,7 +111,8 @@ def packages(names):
 
 
 def test_help_imports_no_part_of_the_checker():
-    spared = SPARED | {"attrs"} | packages("spec semantics search loading checks table traces")
+    spared = SPARED | {"attrs", "platformdirs", "psutil", "subprocess"}
+    spared |= packages("spec semantics search loading checks table traces")
     assert not imported_by("--help") & spared
 
 
@@ -160,24 +155,12 @@ def test_regress_reads_only_the_catalogue_of_a_named_model(monkeypatch):
     assert [row.name for _, row in regress._selected(["paxos"], None, slow=False)] == expected
 
 
-def test_lazy_names_are_those_that_type_checkers_see():
-    tree = ast.parse(Path(splitbrain.__file__).read_text(encoding="utf-8"))
-    (block,) = [node for node in tree.body if isinstance(node, ast.If)]
-    declared = {
-        alias.asname or alias.name: line.module.removeprefix("splitbrain.")
-        for line in block.body
-        for alias in line.names
-    }
-    assert declared == splitbrain._MODULE_OF
-
-
 def test_lazy_names_are_listed_before_their_use_and_without_extras():
     program = (
         "import inspect, sys; sys.modules['greenlet'] = None; import splitbrain\n"
-        "assert {*splitbrain.__all__, 'tolerates', 'deep_check'} <= {*dir(splitbrain)}\n"
-        "splitbrain.errors.ModelError, splitbrain.semantics.shares.Shares, splitbrain.Id\n"
-        "splitbrain.spec.properties.Situation; assert not hasattr(splitbrain.spec, 'absent')\n"
-        "assert 'Send' in vars(splitbrain), 'a proof looks there'\n"
+        "assert {*splitbrain.__all__} <= {*dir(splitbrain)}\n"
+        "splitbrain.errors.ModelError\n"
+        "from splitbrain import *; check, deep_check, tolerates\n"
         "inspect.getmembers(splitbrain)"
     )
     assert subprocess.run([sys.executable, "-c", program], check=False).returncode == 0

@@ -9,6 +9,7 @@ from contextlib import suppress
 from pathlib import Path
 
 from splitbrain.traces.errors import TraceError
+from splitbrain.traces.replacing import replacing
 from splitbrain.traces.signatures import is_signed
 
 #: Bytes of the largest file that is read: the parsed data takes up to thirty times as much.
@@ -108,13 +109,8 @@ def write_whole(path: Path | str, content: bytes, *, is_named: bool = False) -> 
     """
     require_expendable(path, is_named=is_named)
     target = Path(path)
-    temporary = target.parent / f".{target.name}.{os.urandom(4).hex()}"
     try:
-        with temporary.open("xb") as file:
+        with replacing(target, f".{target.name}.{os.urandom(4).hex()}") as file:
             file.write(content)
-        os.replace(temporary, target)
     except OSError as error:
         raise TraceError(f"{target}: cannot be written: {error.strerror or error}") from error
-    finally:
-        with suppress(OSError):
-            temporary.unlink()

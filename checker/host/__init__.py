@@ -1,6 +1,6 @@
 """The facilities of the operating system that differ between platforms.
 
-For example, `memory.py` reads the memory in use from `/proc`, which macOS does not have. Each function
+For example, `memory.py` reads the limits of control groups, which macOS does not have. Each function
 documents its fallback for a facility that is absent, is refused or returns nothing.
 `tests/host/test_source.py` lists the other modules that depend on the platform.
 

@@ -31,11 +31,6 @@ def is_safe(status: os.stat_result) -> bool:
     return status.st_uid in (0, os.geteuid()) and not status.st_mode & 0o022
 
 
-def open_protected(path: str, flags: int) -> int:
-    """An opener for files that others can only read, whatever the umask."""
-    return os.open(path, flags, 0o644)
-
-
 def sync(descriptor: int) -> None:
     """Wait until a file is on the disk, if its file system supports that. Raises OSError."""
     with suppress(ImportError, AttributeError, OSError):
@@ -67,35 +62,26 @@ def locked(directory: Path) -> Iterator[None]:
 
     Raises BlockingIOError if another process holds it.
     """
+    from filelock import lock_descriptor, unlock_descriptor
+
     with ExitStack() as stack:
-        try:
-            _lock(directory, stack)
-        except BlockingIOError:
-            raise
-        except (OSError, ImportError):
-            pass
+        is_free = True
+        with suppress(OSError):
+            descriptor = _open_for_lock(directory)
+            stack.callback(os.close, descriptor)
+            is_free = lock_descriptor(descriptor, blocking=False)
+            if is_free:
+                stack.callback(unlock_descriptor, descriptor)
+        if not is_free:
+            raise BlockingIOError
         yield
 
 
-def _lock(directory: Path, stack: ExitStack) -> None:
+def _open_for_lock(directory: Path) -> int:
+    """A lock on the directory itself leaves no file there. Windows cannot open a directory."""
     if sys.platform == "win32":
-        from msvcrt import LK_NBLCK, LK_UNLCK, locking
-
-        # Windows cannot lock a directory.
-        descriptor = os.open(directory / ".lock", os.O_RDWR | os.O_CREAT)
-        stack.callback(os.close, descriptor)
-        try:
-            locking(descriptor, LK_NBLCK, 1)
-        except PermissionError as error:
-            raise BlockingIOError from error
-        # Closing the file releases the lock only after some time.
-        stack.callback(locking, descriptor, LK_UNLCK, 1)
-    else:
-        from fcntl import LOCK_EX, LOCK_NB, flock
-
-        descriptor = os.open(directory, os.O_RDONLY)
-        stack.callback(os.close, descriptor)
-        flock(descriptor, LOCK_EX | LOCK_NB)
+        return os.open(directory / ".lock", os.O_RDWR | os.O_CREAT)
+    return os.open(directory, os.O_RDONLY)
 
 
 def is_broken_pipe(error: BaseException | None) -> bool:

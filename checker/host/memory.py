@@ -1,19 +1,20 @@
-"""The current, peak and available memory of this process, in bytes.
+"""The current, peak and available memory of this process, in bytes."""
 
-On Linux the figures are read from the kernel's files, because importing psutil takes longer than a
-small search.
-"""
-
-import os
 import sys
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
+from functools import cache
+
+# The sandbox of a lock replaces `os.getpid`, and a timer may ask for the memory in there.
+from os import getpid
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 from splitbrain.host.undo import UndoScope, on_exit
 
-_STATM = Path("/proc/self/statm")
-_MEMINFO = Path("/proc/meminfo")
+if TYPE_CHECKING:
+    import psutil
+
 #: This process's control groups, and the root of their hierarchy.
 _MEMBERSHIP = Path("/proc/self/cgroup")
 _GROUPS = Path("/sys/fs/cgroup")
@@ -21,66 +22,38 @@ _GROUPS = Path("/sys/fs/cgroup")
 ASSUMED = 4 << 30
 
 
-def resident(statm: Path = _STATM) -> int:
-    """The resident memory of this process, or else its peak.
-
-    Args:
-        statm: The kernel's file, if it exists.
-    """
-    return _size(statm, 1) or _footprint() or _ask_psutil("rss") or peak()
+def resident() -> int:
+    """The resident memory of this process, or else its peak."""
+    return _usage("rss") or peak()
 
 
-def _footprint() -> int:
-    """The footprint on macOS, which unlike `rss` includes compressed pages; 0 if it is unknown."""
-    if sys.platform == "darwin":
-        with suppress(ImportError, OSError, AttributeError):
-            import ctypes
-
-            # A `rusage_info_v0` of <sys/resource.h>, whose tenth word is `ri_phys_footprint`.
-            usage = (ctypes.c_uint64 * 12)()
-            if ctypes.CDLL(None).proc_pid_rusage(os.getpid(), 0, usage) == 0:
-                return int(usage[9])
-    return 0
-
-
-def _size(statm: Path, field: int) -> int:
-    with suppress(OSError, ValueError, IndexError, AttributeError):
-        return int(statm.read_bytes().split()[field]) * os.sysconf("SC_PAGE_SIZE")
-    return 0
-
-
-def _ask_psutil(figure: str) -> int:
-    """A figure of the system or of this process; 0 if it is unknown."""
-    # Without /proc, psutil raises errors of many kinds, some of them on import.
+def _usage(figure: str) -> int:
+    """A field of psutil's `memory_info` for this process; 0 if it is unknown."""
+    # Without a usable /proc, psutil raises errors of many kinds, some of them on import.
     with suppress(Exception):
-        import psutil
-
-        is_global = figure == "available"
-        figures = psutil.virtual_memory() if is_global else psutil.Process().memory_info()
-        return int(getattr(figures, figure))
+        return int(getattr(_process(getpid()).memory_info(), figure))
     return 0
+
+
+@cache
+def _process(pid: int) -> "psutil.Process":
+    import psutil
+
+    return psutil.Process(pid)
 
 
 def obtainable() -> int:
     """The available memory, reduced to the limits of this process and its container."""
-    return max(min([available(), *_address_space(), *group_room()]), 0)
+    return max(min([available() or ASSUMED, *_address_space(), *group_room()]), 0)
 
 
-def available(meminfo: Path = _MEMINFO) -> int:
-    """The memory available without swapping.
+def available() -> int:
+    """The memory available without swapping; 0 if it is unknown."""
+    with suppress(Exception):
+        import psutil
 
-    Args:
-        meminfo: The kernel's file, if it exists.
-    """
-    with suppress(OSError, ValueError, KeyError, IndexError):
-        figures = dict(line.split(b":", 1) for line in meminfo.read_bytes().splitlines())
-        sizes = {
-            name: int(figures[name].split()[0]) << 10 for name in (b"MemTotal", b"MemAvailable")
-        }
-        # A container may see its host's figures, and then the two are inconsistent.
-        if 0 < sizes[b"MemAvailable"] <= sizes[b"MemTotal"]:
-            return sizes[b"MemAvailable"]
-    return _ask_psutil("available") or ASSUMED
+        return psutil.virtual_memory().available
+    return 0
 
 
 def group_room(membership: Path = _MEMBERSHIP, groups: Path = _GROUPS) -> Iterator[int]:
@@ -132,7 +105,7 @@ def _address_space() -> Iterator[int]:
         import resource
 
         limit = resource.getrlimit(resource.RLIMIT_AS)[0]
-        if limit != resource.RLIM_INFINITY and (size := _size(_STATM, 0)):
+        if limit != resource.RLIM_INFINITY and (size := _usage("vms")):
             yield limit - size
 
 
@@ -140,7 +113,7 @@ def _address_space() -> Iterator[int]:
 def growth_limit(extra: int) -> Iterator[None]:
     """Let the address space grow by at most `extra` bytes. Only Linux with /proc enforces this."""
     with UndoScope():
-        if size := _size(_STATM, 0):
+        if size := _usage("vms"):
             with suppress(ImportError, OSError, ValueError):
                 import resource
 
@@ -162,7 +135,7 @@ def _restore_limit(soft: int, hard: int) -> None:
 def peak() -> int:
     """The peak resident memory of this process; 0 if it is unknown."""
     if sys.platform == "win32":
-        return _ask_psutil("peak_wset")
+        return _usage("peak_wset")
     with suppress(ImportError, OSError):
         import resource
 

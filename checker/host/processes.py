@@ -82,16 +82,9 @@ else:
 
 
 def is_alive(process: int) -> bool:
-    """Whether a process with this id may exist."""
-    if sys.platform == "win32":
-        import psutil
+    """Whether a process with this id may exist. Linux without /proc may deny it wrongly."""
+    import psutil
 
-        # There, signal 0 is Ctrl-C.
-        return process > 0xFFFFFFFF or psutil.pid_exists(process)
-    try:
-        os.kill(process, 0)
-    except ProcessLookupError:
-        return False
-    except (OSError, OverflowError):
-        pass  # It is another user's.
+    with suppress(OSError, OverflowError):
+        return psutil.pid_exists(process)
     return True

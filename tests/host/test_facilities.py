@@ -5,7 +5,9 @@ import mmap
 import os
 import select
 import signal
+import subprocess
 import sys
+from importlib import import_module
 from importlib.util import find_spec
 from pathlib import Path
 
@@ -59,6 +61,9 @@ def bare_system(request, monkeypatch, tmp_path):
     """A system on which every facility fails in the same way."""
     # The process remembers the name of its kernels, which must be the one that a compiler derives.
     compiled()
+    # filelock warns if it is first imported without fcntl, which every supported system has.
+    import_module("filelock")
+    monkeypatch.setattr(memory, "_process", memory._process.__wrapped__)
     for name, empty in FACILITIES.items():
         if name == "os.cpu_count" or (request.param == "empty" and empty):
             alter(monkeypatch, name, empty[0])
@@ -135,6 +140,43 @@ def test_a_lock_excludes_others_until_it_is_released(tmp_path):
         pass
     with locked(tmp_path):
         pass
+
+
+HOLDER = """
+import sys
+from pathlib import Path
+from splitbrain.host.files import locked
+with locked(Path(sys.argv[1])):
+    print(flush=True)
+    sys.stdin.read()
+"""
+
+
+def test_the_lock_of_a_killed_process_is_released(tmp_path):
+    command = [sys.executable, "-c", HOLDER, tmp_path]
+    with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as holder:
+        holder.stdout.readline()
+        with pytest.raises(BlockingIOError), locked(tmp_path):
+            pass
+        holder.kill()
+    with locked(tmp_path):
+        assert not processes.is_alive(holder.pid)
+
+
+@pytest.mark.parametrize("code", [errno.ENOLCK, errno.ENOSYS, errno.ENOTSUP, errno.EPERM])
+def test_a_file_system_without_locks_is_used_unlocked(monkeypatch, tmp_path, code):
+    def fail(*args):
+        raise OSError(code, "no locks")
+
+    monkeypatch.setattr(pytest.importorskip("fcntl"), "flock", fail)
+    with locked(tmp_path), locked(tmp_path):
+        assert not os.listdir(tmp_path)
+
+
+def test_a_process_counts_as_alive_if_the_system_gives_no_answer(monkeypatch):
+    processes.is_alive(10**30)
+    alter(monkeypatch, "psutil.pid_exists", REFUSED)
+    assert processes.is_alive(1)
 
 
 def test_only_an_unsupported_sync_is_ignored(monkeypatch):

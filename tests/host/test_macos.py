@@ -1,14 +1,10 @@
-"""macOS, without running on it: the object code of kernels, and the memory footprint."""
+"""macOS, without running on it: the object code of kernels."""
 
-import ctypes
-import os
 import struct
-from types import SimpleNamespace
 
 import llvmlite.binding as llvm
 import pytest
 
-from splitbrain.host import memory
 from splitbrain.table.native.compiler import kernels, object_code, target_machine
 from splitbrain.table.native.kernel_cache import ENTRY, SYMBOL
 from splitbrain.table.native.translation import translate
@@ -57,22 +53,3 @@ def test_a_kernel_compiles_for_arm64_apple_darwin(name, draft):
 def test_the_shared_counter_orders_memory():
     assert "atomicrmw add" in (text := str(translate(kernels()["worklists.miss_count"])))
     assert "acq_rel" in text
-
-
-@pytest.mark.parametrize(
-    ("status", "footprint", "expected"),
-    [(0, 900, 900), (None, 900, 100), (-1, 900, 100), (0, 0, 100)],
-    ids=["present", "absent", "refused", "empty"],
-)
-def test_memory_use_is_the_footprint(monkeypatch, tmp_path, status, footprint, expected):
-    def proc_pid_rusage(pid, flavor, buffer):
-        assert (pid, flavor) == (os.getpid(), 0)
-        # A UUID, five times and counts, the wired and resident sizes, the footprint, and two times.
-        struct.pack_into("16s10Q", buffer, 0, b"", 1, 2, 3, 4, 5, 6, 7, footprint, 8, 9)
-        return status
-
-    library = object() if status is None else SimpleNamespace(proc_pid_rusage=proc_pid_rusage)
-    monkeypatch.setattr(ctypes, "CDLL", lambda name: library)
-    monkeypatch.setattr(memory, "sys", SimpleNamespace(platform="darwin"))
-    monkeypatch.setattr(memory, "_ask_psutil", lambda figure: 100)
-    assert memory.resident(tmp_path / "statm") == expected

@@ -1,5 +1,6 @@
-"""Memory figures from the kernel's files, compared with psutil's."""
+"""The memory that this process uses, and that it may still obtain."""
 
+import os
 import subprocess
 import sys
 from pathlib import Path
@@ -14,47 +15,33 @@ from splitbrain.host.memory import available, group_room, peak, resident
 MEGABYTE = 1 << 20
 
 
-@pytest.mark.parametrize("statm", ["/proc/self/statm", "/nowhere"])
-def test_resident_memory_agrees_with_psutil(statm: str) -> None:
-    before = resident(Path(statm))
-    assert abs(before - psutil.Process().memory_info().rss) < 4 * MEGABYTE
+def test_resident_memory_follows_an_allocation() -> None:
+    before = resident()
     block = np.ones(64 * MEGABYTE, dtype=np.int8)
-    assert 60 * MEGABYTE < resident(Path(statm)) - before < 80 * MEGABYTE
+    assert 60 * MEGABYTE < resident() - before < 80 * MEGABYTE
     assert peak() > before + len(block) - 4 * MEGABYTE
 
 
-@pytest.mark.parametrize("meminfo", ["/proc/meminfo", "/nowhere"])
-def test_available_memory_agrees_with_psutil(meminfo: str) -> None:
-    # Others take and give back memory meanwhile.
-    assert available(Path(meminfo)) == pytest.approx(psutil.virtual_memory().available, rel=0.2)
+def test_a_simulated_process_id_is_not_measured(monkeypatch: pytest.MonkeyPatch) -> None:
+    """The sandbox of a lock replaces `os.getpid`."""
+    monkeypatch.setattr("os.getpid", lambda: 1 << 30)
+    monkeypatch.setattr(memory, "peak", lambda: 0)
+    memory._process.cache_clear()
+    assert resident() > MEGABYTE
 
 
-def test_available_memory_is_read_from_meminfo(tmp_path: Path) -> None:
-    told = tmp_path / "meminfo"
-    told.write_text(
-        "MemTotal: 9000 kB\nMemFree: 10 kB\nMemAvailable: 7000 kB\nHugePages_Total: 0\n"
-    )
-    assert available(told) == 7000 << 10
-
-
-@pytest.mark.parametrize(
-    "text",
-    ["", "MemTotal: 9000 kB\n", "MemTotal: 9000 kB\nMemAvailable: 9001 kB\n", "no figures", "a: b\n",
-     "MemTotal: 9000 kB\nMemAvailable: 0 kB\n", "MemTotal: many\nMemAvailable: few\n",
-     "MemTotal:\nMemAvailable:\n"],
-    ids=["empty", "old", "more than all", "no figures", "others", "nothing", "words", "blank"],
-)  # fmt: skip
-def test_psutil_is_the_fallback_for_an_unusable_meminfo(tmp_path: Path, text: str) -> None:
-    told = tmp_path / "meminfo"
-    told.write_text(text)
-    assert available(told) > 9001 << 10
-
-
-@pytest.mark.parametrize("text", ["", "12", "x y z"])
-def test_the_resident_size_falls_back_to_psutil(tmp_path: Path, text: str) -> None:
-    told = tmp_path / "statm"
-    told.write_text(text)
-    assert resident(told) > 20 * MEGABYTE
+@pytest.mark.skipif(sys.platform != "linux", reason="not on this machine: there is no /proc")
+@pytest.mark.parametrize("text", [None, "", "no figures", "MemTotal: many\nMemAvailable: few\n"])
+def test_an_unusable_proc_gives_the_defaults(monkeypatch, tmp_path: Path, text: str | None) -> None:
+    folder = tmp_path / str(os.getpid())
+    if text is not None:
+        folder.mkdir()
+        for file in (tmp_path / "meminfo", folder / "stat", folder / "statm"):
+            file.write_text(text)
+    monkeypatch.setattr(psutil, "PROCFS_PATH", str(tmp_path))
+    monkeypatch.setattr(memory, "_process", memory._process.__wrapped__)
+    monkeypatch.setattr(memory, "peak", lambda: 7)
+    assert (resident(), available()) == (7, 0)
 
 
 @pytest.mark.parametrize(

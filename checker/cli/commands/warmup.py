@@ -19,7 +19,10 @@ def warmup() -> int:
         return 0
     folder = writable_folder()
     if folder is None:
-        raise click.ClickException("no writable cache folder for compiled code: set XDG_CACHE_HOME")
+        raise click.ClickException(
+            "no writable cache folder for compiled code: set XDG_CACHE_HOME, or on Windows"
+            " WIN_PD_OVERRIDE_LOCAL_APPDATA"
+        )
     click.echo("compiling the search kernels ...", err=True)
     compile_all()
     click.echo(f"compiled code is cached in {folder}")

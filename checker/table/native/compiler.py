@@ -10,8 +10,8 @@ import sys
 from concurrent.futures import Executor, ProcessPoolExecutor, ThreadPoolExecutor
 from contextlib import suppress
 from functools import cache, partial
+from hashlib import sha256
 from importlib import import_module
-from importlib.util import source_hash
 from multiprocessing import get_context
 from pathlib import Path
 from typing import Any
@@ -65,7 +65,7 @@ def kernels() -> dict[str, Kernel]:
 def file_name(kernel: str, text: str) -> str:
     """The file name for a kernel whose IR is `text`."""
     made_from = f"{text}\0{_TARGET}\0{_PASSES}\0{_OPTION}\0{platform()}"
-    return f"{kernel}-{source_hash(made_from.encode()).hex()}{CODE}"
+    return f"{kernel}-{sha256(made_from.encode()).hexdigest()[:16]}{CODE}"
 
 
 def object_code(text: str, machine: Any = None, *, draft: bool = False) -> bytes:

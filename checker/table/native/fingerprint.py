@@ -3,7 +3,7 @@
 import os
 import sys
 from functools import cache
-from importlib.util import source_hash
+from hashlib import sha256
 
 from splitbrain.errors import KernelError
 from splitbrain.host.processors import processor
@@ -43,8 +43,7 @@ def sources_digest() -> str:
     for source in sources():
         with open(source, "rb", buffering=0) as file:
             texts.append(file.read())
-    # Importing hashlib would take longer than this whole function.
-    return source_hash(b"\0".join(texts)).hex()
+    return sha256(b"\0".join(texts)).hexdigest()[:16]
 
 
 @cache

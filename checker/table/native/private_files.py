@@ -7,10 +7,11 @@ root. Each file starts with a digest of its name and content, and counts as miss
 import os
 import time
 from contextlib import suppress
-from importlib.util import source_hash
+from hashlib import sha256
 from pathlib import Path
 
-from splitbrain.host.files import is_safe, open_protected
+from splitbrain.host.files import is_safe
+from splitbrain.traces.replacing import replacing
 
 #: The suffix of a file that is being written.
 PART = ".part"
@@ -19,11 +20,11 @@ DAY = 24 * 3600
 
 def user_folder() -> Path | None:
     """The user's cache folder for splitbrain, if there is one."""
-    user = Path(os.environ.get("XDG_CACHE_HOME", ""))
-    # The XDG specification ignores relative paths. A user without a passwd entry may have no home.
+    from platformdirs import user_cache_path
+
+    # A user without a passwd entry may have no home.
     with suppress(RuntimeError):
-        parent = user if user.is_absolute() else Path.home() / ".cache"
-        return parent / "splitbrain" if parent.is_absolute() else None
+        return user_cache_path("splitbrain", appauthor=False)
     return None
 
 
@@ -59,21 +60,17 @@ def read(folder: Path, name: str, *, in_use: bool = False) -> bytes | None:
 
 def write(folder: Path, name: str, content: bytes) -> None:
     """Write a file atomically."""
-    aside = folder / f"{name}.{os.getpid()}{PART}"
+    part = f"{name}.{os.urandom(4).hex()}{PART}"
     try:
-        with open(aside, "wb", opener=open_protected) as file:
+        # Others can only read the file, whatever the umask.
+        with replacing(folder / name, part, permissions=0o644) as file:
             file.write(_digest(name, content) + b"\n")
             file.write(content)
-        try:
-            aside.replace(folder / name)
-        except PermissionError:
-            # Windows cannot replace a file while another process reads it.
-            if read(folder, name) is None:
-                raise
-    finally:
-        aside.unlink(missing_ok=True)
+    except PermissionError:
+        # Windows cannot replace a file while another process reads it.
+        if read(folder, name) is None:
+            raise
 
 
 def _digest(name: str, content: bytes) -> bytes:
-    # Importing hashlib would take longer than reading the files.
-    return source_hash(name.encode() + b"\n" + content).hex().encode()
+    return sha256(name.encode() + b"\n" + content).hexdigest().encode()

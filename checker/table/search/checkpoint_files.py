@@ -11,6 +11,7 @@ import re
 import sys
 from collections.abc import Iterator, Mapping
 from contextlib import ExitStack, contextmanager
+from hashlib import sha256
 from math import prod
 from pathlib import Path
 from typing import IO, Any
@@ -24,6 +25,7 @@ from splitbrain.search.checkpoint import CheckpointPolicy
 from splitbrain.table.native.buffer import WIDTHS, Block
 from splitbrain.traces.errors import TraceError
 from splitbrain.traces.files import has_signature, remove_own, require_expendable
+from splitbrain.traces.replacing import replacing
 from splitbrain.traces.versions import version_problem
 
 #: Version 2 has a stage, and a log of several passes.
@@ -121,17 +123,15 @@ class Chain:
                 require_room(self._directory)
         except TraceError as error:
             raise FileExistsError(errno.EEXIST, str(error)) from error
-        aside = file.with_name(f"{file.name}.{os.getpid()}.part")
+        part_name = f"{file.name}.{os.getpid()}.part"
+        # In a container, a killed search may have had the same process id.
+        file.with_name(part_name).unlink(missing_ok=True)
         shapes = {name: block.shape for name, block in arrays.items()}
         head = {"format": FORMAT, "order": sys.byteorder, "after": self._last, "arrays": shapes}
-        try:
-            with aside.open("wb") as stream:
-                digest = _write(stream, json.dumps({**head, **meta}).encode() + b"\n", arrays)
+        with replacing(file, part_name) as stream:
+            digest = _write(stream, json.dumps({**head, **meta}).encode() + b"\n", arrays)
             if not self._count:
                 self.remove(first=1)
-            aside.replace(file)
-        finally:
-            aside.unlink(missing_ok=True)
         self._count += 1
         self._last = digest
         sync_directory(self._directory)
@@ -183,8 +183,6 @@ def read_last(directory: Path) -> CheckpointPart:
 
 def _write(stream: IO[bytes], head: bytes, arrays: Mapping[str, Block]) -> str:
     """Write and sync a file, and return its digest."""
-    from hashlib import sha256
-
     digest = sha256()
     pieces: list[Any] = [head, *(block.flat.cast("B") for block in arrays.values())]
     for data in pieces:
@@ -198,8 +196,6 @@ def _write(stream: IO[bytes], head: bytes, arrays: Mapping[str, Block]) -> str:
 
 def _read(file: Path) -> CheckpointPart:
     """Verify a file and parse its header. Raises AssumptionError if it is damaged."""
-    from hashlib import sha256
-
     digest = sha256()
     try:
         left = file.stat().st_size - DIGEST

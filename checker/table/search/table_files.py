@@ -11,7 +11,7 @@ import time
 from collections.abc import Sequence
 from contextlib import suppress
 from functools import cache
-from importlib.util import source_hash
+from hashlib import sha256
 from pathlib import Path
 
 import attrs
@@ -167,7 +167,7 @@ def table_file(
         library.st_size, library.st_mtime_ns,
     )  # fmt: skip
     told = [repr(facts).encode(), _engine(), *(texts[module] for module in sorted(texts))]
-    return TableFile(f"{source_hash(_SEPARATOR.join(told)).hex()}{TABLES}")
+    return TableFile(f"{sha256(_SEPARATOR.join(told)).hexdigest()[:16]}{TABLES}")
 
 
 @cache
