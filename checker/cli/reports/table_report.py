@@ -1,14 +1,18 @@
 """Prints a cluster's failure tables, findings and settings."""
 
 import re
+import sys
+import textwrap
 from collections.abc import Collection, Sequence
 
 from attrs import field, frozen
 from rich.console import Console
+from rich.style import StyleType
 from rich.text import Text
 
 from splitbrain.audit.digest import Group, grouped, qualified_verdict
 from splitbrain.audit.judgement import ONLY_ERRORS, Audit, Judgement
+from splitbrain.cli.reports.table_parts import new_grid
 from splitbrain.configuration.diagnostics import AUDIT_AGAIN
 from splitbrain.configuration.pods import OPERATOR_STEPS
 from splitbrain.configuration.procedures import Procedure
@@ -41,7 +45,7 @@ _NARROWEST = 40
 #: The labels of the lines that many clusters share.
 _FOOTNOTES = ("n/a", "scope", "not covered")
 #: A command in backticks stays on one line, so that it can be copied.
-_WORD_OR_COMMAND = r"(?:`[^`]*`|\S)+"
+_COMMAND = re.compile(r"`[^`]*`")
 
 
 def is_uniform(judgement: Judgement) -> bool:
@@ -80,6 +84,19 @@ def _fix_text(fix: VerifiedFix) -> str:
     return fix.text
 
 
+def _line_starts(text: str, width: int, hang: int) -> list[int]:
+    """Return the offset of each line after the first, which has `hang` more columns."""
+    lines = textwrap.wrap(
+        text, width, subsequent_indent=" " * hang, break_long_words=False, break_on_hyphens=False
+    )
+    starts = []
+    end = 0
+    for line in map(str.lstrip, lines):
+        starts.append(text.index(line, end))
+        end = starts[-1] + len(line)
+    return starts[1:]
+
+
 @frozen
 class TablePrinter:
     """Prints to stdout. No text is interpreted as markup."""
@@ -91,33 +108,37 @@ class TablePrinter:
 
     def line(
         self,
-        *parts: str | tuple[str, str],
+        *parts: str | tuple[str, StyleType],
         indent: int = 2,
         wrap: bool = True,
         hang: int = 2,
-        words: str = r"\S+",
+        has_commands: bool = False,
     ) -> None:
-        """Print texts or (text, style) pairs, with a hanging indent. No match of `words` is broken."""
+        """Print texts or (text, style) pairs, with a hanging indent."""
         styled = ((part, "") if isinstance(part, str) else part for part in parts)
         text = Text.assemble(*((printable(part), style) for part, style in styled))
-        starts = [0]
-        if wrap:
-            for word in re.finditer(words, text.plain):
-                margin = indent + hang if len(starts) > 1 else indent
-                if word.start() >= hang and margin + word.end() - starts[-1] > self.console.width:
-                    starts.append(word.start())
-        for number, piece in enumerate(text.divide(starts[1:])):
+        plain = text.plain
+        if has_commands:
+            plain = _COMMAND.sub(lambda command: "_" * len(command[0]), plain)
+        starts = _line_starts(plain, max(self.console.width - indent, 1), hang) if wrap else []
+        for number, piece in enumerate(text.divide(starts)):
             margin = indent + hang if number else indent
             self.console.print(Text(" " * margin) + piece, soft_wrap=True)
 
     def grid(self, table: Sequence[Sequence[str]], indent: int = 2, wrap: bool = False) -> None:
         """Print aligned columns, with verdicts in colour."""
-        widths = [max(map(len, column)) + 2 for column in zip(*table, strict=True)][:-1]
+        for row in self._aligned(table):
+            self.line(*row, indent=indent, wrap=wrap)
+
+    def _aligned(self, table: Sequence[Sequence[str]]) -> list[list[tuple[str, StyleType]]]:
+        """Return the parts of each row, which may be wider than the terminal."""
+        grid = new_grid()
+        grid.show_header = False
         for row in table:
-            cells = zip(row, (*widths, 0), strict=True)
-            self.line(
-                *((c.ljust(w), STYLES.get(c, "")) for c, w in cells), indent=indent, wrap=wrap
-            )
+            grid.add_row(*(Text(printable(cell), STYLES.get(cell, "")) for cell in row))
+        unlimited = self.console.options.update_width(sys.maxsize)
+        lines = self.console.render_lines(grid, unlimited, pad=False)
+        return [[(part.text, part.style or "") for part in line] for line in lines[: len(table)]]
 
     def title(self, judgement: Judgement) -> None:
         """Begin a check with its cluster, and with an outage that exists now."""
@@ -246,7 +267,7 @@ class TablePrinter:
                 self.line((details.pop(0), "yellow"), indent=6)
             if self.verbose:
                 for step in details:
-                    self.line(step, indent=6, hang=3, words=_WORD_OR_COMMAND)
+                    self.line(step, indent=6, hang=3, has_commands=True)
             elif details:
                 self.line(("--verbose prints the steps", "dim"), indent=6)
 
@@ -258,9 +279,9 @@ class TablePrinter:
             f"{locations}: {statement.text if with_fix else statement.message}"
             for locations, statement in group.statements()
         )
-        self.line(label, f" {first}", words=_WORD_OR_COMMAND)
+        self.line(label, f" {first}", has_commands=True)
         for text in others:
-            self.line(text, indent=4, words=_WORD_OR_COMMAND)
+            self.line(text, indent=4, has_commands=True)
 
     def settings(self, check: Check, stated: Collection[str] = ()) -> None:
         """Print each parameter with its origin, and the settings that are not modelled."""
@@ -269,9 +290,9 @@ class TablePrinter:
         values = [(n, option_text(v.value), str(v.origin)) for n, v in spec.parameters.items()]
         values += [(c.knob, " | ".join(c.values.values()), c.why) for c in spec.unspecified]
         values = [(names.get(n) or n, value, origin) for n, value, origin in values if value]
-        widths = [max(map(len, column)) + 2 for column in zip(*values, strict=True)]
-        for name, value, origin in values:
-            start = name.ljust(widths[0]) + value.ljust(widths[1])
+        aligned = self._aligned([(name, value) for name, value, _ in values])
+        for row, (_, _, origin) in zip(aligned, values, strict=True):
+            start = "".join(text for text, _ in row) + "  "
             hang = len(start) if len(start) + _NARROWEST <= self.console.width else 2
             self.line(start, "assumed (see above)" if origin in stated else origin, hang=hang)
         reasons: dict[str, list[str]] = {}
