@@ -7,6 +7,7 @@ from collections.abc import Mapping
 from contextlib import suppress
 from stat import S_ISREG
 
+import webencodings
 from attrs import field, frozen
 
 from splitbrain.configuration.diagnostics import InputError, Place
@@ -148,27 +149,30 @@ def fence_error(source: Source, offset: int) -> InputError:
 
 
 def _text(file: str, data: bytes, ending: str) -> str:
-    wide = data.startswith((b"\xff\xfe", b"\xfe\xff"))
-    if wide and ending not in ANSWERS:
-        raise InputError(Place(file, 1), "this is UTF-16; save the file as UTF-8")
-    properties = ending in PROPERTIES
+    """Decode a file as its program does. No encoding is guessed, because that can change a setting."""
     try:
-        if wide:
-            return data.decode("utf-16")
-        # No byte of a longer character means anything to Java, so its author's text is shown.
-        return data.decode("utf-8" if properties else "utf-8-sig")
+        text, encoding = webencodings.decode(data, "utf-8", "strict")
     except UnicodeDecodeError as error:
-        if properties:
+        return _undecodable_text(file, data, ending, error)
+    if encoding.name != "utf-8" and ending not in ANSWERS:
+        raise InputError(Place(file, 1), "this is UTF-16; save the file as UTF-8")
+    # No byte of a longer character means anything to Java, so its author's text is shown.
+    return data.decode() if ending in PROPERTIES else str(text)
+
+
+def _undecodable_text(file: str, data: bytes, ending: str, error: UnicodeDecodeError) -> str:
+    """Return the text if the file's program accepts other bytes. Otherwise raise InputError."""
+    if error.encoding == "utf-8":
+        if ending in PROPERTIES:
             return data.decode("iso-8859-1")
         # Only a YAML parser minds the encoding of a comment, and Maven transcodes resources.
         strict = ending in (".yml", ".yaml") and "src/main/resources/" not in file
         comment = _YAML_COMMENT if ending in (".yml", ".yaml") else _COMMENT
-        if not (wide or strict) and comment.sub(b"", data).isascii():
+        if not strict and comment.sub(b"", data).isascii():
             return data.decode("utf-8", "replace")
-        place = Place(file, data.count(b"\n", 0, error.start) + 1)
-        raise InputError(
-            place, f"not UTF-8 (byte 0x{data[error.start]:02x}); save the file as UTF-8"
-        ) from None
+    place = Place(file, error.object.count(b"\n", 0, error.start) + 1)
+    message = f"not UTF-8 (byte 0x{error.object[error.start]:02x}); save the file as UTF-8"
+    raise InputError(place, message) from None
 
 
 def variant_of(path: str) -> tuple[str, ...]:
