@@ -5,7 +5,8 @@ from typing import Any, Literal
 
 from attrs import evolve, field, frozen
 
-from splitbrain.configuration.settings import Document, Place, Setting
+from splitbrain.configuration.diagnostics import Place
+from splitbrain.configuration.settings import Document, Setting
 from splitbrain.configuration.sources import Source
 
 Kind = Literal["read", "option", "default", "derived", "assumed"]

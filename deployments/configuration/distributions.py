@@ -5,7 +5,7 @@ from collections.abc import Callable, Mapping
 
 from attrs import field, frozen
 
-from splitbrain.configuration.versions import Release, release_of
+from splitbrain.spec.releases import Release, release_of
 
 #: The first line of a stock file of which only the settings are known, not the comments.
 ABRIDGED = "# abridged\n"

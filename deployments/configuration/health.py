@@ -23,10 +23,9 @@ from splitbrain.configuration.observations import (
     Outage,
     Version,
 )
-from splitbrain.configuration.observations import REPLICAS as REPLICAS
 from splitbrain.configuration.settings import Document, Setting, Workload
 from splitbrain.configuration.symptoms import with_symptoms
-from splitbrain.configuration.versions import release_of
+from splitbrain.spec.releases import release_of
 
 MEMBER_DOWN = "health/member-down"
 

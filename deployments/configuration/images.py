@@ -10,7 +10,7 @@ from splitbrain.configuration.diagnostics import UnknownValueError
 from splitbrain.configuration.distributions import BaseImage
 from splitbrain.configuration.process import Process
 from splitbrain.configuration.settings import Document, Setting
-from splitbrain.configuration.versions import Release
+from splitbrain.spec.releases import Release
 
 
 def split_reference(image: str) -> tuple[str, str]:

@@ -192,8 +192,7 @@ class Runbook:
     @property
     def rejoined(self) -> str:
         """The system's test that a restarted server has caught up, as a clause."""
-        # Plug-ins for 0.6 have one condition for all waits.
-        return self.terms.get("rejoined") or self.terms.get("healthy", "it has caught up")
+        return self.terms.get("rejoined", "it has caught up")
 
     def for_changes(
         self, model: str, changes: Mapping[str, Any], deployment: Deployment | None = None

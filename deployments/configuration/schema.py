@@ -10,7 +10,7 @@ from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.conclusions import Origin
 from splitbrain.configuration.diagnostics import ContradictionError, Place
 from splitbrain.configuration.settings import Setting, require_variables
-from splitbrain.configuration.versions import EVER, Release
+from splitbrain.spec.releases import EVER, Release
 
 
 @frozen

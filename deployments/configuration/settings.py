@@ -13,11 +13,14 @@ from typing import Self
 
 from attrs import evolve, field, frozen
 
-from splitbrain.configuration.diagnostics import ContradictionError as ContradictionError
-from splitbrain.configuration.diagnostics import InputError, UnknownValueError
-from splitbrain.configuration.diagnostics import Place as Place
+from splitbrain.configuration.diagnostics import (
+    ContradictionError,
+    InputError,
+    Place,
+    UnknownValueError,
+)
 from splitbrain.configuration.foreign import template
-from splitbrain.configuration.versions import EVER, Release, release_of
+from splitbrain.spec.releases import EVER, Release, release_of
 from splitbrain.traces.characters import printable
 
 TRUE = ("true", "yes", "on", "1")
@@ -53,8 +56,7 @@ class Note(str):
 
     id: str
 
-    def __new__(cls, text: str, id: str = "plugin/unnamed") -> Self:
-        """Plug-ins for version 0.2.0 give no id."""
+    def __new__(cls, text: str, id: str) -> Self:
         note = super().__new__(cls, text)
         note.id = id
         return note

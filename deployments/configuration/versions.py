@@ -4,9 +4,7 @@ from collections.abc import Iterable, Mapping, Sequence
 
 from attrs import frozen
 
-from splitbrain.spec.releases import EVER as EVER
-from splitbrain.spec.releases import Release as Release
-from splitbrain.spec.releases import release_of as release_of
+from splitbrain.spec.releases import EVER, Release, release_of
 
 #: From one release on, up to another that is no longer meant.
 Span = tuple[Release, Release]

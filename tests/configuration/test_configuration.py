@@ -13,11 +13,10 @@ from hypothesis import strategies as st
 from splitbrain.cli.options.model_options import choose
 from splitbrain.configuration import foreign
 from splitbrain.configuration.conclusions import Configuration, Reader
-from splitbrain.configuration.diagnostics import InputError
+from splitbrain.configuration.diagnostics import InputError, Place
 from splitbrain.configuration.formats.yaml_format import MOST_SETTINGS, flatten, parse
 from splitbrain.configuration.settings import (
     Document,
-    Place,
     Setting,
     boolean,
     integer,
@@ -26,9 +25,10 @@ from splitbrain.configuration.settings import (
     require_variables,
 )
 from splitbrain.configuration.sources import MOST_BYTES
-from splitbrain.configuration.versions import EVER, Evidence, possible
+from splitbrain.configuration.versions import Evidence, possible
 from splitbrain.errors import ConfigurationError, UsageError
 from splitbrain.models.systems.elasticsearch.spec import SYSTEM as ELASTICSEARCH
+from splitbrain.spec.releases import EVER
 from tests.support.systems import SYSTEMS, configured, read_documents
 
 #: A system that knows every name, so that any text can be looked at.

@@ -6,6 +6,7 @@ import pytest
 from hypothesis import example, given, settings
 from hypothesis import strategies as st
 
+from splitbrain.configuration.diagnostics import Place
 from splitbrain.configuration.formats.directives import (
     MOST_DIRECTIVES,
     MOST_INCLUDED,
@@ -14,7 +15,7 @@ from splitbrain.configuration.formats.directives import (
     read_directives,
     split,
 )
-from splitbrain.configuration.settings import Document, Place, Setting
+from splitbrain.configuration.settings import Document, Setting
 from splitbrain.configuration.sources import Source
 from splitbrain.configuration.workspace import Siblings, Workspace
 from splitbrain.errors import ConfigurationError

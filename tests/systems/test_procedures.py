@@ -232,9 +232,9 @@ def test_only_the_tried_change_gets_risky_steps(tmp_path):
 
 def test_a_plug_in_that_declares_no_risks_keeps_its_steps_and_terms(tmp_path, monkeypatch):
     text = """
-        terms = {healthy = "it is green", backup = "save it", replace = "wipe it"}
+        terms = {rejoined = "it is green", backup = "save it", replace = "wipe it"}
         procedure = [
-            {effect = "procedure", rules = ["own/a"], summary = "grow.", steps = ["$healthy"]},
+            {effect = "procedure", rules = ["own/a"], summary = "grow.", steps = ["$rejoined"]},
             {like = "storage", rules = ["own/b"], steps = ["$replace"]},
         ]
     """

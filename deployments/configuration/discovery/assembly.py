@@ -25,9 +25,9 @@ from splitbrain.configuration.process import Process
 from splitbrain.configuration.settings import Document, Setting, require_variables
 from splitbrain.configuration.sources import Source
 from splitbrain.configuration.system import CommandLine, SystemSpec
-from splitbrain.configuration.versions import release_of
 from splitbrain.configuration.workspace import Workspace
 from splitbrain.errors import ConfigurationError
+from splitbrain.spec.releases import release_of
 
 #: Programs that start no server, in any image.
 _IDLE = re.compile(

@@ -34,7 +34,8 @@ from splitbrain.configuration.formats.line_format import is_lines, read_lines
 from splitbrain.configuration.grouping.relations import unused
 from splitbrain.configuration.isolation import Isolation
 from splitbrain.configuration.limits import LimitExceeded, ReadLimits, reading
-from splitbrain.configuration.platforms import compose, render, scripts
+from splitbrain.configuration.platforms import compose, scripts
+from splitbrain.configuration.platforms.kubernetes import kustomization
 from splitbrain.configuration.secrets import Secrets, is_env_file
 from splitbrain.configuration.settings import Workload
 from splitbrain.configuration.sources import (
@@ -401,7 +402,7 @@ class Inventory:
         self.found.add(releases.charts(walk.charts))
         if self.rendering:
             self.found.add(releases.overlays(sources))
-            sources = render.without_kustomized(sources, workspace)
+            sources = kustomization.without_kustomized(sources, workspace)
         return sources
 
     def _file(self, path: Path, workspace: Workspace) -> Source | None:

@@ -19,9 +19,9 @@ from splitbrain.configuration.platforms.links import Builds
 from splitbrain.configuration.settings import Document, with_id
 from splitbrain.configuration.sources import Source
 from splitbrain.configuration.system import SystemSpec
-from splitbrain.configuration.versions import release_of
 from splitbrain.configuration.workspace import Siblings, Workspace
 from splitbrain.errors import ConfigurationError
+from splitbrain.spec.releases import release_of
 
 _Nodes = list[tuple[SystemSpec, Node]]
 #: With more Dockerfiles that mention a system, none is tried.

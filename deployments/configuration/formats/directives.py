@@ -11,9 +11,9 @@ from fnmatch import fnmatchcase
 
 from attrs import define, evolve, field
 
-from splitbrain.configuration.diagnostics import InputError
+from splitbrain.configuration.diagnostics import InputError, Place
 from splitbrain.configuration.process import Files
-from splitbrain.configuration.settings import Document, Place, Setting
+from splitbrain.configuration.settings import Document, Setting
 from splitbrain.configuration.sources import Source
 from splitbrain.traces.characters import printable
 

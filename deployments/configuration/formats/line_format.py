@@ -9,8 +9,9 @@ import re
 import shlex
 from collections.abc import Iterator, Mapping
 
+from splitbrain.configuration.diagnostics import Place
 from splitbrain.configuration.formats.substitution import Substitution
-from splitbrain.configuration.settings import Document, Place, Setting
+from splitbrain.configuration.settings import Document, Setting
 from splitbrain.errors import ConfigurationError
 from splitbrain.traces.characters import printable
 

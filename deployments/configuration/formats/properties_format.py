@@ -14,10 +14,10 @@ from collections.abc import Iterator, Mapping
 
 from attrs import frozen
 
-from splitbrain.configuration.diagnostics import InputError
+from splitbrain.configuration.diagnostics import InputError, Place
 from splitbrain.configuration.formats.substitution import Substitution
 from splitbrain.configuration.formats.yaml_format import MOST_SETTINGS
-from splitbrain.configuration.settings import Document, Place, Setting
+from splitbrain.configuration.settings import Document, Setting
 from splitbrain.traces.characters import printable
 
 BLANKS = " \t\f"

@@ -10,7 +10,7 @@ from collections.abc import Mapping
 
 from attrs import define, field
 
-from splitbrain.configuration.settings import Place
+from splitbrain.configuration.diagnostics import Place
 from splitbrain.errors import ConfigurationError
 from splitbrain.traces.characters import printable
 

@@ -7,9 +7,9 @@ from functools import partial
 
 import yaml
 
-from splitbrain.configuration.diagnostics import InputError
+from splitbrain.configuration.diagnostics import InputError, Place
 from splitbrain.configuration.formats.substitution import Substitution
-from splitbrain.configuration.settings import Document, Place, Setting
+from splitbrain.configuration.settings import Document, Setting
 from splitbrain.traces.characters import printable
 
 #: More settings than any real file has; aliases of aliases can unfold to billions.

@@ -14,9 +14,6 @@ from splitbrain.configuration.diagnostics import InputError, Place
 from splitbrain.configuration.formats.tree import Tree, load
 from splitbrain.configuration.platforms.declarations import path_of
 from splitbrain.configuration.platforms.kubernetes import kustomization
-from splitbrain.configuration.platforms.kubernetes.kustomization import (
-    without_kustomized as without_kustomized,
-)
 from splitbrain.configuration.sources import MOST_BYTES, Source
 from splitbrain.configuration.workspace import Workspace
 from splitbrain.host import ospath

@@ -117,11 +117,3 @@ def risks_data(finding: Diagnostic) -> bool:
 def denial_reason(finding: Diagnostic) -> str:
     """Return the reason that a finding gives to the cells that it leaves undetermined."""
     return f"{finding.rule} ({finding.location}) puts in doubt that {denial_of(finding).text}"
-
-
-def with_plugin_default(finding: Diagnostic) -> Diagnostic:
-    """Released plug-ins did not have to declare their warnings, which keep their effect."""
-    if finding.denies is not None or finding.severity != "warning" or finding.rule in DENIALS:
-        return finding
-    is_apart = finding.rule.startswith(("network/", "identity/", "security/", "startup/"))
-    return evolve(finding, denies=APART if is_apart else NO_KNOWN_EFFECT)

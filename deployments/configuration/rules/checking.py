@@ -16,7 +16,6 @@ from splitbrain.configuration.rules.assumptions import (
     UNDECLARED,
     denied_questions,
     with_denial,
-    with_plugin_default,
 )
 from splitbrain.configuration.rules.causes import finding
 from splitbrain.configuration.rules.network import PeerNetwork
@@ -96,11 +95,7 @@ def _distributed(
 
 
 def _declared(system: SystemSpec, findings: Iterable[Diagnostic]) -> tuple[Diagnostic, ...]:
-    """A plug-in may also be a shipped system in which it replaces one function."""
-    findings = [with_denial(finding, system.denials) for finding in findings]
-    hooks = (system.checks, system.findings, system.facts)
-    is_shipped = all(getattr(hook, "__module__", "").startswith("splitbrain.") for hook in hooks)
-    return tuple(findings if is_shipped else map(with_plugin_default, findings))
+    return tuple(with_denial(finding, system.denials) for finding in findings)
 
 
 def _unsaved(

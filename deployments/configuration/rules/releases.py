@@ -11,7 +11,8 @@ from splitbrain.configuration.rules.assumptions import (
 )
 from splitbrain.configuration.rules.runner import rule
 from splitbrain.configuration.system import SystemSpec
-from splitbrain.configuration.versions import is_newer, release_of
+from splitbrain.configuration.versions import is_newer
+from splitbrain.spec.releases import release_of
 
 UNKNOWN_RELEASE = "version/unknown-release"
 

@@ -11,7 +11,6 @@ from splitbrain.configuration.rules.quorum import Member, shared_hosts, voter_wa
 from splitbrain.configuration.rules.runner import rule
 from splitbrain.configuration.schema import Value, assumed, derived
 from splitbrain.configuration.system import CheckSpec, Values
-from splitbrain.configuration.versions import release_of
 from splitbrain.models.consul.bootstrap import format_expectations
 from splitbrain.models.systems.consul import wording
 from splitbrain.models.systems.consul.advice import EPHEMERAL, LEAVES, LEFT_ON, PROMOTED
@@ -26,6 +25,7 @@ from splitbrain.models.systems.consul.servers import (
 )
 from splitbrain.models.systems.consul.settings import CLEANUP, EXPECT, MIN_QUORUM, SCHEMA
 from splitbrain.models.systems.consul.sizing import count_voters
+from splitbrain.spec.releases import release_of
 
 
 def checks(cluster: Cluster, given: Values) -> list[CheckSpec]:

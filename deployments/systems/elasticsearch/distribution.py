@@ -3,7 +3,7 @@
 from collections.abc import Mapping
 
 from splitbrain.configuration.distributions import ABRIDGED, Distribution
-from splitbrain.configuration.versions import Release
+from splitbrain.spec.releases import Release
 
 #: Commented names that mark a stock file of an unknown release, and one that is only assumed.
 ANY_RELEASE = "stock.any_release"

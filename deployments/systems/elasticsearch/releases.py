@@ -11,16 +11,10 @@ from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.conclusions import Choice
 from splitbrain.configuration.diagnostics import Diagnostic
 from splitbrain.configuration.schema import Value, derived
-from splitbrain.configuration.versions import (
-    EVER,
-    Evidence,
-    Release,
-    Span,
-    deciding,
-    possible,
-)
+from splitbrain.configuration.versions import Evidence, Span, deciding, possible
 from splitbrain.models.systems.elasticsearch.distribution import ANY_RELEASE
 from splitbrain.models.systems.elasticsearch.names import CLIENT, LOCAL, MODE, REJOIN, TYPE
+from splitbrain.spec.releases import EVER, Release
 
 #: The releases that each version of the Zen model covers.
 RELEASES: dict[str, Span] = {

@@ -12,7 +12,6 @@ from splitbrain.configuration.rules.quorum import shared_hosts
 from splitbrain.configuration.schema import Value, derived
 from splitbrain.configuration.settings import require_variables
 from splitbrain.configuration.system import CheckSpec, Values
-from splitbrain.configuration.versions import EVER
 from splitbrain.errors import UsageError
 from splitbrain.models.etcd.layout import selected, selection
 from splitbrain.models.systems.etcd import advice, releases, rollouts, wording
@@ -22,6 +21,7 @@ from splitbrain.models.systems.etcd.members import EtcdServer
 from splitbrain.models.systems.etcd.operators import REPLACED
 from splitbrain.models.systems.etcd.roster import Seat
 from splitbrain.models.systems.etcd.settings import SCHEMA, joins
+from splitbrain.spec.releases import EVER
 
 Parameters = Iterator[tuple[str, Value]]
 

@@ -18,7 +18,6 @@ from splitbrain.configuration.downloads import versioned
 from splitbrain.configuration.images import ImageSpec, split_reference, tag_version
 from splitbrain.configuration.process import Process
 from splitbrain.configuration.settings import Document, Guess, Setting, require_variables
-from splitbrain.configuration.versions import EVER, Release
 from splitbrain.configuration.workspace import Workspace
 from splitbrain.models.systems.etcd.settings import (
     DISCOVERY,
@@ -28,6 +27,7 @@ from splitbrain.models.systems.etcd.settings import (
     from_variables,
     parse,
 )
+from splitbrain.spec.releases import EVER, Release
 
 #: The deciding part of Bitnami's etcd-env.sh. Its other variables keep the values that they have.
 _ETCD_ENV = ABRIDGED + "export ETCD_DATA_DIR=/bitnami/etcd/data\n"

@@ -21,8 +21,8 @@ from splitbrain.configuration.settings import (
     with_id,
 )
 from splitbrain.configuration.shell.filesystem import FileSystem
-from splitbrain.configuration.versions import EVER, Release
 from splitbrain.models.systems.etcd.settings import DISCOVERY, FLAG, SCHEMA, from_variables
+from splitbrain.spec.releases import EVER, Release
 
 MAX_MEMBERS = 99
 _ADVERTISE = "initial-advertise-peer-urls"

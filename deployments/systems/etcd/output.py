@@ -30,7 +30,7 @@ from splitbrain.configuration.rules.quorum import is_local, parse_address
 from splitbrain.configuration.settings import Document, Setting, Workload
 from splitbrain.configuration.sources import Source
 from splitbrain.configuration.symptoms import with_symptoms
-from splitbrain.configuration.versions import release_of
+from splitbrain.spec.releases import release_of
 from splitbrain.traces.characters import printable
 
 MEMBER_LIST = "member list"

@@ -7,7 +7,8 @@ from splitbrain.configuration.diagnostics import Diagnostic, Place, UnknownValue
 from splitbrain.configuration.rules.assumptions import LOSES_DATA
 from splitbrain.configuration.schema import Value, derived
 from splitbrain.configuration.settings import items
-from splitbrain.configuration.versions import Release, Span, release_of
+from splitbrain.configuration.versions import Span
+from splitbrain.spec.releases import Release, release_of
 
 Versions = Mapping[Release, Place]
 _SPLIT_APPLY: Span = ((3, 5), (3, 5, 3))

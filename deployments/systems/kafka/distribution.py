@@ -1,7 +1,7 @@
 """The settings in the stock files of Kafka's releases."""
 
 from splitbrain.configuration.distributions import BaseImage, Distribution, abridged
-from splitbrain.configuration.versions import Release
+from splitbrain.spec.releases import Release
 
 _COMMON = """
     num.network.threads=3 num.io.threads=8 num.partitions=1 offsets.topic.replication.factor=1

@@ -14,7 +14,6 @@ from splitbrain.configuration.process import Process
 from splitbrain.configuration.settings import Document, Setting, require_variables
 from splitbrain.configuration.shell.filesystem import FileSystem
 from splitbrain.configuration.system import CommandLine
-from splitbrain.configuration.versions import EVER
 from splitbrain.host.ospath import Path
 from splitbrain.models.systems.kafka import tags
 from splitbrain.models.systems.kafka.distribution import in_opt
@@ -32,6 +31,7 @@ from splitbrain.models.systems.kafka.settings import (
     ZOOKEEPER,
     property_name,
 )
+from splitbrain.spec.releases import EVER
 
 PROGRAMS = (
     r"kafka-server-start(?:\.sh|\.bat)?|(?:java|kafka-run-class(?:\.sh)?) (?:.* )?kafka\.Kafka"

@@ -15,7 +15,6 @@ from splitbrain.configuration.rules.reachability import is_loopback
 from splitbrain.configuration.rules.runner import rule
 from splitbrain.configuration.settings import Setting, unfilled
 from splitbrain.configuration.system import Values
-from splitbrain.configuration.versions import EVER
 from splitbrain.models.systems.kafka import listeners, pitfalls
 from splitbrain.models.systems.kafka.charts import CHART
 from splitbrain.models.systems.kafka.facts import KafkaFacts, is_adrift, read_facts
@@ -33,6 +32,7 @@ from splitbrain.models.systems.kafka.settings import (
     node_id,
 )
 from splitbrain.models.systems.kafka.volumes import claim_roots, data_directories
+from splitbrain.spec.releases import EVER
 
 #: The variables with which the Apache, Confluent and Bitnami images format the storage.
 _CLUSTER_IDS = ("CLUSTER_ID", "KAFKA_KRAFT_CLUSTER_ID", "KAFKA_CLUSTER_ID")

@@ -37,7 +37,6 @@ from splitbrain.configuration.rules.reachability import (
     is_remote_ip,
 )
 from splitbrain.configuration.rules.runner import rule, run
-from splitbrain.configuration.versions import release_of
 from splitbrain.models.systems.kafka.facts import KafkaFacts
 from splitbrain.models.systems.kafka.listeners import ADVERTISED, LISTENERS, inter_broker, listeners
 from splitbrain.models.systems.kafka.settings import (
@@ -49,6 +48,7 @@ from splitbrain.models.systems.kafka.settings import (
     find,
     node_id,
 )
+from splitbrain.spec.releases import release_of
 
 _ADVERTISE = f"Set {ADVERTISED} to an address that the other brokers reach."
 _PITFALLS = (

@@ -3,7 +3,7 @@
 import re
 
 from splitbrain.configuration.images import tag_version
-from splitbrain.configuration.versions import EVER, Release, release_of
+from splitbrain.spec.releases import EVER, Release, release_of
 
 #: The Kafka release in the first release of each Confluent Platform series: 7.4 has 3.4.
 _PLATFORM = {3: (0, 10), 4: (1, 0), 5: (2, 0), 6: (2, 6), 7: (3, 0), 8: (4, 0)}

@@ -13,7 +13,6 @@ from splitbrain.configuration.observations import Fact
 from splitbrain.configuration.rules.assumptions import denied_questions, with_denial
 from splitbrain.configuration.schema import Value, assumed, derived
 from splitbrain.configuration.system import CheckSpec, Values
-from splitbrain.configuration.versions import release_of
 from splitbrain.models.systems.kafka import warnings, wording
 from splitbrain.models.systems.kafka.denials import DENIALS
 from splitbrain.models.systems.kafka.facts import (
@@ -38,6 +37,7 @@ from splitbrain.models.systems.kafka.settings import (
     node_id,
 )
 from splitbrain.models.systems.kafka.state import topic_health
+from splitbrain.spec.releases import release_of
 
 _UNCLEAN = "unclean_leader_election_enable"
 

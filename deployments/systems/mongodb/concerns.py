@@ -5,7 +5,6 @@ from collections.abc import Iterator
 from splitbrain.configuration.conclusions import Origin
 from splitbrain.configuration.formats import javascript_values as js
 from splitbrain.configuration.schema import Value, assumed, derived
-from splitbrain.configuration.versions import EVER
 from splitbrain.models.mongodb.topology import MAJORITY, Topology
 from splitbrain.models.systems.mongodb import images, wording
 from splitbrain.models.systems.mongodb.config import (
@@ -20,6 +19,7 @@ from splitbrain.models.systems.mongodb.fragments import STATUS, Description
 from splitbrain.models.systems.mongodb.replica_sets import ReplicaSet
 from splitbrain.models.systems.mongodb.settings import JOURNAL, ROLE, SCHEMA
 from splitbrain.models.systems.mongodb.shell import MongoScript
+from splitbrain.spec.releases import EVER
 
 
 def open_default(found: ReplicaSet, layout: Topology) -> str:

@@ -10,7 +10,6 @@ from attrs import frozen
 from splitbrain.configuration.diagnostics import InputError, Place, UnknownValueError
 from splitbrain.configuration.formats.javascript_values import GAP, Value
 from splitbrain.configuration.rules.quorum import parse_address
-from splitbrain.configuration.versions import Release
 from splitbrain.models.mongodb.topology import (
     ARBITER,
     DELAYED,
@@ -18,6 +17,7 @@ from splitbrain.models.mongodb.topology import (
     NO_INDEXES,
     NONVOTING,
 )
+from splitbrain.spec.releases import Release
 from splitbrain.traces.characters import printable
 
 PORT = "27017"

@@ -10,7 +10,6 @@ from splitbrain.configuration.formats import javascript_values as js
 from splitbrain.configuration.formats.javascript_values import GAP
 from splitbrain.configuration.process import Storage
 from splitbrain.configuration.system import Values
-from splitbrain.configuration.versions import EVER, Release, release_of
 from splitbrain.models.systems.mongodb import images
 from splitbrain.models.systems.mongodb.config import (
     SetMember,
@@ -32,6 +31,7 @@ from splitbrain.models.systems.mongodb.settings import (
     last,
     uses_mmap,
 )
+from splitbrain.spec.releases import EVER, Release, release_of
 
 CATCH_UP = "catchUpTimeoutMillis"
 CHAINING = "chainingAllowed"

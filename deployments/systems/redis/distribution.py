@@ -3,7 +3,7 @@
 from collections.abc import Mapping
 
 from splitbrain.configuration.distributions import ABRIDGED, Distribution
-from splitbrain.configuration.versions import EVER, Release, release_of
+from splitbrain.spec.releases import EVER, Release, release_of
 
 _SERVER = """protected-mode yes
 port 6379

@@ -16,7 +16,6 @@ from splitbrain.configuration.rules.quorum import Member, is_local, parse_addres
 from splitbrain.configuration.schema import Value, derived
 from splitbrain.configuration.settings import Setting
 from splitbrain.configuration.system import Values
-from splitbrain.configuration.versions import release_of
 from splitbrain.models.rocketmq.releases import (
     COMMIT_LOG_BELOW_ROOT,
     DLEDGER,
@@ -37,6 +36,7 @@ from splitbrain.models.systems.rocketmq.settings import (
     UNCLEAN,
     RocketmqServer,
 )
+from splitbrain.spec.releases import release_of
 
 #: A file without a process is a broker's or a controller's if it has one of these.
 BROKER_MARKS = (NAME, CLUSTER, ROLE, PEERS, CONTROLLER_MODE, "flushDiskType", "brokerIP1")

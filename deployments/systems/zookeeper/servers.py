@@ -14,7 +14,6 @@ from splitbrain.configuration.process import Storage
 from splitbrain.configuration.rules.quorum import is_local
 from splitbrain.configuration.settings import Setting, require_filled, require_variables
 from splitbrain.configuration.sources import Source
-from splitbrain.configuration.versions import Release
 from splitbrain.models.systems.zookeeper import inputs
 from splitbrain.models.systems.zookeeper.members import (
     ServerLine,
@@ -24,6 +23,7 @@ from splitbrain.models.systems.zookeeper.members import (
     refused,
 )
 from splitbrain.models.systems.zookeeper.settings import MYID, PROPERTY
+from splitbrain.spec.releases import Release
 
 _LIST = re.compile(r"(?:ZOO|ZK|ZOOKEEPER)_SERVER(?:S|_[2-9])")
 _HOST_FOLDER = re.compile(

@@ -9,6 +9,7 @@ import yaml
 from splitbrain.configuration.declared import ChartRelease
 from splitbrain.configuration.diagnostics import InputError
 from splitbrain.configuration.platforms import kubernetes, render
+from splitbrain.configuration.platforms.kubernetes import kustomization
 from splitbrain.configuration.workspace import Workspace
 from tests.configuration.platforms.projects import scopes, workload, write
 from tests.support.systems import inventory
@@ -129,7 +130,7 @@ def test_overlays_and_the_remaining_files(tmp_path):
     files = {f"base/{name}": text for name, text in PROJECTS["kustomize"].items()}
     sources = write(tmp_path, files | {"prod/kustomization.yaml": "bases: [../base]", "a.yaml": ""})
     assert render.overlays(sources) == [tmp_path / "prod"]
-    assert render.without_kustomized(sources, Workspace(tmp_path)) == sources[-1:]
+    assert kustomization.without_kustomized(sources, Workspace(tmp_path)) == sources[-1:]
 
 
 ZOOKEEPER = """
