@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Any, get_args
 
 import attrs
 
-from splitbrain.checks.check import check
+from splitbrain.checks.check import check as check_plan
 from splitbrain.checks.diagnosis.met_goals import warn_of_met_goals
 from splitbrain.checks.gate import gate
 from splitbrain.checks.long_search import with_storage
@@ -190,7 +190,7 @@ class CheckReport:
 
 
 @restoring
-def check_model(
+def check(
     model: Protocol,
     *,
     properties: Sequence[str | Property] = (),
@@ -320,7 +320,7 @@ def check_model(
             if has_findings(report):
                 advice = advice_for_call(plan, model, folder, world, properties, all_properties)
             return CheckReport(report, controls, advice)
-        return CheckReport(check(plan), controls)
+        return CheckReport(check_plan(plan), controls)
 
 
 def _control(plan: Plan, fixed: Protocol) -> "Controls":

@@ -52,10 +52,10 @@ class ExplorerSearch:
         """The progress text."""
         counts = self.counts
         if counts.phase == HUNTING:
-            return (
-                f"Hunting: {counted(counts.walks, 'walks')}, {counted(counts.transitions, 'steps')}"
-            )
-        return f"{counts.phase.capitalize()}: {counted(counts.distinct, 'states')}, depth {counts.depth}"
+            steps = counted(counts.transitions, "steps")
+            return f"Hunting: {counted(counts.walks, 'walks')}, {steps}"
+        states = counted(counts.distinct, "states")
+        return f"{counts.phase.capitalize()}: {states}, depth {counts.depth}"
 
     def perform(self) -> None:
         """Search. Raises KeyboardInterrupt if it is interrupted."""

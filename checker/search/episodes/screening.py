@@ -11,7 +11,8 @@ from typing import Any, NamedTuple, NoReturn
 
 import attrs
 
-from splitbrain.search.episodes.tables import LocalStep, Memo, Numbering, Tables
+from splitbrain.search.episodes.tables import LocalStep, Numbering, Tables
+from splitbrain.search.memo import Memo
 from splitbrain.search.monitor import Monitor
 from splitbrain.semantics.calls.view_reads import can_be_recorded
 from splitbrain.semantics.network import Flight

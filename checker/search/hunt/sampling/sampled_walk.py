@@ -48,7 +48,6 @@ def can_sample(system: System) -> bool:
     environment = system.environment
     if environment.timing == "synchronous" or system.constraints or not system.subject.has_plans():
         return False
-    start = next(system.initial_states())
     budget = environment.budget
     budgets = (budget.crashes, budget.restarts, budget.lost_disks, budget.drops, budget.duplicates)
     return not system.continues_a_run and all(isinstance(each, int) for each in budgets)
