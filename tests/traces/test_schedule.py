@@ -41,6 +41,7 @@ def test_a_schedule_has_the_settings_the_claim_and_the_events() -> None:
     assert schedule.steps == ("n1 election_timeout: waits no longer", "partition: n1 | n2")
     # As an editor for Windows leaves it.
     assert load(TEXT.replace("\n", "\r\n")) == schedule
+    assert load(TEXT.replace(" 1  n1", "\n 1  n1") + "  \n\n") == schedule
 
 
 @pytest.mark.parametrize(
@@ -55,7 +56,7 @@ def test_a_schedule_has_the_settings_the_claim_and_the_events() -> None:
         (" 1  n1", " 2  n1", "x.trace:9: must be step 1, as in '1  n1 crash'"),
         (" 2  part", " 3  part", "x.trace:10: must be step 2"),
         (" 2  part", "part", "x.trace:10: must be step 2"),
-        (" 0  n1", "\n 0  n1", "x.trace:8: must be step 1"),
+        (" 1  n1", "\n 2  n1", "x.trace:10: must be step 1"),
         ("\n\n", "\ntrapped = 3\n\n", "trapped: must be the number of a step from 0 to 2"),
         ("\n\n", "\ntrapped = 1\nloop = 2\n\n", "loop: must be the number of a step from 1 to 1"),
         ("\n\n", "\nloop = 1\n\n", "loop: is valid only in a trace with"),

@@ -267,6 +267,8 @@ def _steps(body: str, name: str, first: int) -> dict[int, str]:
     """The lines of the steps by their numbers, which follow each other."""
     steps: dict[int, str] = {}
     for number, line in enumerate(body.splitlines(), first):
+        if not line.strip():
+            continue
         match = re.fullmatch(r" *([0-9]{1,9}) +(\S.*)", line)
         expected = next(reversed(steps), 0) + 1
         if match is None or (int(match[1]) != expected and (steps or match[1] != "0")):
