@@ -2,12 +2,16 @@
 
 import json
 import sys
+from enum import Enum
 from textwrap import dedent
 
 import pytest
+from attrs import frozen
 
 from splitbrain import Simulation, check
 from splitbrain.errors import ModelError
+from splitbrain.implementation.view_data.shapes import field_types
+from splitbrain.implementation.view_data.view_values import Entries
 from splitbrain.loading.registry import find
 
 VIEW = """
@@ -126,6 +130,7 @@ def test_the_advice_gives_the_violation(write):
         ('"owner" != v.role', MEMBER),
         ('v.role == "misspelt"', MEMBER),
         ("v.role == 1", MEMBER),
+        ("v.role == Role.OWNER.value", "omit that"),
         ("v.role == v.name", MEMBER),
         ("v.role == OWNER", MEMBER),
         ('v.role in (Role.IDLE, "owner")', MEMBER),
@@ -158,6 +163,55 @@ def test_an_impossible_comparison_is_refused(start, condition, advice):
     with pytest.raises(ModelError, match="tests nothing") as error:
         start(invariant(condition))
     assert advice in str(error.value)
+
+
+@pytest.mark.parametrize(
+    "condition",
+    [
+        '__import__("operator").attrgetter("role")(v) == "owner"',
+        '(v.role if v.id else "down") == "owner"',
+        'v.role in "owner leader".split()',
+        '"owner" in str(v.role)',
+        'any(former == "owner" for _, former in v.log)',
+    ],
+)
+def test_a_property_that_has_only_the_text_of_a_member_is_refused(start, condition):
+    with pytest.raises(ModelError, match=r"mine reads the field .* write Role\.OWNER"):
+        start(invariant(condition))
+
+
+@pytest.mark.parametrize(
+    "condition",
+    [
+        'v.name == "owner"',
+        'v.role.value == "owner"',
+        'v.role.name.lower() == "owner"',
+        'Row(v).role == "owner"',
+        'Role and v.role and v.name == "owner"',
+    ],
+)
+def test_the_text_of_a_member_may_serve_another_purpose(start, condition):
+    row = "class Row:\n    def __init__(self, v):\n        self.role = v.role.value\n"
+    assert not start(row, invariant(condition)).violations
+
+
+def test_a_key_of_the_other_type_is_an_error_in_any_code():
+    slots = Entries({1: "owner"})
+    assert slots.get(2) is None and "2" not in slots
+    for look_up in (slots.get, slots.__contains__):
+        with pytest.raises(TypeError, match="has the key 1, and not '1'"):
+            look_up("1")
+
+
+def test_an_annotation_finds_an_enum_of_the_same_function():
+    class Role(Enum):
+        OWNER = "owner"
+
+    @frozen
+    class View:
+        role: "Role"
+
+    assert field_types(View)["role"].shape.cls is Role
 
 
 def test_possible_comparisons_are_accepted(start):

@@ -8,6 +8,5 @@ call `__eq__`. The mistake is therefore sought in the source, which also covers 
 - `inference.py` follows the fields through those functions and their helpers, with the types of
   `inferred_types.py`.
 - `mismatches.py` decides whether two types can be equal.
-
-A type that cannot be inferred is never a mistake, and a function without source is not examined.
+- `texts.py` covers the enums that this inference cannot follow, also in a function without source.
 """

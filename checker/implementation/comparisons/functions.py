@@ -16,6 +16,7 @@ from splitbrain.implementation.comparisons.inferred_types import (
     joined,
     type_of_constant,
 )
+from splitbrain.implementation.comparisons.texts import check_texts
 from splitbrain.implementation.declarations import Declarations
 from splitbrain.implementation.view_data.views import view_classes
 from splitbrain.spec.properties import Fold, Property
@@ -32,14 +33,16 @@ def check_comparisons(declarations: Declarations, properties: Iterable[Property]
         return
     views = sorted(classes, key=repr)
     inference = Inference(views, _records_beside(views))
-    for prop in properties:
-        _check_property(inference, prop)
     # A shipped property may read a computed field.
     for name in sorted({name for cls in views for name in dir(cls) if not name.startswith("_")}):
         inference.attribute(VIEW, name)
+    for prop in properties:
+        _check_property(inference, prop)
+        _check_texts(prop, views)
     if recovery := declarations.recovery:
         for function in filter(isfunction, (recovery.goal, recovery.voters, recovery.learners)):
             inference.call(function, VIEW)
+            check_texts(function, (), views)
     # The guards of an `Implementation` get the code's own object, in which nothing is converted.
     if driver_view and hasattr(declarations.adapter, "build_command"):
         for event in declarations.events:
@@ -52,6 +55,13 @@ def _check_property(inference: Inference, prop: Property) -> None:
     inference.call(prop.function, *[VIEW] * prop.views, *histories, *[OTHER] * len(prop.words))
     if prop.about:
         _check_property(inference, prop.about)
+
+
+def _check_texts(prop: Property, views: Sequence[type]) -> None:
+    histories = [part for fold in prop.folds for part in (fold.update, fold.initial)]
+    check_texts(prop.function, histories, views)
+    if prop.about:
+        _check_texts(prop.about, views)
 
 
 def _history_type(inference: Inference, fold: Fold) -> Inferred:

@@ -86,6 +86,10 @@ class Inference:
                 found.append(self._member(owner, cls, name))
         return found[0] if len(set(found)) == 1 else OTHER
 
+    def is_unrelated(self, cls: type) -> bool:
+        """Whether an instance of a class is no view, no part of one, and no collection of either."""
+        return cls not in self._owners[Kind.UNKNOWN] and not hasattr(cls, "__iter__")
+
     def _member(self, receiver: Inferred, holder: Any, name: str) -> Inferred:
         member = inspect.getattr_static(holder, name, NotImplemented)
         if isinstance(member, property):
@@ -352,6 +356,8 @@ class _Scope:
             callee = self._type(node.func)
         if isinstance(callee.detail, FunctionType | ast.AST):
             return self._result(callee, arguments, named)
+        if isinstance(callee.detail, type) and self._inference.is_unrelated(callee.detail):
+            return OTHER
         return self._built_in(node, arguments, named)
 
     def _result(

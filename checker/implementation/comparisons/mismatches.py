@@ -52,6 +52,8 @@ def _mismatch(first: Inferred, second: Inferred) -> str:
 
 
 def _enum_mismatch(enum: type[Enum], other: Inferred) -> str:
+    if other.kind is Kind.SPELLING and enum.__eq__ is object.__eq__:
+        return f"a member of the enum {enum.__name__} never equals a name or a value: omit that"
     cls = other.detail if other.kind is Kind.KEY else other.kind
     literal = other.detail if other.kind is cls else None
     members = list(enum.__members__.values())

@@ -97,7 +97,7 @@ class Converter:
         is_in_record = self is self._for_records
         if shape.kind not in (Mapping, Any) and not is_in_record:
             return Pairs(self._items(data, shape, has_ids, depth))
-        if shape.item(1) == UNDECLARED:
+        if shape.item(1).kind is object:
             shape = AnnotationShape(Mapping, items=(shape.item(0), AS_GIVEN))
         pairs: list[Any] = []
         for key, value in data:

@@ -77,12 +77,26 @@ def _field_type(cls: type, name: str, annotation: Any) -> FieldType:
     module = sys.modules.get(owner.__module__, builtins)
     # An annotation may use names that exist only for type checkers, or inside a function.
     usual = defaultdict[str, Any](lambda: Any, Id=Id, FrozenDict=FrozenDict)
-    names = ChainMap(vars(module), vars(builtins), vars(typing), usual)
+    names = ChainMap(_enums_beside(owner), vars(module), vars(builtins), vars(typing), usual)
     if owners:
         annotation = owner.__annotations__[name]
     shape = _shape(annotation, names, 0)
     text = f"{annotation} {_resolved(annotation, names)}"
     return FieldType(shape, shape.mentions(Id) or re.search(r"\bId\b", text) is not None)
+
+
+def _enums_beside(cls: type) -> dict[str, Any]:
+    """The enums of the function that defines a class, from its latest call."""
+    function, marker, _ = cls.__qualname__.rpartition(".<locals>.")
+    enums: list[type] = [Enum] if marker else []
+    for each in enums:
+        enums += each.__subclasses__()
+    return {
+        each.__name__: each
+        for each in enums
+        if (each.__module__, each.__qualname__)
+        == (cls.__module__, function + marker + each.__name__)
+    }
 
 
 def _resolved(annotation: Any, names: Mapping[str, Any]) -> Any:
@@ -119,4 +133,4 @@ def _shape(annotation: Any, names: Mapping[str, Any], depth: int) -> AnnotationS
             return AnnotationShape(
                 kind, cls, tuple(_shape(each, names, depth + 1) for each in arguments)
             )
-    return UNDECLARED
+    return AnnotationShape(cls=cls) if isinstance(cls, type) and attrs.has(cls) else UNDECLARED

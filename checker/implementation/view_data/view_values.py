@@ -80,6 +80,7 @@ class Entries(FrozenDict[Any, Any]):  # type: ignore[misc]
         for key, value in self._pairs:
             if key == wanted:
                 return value
+        self._refuse_other_type(wanted)
         raise KeyError(wanted)
 
     def get(self, key: Any, default: Any = None) -> Any:
@@ -93,7 +94,15 @@ class Entries(FrozenDict[Any, Any]):  # type: ignore[misc]
             return True
         if item in self._pairs:
             raise TypeError(f"{item!r} is a pair of a mapping, and `in` tests keys: write .items()")
+        self._refuse_other_type(item)
         return False
+
+    def _refuse_other_type(self, missing: object) -> None:
+        for key, _ in self._pairs:
+            if {type(key), type(missing)} == {int, str} and str(key) == str(missing):
+                raise TypeError(
+                    f"this mapping has the key {key!r}, and not {missing!r}: use its type"
+                )
 
     def __repr__(self) -> str:
         return repr(dict(self._pairs))

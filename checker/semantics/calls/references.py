@@ -35,6 +35,10 @@ class References:
         self.names = set(_IMPLICIT_NAMES)
         #: Those that do not occur only inside f-strings.
         self.names_outside_text = set[str]()
+        #: The strings alone.
+        self.texts = set[str]()
+        #: The classes that were reached, and those of the objects.
+        self.types = set[type]()
         self._compares_identities = False
         #: The classes of the objects that were reached.
         self._classes = set[type]()
@@ -58,6 +62,7 @@ class References:
         while waiting:
             for value in waiting:
                 if type(value) is str:
+                    self.texts.add(value)
                     self.names.add(value)
                     self.names_outside_text.add(value)
                 elif type(value) not in _ATOMS and id(value) not in seen:
@@ -85,6 +90,7 @@ class References:
                 self._namespaces.append(vars(value))
             return ()
         if issubclass(cls, type):
+            self.types.add(value)
             if not _knows_no_views(value.__module__):
                 self._namespaces.append(vars(value))
             return tuple(value.__bases__)
