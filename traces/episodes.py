@@ -78,6 +78,21 @@ def episodes(trace: Trace, flights: Sequence[MessageFlight]) -> list[Episode]:
     return found
 
 
+def late_deliveries(trace: Trace, flights: Sequence[MessageFlight]) -> dict[int, int]:
+    """The step of each late delivery, with the last step of the episode that sent its message.
+
+    A delivery that directly follows that episode could not be earlier, and is left out.
+    """
+    found = episodes(trace, flights)
+    ends = {step: each.last for each in found for step in range(each.first, each.last + 1)}
+    return {
+        arrival.step: ends[arrival.sent]
+        for episode in found
+        for arrival in episode.late
+        if arrival.sent and ends[arrival.sent] + 1 < arrival.step
+    }
+
+
 def _arrivals(trace: Trace, flights: Sequence[MessageFlight]) -> Iterator[Arrival]:
     delivered = {way.ended: way for way in flights if way.fate == "delivered"}
     # A set network stores equal messages once, so a delivery follows from the latest send too.

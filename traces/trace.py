@@ -292,9 +292,12 @@ class Explanation:
 
     Attributes:
         columns, rows: The lanes, and the fields of their views that the property read.
-        changes: (step, lane, description) of the changes that produced the marked cells.
+        changes: (step, lane, description) of the changes that produced the marked cells, or
+            added a conflicting value to a history.
         faults: The steps without which the run does not fail.
         untested: Those of which that is unknown.
+        delays: (step, earlier step) of each late delivery whose message, if it arrives directly
+            after the earlier step instead, keeps the run from failing.
         reads_messages: The property reads the messages in flight.
         at_rest: It applies to quiescent states, so the last step may only have ended the activity.
         histories: (name, value) of each history that it read.
@@ -306,6 +309,7 @@ class Explanation:
     changes: tuple[tuple[int, str, str], ...] = ()
     faults: tuple[int, ...] = ()
     untested: tuple[int, ...] = ()
+    delays: tuple[tuple[int, int], ...] = ()
     reads_messages: bool = False
     at_rest: bool = False
     histories: tuple[tuple[str, str], ...] = ()

@@ -1,4 +1,4 @@
-"""What an episode changes: roles, the fields that the property reads, and what a crash loses."""
+"""What an episode changes: roles, fields that the property reads, and values that are lost."""
 
 import re
 from collections.abc import Iterator, Mapping
@@ -23,7 +23,8 @@ class Change:
 
     Attributes:
         text: Such as `role: leader`, which gives the new value, or `log: appended x`.
-        is_marked: It writes a value that takes part in the violation.
+        is_marked: It writes a value that takes part in the violation, or a marked late message
+            overwrites a value.
     """
 
     step: int
@@ -63,6 +64,12 @@ class Changes:
             (step, lane, re.split(r"[:.\[]", text)[0])
             for step, lane, text in trace.explanation.changes
         }
+        #: The step and the receiver of each marked late delivery.
+        self._late = {
+            (step, action.process)
+            for step, _ in trace.explanation.delays
+            if (action := trace.steps[step].action)
+        }
         #: The writes of each field that the property reads, by lane and field.
         self._read: dict[tuple[str, str], list[_Write]] = {}
         for step, lane, field, old, new in trace.explanation.writes:
@@ -92,10 +99,10 @@ class Changes:
                 yield Loss(step, lane, field, value)
 
     def of(self, episode: Episode) -> list[Change]:
-        """The changes of roles and of the fields that the property reads, in order."""
+        """The changes of roles, of fields that the property reads, and by marked late messages."""
         found: list[Change] = []
         for lane in self._trace.lanes:
-            written = dict(self._role_writes(lane, episode))
+            written = dict(self._local_writes(lane, episode))
             for (owner, field), writes in self._read.items():
                 if owner == lane:
                     written[field] = [w for w in writes if episode.first <= w.step <= episode.last]
@@ -115,14 +122,23 @@ class Changes:
                     for text in _texts(field, before[lane].get(field, NOTHING), new):
                         yield Change(step, lane, field, text)
 
-    def _role_writes(self, lane: str, episode: Episode) -> Iterator[tuple[str, list[_Write]]]:
-        steps = self._trace.steps
-        for field in ROLE_FIELDS:
+    def _local_writes(self, lane: str, episode: Episode) -> Iterator[tuple[str, list[_Write]]]:
+        """The writes of roles, and of the fields that a marked late message changes."""
+        steps = range(episode.first, episode.last + 1)
+        states = {n: self._trace.steps[n].state.processes[lane] for n in (steps[0] - 1, *steps)}
+        late = [step for step in steps if (step, lane) in self._late]
+        changed = [
+            field
+            for step in late
+            for field, new in states[step].items()
+            if field != STILL_ON_DISK and new != states[step - 1].get(field, NOTHING)
+        ]
+        for field in dict.fromkeys([*ROLE_FIELDS, *changed]):
             writes = []
-            for step in range(episode.first, episode.last + 1):
-                old = steps[step - 1].state.processes[lane].get(field, NOTHING)
-                new = steps[step].state.processes[lane].get(field)
-                if _is_role(field, new) and old != new:
+            for step in steps:
+                old = states[step - 1].get(field, NOTHING)
+                new = states[step].get(field, NOTHING)
+                if (field in changed or _is_role(field, new)) and old != new:
                     writes.append(_Write(step, old, new))
             yield field, writes
 
@@ -131,7 +147,12 @@ class Changes:
         start = 0
         for index, write in enumerate(writes):
             is_marked = (write.step, lane, field) in self._marked
-            if is_marked or index == len(writes) - 1:
+            if (write.step, lane) in self._late and write.old not in _BLANK:
+                yield from self._net_changes(lane, field, writes[start:index])
+                for text in changes({field: write.old}, {field: write.new}):
+                    yield Change(write.step, lane, field, text, is_marked=True)
+                start = index + 1
+            elif is_marked or index == len(writes) - 1:
                 for text in _texts(field, writes[start].old, write.new):
                     yield Change(write.step, lane, field, text, is_marked)
                 start = index + 1

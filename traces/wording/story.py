@@ -116,6 +116,7 @@ class Story:
         marks = {
             f"where {values} were written": written,
             "the faults that the run needs": self._rows_of_needed_faults(),
+            "the late messages that the run needs": {row for row, _ in found.delays},
             f"what differs {condition(found.comparison)}": differing,
         }
         if self.trap is not None:

@@ -214,6 +214,8 @@ def _effects(story: Story, row: int, actor: LaneCell | None, *, is_compared: boo
         effects += actor.shown
     if row in story.explanation.faults:
         effects.append("the run needs this fault")
+    if earlier := dict(story.explanation.delays).get(row):
+        effects.append(f"a replay with this delivery right after step {earlier} does not fail")
     if story.trap and row == story.trap.first:
         effects.append("the goal is missed from here on")
     return effects

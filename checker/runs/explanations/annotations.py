@@ -42,7 +42,7 @@ def annotated(
     Args:
         code: See `code_of`.
     """
-    trace = attrs.evolve(trace, explanation=explain(system, prop, run, trace.trap))
+    trace = attrs.evolve(trace, explanation=explain(system, prop, run, trace))
     trace = attrs.evolve(trace, code=code_of(system, run, code))
     if isinstance(prop, Linearizability):
         return _with_operations(trace, system, prop, run)

@@ -210,8 +210,16 @@ class Conflict:
     def suffices(self, change: CellChange, value: Any, *, keeps_reason: bool = False) -> bool:
         """Whether the result stays if one of the needed changes writes another value."""
         edited = [c._replace(value=value) if c is change else c for c in self._sufficient]
-        result = self._result_of(edited)
-        return result == self._result if keeps_reason else self._decides(result)
+        return self._stays(self._result_of(edited), keeps_reason=keeps_reason)
+
+    def history_suffices(self, index: int, value: Any, *, keeps_reason: bool = False) -> bool:
+        """Whether the result stays if one history of the property has another final value."""
+        histories = [*self._final_histories]
+        histories[index] = value
+        return self._stays(self._evaluate(self.views[-2:], histories), keeps_reason=keeps_reason)
+
+    def _stays(self, result: bool | str | None, *, keeps_reason: bool) -> bool:
+        return self._decides(result) and (not keeps_reason or result == self._result)
 
     def repairs(self, views: Sequence[int]) -> Iterator[Cell]:
         """Each final cell of these views in which another value can reverse the result."""

@@ -4,14 +4,15 @@ The last change of a set or a map need not be the one that matters, and one coll
 values of a conflict.
 """
 
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping, Sequence
+from functools import partial
 from typing import Any
 
 import attrs
 
 from splitbrain.runs.explanations.conflict import CellChange, Conflict
 from splitbrain.spec.frozen_dict import FrozenDict
-from splitbrain.spec.values import Id
+from splitbrain.spec.values import Id, same
 
 #: A larger collection is not taken apart.
 MOST_ITEMS = 32
@@ -31,48 +32,53 @@ def writes_of_items(
         is_alone: No other cell takes part. Only then is a tuple taken apart, because between logs
             the positions of the entries matter.
     """
-    items = _items(change.value)
-    if len(items) > MOST_ITEMS or (type(change.value) is tuple and not is_alone):
+    if type(change.value) is tuple and not is_alone:
+        return {}
+    values = [conflict.value(step, change.cell) for step in range(change.step + 1)]
+    steps = steps_of_items(values, partial(conflict.suffices, change))
+    return {key: CellChange(step, change.cell, values[step]) for key, step in steps.items()}
+
+
+def steps_of_items(values: Sequence[Any], suffices: Callable[..., bool]) -> dict[Any, int]:
+    """As `writes_of_items`, with the numbers of the steps, for a field or a history.
+
+    Args:
+        values: The collection at the start, and after each step.
+        suffices: Whether the result stays with another last value. It takes `keeps_reason`.
+    """
+    items = _items(values[-1])
+    if len(items) > MOST_ITEMS:
         return {}
     # The first round keeps the conflict that the reason describes, if there are several. The second
     # drops the items that only the words of the reason need.
     for keeps_reason in (True, False):
         for key in reversed([*items]):
             others = {other: item for other, item in items.items() if other != key}
-            fewer = _collection(change.value, others)
-            if conflict.suffices(change, fewer, keeps_reason=keeps_reason):
+            if suffices(_collection(values[-1], others), keeps_reason=keeps_reason):
                 items = others
-    writes = {}
-    for key in items:
-        write = _write_of(conflict, change, items, key)
-        if write is None:
-            return {}
-        writes[key] = write
-    latest = max(writes.values(), key=lambda write: write.step, default=change)
-    return writes if conflict.suffices(change, latest.value) else {}
+    steps = {key: _step_of(values, suffices, items, key) for key in items}
+    if not steps or 0 in steps.values():
+        return {}
+    return steps if suffices(values[max(steps.values())]) else {}
 
 
-def _write_of(
-    conflict: Conflict,
-    change: CellChange,
-    items: dict[Any, Any],
-    key: Any,
-) -> CellChange | None:
-    """The change since which one item has been good for the result; None if it always was."""
-    history = [
-        each for each in conflict.changes if each.cell == change.cell and each.step <= change.step
-    ]
-    for write in history[::-1]:
-        earlier = _items(conflict.value(write.step - 1, change.cell)).get(key, _ABSENT)
+def _step_of(
+    values: Sequence[Any], suffices: Callable[..., bool], items: dict[Any, Any], key: Any
+) -> int:
+    """The step since which one item has been good for the result; 0 if it always was."""
+    for step in range(len(values) - 1, 0, -1):
+        if same(values[step - 1], values[step]):
+            continue
+        earlier = _items(values[step - 1]).get(key, _ABSENT)
         if earlier is _ABSENT:
-            return write
+            return step
         if earlier == items[key]:
             continue
         # A later step may change another field of a record than those that are in conflict.
-        with_earlier = _collection(change.value, items | {key: earlier})
-        if not (_is_record(earlier) and conflict.suffices(change, with_earlier)):
-            return write
-    return None
+        with_earlier = _collection(values[-1], items | {key: earlier})
+        if not (_is_record(earlier) and suffices(with_earlier)):
+            return step
+    return 0
 
 
 def _is_record(value: Any) -> bool:

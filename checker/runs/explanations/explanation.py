@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
+from functools import partial
 from itertools import pairwise
 from time import monotonic
 from typing import Any
@@ -11,9 +12,10 @@ from attrs import evolve, frozen
 from splitbrain.host.signals import Timer
 from splitbrain.host.undo import restoring
 from splitbrain.runs.explanations.conflict import STATUS_FIELDS, Cell, CellChange, Conflict
-from splitbrain.runs.explanations.conflicting_items import writes_of_items
+from splitbrain.runs.explanations.conflicting_items import steps_of_items, writes_of_items
 from splitbrain.runs.explanations.culprits import mentioned
 from splitbrain.runs.explanations.empty_fields import empty_fields
+from splitbrain.runs.explanations.late_deliveries import try_delays
 from splitbrain.runs.explanations.needed_faults import fault_steps, try_faults
 from splitbrain.runs.explanations.waiting import waiting_cells
 from splitbrain.search.failure import NO_FAILURE
@@ -23,11 +25,13 @@ from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.system import System
 from splitbrain.semantics.watchdog import Stopped
 from splitbrain.spec.frozen_dict import FrozenDict
-from splitbrain.spec.properties import Property
+from splitbrain.spec.properties import Fold, Property
 from splitbrain.traces.changes import cell_text, changes, value_text
+from splitbrain.traces.episodes import late_deliveries
 from splitbrain.traces.lengths import LONGEST_WITHOUT_OUTLINE
+from splitbrain.traces.messages import flights
 from splitbrain.traces.plain import order, plain
-from splitbrain.traces.trace import Explanation, TableCell, TableRow, Trap
+from splitbrain.traces.trace import Explanation, TableCell, TableRow, Trace, Trap
 
 #: The time limit, for slow code and for a property that does not return on an edited view.
 SECONDS = 5.0
@@ -44,7 +48,7 @@ _ITEM_FORMATS = {
 
 
 @restoring
-def explain(system: System, prop: Property | None, run: Run, trap: Trap | None) -> Explanation:
+def explain(system: System, prop: Property | None, run: Run, trace: Trace) -> Explanation:
     """As much of the explanation as can be derived in time. A failure only makes it shorter."""
     if prop is None or prop is NO_FAILURE or prop is COMING_TO_REST:
         return Explanation()
@@ -53,6 +57,7 @@ def explain(system: System, prop: Property | None, run: Run, trap: Trap | None) 
         reads_messages="messages" in prop.words,
         at_rest=prop.kind == "at_rest",
     )
+    trap = trace.trap
     deadline = monotonic() + SECONDS
     # The user's code runs on inputs that no search has tried, and must not cost the counterexample.
     with suppress(Stopped, Exception), time_limit():
@@ -65,6 +70,7 @@ def explain(system: System, prop: Property | None, run: Run, trap: Trap | None) 
             conflict = Conflict(system, prop, run)
             found = _with_conflict(found, conflict, system)
             shown = conflict.fields
+            found = _with_additions(found, conflict, system, prop, run)
         with suppress(Exception):
             if system.subject.has_plain_states and _fails_at_rest(system, prop, run, trap):
                 found = evolve(found, waiting=tuple(waiting_cells(system, run, shown)))
@@ -74,6 +80,12 @@ def explain(system: System, prop: Property | None, run: Run, trap: Trap | None) 
                 found = evolve(found, untested=untested)
                 if is_needed:
                     found = evolve(found, faults=(fault, *found.faults))
+            if monotonic() > deadline:
+                return found
+        late = late_deliveries(trace, flights(trace.steps))
+        for step, is_needed in try_delays(system, prop, run, trap, late):
+            if is_needed:
+                found = evolve(found, delays=((step, late[step]), *found.delays))
             if monotonic() > deadline:
                 break
     return found
@@ -95,12 +107,16 @@ def _fails_at_rest(system: System, prop: Property, run: Run, trap: Trap | None) 
     return (prop.kind == "at_rest" or trap is not None) and system.at_rest(run[-1][1])
 
 
-def _histories(system: System, prop: Property, run: Run) -> Iterator[tuple[str, str]]:
-    # A step property sees the histories before its step.
+def _history_values(system: System, prop: Property, run: Run, fold: Fold) -> list[Any]:
+    """A history at the start and after each step. A step property sees it before its step."""
     seen = run[:-1] if prop.kind == "step" and run[1:] else run
+    return [state.history[system.folds.index(fold)] for _, state in seen]
+
+
+def _histories(system: System, prop: Property, run: Run) -> Iterator[tuple[str, str]]:
     for fold in prop.folds:
-        value = seen[-1][1].history[system.folds.index(fold)]
-        yield f"{fold.name} after step {len(seen) - 1}", value_text(_plain(value))
+        values = _history_values(system, prop, run, fold)
+        yield f"{fold.name} after step {len(values) - 1}", value_text(_plain(values[-1]))
 
 
 def _history_changes(system: System, prop: Property, run: Run) -> Iterator[tuple[str, int, str]]:
@@ -146,6 +162,24 @@ def _with_conflict(found: Explanation, conflict: Conflict, system: System) -> Ex
             for step, cell, _ in conflict.changes
         ),
     )
+
+
+def _with_additions(
+    found: Explanation, conflict: Conflict, system: System, prop: Property, run: Run
+) -> Explanation:
+    """Also mark the steps that added the conflicting items of a history."""
+    if prop.histories > len(prop.folds):
+        # The history after the last step would contradict an edited one before it.
+        return found
+    texts = {(name, step): text for name, step, text in found.history_changes}
+    by_step = {}
+    for index, fold in enumerate(prop.folds):
+        values = _history_values(system, prop, run, fold)
+        for step in steps_of_items(values, partial(conflict.history_suffices, index)).values():
+            by_step[step] = f"history {fold.name}: {texts[fold.name, step]}"
+    marked = {step for step, _, _ in found.changes}
+    added = [(n, str(run[n][0].process), text) for n, text in by_step.items() if n not in marked]
+    return evolve(found, changes=tuple(sorted([*found.changes, *added], key=lambda c: c[0])))
 
 
 def _item_writes(

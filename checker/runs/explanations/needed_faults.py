@@ -1,6 +1,7 @@
 """Finds the faults that a violation needs, by repeating the run without each of them."""
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterable, Iterator
+from functools import partial
 from itertools import pairwise
 
 from splitbrain.errors import CallError
@@ -11,7 +12,7 @@ from splitbrain.search.progress.recovery import Goal
 from splitbrain.search.repeating import Matching, retaken
 from splitbrain.search.runs import Run
 from splitbrain.semantics.outages import MESSAGE_LOST
-from splitbrain.semantics.state import ClusterState
+from splitbrain.semantics.state import ClusterState, Move
 from splitbrain.semantics.system import System
 from splitbrain.spec.properties import Property
 from splitbrain.traces.faults import DISGUISED_STEPS, FAULT_STEPS
@@ -39,46 +40,58 @@ def fault_steps(run: Run) -> list[int]:
     ]
 
 
+def most_experiments(system: System, run: Run) -> int:
+    """The number of changes to a run that the step budget allows to try."""
+    return (MOST_STEPS if system.subject.is_pure else MOST_REAL_STEPS) // len(run)
+
+
 def try_faults(
     system: System, prop: Property, run: Run, trap: Trap | None
 ) -> Iterator[tuple[int, bool | None]]:
     """Yield faults, latest first, with whether the violation needs them; None if that is unknown."""
-    budget = MOST_STEPS if system.subject.is_pure else MOST_REAL_STEPS
-    faults = fault_steps(run)[::-1][: budget // len(run)]
+    faults = fault_steps(run)[::-1][: most_experiments(system, run)]
     if not faults or holds_in(system, prop, run, trap):
         # A test that misses the violation in the run itself would blame every fault.
         return
     for fault in faults:
-        try:
-            yield fault, _is_needed(system, prop, run, trap, fault)
-        except CallError:
-            yield fault, None
+        yield fault, avoids_violation(system, prop, trap, partial(_without, system, run, fault))
 
 
-def _is_needed(
-    system: System, prop: Property, run: Run, trap: Trap | None, fault: int
+def avoids_violation(
+    system: System, prop: Property, trap: Trap | None, repeat: Callable[[Matching], Run | None]
 ) -> bool | None:
-    """One repetition that keeps the violation shows that it does not need the fault."""
-    is_needed: bool | None = True
-    tried: list[Run] = []
+    """Whether a changed run avoids the violation with every matching; None if that is unknown.
+
+    Args:
+        repeat: Gives the changed run, or None if the change cannot be carried out.
+    """
+    avoids: bool | None = True
+    tried: list[Run | None] = []
     for matching in _MATCHINGS:
-        changed = _without(system, run, fault, matching)
-        if changed in tried:
-            continue
-        tried.append(changed)
-        holds = holds_in(system, prop, changed, trap)
+        try:
+            changed = repeat(matching)
+            if changed in tried:
+                continue
+            tried.append(changed)
+            holds = holds_in(system, prop, changed, trap) if changed else None
+        except CallError:
+            return None
         if holds is None:
-            is_needed = None
+            avoids = None
         elif not holds:
             return False
-    return is_needed
+    return avoids
 
 
 def _without(system: System, run: Run, fault: int, matching: Matching) -> Run:
-    """The run without a fault. A step that is no longer possible stutters, and has no action."""
     _, state = run[fault - 1]
-    moves = [*run[:fault], (None, state)]
-    for move in retaken(system, state, run[fault + 1 :], matching):
+    return continued(system, (*run[:fault], (None, state)), run[fault + 1 :], matching)
+
+
+def continued(system: System, start: Run, rest: Iterable[Move], matching: Matching) -> Run:
+    """A run with further steps. A step that is no longer possible stutters, and has no action."""
+    moves = [*start]
+    for move in retaken(system, start[-1][1], rest, matching):
         moves.append(move or (None, moves[-1][1]))
     return tuple(moves)
 
