@@ -16,7 +16,9 @@ from splitbrain.traces.diagrams.svg import to_svg
 from splitbrain.traces.formats.schedule import read
 from splitbrain.traces.render import render
 from splitbrain.traces.text.trace_text import trace_text
+from splitbrain.traces.wording.outline_data import outline_data
 from splitbrain.traces.wording.story import story
+from splitbrain.traces.wording.summary import step_lines
 from tests.support.outlines import assert_true_outline, outline_texts
 from tests.support.pictures import assert_clean
 from tests.support.places import ROOT
@@ -90,6 +92,23 @@ def test_each_conflicting_entry_of_a_log_has_its_own_step():
     expected = {("log[(n3, 1)]", "n3"), ("log[(n1, 1)]", "n1"), ("log[(n3, 2)]", "n1")}
     assert marked_cells(trace) == expected
     assert story(trace).deciding() == {3, 7, 14}
+
+
+def test_the_late_accept_is_marked_with_the_proposal_that_it_replaces():
+    trace = replayed("late-accept")
+    assert story(trace).deciding() == {14, 15, 24}
+    assert trace.explanation.delays == ((15, 5),)
+    assert outline_texts(trace)[2] == (
+        "15 p1's Accept(number 1, value v1) of step 5 reaches a3 ⇒ a3 accepted: (2, v2) → (1, v1)"
+    )
+    assert_true_outline(trace)
+    assert [each["marked"] for each in outline_data(trace)] == [[], [14], [15], [24]]
+    legend = "the late messages that the run needs (step 15)"
+    assert legend in " ".join(trace_text(trace).split())
+    assert legend in to_mermaid(trace).replace("<br/>", " ")
+    assert "amber: needed write, fault or delay" in to_dot(trace)
+    ((_, line),) = step_lines(story(trace), [15])
+    assert line.endswith("a replay with this delivery right after step 5 does not fail")
 
 
 def test_a_reason_without_names_still_has_rings():

@@ -87,3 +87,33 @@ def test_a_short_run_rings_those_that_disagree_if_its_reason_names_others(reason
     assert used_marks(told)["ring"] == "has a conflicting value"
     # The second step of n2 is its last change, but writes no conflicting value.
     assert told.deciding() == {1, 3}
+
+
+@pytest.mark.parametrize(
+    ("empty", "add"),
+    [
+        (frozenset(), lambda seen, value: seen | {value}),
+        ((), lambda seen, value: seen if value in seen else (*seen, value)),
+        (sb.FrozenDict(), lambda seen, value: seen.set(value, True)),
+    ],
+    ids=["set", "tuple", "map"],
+)
+def test_the_steps_that_add_conflicting_values_to_a_history_are_marked(empty, add):
+    @sb.history(empty)
+    def published(seen, before, after):
+        # Each second step publishes the value that the step before it has written.
+        return seen if after.count % 2 else add(seen, after.learned)
+
+    @sb.invariant(folds=[published])
+    def decides_once(nodes, published):
+        return not ("commit" in published and "abort" in published)
+
+    values = {"n1": ["commit", "commit", "hello", "hello", "abort", "abort"]}
+    run = learning("", lambda _, value: value, values, decides_once)
+    for _ in range(6):
+        run.timeout("n1")
+    trace = run.trace()
+    additions = {step: text for step, _, text in trace.explanation.changes if "history" in text}
+    assert [*additions] == [2, 6]
+    assert "commit" in additions[2]
+    assert 4 not in story(trace).deciding()

@@ -2,10 +2,11 @@
 
 import re
 
-from splitbrain.traces.changes import value_text
+from splitbrain.traces.changes import known, value_text
 from splitbrain.traces.characters import printable
 from splitbrain.traces.naming import with_roles
 from splitbrain.traces.plain import NOTHING
+from splitbrain.traces.wording.episode_changes import _BLANK
 from splitbrain.traces.wording.story import story
 
 
@@ -82,4 +83,7 @@ def _assert_changes(trace, line, change):
         values = [written[0][0], *(new for _, new in written)]
     assert any(value != values[-1] for value in values)
     if values[-1] == NOTHING or isinstance(values[-1], str | int):
-        assert change.text == f"{change.field}: {value_text(values[-1])}"
+        new = value_text(values[-1])
+        if change.step in dict(trace.explanation.delays) and values[-2] not in _BLANK:
+            new = f"{known(value_text(values[-2]))} → {new}"
+        assert change.text == f"{change.field}: {new}"

@@ -44,14 +44,12 @@ def try_delays(
 def _on_time(system: System, run: Run, step: int, after: int, matching: Matching) -> Run | None:
     """The run with one delivery moved behind an earlier step; None if that cannot be carried out."""
     message = run[step][0].envelope
-    if message not in system.network.deliverable(run[after][1].flight):
-        return None
     wanted = (run[step], *run[after + 1 : step], *run[step + 1 :])
     changed = continued(system, run[: after + 1], wanted, matching)
     for (action, _), (taken, state) in zip(wanted, changed[after + 1 :], strict=True):
         if taken:
             continue
-        # These steps are missing because of the experiment, and not because the model reacts to it.
+        # The message cannot be on time, or a step is missing only because of the experiment.
         if not system.is_within(state) or action.envelope == message:
             return None
         if action.envelope and _is_queued(system, state, action.envelope):
