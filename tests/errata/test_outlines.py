@@ -106,7 +106,7 @@ def test_the_late_accept_is_marked_with_the_proposal_that_it_replaces():
     legend = "the late messages that the run needs (step 15)"
     assert legend in " ".join(trace_text(trace).split())
     assert legend in to_mermaid(trace).replace("<br/>", " ")
-    assert "amber: needed write, fault or delay" in to_dot(trace)
+    assert "amber: write, fault or delay" in to_dot(trace)
     ((_, line),) = step_lines(story(trace), [15])
     assert line.endswith("a replay with this delivery right after step 5 does not fail")
 

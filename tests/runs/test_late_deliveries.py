@@ -116,7 +116,7 @@ def test_a_delay_that_only_changes_the_content_of_replies_is_not_needed():
 
 
 def test_a_message_that_cannot_arrive_on_time_is_not_marked():
-    run = sb.Simulation(Register(), partitions=1, heal=True)
+    run = sb.Simulation(Register(), partitions=1, heal="any")
     run.partition([N1], [N2])
     assert delays(overtaken(run), stores_once) == ()
 

@@ -2,11 +2,10 @@
 
 import re
 
-from splitbrain.traces.changes import known, value_text
+from splitbrain.traces.changes import changes, value_text
 from splitbrain.traces.characters import printable
 from splitbrain.traces.naming import with_roles
 from splitbrain.traces.plain import NOTHING
-from splitbrain.traces.wording.episode_changes import _BLANK
 from splitbrain.traces.wording.story import story
 
 
@@ -82,8 +81,9 @@ def _assert_changes(trace, line, change):
     if written:
         values = [written[0][0], *(new for _, new in written)]
     assert any(value != values[-1] for value in values)
-    if values[-1] == NOTHING or isinstance(values[-1], str | int):
-        new = value_text(values[-1])
-        if change.step in dict(trace.explanation.delays) and values[-2] not in _BLANK:
-            new = f"{known(value_text(values[-2]))} → {new}"
-        assert change.text == f"{change.field}: {new}"
+    is_late = change.is_marked and change.step in dict(trace.explanation.delays)
+    if is_late and values[-2] not in (NOTHING, {"#set": []}, {"#tup": []}, {"#map": []}, []):
+        # A marked late message is told with the value that it overwrites.
+        assert change.text in changes({change.field: values[-2]}, {change.field: values[-1]})
+    elif values[-1] == NOTHING or isinstance(values[-1], str | int):
+        assert change.text == f"{change.field}: {value_text(values[-1])}"

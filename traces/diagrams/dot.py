@@ -152,11 +152,10 @@ def _header(content: Story, events: Iterable[LaneEvent], trace: Trace) -> list[s
     lines = summary.titles(content)
     if summary.headline(content):
         lines += summary.outcome(content)[: 2 if content.trap else 1]
-    needed = "write, fault or delay" if trace.explanation.delays else "write or fault"
     meanings = {
         RED: "red: violation",
         PALE_MAGENTA: f"pink: differs {condition(trace.explanation.comparison)}",
-        PALE_AMBER: "amber: fault" if trace.timeline else f"amber: needed {needed}",
+        PALE_AMBER: "amber: fault" if trace.timeline else "amber: write, fault or delay",
         GREEN: "green: holds the lock" if trace.timeline else "green: leads",
     }
     used = {color for event in events for color in (_frame(event), _background(event))}
