@@ -17,6 +17,7 @@ class Put:
 @frozen
 class Stored:
     count: int
+    value: int
 
 
 @frozen
@@ -73,7 +74,7 @@ class Register(sb.Protocol):
     @sb.upon(Put)
     def store(self, s, msg, src):
         s = evolve(s, value=msg.value, puts=s.puts + 1)
-        return sb.Outcome(s, [sb.Send(src, Stored(s.puts))])
+        return sb.Outcome(s, [sb.Send(src, Stored(s.puts, s.value))])
 
     @sb.upon(Stored)
     def count(self, s, msg):
