@@ -10,7 +10,8 @@ its steps again on the present model. That shows whether the model still has the
   these four. `rerun.py` records the result.
 - `explanations/explanation.py` adds the final table and the marked steps. `explanations/conflict.py`
   evaluates the property on edited views, and `explanations/needed_faults.py` repeats the run without
-  each fault. `explanations/culprits.py` chooses the processes that a diagram rings.
+  each fault. `explanations/late_deliveries.py` repeats it with each late message on time.
+  `explanations/culprits.py` chooses the processes that a diagram rings.
 - `comparisons/comparison.py` takes the events on a control (`comparisons/following.py`). It marks the
   last step at which the control, taking over, still averts the violation.
 - `explanations/handler_calls.py` repeats one call under a tracer, which gives the lines that a step ran
@@ -27,9 +28,9 @@ of views under which the trace may have been found. Both file formats and `Simul
 that opener. A model file that only a trace names is never executed.
 
 **Explanation.** No file stores the explanation of a run. The final table and the marked steps come from
-three experiments: evaluating the property on edited views, repeating the run without each fault, and
-repeating the run on a control. Removing a fault, applying a fix and shortening all replay an edited
-run. `search/repeating.py` matches its steps.
+three experiments: evaluating the property on edited views, repeating the run without each fault or
+delay, and repeating the run on a control. Removing a fault, applying a fix and shortening all replay
+an edited run. `search/repeating.py` matches its steps.
 
 **Stepping.** A `Simulation` is a cursor in a tree of immutable positions. Its steps are the steps of a
 `System` without reductions. `simulate`, `validate` and the explorer are built on `Simulation`, and the

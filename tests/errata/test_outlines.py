@@ -56,7 +56,8 @@ def test_a_forgotten_promise_takes_six_lines():
         "8-13 n1 propose: Accept(ballot (0, n1), slot 0, value from n1) to n4 n5, Ack from n4 n5,"
         " Commit to n3 ⇒ n1 n3 chosen[0]: from n1; n3 role: follower",
         "14-15 n2's Prepare(ballot (1, n2)) of step 1 reaches n4:"
-        " Promise(accepted {0: ((0, n1), from n1)}) to n2 ⇒ n2 role: master",
+        " Promise(accepted {0: ((0, n1), from n1)}) to n2"
+        " ⇒ n4 promised: (0, n1) → (1, n2); n2 role: master",
         "16-20 n1 propose: Accept(ballot (0, n1), slot 1, value from n1) to n3 n5, Ack from n3 n5"
         " ⇒ n1 chosen[1]: from n1",
         "21-25 n2 propose: Accept(ballot (1, n2), slot 1, value from n2) to n3 n4, Ack from n3 n4"
@@ -66,7 +67,7 @@ def test_a_forgotten_promise_takes_six_lines():
     assert text.index("> 16-20  n1 propose") < text.index("0. start")
     # The reason lists slot 0 too, which is chosen correctly.
     assert marked_cells(trace) == {("chosen[1]", "n1"), ("chosen[1]", "n2")}
-    assert story(trace).deciding() == {4, 5, 20, 25}
+    assert story(trace).deciding() == {4, 5, 14, 20, 25}
 
 
 @pytest.mark.parametrize("suffix", [".trace", ".json"])
