@@ -16,7 +16,9 @@ from splitbrain.traces.diagrams.svg import to_svg
 from splitbrain.traces.formats.schedule import read
 from splitbrain.traces.render import render
 from splitbrain.traces.text.trace_text import trace_text
+from splitbrain.traces.wording.outline_data import outline_data
 from splitbrain.traces.wording.story import story
+from splitbrain.traces.wording.summary import step_lines
 from tests.support.outlines import assert_true_outline, outline_texts
 from tests.support.pictures import assert_clean
 from tests.support.places import ROOT
@@ -54,7 +56,8 @@ def test_a_forgotten_promise_takes_six_lines():
         "8-13 n1 propose: Accept(ballot (0, n1), slot 0, value from n1) to n4 n5, Ack from n4 n5,"
         " Commit to n3 ⇒ n1 n3 chosen[0]: from n1; n3 role: follower",
         "14-15 n2's Prepare(ballot (1, n2)) of step 1 reaches n4:"
-        " Promise(accepted {0: ((0, n1), from n1)}) to n2 ⇒ n2 role: master",
+        " Promise(accepted {0: ((0, n1), from n1)}) to n2"
+        " ⇒ n4 promised: (0, n1) → (1, n2); n2 role: master",
         "16-20 n1 propose: Accept(ballot (0, n1), slot 1, value from n1) to n3 n5, Ack from n3 n5"
         " ⇒ n1 chosen[1]: from n1",
         "21-25 n2 propose: Accept(ballot (1, n2), slot 1, value from n2) to n3 n4, Ack from n3 n4"
@@ -64,7 +67,7 @@ def test_a_forgotten_promise_takes_six_lines():
     assert text.index("> 16-20  n1 propose") < text.index("0. start")
     # The reason lists slot 0 too, which is chosen correctly.
     assert marked_cells(trace) == {("chosen[1]", "n1"), ("chosen[1]", "n2")}
-    assert story(trace).deciding() == {4, 5, 20, 25}
+    assert story(trace).deciding() == {4, 5, 14, 20, 25}
 
 
 @pytest.mark.parametrize("suffix", [".trace", ".json"])
@@ -90,6 +93,23 @@ def test_each_conflicting_entry_of_a_log_has_its_own_step():
     expected = {("log[(n3, 1)]", "n3"), ("log[(n1, 1)]", "n1"), ("log[(n3, 2)]", "n1")}
     assert marked_cells(trace) == expected
     assert story(trace).deciding() == {3, 7, 14}
+
+
+def test_the_late_accept_is_marked_with_the_proposal_that_it_replaces():
+    trace = replayed("late-accept")
+    assert story(trace).deciding() == {14, 15, 24}
+    assert trace.explanation.delays == ((15, 5),)
+    assert outline_texts(trace)[2] == (
+        "15 p1's Accept(number 1, value v1) of step 5 reaches a3 ⇒ a3 accepted: (2, v2) → (1, v1)"
+    )
+    assert_true_outline(trace)
+    assert [each["marked"] for each in outline_data(trace)] == [[], [14], [15], [24]]
+    legend = "the late messages that the run needs (step 15)"
+    assert legend in " ".join(trace_text(trace).split())
+    assert legend in to_mermaid(trace).replace("<br/>", " ")
+    assert "amber: write, fault or delay" in to_dot(trace)
+    ((_, line),) = step_lines(story(trace), [15])
+    assert line.endswith("a replay with this delivery right after step 5 does not fail")
 
 
 def test_a_reason_without_names_still_has_rings():

@@ -2,7 +2,7 @@
 
 import re
 
-from splitbrain.traces.changes import value_text
+from splitbrain.traces.changes import changes, value_text
 from splitbrain.traces.characters import printable
 from splitbrain.traces.naming import with_roles
 from splitbrain.traces.plain import NOTHING
@@ -81,5 +81,9 @@ def _assert_changes(trace, line, change):
     if written:
         values = [written[0][0], *(new for _, new in written)]
     assert any(value != values[-1] for value in values)
-    if values[-1] == NOTHING or isinstance(values[-1], str | int):
+    is_late = change.is_marked and change.step in dict(trace.explanation.delays)
+    if is_late and values[-2] not in (NOTHING, {"#set": []}, {"#tup": []}, {"#map": []}, []):
+        # A marked late message is told with the value that it overwrites.
+        assert change.text in changes({change.field: values[-2]}, {change.field: values[-1]})
+    elif values[-1] == NOTHING or isinstance(values[-1], str | int):
         assert change.text == f"{change.field}: {value_text(values[-1])}"

@@ -155,7 +155,7 @@ def _header(content: Story, events: Iterable[LaneEvent], trace: Trace) -> list[s
     meanings = {
         RED: "red: violation",
         PALE_MAGENTA: f"pink: differs {condition(trace.explanation.comparison)}",
-        PALE_AMBER: "amber: fault" if trace.timeline else "amber: needed write or fault",
+        PALE_AMBER: "amber: fault" if trace.timeline else "amber: write, fault or delay",
         GREEN: "green: holds the lock" if trace.timeline else "green: leads",
     }
     used = {color for event in events for color in (_frame(event), _background(event))}
