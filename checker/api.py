@@ -25,12 +25,13 @@ from splitbrain.errors import UsageError
 from splitbrain.host.signals import deferring_termination
 from splitbrain.host.undo import collect_garbage_rarely, restoring
 from splitbrain.loading.ignored_settings import setting_remarks
-from splitbrain.loading.registry import Model, model_of
+from splitbrain.loading.registry import Model
 from splitbrain.search.api import DEFAULT_WALKS, ENDLESS, Limits, Search
 from splitbrain.search.monitor import Verdict
 from splitbrain.search.request import Engine, SearchRequest, Until
 from splitbrain.spec.properties import Property
 from splitbrain.spec.protocol import Protocol
+from splitbrain.traces.wording.scope import counted
 
 if TYPE_CHECKING:
     from splitbrain.runs.comparisons.controls import Controls
@@ -52,9 +53,9 @@ class CheckReport:
     _accept_advice: str = ""
 
     def __repr__(self) -> str:
-        size = f"{self.distinct:,} distinct states"
+        size = f"{counted(self.distinct, 'distinct states')}"
         if not self.report.kind.counts_states:
-            size = f"{self.report.exploration.counts.walks:,} walks"
+            size = f"{counted(self.report.exploration.counts.walks, 'walks')}"
         details = [size, "complete" if self.complete else "not complete"]
         broken = [name for name, verdict in self.verdicts.items() if verdict is Verdict.VIOLATED]
         return f"<{self.verdict}: {', '.join([*broken, *details])}>"
@@ -324,14 +325,13 @@ def check_model(
 
 
 def _control(plan: Plan, fixed: Protocol) -> "Controls":
-    from splitbrain.runs.comparisons.controls import Control, control_plan
+    from splitbrain.runs.comparisons.controls import Control, instance_plan
 
     if not isinstance(fixed, Protocol):
         raise UsageError(f"compare: {fixed!r} is not an instance of a model, such as Raft(terms=1)")
-    model = model_of(type(fixed))
     # Report an unsuitable model before the search.
-    control_plan(plan, model, fixed)
-    return lambda shown, _: [Control(control_plan(shown, model, fixed))]
+    instance_plan(plan, fixed)
+    return lambda shown, _: [Control(instance_plan(shown, fixed))]
 
 
 def _directory(name: str, value: str | Path | None) -> Path | None:

@@ -376,6 +376,8 @@ class Trace:
         ending: The result for the property in the last state. It is `"open"` if a replay ended
             early.
         renamed: Whether the processes have display names instead of those in the model.
+        display_names: The names that text and diagrams give to the processes, such as the hosts of
+            a cluster, by their names in the model.
     """
 
     model: str
@@ -414,6 +416,9 @@ class Trace:
     bug: KnownBug | None = field(default=None, eq=False, repr=False)
     #: The text of the property, if it comes from `--invariant`.
     expression: str = field(default="", repr=False)
+    display_names: Mapping[str, str] = field(factory=dict, eq=False, repr=False)
+    #: The exact words for each rule of `scope` whose usual words promise more losses than there are.
+    narrower_rules: Mapping[str, str] = field(factory=dict, eq=False, repr=False)
 
     @builtins.property
     def claim(self) -> Claim:

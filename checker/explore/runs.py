@@ -13,7 +13,7 @@ from splitbrain.runs.comparisons.comparison import compared
 from splitbrain.runs.comparisons.controls import Controls
 from splitbrain.runs.simulation import Simulation
 from splitbrain.traces.diagrams.drawing import Diagram
-from splitbrain.traces.naming import rename, role_names, with_roles
+from splitbrain.traces.naming import named, rename, role_names, with_roles
 from splitbrain.traces.trace import Step, Trace
 from splitbrain.traces.wording.story import story
 
@@ -51,6 +51,7 @@ class Runs:
         self._controls = controls
         self.plan = simulation.plan
         self.starts = simulation.initial_states()
+        self._given_names = names
         self.names = names or role_names([*map(str, simulation.processes)])
         self._runs: dict[Path, Simulation] = {}
         self._renamed: dict[int, tuple[Step, Step]] = {}
@@ -99,7 +100,8 @@ class Runs:
         """The trace of a path, as it is saved."""
         simulation = self.at(path)
         trace = self._recorded(path)
-        return compared(trace, self.plan, simulation.system, simulation.run, self._controls)
+        trace = compared(trace, self.plan, simulation.system, simulation.run, self._controls)
+        return named(trace, self._given_names)
 
     def _recorded(self, path: Path) -> Trace:
         if path in self.claims:

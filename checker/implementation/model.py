@@ -34,6 +34,7 @@ from splitbrain.spec.protocol import (
 )
 from splitbrain.spec.real_code.harness import Harness
 from splitbrain.spec.values import Id
+from splitbrain.traces.wording.scope import amount
 
 
 @attrs.frozen(slots=False)
@@ -180,7 +181,7 @@ def _event_handler(
     fire.__qualname__ = name
     fire.__doc__ = doc
     when.__name__ = "the node enables it"
-    limit.__name__ = "set by the adapter" if times is None else f"{times} times"
+    limit.__name__ = "set by the adapter" if times is None else f"{amount(times, 'times')}"
     if event.kind == "request":
         return request(when)(fire)
     if event.limit is None and times is None:

@@ -30,6 +30,7 @@ from splitbrain.spec.real_code.panics import is_panic_name, no_panic
 from splitbrain.spec.real_code.recovery import is_recovers_name, recovers
 from splitbrain.spec.stored_values import check_storable
 from splitbrain.spec.subject import Subject
+from splitbrain.traces.wording.scope import counted
 
 #: The behaviours that no search of real code covers.
 UNEXPLORED = "threads, crashes within an event, and other iteration orders of sets and maps"
@@ -210,8 +211,9 @@ class RealCode(Subject):
             running_states = [state for state in steps.reaching if state.key]
             step_count = sum(map(len, steps.results.values()))
             notes.append(
-                f"the code has {len(running_states):,} node states and {step_count:,} steps; the"
-                f" state key passed {comparisons:,} comparisons"
+                f"the code has {counted(len(running_states), 'node states')} and"
+                f" {counted(step_count, 'steps')}; the"
+                f" state key passed {counted(comparisons, 'comparisons')}"
             )
         if exhaustive:
             unexplored = (*steps.runtime.unexplored(), UNEXPLORED)

@@ -70,16 +70,20 @@ class FaultTable:
     def __bool__(self) -> bool:
         return self.verdict is Verdict.HOLDS
 
-    def graded(self, *grades: Grade) -> Iterator[tuple[Row, str, Cell]]:
+    def graded(self, *grades: Grade | str) -> Iterator[tuple[Row, str, Cell]]:
         """Find the cells with certain results.
 
         Args:
-            *grades: The results to look for, in the order in which to return them.
+            *grades: The results to look for, such as `Grade.LIMIT` or `"limit"`, in the order in
+                which to return them.
 
         Returns:
             The row, the name of the property and the cell of each match.
+
+        Raises:
+            ValueError: A string is not the value of a `Grade`.
         """
-        for grade in grades:
+        for grade in [*map(Grade, grades)]:
             for row in self.rows.values():
                 for name, cell in row.cells.items():
                     if cell.grade is grade:

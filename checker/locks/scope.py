@@ -110,7 +110,7 @@ def timing_text(model: LockModel) -> str:
 def size_text(model: LockModel) -> str:
     """The contenders and the horizon."""
     horizon = seconds_text(model.calibration.timing.horizon_ms)
-    return f"{model.nodes} contenders over {horizon}"
+    return f"{amount(model.nodes, 'contenders')} over {horizon}"
 
 
 def scope_text(model: LockModel) -> str:

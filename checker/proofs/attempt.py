@@ -28,6 +28,7 @@ from splitbrain.proofs.validation import Validator
 from splitbrain.proofs.walks import InstanceWalker, Move, check_deliveries
 from splitbrain.spec.properties import assumptions_of
 from splitbrain.spec.protocol import Protocol
+from splitbrain.traces.wording.scope import counted
 
 #: The number of random steps for each number of nodes: to test the translation, and to infer lemmas.
 TEST_STEPS = dict.fromkeys(range(2, 8), 120)
@@ -39,6 +40,10 @@ _TRACE_STATES = 20_000
 _WITHOUT_ASSUMPTIONS = (
     "a proof does not use @assumes, and without that a random run violates it: search with"
     " `splitbrain check`"
+)
+_NEEDS_RESTART = (
+    "a proof always covers restarts, and a random run with a restart violates it. The model declares"
+    " crash-stop, and no run without a restart was found: search with `splitbrain check --deep`"
 )
 _UNEXERCISED = "the property was never exercised in sampling, so it may hold vacuously"
 _VACUOUS = (
@@ -96,7 +101,7 @@ class Attempt(BaseAttempt):
         return encoding
 
     def _sample(
-        self, encoding: Encoding, steps: dict[int, int], random: Random
+        self, encoding: Encoding, steps: dict[int, int], random: Random, *, restarts: bool = True
     ) -> list[WalkSample]:
         """Take random walks, and finish if one violates the property."""
         samples = []
@@ -104,24 +109,36 @@ class Attempt(BaseAttempt):
         if not models:
             models = self._instances[:1]
         for model in models:
-            walker = InstanceWalker(model, self._write_back, random, self._property.folds)
+            folds = self._property.folds
+            walker = InstanceWalker(model, self._write_back, random, folds, restarts=restarts)
             sampler = ClusterSampler(encoding, self._property, walker, random)
             sample = sampler.run(steps.get(model.nodes, min(steps.values())), self._interrupt)
             if sample.violation:
-                self._check(model, _TRACE_STATES)
-                if assumptions_of(model):
-                    raise FinishedError(self._not_proved(_WITHOUT_ASSUMPTIONS))
-                reason = (
-                    f"a random run with {model.nodes} nodes violates it, in the fault model of proofs:"
-                    " a set network, any timing, crashes, restarts and suspicions, and no `limit`"
-                )
-                prop = self._property
-                trace = evidence.violating_trace(sample, prop, self._write_back, self._interrupt)
-                raise FinishedError(ProofReport(Verdict.VIOLATED, prop.name, reason, trace=trace))
+                raise FinishedError(self._violated(encoding, sample, random))
             check_deliveries(model, encoding.receivers, sample.moves)
             self._is_exercised = self._is_exercised or evidence.is_exercised(sample, self._property)
             samples.append(sample)
         return samples
+
+    def _violated(self, encoding: Encoding, sample: WalkSample, random: Random) -> ProofReport:
+        """Return the report on a walk that violates the property, unless a better run is found."""
+        model = sample.walker.model
+        self._check(model, _TRACE_STATES)
+        if assumptions_of(model):
+            return self._not_proved(_WITHOUT_ASSUMPTIONS)
+        prop = self._property
+        trace = evidence.violating_trace(sample, prop, self._write_back, self._interrupt)
+        is_crash_stop = scope.rules_out_restarts(model, self._world)
+        if is_crash_stop and trace.scope["restarts"]:
+            self._report("looking for a run without a restart")
+            self._sample(encoding, SAMPLE_STEPS, random, restarts=False)
+            return self._not_proved(_NEEDS_RESTART)
+        faults = "crashes" if is_crash_stop else "crashes, restarts"
+        reason = (
+            f"a random run with {counted(model.nodes, 'nodes')} violates it, in the fault model of"
+            f" proofs: a set network, any timing, {faults} and suspicions, and no `limit`"
+        )
+        return ProofReport(Verdict.VIOLATED, prop.name, reason, trace=trace)
 
     def _validate(self, encoding: Encoding, sample: WalkSample, random: Random) -> None:
         """Raise RefusedError unless some real steps of each kind are steps of the translation."""

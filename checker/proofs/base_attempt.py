@@ -14,6 +14,7 @@ from splitbrain.proofs.trusted.refusal import RefusedError
 from splitbrain.proofs.trusted.source import location_of
 from splitbrain.spec.properties import Property
 from splitbrain.spec.protocol import Protocol
+from splitbrain.traces.wording.scope import amount
 
 #: The state limit of the first ordinary check.
 FIRST_STATES = 2_000
@@ -62,7 +63,7 @@ class BaseAttempt:
 
     def _check(self, model: Protocol, states: int) -> Plan:
         """Run a short ordinary check, and finish with its trace if it finds a violation."""
-        self._report(f"running an ordinary check with {model.nodes} nodes")
+        self._report(f"running an ordinary check with {amount(model.nodes, 'nodes')}")
         name = self._property.name
         left = None if self._deadline is None else max(self._deadline - monotonic(), 0.001)
         checked = splitbrain.check(
@@ -76,7 +77,7 @@ class BaseAttempt:
         )
         for broken, trace in checked.traces.items():
             if checked.verdicts[broken] == "violated":
-                reason = f"an ordinary check with {model.nodes} nodes found this run"
+                reason = f"an ordinary check with {amount(model.nodes, 'nodes')} found this run"
                 raise FinishedError(ProofReport(Verdict.VIOLATED, broken, reason, trace=trace))
         if checked.report.exploration.interrupted:
             # Ctrl-C has stopped only the check.
@@ -94,7 +95,9 @@ class BaseAttempt:
         )
         if is_open:
             problem = f"the solver could not compare {what} with its translation: try another seed"
-        return RefusedError(location_of(type(model)), f"with {model.nodes} nodes, {problem}")
+        return RefusedError(
+            location_of(type(model)), f"with {amount(model.nodes, 'nodes')}, {problem}"
+        )
 
     def _not_proved(self, reason: str) -> ProofReport:
         causes = {

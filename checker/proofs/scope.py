@@ -20,6 +20,7 @@ from splitbrain.proofs.trusted.source import location_of
 from splitbrain.proofs.trusted.vocabulary import FieldLayout
 from splitbrain.semantics.calls.links import unanswered_meetings
 from splitbrain.semantics.environment import Environment
+from splitbrain.spec.claims.tolerance import CRASH_STOP, declared_tolerance
 from splitbrain.spec.protocol import BOUND, Protocol, handlers
 from splitbrain.traces.wording.scope import counted
 
@@ -74,11 +75,18 @@ def uses_write_back(instances: list[Protocol], changes: Mapping[str, Any]) -> bo
     return any(changes.get("storage", each.storage) == "write-back" for each in environments)
 
 
+def rules_out_restarts(model: Protocol, changes: Mapping[str, Any]) -> bool:
+    """Return whether a run with a restart is no counterexample. A proof still covers such runs."""
+    _, tolerance = declared_tolerance(type(model))
+    return tolerance.failure_model == CRASH_STOP and not changes.get("restarts")
+
+
 def ordinary_world(model: Protocol, changes: Mapping[str, Any]) -> dict[str, Any]:
     """Return the changes for an ordinary check. Write-back storage only matters after a crash."""
     environment = model.world() or Environment()
     needs_crash = changes.get("storage") == "write-back" and not environment.budget.crashes
-    crash = {"crashes": 1, "restarts": 1} if needs_crash and "crashes" not in changes else {}
+    restart = {} if rules_out_restarts(model, changes) else {"restarts": 1}
+    crash = {"crashes": 1, **restart} if needs_crash and "crashes" not in changes else {}
     return {**crash, **changes}
 
 

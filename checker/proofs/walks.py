@@ -77,7 +77,13 @@ class InstanceWalker:
     """Takes random steps in one instance of a model."""
 
     def __init__(
-        self, model: Protocol, write_back: bool, random: Random, folds: tuple[Fold, ...] = ()
+        self,
+        model: Protocol,
+        write_back: bool,
+        random: Random,
+        folds: tuple[Fold, ...] = (),
+        *,
+        restarts: bool = True,
     ) -> None:
         self.model = model
         self._cache = ModelCache(model, "write-back" if write_back else "write-through")
@@ -89,6 +95,8 @@ class InstanceWalker:
         for handler in self._cache.table:
             self._handlers["flush" if handler is FLUSH else handler.kind].append(handler)
         self._events = [e for e in _WEIGHTS if e in self._handlers or e in ("crash", "restart")]
+        if not restarts:
+            self._events.remove("restart")
 
     def initial_state(self) -> WalkState:
         """Return a random initial state."""

@@ -10,6 +10,7 @@ import attrs
 
 from splitbrain.checks.plan import Plan, environment_with, select_properties
 from splitbrain.checks.report import Report, Result
+from splitbrain.checks.wording.link_caveats import narrower_rules
 from splitbrain.errors import CallError, UsageError
 from splitbrain.loading.registry import Model
 from splitbrain.migrations.parameters import upgrade_trace_parameters
@@ -118,6 +119,7 @@ def trace_with(
         ending=_ending(prop),
         auxiliary=getattr(plan.protocol, "_auxiliary_fields", ()),
         harness=plan.subject.harness.stored(),
+        narrower_rules=narrower_rules(attrs.evolve(plan, properties=(prop,)) if prop else plan),
     )
 
 

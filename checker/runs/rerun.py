@@ -21,6 +21,7 @@ from splitbrain.runs.stored import plan_of
 from splitbrain.search.runs import Run
 from splitbrain.semantics.environment import Environment
 from splitbrain.traces.formats.schedule import Schedule, dump, load
+from splitbrain.traces.naming import named
 from splitbrain.traces.replay import Replay
 from splitbrain.traces.trace import Trace
 
@@ -53,7 +54,7 @@ def rerun(
         outcome = attrs.evolve(outcome, why=outcome.why + change)
     trace = _recorded(schedule, attempt)
     if trace:
-        trace = compared(trace, attempt.plan, system, run, controls)
+        trace = named(compared(trace, attempt.plan, system, run, controls), schedule.display_names)
     if with_log and trace:
         trace = attrs.evolve(trace, log=log_of(system, run, trace.recovery is not None))
     return Rerun(trace, outcome)
@@ -77,6 +78,7 @@ def explained(
         log=again.log,
         code=again.code,
         bug=again.bug,
+        narrower_rules=again.narrower_rules,
     )
 
 
@@ -100,8 +102,8 @@ def _assumed(schedule: Schedule, model: Model, plan: Plan) -> tuple[str, ...]:
     rules = [rule for rule in attrs.fields_dict(Environment) if rule not in ("budget", "cuts")]
     rules = [rule for rule in rules if rule in plan.scope()]
     _, values = upgrade_trace_parameters(model, schedule.knobs)
-    named = {*values, *schedule.world}
-    return tuple(name for name in ("nodes", *plan.parameters(), *rules) if name not in named)
+    given = {*values, *schedule.world}
+    return tuple(name for name in ("nodes", *plan.parameters(), *rules) if name not in given)
 
 
 def _first_change(recorder: Recorder, run: Run, lines: Sequence[str]) -> str:

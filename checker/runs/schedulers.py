@@ -7,6 +7,7 @@ from typing import Any
 from splitbrain.errors import StepError
 from splitbrain.runs.positions import Position, Step
 from splitbrain.semantics.state import ClusterState
+from splitbrain.traces.wording.scope import amount
 
 #: A random run prefers deliveries to each other kind of step by this factor.
 DELIVERY_WEIGHT = 8
@@ -36,7 +37,7 @@ class OldestFirst:
         step = next((step for step in steps if step.state not in self._visited), None)
         if step is None or count >= self._max_steps:
             why = "every next step repeats an earlier state" if step is None else "it continues"
-            raise StepError(f"the run is not quiescent after {count} more steps: {why}")
+            raise StepError(f"the run is not quiescent after {amount(count, 'more steps')}: {why}")
         del since[_event(step)]
         self._visited.add(step.state)
         self._enabled_since = since

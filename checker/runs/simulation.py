@@ -1,7 +1,7 @@
 """Run a model one step at a time: `Simulation(Raft()).timeout("n1")`."""
 
 import os
-from collections.abc import Hashable, Iterable, Iterator, Sequence
+from collections.abc import Hashable, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from copy import copy
 from functools import partial
@@ -45,8 +45,10 @@ from splitbrain.spec.shorthands import Named, name_of
 from splitbrain.spec.values import Id
 from splitbrain.traces.formats import schedule as schedules
 from splitbrain.traces.formats.schedule import Schedule
+from splitbrain.traces.naming import named
 from splitbrain.traces.notebook import trace_html
 from splitbrain.traces.trace import Trace
+from splitbrain.traces.wording.scope import amount
 
 #: A process, or its name in traces.
 Process = Id | str
@@ -128,6 +130,7 @@ class Simulation:
         self._position = self._starts[0]
         #: That of the trace which the run comes from. It selects among failed recovery phases.
         self._stored_reason = ""
+        self._display_names: Mapping[str, str] = {}
 
     @classmethod
     def from_trace(
@@ -199,7 +202,7 @@ class Simulation:
             with suppress(ModelError, StepError):
                 attempt = opener.best_attempt(partial(replay_schedule, trace, last_state=end))
                 if attempt.outcome.ok:
-                    return cls._after(attempt, wanted)
+                    return cls._after(attempt, wanted, trace)
         # Live nodes would turn an exception into a panic, which these properties may not see.
         replay_events = partial(replay_schedule, unclaimed(trace), last_state=end)
         attempt = opener.best_attempt_on_plan(replay_events)
@@ -208,15 +211,18 @@ class Simulation:
             raise StepError(
                 f"{name} departs from {model.name} at step {outcome.departs}: {outcome.why}"
             )
-        return cls._after(attempt, wanted)
+        return cls._after(attempt, wanted, trace)
 
     @classmethod
-    def _after(cls, attempt: ScheduleAttempt, properties: tuple[Property, ...]) -> "Simulation":
+    def _after(
+        cls, attempt: ScheduleAttempt, properties: tuple[Property, ...], stored: Schedule
+    ) -> "Simulation":
         assert attempt.found.end is not None
         simulation = cls.from_plan(attempt.plan, attempt.system).at(attempt.found.end)
         simulation = simulation.with_plan(attrs.evolve(attempt.plan, properties=properties))
         if claim := attempt.outcome.claim:
             simulation._stored_reason = claim.reason
+        simulation._display_names = stored.display_names
         return simulation
 
     def with_plan(self, plan: Plan) -> "Simulation":
@@ -226,6 +232,7 @@ class Simulation:
         for observed in UNREDUCED, self.system.observed | observed_by(plan.properties):
             simulation = self.from_plan(plan, _system(plan, observed)).retrace(self.run)
             if simulation is not None and claimed <= simulation.violations.keys():
+                simulation._display_names = self._display_names
                 return simulation
         raise StepError("the run depends on a reduction that these properties do not allow")
 
@@ -265,7 +272,7 @@ class Simulation:
             StepError: The run has fewer steps.
         """
         if not 0 <= steps <= self.length:
-            raise StepError(f"cannot go back {steps} steps: the run has {self.length}")
+            raise StepError(f"cannot go back {amount(steps, 'steps')}: the run has {self.length}")
         for _ in range(steps):
             assert self._position.last is not None
             self._position = self._position.last.origin
@@ -394,7 +401,7 @@ class Simulation:
         steps = tuple(position.recorded for position in path)
         trace = trace_with(self.plan, steps, prop, decided.get(name, ""))
         code = (position.code for position in path[1:])
-        return annotated(trace, self.system, prop, self.run, code)
+        return named(annotated(trace, self.system, prop, self.run, code), self._display_names)
 
     # -- stepping --------------------------------------------------------------------------
 
@@ -607,7 +614,7 @@ class Simulation:
         return self.step(step) if step else None
 
     def __repr__(self) -> str:
-        return f"<Simulation of {self.plan.model.name} after {self.length} steps>"
+        return f"<Simulation of {self.plan.model.name} after {amount(self.length, 'steps')}>"
 
     def _repr_html_(self) -> str:
         return trace_html(self.trace())

@@ -4,6 +4,8 @@ from typing import Literal
 
 import attrs
 
+from splitbrain.traces.wording.scope import amount
+
 #: time, memory, states, depth, walks: a limit was reached. violated: a property is violated while
 #: others are undecided. decided: all are decided. failed: an error in the model. interrupted: a signal.
 #: disk: a write failed. cluster: a host was lost. Three kinds only prevent a verdict. bounds: a state
@@ -64,9 +66,8 @@ class StopReason:
             case "walks" if self.steps is None:
                 return f"walk limit {self.amount}"
             case "walks":
-                return (
-                    f"random walks are not exhaustive ({self.amount} walks of {self.steps} steps)"
-                )
+                walks = f"{amount(self.amount, 'walks')} of {amount(self.steps, 'steps')}"
+                return f"random walks are not exhaustive ({walks})"
             case "violated":
                 return "the search ended at the first violation"
             case "decided":

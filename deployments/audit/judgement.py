@@ -15,7 +15,7 @@ from splitbrain.configuration.health import Health
 from splitbrain.configuration.isolation import CHECK_FAILED
 from splitbrain.configuration.settings import with_id
 from splitbrain.errors import SplitbrainError
-from splitbrain.failures.cells import headline
+from splitbrain.failures.cells import WARNING_MEANING, headline
 from splitbrain.failures.fixes import VERIFIED
 from splitbrain.failures.hazards import is_fixed
 from splitbrain.failures.table import FailureTable, Finding
@@ -239,10 +239,14 @@ class Audit:
         """The limits that apply to all of its verdicts and remedies."""
         checked = [judgement for judgement in self.judgements if judgement.tables]
         found = (finding.diagnostic for judgement in checked for finding in judgement.findings)
+        cells = (cell for j in checked for table in j.tables for cell in table.cells)
+        limits = [NOT_VALIDATED] if checked else []
+        if any(cell.status == "warning" for cell in cells):
+            limits.insert(0, WARNING_MEANING)
         # A `Reader` has its fixes in its messages.
         if any(d.fix or d.severity in ("error", "warning") for d in found):
-            return [NOT_VALIDATED, AUDIT_AGAIN]
-        return [NOT_VALIDATED] if checked else []
+            limits.append(AUDIT_AGAIN)
+        return limits
 
     @property
     def clusters(self) -> list[Judgement]:

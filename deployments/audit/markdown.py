@@ -50,7 +50,7 @@ def _details(judgement: Judgement) -> Iterator[str]:
     title = judgement.title or judgement.place.file
     yield f"**{_text(title)}**: {_text(qualified_verdict(judgement))}\n"
     if judgement.caution:
-        yield f"**Caution:** {_text(judgement.caution)}\n"
+        yield f"**Caution:** {_prose(judgement.caution)}\n"
     for table in judgement.tables:
         if table.cells:
             cells = (
@@ -58,17 +58,17 @@ def _details(judgement: Judgement) -> Iterator[str]:
             )
             yield from _table((_text(table.check.spec.subject) or "scenario", *HEADINGS), cells)
     if judgement.tables and judgement.answer:
-        yield f"- result: {_text(judgement.answer)}"
+        yield f"- result: {_prose(judgement.answer)}"
     yield from _findings(judgement)
     for table in judgement.tables:
         remarks = table.remarks()
-        yield from (f"- {label}: {_text(text)}" for label, text in remarks if label != "assumed")
-    yield from (f"- {_text(remark)}" for remark in judgement.remarks)
+        yield from (f"- {label}: {_prose(text)}" for label, text in remarks if label != "assumed")
+    yield from (f"- {_prose(remark)}" for remark in judgement.remarks)
     if judgement.accepted:
         yield f"- accepted: {_text(judgement.accepted)}"
     if assumptions := judgement.assumptions:
         yield f"\n<details><summary>Assumptions: {len(assumptions)}</summary>\n"
-        yield from (f"- assumed: {_text(text)}" for text in assumptions)
+        yield from (f"- assumed: {_prose(text)}" for text in assumptions)
         yield "\n</details>"
     yield ""
 
@@ -76,7 +76,7 @@ def _details(judgement: Judgement) -> Iterator[str]:
 def _findings(judgement: Judgement) -> Iterator[str]:
     for group in grouped(judgement.findings):
         diagnostic = group.first.diagnostic
-        first, *others = (_text(f"{places}: {d.text}") for places, d in group.statements())
+        first, *others = (_prose(f"{places}: {d.text}") for places, d in group.statements())
         yield f"- {diagnostic.severity} `{diagnostic.rule}` {first}"
         yield from (f"  - at {text}" for text in others)
         for procedure in group.first.procedures:
@@ -102,3 +102,8 @@ def _escaped(text: str) -> str:
 
 def _text(text: str) -> str:
     return _escaped(" ".join(printable(text).split()))
+
+
+def _prose(text: str) -> str:
+    """Like `_text`, with commands as code. Not for a table, which a bar divides even in code."""
+    return _with_commands(" ".join(printable(text).split()))

@@ -13,7 +13,7 @@ from splitbrain.configuration.discovery.walking import OUTPUT_MANIFEST, manifest
 from splitbrain.errors import UsageError
 from splitbrain.host.ospath import Path
 from splitbrain.traces.formats.files import require_expendable, write_whole
-from splitbrain.traces.naming import rename
+from splitbrain.traces.naming import named
 from splitbrain.traces.render import render
 from splitbrain.traces.trace import Trace
 
@@ -95,8 +95,9 @@ class OutputFolder:
             if id(finding.trace) not in self._staged:
                 self._staged[id(finding.trace)] = reproducible(finding.trace)
             staged = self._staged[id(finding.trace)]
-            named = rename(finding.compared(staged or finding.trace), finding.lane_names)
-            traces = {".svg": named, ".html": named, ".trace": staged or finding.trace}
+            stored = named(staged or finding.trace, finding.hosts)
+            drawn = finding.compared(stored)
+            traces = {".svg": drawn, ".html": drawn, ".trace": stored}
             first = position == 0 and finding.diagnostic.severity == "error"
             rule = finding.diagnostic.rule.rpartition("/")[2]
             stem = self.unused_stem(name if first else f"{name[:30]}.{rule}", traces)

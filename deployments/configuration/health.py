@@ -27,6 +27,7 @@ from splitbrain.configuration.observations import REPLICAS as REPLICAS
 from splitbrain.configuration.settings import Document, Setting, Workload
 from splitbrain.configuration.symptoms import with_symptoms
 from splitbrain.configuration.versions import release_of
+from splitbrain.traces.wording.scope import amount
 
 MEMBER_DOWN = "health/member-down"
 
@@ -158,7 +159,7 @@ def of_majority(facts: Sequence[Fact], voters: int, plain: bool = True) -> Healt
     # A reply that merely omits voters may concern only some of them.
     possible, _ = census([fact for fact in facts if isinstance(fact, Down)], voters)
     if plain and max(working, possible) < needed:
-        problem = f"a quorum needs {needed} of the {voters} voters"
+        problem = f"a quorum needs {needed} of the {amount(voters, 'voters')}"
         return health | outages([Outage(health.losses[0].location, Cause.NO_QUORUM, problem)])
     spare = working - needed if plain else 0
     return health | Health(changes={"nodes": like(spare)} if working < voters else {})

@@ -21,6 +21,11 @@ LABELS = {
     "holds": result_word(Grade.HOLDS),
     "not applicable": "n/a",
 }
+#: Each report that has such a cell says this once.
+WARNING_MEANING = (
+    f"{LABELS['warning']} means that the cluster stops safely where the recommended deployment"
+    " would continue; it does not fail the check"
+)
 HEADINGS = tuple(question.replace("-", " ") for question in QUESTIONS)
 NO_PLACEMENT = "the files do not place nodes on several shared hosts"
 _VIOLATION_NOUNS = {

@@ -53,7 +53,7 @@ class VerifiedFix:
 
     @property
     def text(self) -> str:
-        """The edits with their lines, and their cost."""
+        """The edits with their lines, their cost, and the violations that remain."""
         edits = " and ".join(f"{edit.text} ({edit.place})" for edit in self.edits)
         text = f"{self.condition}{edits}."
         if self.cost:
@@ -63,6 +63,8 @@ class VerifiedFix:
             text += " No other cell gets worse."
         if self.unresolved:
             text += f" The table holds only if you also resolve {' and '.join(self.unresolved)}."
+        if self.remaining:
+            text += f" Still possible, but no longer an error: {name_cells(self.remaining)}."
         return text
 
 

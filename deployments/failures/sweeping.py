@@ -19,6 +19,7 @@ from splitbrain.failures.unspecified import Verdicts
 from splitbrain.search.api import Limits, Progress
 from splitbrain.search.monitor import Verdict
 from splitbrain.search.request import SearchRequest
+from splitbrain.traces.wording.scope import amount
 
 #: Seconds that all checks of one command take at most, unless the user says otherwise.
 SECONDS = 45.0
@@ -116,7 +117,9 @@ class Finding:
             if stopped is None:
                 # All was explored, and a bound of the scope leaves something open.
                 return ""
-            said = f"No violation was found, but the search of {size} nodes did not finish"
+            said = (
+                f"No violation was found, but the search of {amount(size, 'nodes')} did not finish"
+            )
             if stopped.kind == "time":
                 return f"{said} within {stopped.amount:.10g} s: raise --time-limit."
             return f"{said}: {stopped}."

@@ -70,11 +70,6 @@ class Finding:
         """The lines of all its procedures."""
         return [line for procedure in self.procedures for line in procedure.lines()]
 
-    @property
-    def lane_names(self) -> Mapping[str, str]:
-        """The hosts, unless masking has made two of their names equal."""
-        return self.hosts if len({*self.hosts.values()}) == len(self.hosts) else {}
-
 
 @frozen
 class FailureTable:

@@ -282,7 +282,7 @@ def test_a_hunt_reports_its_unevaluated_properties_and_constant_views():
 
 def test_a_hunt_says_when_it_took_fewer_walks(hunted):
     report = explored(hunted, hunt=outcome(hunted, {"walks": 0}))
-    with pytest.warns(UserWarning, match="only 0 of 1 walks"):
+    with pytest.warns(UserWarning, match="only 0 of 1 walk\\b"):
         CheckReport(report).assert_passes()
 
 

@@ -14,8 +14,9 @@ from attrs import asdict, evolve
 
 from splitbrain.traces.errors import TraceError
 from splitbrain.traces.formats.files import LARGEST, read_text, too_large
-from splitbrain.traces.formats.itf_reader import ItfNode, read_harness, read_trap
+from splitbrain.traces.formats.itf_reader import ItfNode, read_harness, read_names, read_trap
 from splitbrain.traces.formats.itf_values import decoded, encoded
+from splitbrain.traces.naming import named
 from splitbrain.traces.plain import plain
 from splitbrain.traces.trace import (
     Action,
@@ -142,6 +143,8 @@ def _optional_metadata(trace: Trace) -> dict[str, Any]:
         metadata["recovery"] = _members(trace.recovery)
     if trace.harness:
         metadata["harness"] = dict(trace.harness)
+    if trace.display_names:
+        metadata["display_names"] = dict(trace.display_names)
     return metadata
 
 
@@ -216,8 +219,7 @@ def _trace(document: ItfNode) -> Trace:
     lanes = meta.at("lanes").strings()
     if not lanes or len(set(lanes)) < len(lanes):
         raise meta.at("lanes").wrong("must name every process once")
-    table = meta.maybe("names")
-    names = {name: table.at(name).string() for name in table.record()} if table else {}
+    names = read_names(meta.maybe("names"))
     written = document.at("states")
     states = evolve(written, value=decoded(written.value, names)).items()
     if not states:
@@ -227,7 +229,7 @@ def _trace(document: ItfNode) -> Trace:
     operations = meta.maybe("operations")
     recovery = meta.maybe("recovery")
     calls = operations.items() if operations else ()
-    return Trace(
+    trace = Trace(
         model=meta.at("model").string(),
         knobs=meta.at("knobs").record(),
         chosen=meta.at("chosen").strings(),
@@ -251,6 +253,7 @@ def _trace(document: ItfNode) -> Trace:
         harness=read_harness(meta.maybe("harness")),
         expression="" if expression is None else expression.string(),
     )
+    return named(trace, read_names(meta.maybe("display_names")))
 
 
 def _read_operation(node: ItfNode, last: int) -> ClientOperation:

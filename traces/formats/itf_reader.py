@@ -201,6 +201,11 @@ def read_harness(harness: ItfNode | None) -> dict[str, Any]:
     return rules
 
 
+def read_names(table: ItfNode | None) -> dict[str, str]:
+    """An optional object whose fields are strings."""
+    return {name: table.at(name).string() for name in table.record()} if table else {}
+
+
 def read_trap(
     first: ItfNode | None,
     loop: ItfNode | None,

@@ -32,21 +32,23 @@ from attrs import evolve, field, frozen
 from splitbrain.traces.errors import TraceError
 from splitbrain.traces.formats import itf
 from splitbrain.traces.formats.files import read_text
-from splitbrain.traces.formats.itf_reader import ItfNode, read_harness, read_trap
+from splitbrain.traces.formats.itf_reader import ItfNode, read_harness, read_names, read_trap
 from splitbrain.traces.plain import MODEL_ERROR, NOTHING, short
 from splitbrain.traces.trace import Action, State, Trace, Trap
 from splitbrain.traces.wording.actions import action_text
 
 #: The prefix of a partition's line.
 CUT = "partition: "
-#: The format version. A file without a `version` key has version 1.
-VERSION = 1
+#: The newest format version, which adds `display_names`. Other files are written as version 1, which
+#: is also that of a file without a `version` key.
+VERSION = 2
 _KEYS = (
     "model",
     "set",
     "default",
     "world",
     "harness",
+    "display_names",
     "property",
     "expression",
     "reason",
@@ -82,6 +84,8 @@ class Schedule:
     symptom: str = ""
     #: As in `Trace`.
     expression: str = ""
+    #: As in `Trace`, but not yet checked against the processes.
+    display_names: Mapping[str, str] = field(factory=dict)
 
     @builtins.property
     def length(self) -> int:
@@ -174,7 +178,7 @@ def _head(trace: Trace, symptom: str) -> dict[str, Any]:
     world = {name: value for name, value in trace.scope.items() if value and name != "nodes"}
     nodes = {"nodes": trace.scope["nodes"]} if "nodes" in trace.scope else {}
     head: dict[str, Any] = {
-        "version": VERSION,
+        "version": VERSION if trace.display_names else 1,
         "model": trace.model,
         "set": nodes | {name: known[name] for name in trace.chosen if name in known},
         "default": {name: value for name, value in known.items() if name not in trace.chosen},
@@ -182,6 +186,8 @@ def _head(trace: Trace, symptom: str) -> dict[str, Any]:
     }
     if trace.harness:
         head["harness"] = dict(trace.harness)
+    if trace.display_names:
+        head["display_names"] = dict(trace.display_names)
     if trace.property:
         head |= {"property": trace.property, "reason": trace.reason}
     if trace.expression:
@@ -260,6 +266,7 @@ def load(text: str, name: str = "the trace") -> Schedule:
         harness=read_harness(document.maybe("harness")),
         symptom=document.at("symptom").string() if "symptom" in document.value else "",
         expression=document.at("expression").string() if "expression" in document.value else "",
+        display_names=read_names(document.maybe("display_names")),
     )
 
 

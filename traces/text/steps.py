@@ -1,13 +1,12 @@
 """The steps of a trace one below the other, for terminals too narrow for a column per process."""
 
-from collections import Counter
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping
 
 from attrs import frozen
 from rich.text import Text
 
 from splitbrain.traces.changes import value_text
-from splitbrain.traces.trace import State, Trace
+from splitbrain.traces.trace import Trace
 from splitbrain.traces.wording.cells import MARKS, LaneCell, received
 from splitbrain.traces.wording.lines import broken
 from splitbrain.traces.wording.story import Story, in_row
@@ -58,36 +57,28 @@ def _broken(line: _Line, width: int, first: str, rest: str) -> Text:
 
 
 def _start(told: Story, trace: Trace) -> Iterator[_Line]:
-    """The initial state: the most common values of each kind of process, then the exceptions."""
+    """The initial state: the values that all processes of a kind share, then the other values."""
     yield _Line("start", "dim")
-    state = trace.steps[0].state
-    kinds: dict[tuple[str, ...], list[str]] = {}
+    kinds: dict[tuple[str, ...], dict[str, dict[str, str]]] = {}
     for lane in trace.lanes:
-        kinds.setdefault(tuple(state.processes[lane]), []).append(lane)
-    for names, lanes in kinds.items():
-        usual = _usual(names, lanes, state)
-        states = [state.processes[lane] for lane in lanes]
-        agree = all(value_text(own[name]) == usual[name] for own in states for name in usual)
-        everyone = "all" if agree else "default"
-        yield from _fields(everyone if lanes == list(trace.lanes) else " ".join(lanes), usual)
-        for lane in lanes:
-            own = {name: value_text(value) for name, value in state.processes[lane].items()}
-            others = {name: value for name, value in own.items() if usual.get(name) != value}
-            yield from _fields(lane, others)
+        fields = trace.steps[0].state.processes[lane]
+        texts = {name: value_text(value) for name, value in fields.items()}
+        kinds.setdefault(tuple(fields), {})[lane] = texts
+    for processes in kinds.values():
+        first, *others = processes.values()
+        shared = {
+            name: text for name, text in first.items() if all(o[name] == text for o in others)
+        }
+        yield from _fields("all" if len(kinds) == 1 else " ".join(processes), shared)
+        alike: dict[tuple[tuple[str, str], ...], list[str]] = {}
+        for lane, texts in processes.items():
+            rest = tuple((name, text) for name, text in texts.items() if name not in shared)
+            alike.setdefault(rest, []).append(lane)
+        for rest, lanes in alike.items():
+            yield from _fields(" ".join(lanes), dict(rest))
     for band in told.bands:
         if band.first == 0:
             yield _Line(f"{band.lane} leads{f', {band.label}' if band.label else ''}", "bold green")
-
-
-def _usual(names: Sequence[str], lanes: Sequence[str], state: State) -> dict[str, str]:
-    """The values that more than half of these processes have."""
-    usual = {}
-    for name in names:
-        values = Counter(value_text(state.processes[lane][name]) for lane in lanes)
-        value, count = values.most_common(1)[0]
-        if 2 * count > len(lanes):
-            usual[name] = value
-    return usual
 
 
 def _fields(name: str, values: Mapping[str, str]) -> Iterator[_Line]:

@@ -5,6 +5,7 @@ A scope may come from a file. An entry that has no words here is written as `nam
 
 import re
 from collections.abc import Iterator, Mapping, Sequence
+from types import MappingProxyType
 from typing import Any
 
 from splitbrain.traces.faults import FAULTS
@@ -70,16 +71,24 @@ _CUTS = {
 }
 
 
-def scope_text(scope: Mapping[str, Any], size: str = "", *, has_own_crashes: bool = False) -> str:
+def scope_text(
+    scope: Mapping[str, Any],
+    size: str = "",
+    *,
+    has_own_crashes: bool = False,
+    narrower: Mapping[str, str] = MappingProxyType({}),
+) -> str:
     """Describe the nodes, faults and rules of a scope in one line.
 
     Args:
         size: Replaces the number of nodes.
         has_own_crashes: Whether handlers of the model may stand for crashes.
+        narrower: Words that replace those of some rules, by the rule's name.
     """
     absent = [name for name in absent_faults(scope) if name != "crashes" or not has_own_crashes]
     faults = [*_budgets(scope), *([f"no {listed(absent, 'or')}"] if absent else [])]
-    rules = [rule.text for rule in _rules(scope)]
+    usual = {name: value for name, value in scope.items() if name not in narrower}
+    rules = [*(rule.text for rule in _rules(usual)), *narrower.values()]
     return "; ".join(filter(None, [size or _size(scope), ", ".join(faults), *rules]))
 
 

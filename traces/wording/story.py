@@ -251,7 +251,7 @@ def _settings(trace: Trace) -> tuple[str, ...]:
     if trace.timeline:
         return trace.timeline.caption
     has_crashed = any(step.action and may_model_a_crash(step.action.name) for step in trace.steps)
-    scope = scope_text(trace.scope, has_own_crashes=has_crashed)
+    scope = scope_text(trace.scope, has_own_crashes=has_crashed, narrower=trace.narrower_rules)
     return tuple(filter(None, (", ".join(chosen), scope)))
 
 

@@ -15,7 +15,7 @@ from splitbrain.spec.claims.default_properties import default_properties
 from splitbrain.spec.epochs import spread_of
 from splitbrain.spec.properties import Property
 from splitbrain.spec.values import Id
-from splitbrain.traces.wording.scope import listed
+from splitbrain.traces.wording.scope import amount, listed
 
 #: A part grows if it reaches a new maximum before each of these steps, and after the previous one.
 _MILESTONE_STEPS = (40, 80, 140, 200, 300)
@@ -96,7 +96,7 @@ def _describe(system: System, properties: Sequence[Property], walked: _GrowingWa
     for part in sorted(parts):
         by_remedy[remedies.describe(causes[part], are_copies=are_copies)].append(part)
     return [
-        f"{listed([*map(str, grown)])} still grew after {len(moves)} steps of random walks:"
+        f"{listed([*map(str, grown)])} still grew after {amount(len(moves), 'steps')} of random walks:"
         f" without a bound the state space is infinite. {remedy}"
         for remedy, grown in by_remedy.items()
     ]

@@ -32,7 +32,7 @@ from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.system import System
 from splitbrain.spec.parameters import value_text
 from splitbrain.spec.real_code.recovery import election_rounds, needs_leader
-from splitbrain.traces.wording.scope import amount, listed
+from splitbrain.traces.wording.scope import amount, counted, listed
 
 #: The note that follows the count of findings that did not repeat.
 CAUSES = (
@@ -100,7 +100,7 @@ class HuntSummary:
         ran_out_of_time = self.stopped is not None and self.stopped.kind == "time"
         if not ran_out_of_time or requested == ENDLESS or taken >= requested:
             return ""
-        return f"the time limit ended it after only {taken:,} of {requested:,} walks"
+        return f"the time limit ended it after only {taken:,} of {counted(requested, 'walks')}"
 
     def _needs_leader(self) -> bool:
         recovery = self.plan.subject.recovery
@@ -167,7 +167,7 @@ class HuntSummary:
             requested = self.plan.request.limits.walks
             yield (
                 f"{amount(requested, 'walks')} had not exercised the code, so the hunt allowed"
-                f" {self.further_walks} further walks"
+                f" {amount(self.further_walks, 'further walks')}"
             )
         if self.accepted:
             yield (
@@ -190,11 +190,17 @@ class HuntSummary:
         if tallies[SAMPLED]:
             yield from self._notes_on_samples()
         if tallies[PHASES]:
-            note = f"recovery: {tallies[RECOVERED]:,} of {tallies[PHASES]:,} phases made progress"
+            note = (
+                f"recovery: {tallies[RECOVERED]:,} of {counted(tallies[PHASES], 'phases')}"
+                " made progress"
+            )
             if tallies[FAILOVERS]:
                 note += f"; {tallies[FAILOVERS]:,} tested a failover"
             if tallies[SAMPLED]:
-                note += f"; with those in the driver, phases took {tallies[RECOVERY_STEPS]:,} steps"
+                note += (
+                    f"; with those in the driver, phases took"
+                    f" {counted(tallies[RECOVERY_STEPS], 'steps')}"
+                )
             yield note
         if self.plan.subject.clients:
             answered = tallies[OPERATIONS["done"]]
@@ -216,7 +222,8 @@ class HuntSummary:
         stages = [finding.stall.stage for finding in findings.values() if finding.stall]
         if recovery and not recovery.election and LEADER in stages:
             yield (
-                f"if a failover takes more than {election_rounds(recovery):,} ticks, raise `rounds`"
+                f"if a failover takes more than"
+                f" {counted(election_rounds(recovery), 'ticks')}, raise `rounds`"
                 " in Recovery; if the code promises none, set needs_all=True"
             )
 

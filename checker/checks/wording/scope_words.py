@@ -55,8 +55,10 @@ def scope_line(plan: Plan, keeps_spread: bool = True) -> str:
     if text := plan.subject.scope_text():
         return text
     size = size_and_bounds(plan, keeps_spread=keeps_spread)
-    usual = scope_text(usual_scope(plan), size, has_own_crashes=bool(own_crashes(plan)))
-    return "; ".join([usual, *narrower_rules(plan).values()])
+    has_own_crashes = bool(own_crashes(plan))
+    return scope_text(
+        plan.scope(), size, has_own_crashes=has_own_crashes, narrower=narrower_rules(plan)
+    )
 
 
 def usual_scope(plan: Plan) -> dict[str, Any]:

@@ -12,7 +12,7 @@ from attrs import evolve
 
 from splitbrain.audit.baseline import accept, read_baseline, unread_files
 from splitbrain.audit.checking import describe, judge_all
-from splitbrain.audit.html import to_html
+from splitbrain.audit.html import is_page, to_html, to_single_page
 from splitbrain.audit.judgement import EXIT, INTERNAL_ERROR, NO_VERDICT, Audit, Judgement, worst
 from splitbrain.audit.output_folder import OutputFolder
 from splitbrain.audit.projects import Project, Request, read_projects, summary
@@ -41,6 +41,8 @@ from splitbrain.search.api import Limits
 from splitbrain.search.request import SearchRequest
 from splitbrain.traces.characters import printable
 from splitbrain.traces.errors import TraceError
+from splitbrain.traces.formats.files import require_expendable, write_whole
+from splitbrain.traces.render import writable
 from splitbrain.traces.wording.scope import counted
 
 #: The values of --fail-on, and the mildest verdict that each stands for.
@@ -107,9 +109,10 @@ _REPORT_FILES = [name for name, _ in REPORTS.values()]
 )
 @click.option(
     "--out",
-    type=click.Path(file_okay=False, path_type=Path),
+    type=click.Path(path_type=Path),
     metavar="DIR",
-    help="Write index.html, the counterexamples, and the report in all formats.",
+    help="Write index.html, the counterexamples, and the report in all formats. With a name that"
+    " ends in .html, write only that page.",
 )
 @click.option(
     "--fail-on",
@@ -146,10 +149,8 @@ def audit(
     """
     _check_options(form, out, baseline, options)
     entries = read_baseline(baseline) if baseline else ()
-    folder = OutputFolder(out) if out else None
-    if folder:
-        inputs = [*paths, *options["values"], *filter(None, [baseline])]
-        folder.require_room(_REPORT_FILES, inputs)
+    inputs = [*paths, *options["values"], *filter(None, [baseline])]
+    output = _output(out, inputs) if out else None
     secrets = Secrets(os.environ)
     mask_errors(secrets.redact)
     projects = _read(paths or ["."], options, unread_files(baseline or Path(), entries), secrets)
@@ -170,8 +171,8 @@ def audit(
     code = _exit_code(judgements, options["fail_on"])
     # Every format, file name and diagram is made from this.
     result = secrets.mask(summary(projects, judgements))
-    if folder:
-        result, code = _write(folder, result, code)
+    if output:
+        result, code = _write(output, result, code)
     if form == "text":
         print_audit(result, printer)
     else:
@@ -242,15 +243,38 @@ def _is_debugging() -> bool:
     return bool(click.get_current_context().find_root().params.get("debug"))
 
 
-def _write(folder: OutputFolder, result: Audit, code: int) -> tuple[Audit, int]:
-    """Fill the output folder. A failure to write does not lose the verdicts."""
+def _output(out: Path, inputs: Sequence[Path | str]) -> OutputFolder | Path:
+    """Return the folder or the page to write. Raises an error if that would destroy a file."""
+    suffix = "" if os.path.isdir(out) else out.suffix.lower()
+    for form, (name, _) in REPORTS.items():
+        if suffix == Path(name).suffix:
+            raise UsageError(
+                f"--out {out}: name a folder or an .html file, or use --format {form} > {out}"
+            )
+    if suffix == ".html":
+        writable(out)
+        require_expendable(out, inputs, is_own=is_page)
+        return out
+    folder = OutputFolder(out)
+    folder.require_room(_REPORT_FILES, inputs)
+    return folder
+
+
+def _write(output: OutputFolder | Path, result: Audit, code: int) -> tuple[Audit, int]:
+    """Write the page, or fill the folder. A failure to write does not lose the verdicts."""
     try:
-        folder.clear(_REPORT_FILES)
-        result = evolve(result, judgements=folder.write_traces(result.judgements))
-        for name, write in REPORTS.values():
-            folder.write(name, write(code, result))
-        index = folder.unused_stem("index", [".html"])
-        folder.write(f"{index}.html", to_html(result, folder.pages, folder.stageable))
+        if isinstance(output, OutputFolder):
+            output.clear(_REPORT_FILES)
+            result = evolve(result, judgements=output.write_traces(result.judgements))
+            for name, write in REPORTS.values():
+                output.write(name, write(code, result))
+            index = output.unused_stem("index", [".html"])
+            output.write(f"{index}.html", to_html(result, output.pages, output.stageable))
+        else:
+            page = to_single_page(result)
+            require_expendable(output, is_own=is_page)
+            write_whole(output, page.encode(), is_named=True)
+            click.echo(f"written: {printable(str(output))}", err=True)
     except (TraceError, OSError) as error:
         CommandFailure(UsageError.exit_code, str(error)).tell()
         return result, code or UsageError.exit_code

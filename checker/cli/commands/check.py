@@ -252,7 +252,7 @@ def _run(arguments: CheckArguments, selected: Selection, search: Search) -> Chec
     hunting = arguments.hunting
     plan = plan.searched(seeks_evidence=hunting.ci)
     sweep = None
-    host_names = {}
+    host_names = selected.display_names
     max_bytes = None if plan.request.sharding else plan.request.limits.memory
     with (
         redirect_stdout(sys.stderr),

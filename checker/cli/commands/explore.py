@@ -111,7 +111,7 @@ def _open_trace(
     selected, simulation = stored_run(file, model, **options)
     if options["properties"] or options["all_properties"]:
         simulation = simulation.with_plan(selected.plan)
-    runs = Runs(simulation, {}, selected.controls)
+    runs = Runs(simulation, selected.display_names, selected.controls)
     path = runs.path_of(simulation)
     stored = read(file)
     found = runs.plan.model

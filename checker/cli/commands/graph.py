@@ -148,7 +148,8 @@ def _refuse_larger(plan: Plan, largest: int, *, merges: bool) -> None:
         if _has_symmetry(system):
             remedies.append("enable symmetry reduction (--symmetry)")
     raise UsageError(
-        f"the graph has more than {largest:,} states: {', '.join(remedies)}, or raise --max-states"
+        f"the graph has more than {counted(largest, 'states')}: {', '.join(remedies)}, or"
+        " raise --max-states"
     )
 
 

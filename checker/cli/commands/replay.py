@@ -25,6 +25,7 @@ from splitbrain.runs.recording import plan_of, replayed, upgraded
 from splitbrain.runs.rerun import explained, rerun
 from splitbrain.runs.stored import plan_of as plan_of_schedule
 from splitbrain.traces.formats.schedule import Schedule, read
+from splitbrain.traces.naming import rename_text
 from splitbrain.traces.plain import MODEL_ERROR
 from splitbrain.traces.render import render, writable
 from splitbrain.traces.text.console import open_console
@@ -135,7 +136,8 @@ def replay(
     if outcome.ok:
         rest = f"all {counted(stored.length, 'steps')} are steps of {found.name}"
         if outcome.claim:
-            claim = ": ".join(filter(None, (stored.property, outcome.claim.reason)))
+            reason = rename_text(outcome.claim.reason, run.display_names if run else {})
+            claim = ": ".join(filter(None, (stored.property, reason)))
             rest += f", and confirm the result for {claim}"
         console.print(f"[bold green]replays[/]  {escape(rest)}", soft_wrap=True)
         if outcome.assumed:

@@ -15,6 +15,7 @@ from splitbrain.host.signals import Timer, has_interval_timers
 from splitbrain.host.undo import UndoScope, set_attribute
 from splitbrain.search.monitor import Monitor
 from splitbrain.semantics.calls.invoke import HandlerCall, call, place
+from splitbrain.traces.wording.scope import counted
 
 #: CPU seconds between two samples.
 INTERVAL = 0.004
@@ -93,7 +94,7 @@ def _name(owner: object) -> str:
 def _field_table(handler: object, log: CallLog) -> Iterator[str]:
     distinct, fields = log.analyse()
     among = f" among the first {len(log.kept):,}" if log.count > len(log.kept) else ""
-    yield f"\n{_name(handler)}: {log.count:,} calls, {distinct:,} distinct{among}"
+    yield f"\n{_name(handler)}: {counted(log.count, 'calls')}, {distinct:,} distinct{among}"
     if fields:
         yield "  distinct without it  values  field"
     for field in fields[:FIELDS]:

@@ -31,6 +31,7 @@ class Selection(NamedTuple):
     start: the file and the length of the run from whose end the search starts.
     controls: the fixes with which a counterexample is compared.
     rules, names: the changes to the fault model, and the properties, that the options choose.
+    display_names: those that the stored run has for its processes.
     """
 
     plan: Plan
@@ -44,6 +45,7 @@ class Selection(NamedTuple):
     names: Sequence[str] = ()
     #: See `CheckArguments`.
     named: Collection[str] = ()
+    display_names: Mapping[str, str] = MappingProxyType({})
 
     def assumptions(self, report: Report) -> list[Assumption]:
         """The conditions of the verdict on this selection."""

@@ -14,6 +14,7 @@ from splitbrain.migrations.variants import find_stored
 from splitbrain.runs.simulation import Simulation
 from splitbrain.spec.stored_values import restored
 from splitbrain.traces.formats import schedule
+from splitbrain.traces.naming import usable_names
 
 
 def stored_run(
@@ -71,4 +72,6 @@ def stored_run(
     origins = dict.fromkeys(trace.chosen, file) | {k: option for k, (_, option) in given.items()}
     plan = attrs.evolve(simulation.plan, model=found, properties=wanted)
     check_invariants(plan)
-    return Selection(plan, None, origins, start=(file, simulation.length)), simulation
+    start = file, simulation.length
+    shown = usable_names([*map(str, simulation.processes)], trace.display_names)
+    return Selection(plan, None, origins, start=start, display_names=shown), simulation

@@ -61,6 +61,8 @@ def _print_json(outcome: CheckOutcome, arguments: CheckArguments) -> None:
     facts = summary(outcome.report, outcome.selected, outcome.pictures)
     if outcome.sweep:
         facts |= answer(outcome.selected, outcome.sweep)
+    elif names := outcome.selected.display_names:
+        facts["hosts"] = dict(names)
     if gate := outcome.gate:
         facts["ci"] = {"passed": not gate.reasons, "reasons": list(gate.reasons)}
         if gate.shortfall:

@@ -25,7 +25,7 @@ from splitbrain.cli.reports.next_step import (
 from splitbrain.loading.scope import has_fixed_processes, without_effect
 from splitbrain.semantics.shares import is_unlimited
 from splitbrain.spec.protocol import handlers
-from splitbrain.traces.wording.scope import beyond_budget
+from splitbrain.traces.wording.scope import amount, beyond_budget
 
 #: A majority of fewer nodes survives no fault, so such a cluster hides more bugs than any other step.
 _FEW_NODES = 3
@@ -135,7 +135,7 @@ def _with_fewer_nodes(
     for nodes in sizes:
         changes = {"nodes": nodes, "settings": _settings_without(options, "nodes")}
         if _plan_of({**options, **changes}, plan):
-            yield _SmallerScope("nodes", changes, f"more than {nodes} nodes")
+            yield _SmallerScope("nodes", changes, f"more than {amount(nodes, 'nodes')}")
             return
 
 

@@ -68,24 +68,21 @@ def write_pictures(
     from splitbrain.runs.comparisons.comparison import record_compared
     from splitbrain.traces.formats.files import require_expendable
     from splitbrain.traces.formats.itf import dump
-    from splitbrain.traces.naming import rename
+    from splitbrain.traces.naming import named
     from splitbrain.traces.render import render
 
     runs = _shown(report)
     try:
         for result in runs:
             name = result.property.name
-            trace = record_compared(report, result, controls)
+            trace = named(record_compared(report, result, controls), names)
             if inline:
                 pictures.documents[name] = json.loads(dump(trace))
             for file in out:
                 path = Path(file) if result is runs[0] else beside(file, name)
                 try:
                     require_expendable(path, inputs, is_named=result is runs[0])
-                    # Replayable formats keep the model's names.
-                    render(
-                        trace if path.suffix in (".json", ".trace") else rename(trace, names), path
-                    )
+                    render(trace, path)
                 except TraceError as error:
                     pictures.failures.append(failure_of(error))
                 else:

@@ -13,14 +13,14 @@ from splitbrain.configuration.diagnostics import AUDIT_AGAIN
 from splitbrain.configuration.pods import OPERATOR_STEPS
 from splitbrain.configuration.procedures import Procedure
 from splitbrain.configuration.rules.validation import unmodelled
-from splitbrain.failures.cells import HEADINGS, LABELS, name_cells, rows
-from splitbrain.failures.fixes import VERIFIED, VerifiedFix
+from splitbrain.failures.cells import HEADINGS, LABELS, rows
+from splitbrain.failures.fixes import VERIFIED
 from splitbrain.failures.hazards import is_fixed
 from splitbrain.failures.jobs import option_text
 from splitbrain.failures.preparation import Check
 from splitbrain.failures.table import FailureTable, Finding
 from splitbrain.traces.characters import printable
-from splitbrain.traces.naming import rename
+from splitbrain.traces.naming import named
 from splitbrain.traces.text.console import open_console
 from splitbrain.traces.text.trace_text import StepListing
 from splitbrain.traces.wording.scope import counted
@@ -72,12 +72,6 @@ def size(judgement: Judgement) -> str:
     """Return the number of nodes or its range, with the noun; "" if it is unknown."""
     noun = "node" if judgement.nodes == "1" else "nodes"
     return f"{judgement.nodes} {noun}" if judgement.nodes else ""
-
-
-def _fix_text(fix: VerifiedFix) -> str:
-    if remaining := name_cells(fix.remaining):
-        return f"{fix.text} Still possible, but no longer an error: {remaining}."
-    return fix.text
 
 
 @frozen
@@ -217,7 +211,7 @@ class TablePrinter:
             if has_own_fix:
                 self._procedures(group.first.procedures, stated)
         if table.fix:
-            self.line(("verified fix: ", "bold green"), _fix_text(table.fix))
+            self.line(("verified fix: ", "bold green"), table.fix.text)
             self.line((VERIFIED, "dim"), indent=4, hang=0)
             self._procedures(table.fix.procedures, stated)
         for group in grouped(others):
@@ -278,7 +272,7 @@ class TablePrinter:
         for entry in unmodelled(check.target.cluster, check.target.system.schema):
             reasons.setdefault(entry.why, []).append(entry.setting.name)
         if reasons and not self.verbose:
-            count = counted(sum(map(len, reasons.values())), "setting")
+            count = counted(sum(map(len, reasons.values())), "settings")
             self.line((f"not modelled: {count}; --verbose lists them", "dim"))
             return
         for reason, ignored in reasons.items():
@@ -293,7 +287,7 @@ class TablePrinter:
             self.console.print()
         steps = counted(trace.length, "steps")
         self.line(f"counterexample to {trace.property} in {cell.scenario}: {steps}", indent=0)
-        trace = rename(trace, finding.lane_names)
+        trace = named(trace, finding.hosts)
         if whole:
             self.console.print(StepListing(trace))
         elif not is_drawn:

@@ -54,7 +54,7 @@ def print_report(
     """Print the verdicts, the shortest counterexample and the search statistics."""
     console = open_console()
     plan = selected.plan
-    names = hosts(selected, sweep.shown) if sweep else {}
+    names = hosts(selected, sweep.shown) if sweep else selected.display_names
     names = names or role_names(tuple(map(str, report.system.ids)))
     console.print(f"[bold]{escape(plan.model.name)}[/]  {escape(size_text(plan))}")
     if selected.start:

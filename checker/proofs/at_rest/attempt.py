@@ -22,6 +22,7 @@ from splitbrain.runs.recording import trace_of
 from splitbrain.search.monitor import Monitor
 from splitbrain.search.shortening import Shortener, Symptom
 from splitbrain.semantics.state import ClusterState
+from splitbrain.traces.wording.scope import amount
 
 #: The runs that supply the states with which the translation is compared.
 _LEAST_RUNS = 4
@@ -110,7 +111,7 @@ class RestAttempt(BaseAttempt):
         run = Shortener(runs.system, runs.violation, Symptom(monitor)).prune(lambda: False)
         monitor.on_state(run[-1][1])
         trace = trace_of(plan, runs.system, prop, monitor.decided[prop.name], run)
-        reason = f"a random run with {self._model.nodes} nodes violates it"
+        reason = f"a random run with {amount(self._model.nodes, 'nodes')} violates it"
         raise FinishedError(ProofReport(Verdict.VIOLATED, prop.name, reason, trace=trace))
 
     def _validate(self, encoding: RestEncoding, runs: RestingRuns, random: Random) -> None:

@@ -16,6 +16,7 @@ from splitbrain.proofs.trusted import logic
 from splitbrain.proofs.trusted.lemmas import Lemma
 from splitbrain.proofs.trusted.obligations import EFFORTS, InvariantClaim, Obligation, Obligations
 from splitbrain.proofs.trusted.steps import SymbolicStep
+from splitbrain.traces.wording.scope import amount
 
 #: The number of counterexamples after which the search gives up.
 MAX_COUNTEREXAMPLES = 600
@@ -57,7 +58,8 @@ class InvariantSearch:
         """Return the lemmas of an inductive invariant, or the reason for giving up."""
         while obligation := self._next_obligation():
             self._report(
-                f"inferring: {len(self._claims) - 1} lemmas, {len(self._support)} obligations done"
+                f"inferring: {amount(len(self._claims) - 1, 'lemmas')},"
+                f" {amount(len(self._support), 'obligations')} done"
             )
             failure = self._advance(obligation)
             if failure and (
@@ -137,7 +139,7 @@ class InvariantSearch:
         """Remove each lemma without which all remaining obligations can still be discharged."""
         for claim in reversed(self._needed()[1:]):
             needed = self._needed()
-            self._report(f"minimising: {len(needed) - 1} lemmas")
+            self._report(f"minimising: {amount(len(needed) - 1, 'lemmas')}")
             others = [each for each in needed if each is not claim]
             support = {}
             for (user, step), used in self._support.items():

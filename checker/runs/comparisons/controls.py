@@ -8,7 +8,7 @@ import attrs
 
 from splitbrain.checks.plan import Plan, environment_with
 from splitbrain.errors import UsageError
-from splitbrain.loading.registry import Model
+from splitbrain.loading.registry import Model, model_of
 from splitbrain.search.sources import is_shipped
 from splitbrain.spec.parameters import Parameter, value_text
 from splitbrain.spec.protocol import Protocol
@@ -38,16 +38,41 @@ Controls = Callable[[Plan, str], Iterable[Control]]
 def changed_plan(plan: Plan, model: Model, changes: Mapping[str, Any]) -> Plan:
     """The plan for another class or other parameters. Raises UsageError.
 
-    A parameter that the plan leaves at its default takes the default of that class.
+    The bounds stay those of the plan. Any other parameter that the plan leaves at its default takes
+    the default of that class.
     """
     values = plan.values()
     known = {parameter.name for parameter in model.parameters()}
-    kept = {
+    chosen = {
         parameter.name: values[parameter.name]
         for parameter in plan.model.parameters()
         if parameter.name in known and values[parameter.name] != parameter.default
     }
-    return control_plan(plan, model, model.build(kept | model.values(changes)))
+    protocol = model.build(chosen | _shared_bounds(plan, model) | model.values(changes))
+    return control_plan(plan, model, protocol)
+
+
+def instance_plan(plan: Plan, protocol: Protocol) -> Plan:
+    """The plan for an instance. A bound at its default takes the plan's value. Raises UsageError."""
+    model = model_of(type(protocol))
+    bounds = {
+        name: value
+        for name, value in _shared_bounds(plan, model).items()
+        if value != getattr(protocol, name) == model.parameter(name).default
+    }
+    if bounds:
+        values = {p.name: getattr(protocol, p.name) for p in model.parameters()}
+        protocol = model.build(values | bounds)
+    return control_plan(plan, model, protocol)
+
+
+def _shared_bounds(plan: Plan, model: Model) -> dict[str, Any]:
+    """The plan's values of the bounds that another class has too. A smaller scope is no fix."""
+    values = plan.values()
+    # A subclass that only gives a bound another default may omit `bound`.
+    bounds = {p.name for p in (*plan.model.parameters(), *model.parameters()) if p.bounds}
+    names = (parameter.name for parameter in model.parameters())
+    return {name: values[name] for name in names if name in bounds and name in values}
 
 
 def control_plan(plan: Plan, model: Model, protocol: Protocol) -> Plan:

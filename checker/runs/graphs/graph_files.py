@@ -219,7 +219,7 @@ def _caption(graph: Graph) -> str:
         ),
     }
     name = graph.graph["model"].rpartition("/")[2]
-    title = f"{name}, {graph.graph['scope']['nodes']} nodes"
+    title = f"{name}, {amount(graph.graph['scope']['nodes'], 'nodes')}"
     words = [title, *(mark for mark, seen in marks.items() if seen)]
     return quoted("\n".join(broken(printable("; ".join(words)), 110)))
 

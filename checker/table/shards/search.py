@@ -36,6 +36,7 @@ from splitbrain.table.shards.host import Settings
 from splitbrain.table.shards.pages import Page, write_pages
 from splitbrain.table.shards.storage import DamagedError, File, separately, together
 from splitbrain.table.shards.window import WindowedSearch
+from splitbrain.traces.wording.scope import counted
 
 #: The number of states at which a search moves to a cluster. Most table entries are known by then.
 CLUSTER_THRESHOLD = 1 << 18
@@ -153,7 +154,10 @@ class ShardedSearch(WindowedSearch):
             self._resume()
         settings = self._settings()
         where = f"on disk in {sharding.spill}" if sharding.spill else f"on Ray ({sharding.cluster})"
-        print(f"continuing {where} after {self.pages.size or store.size:,} states", file=sys.stderr)
+        print(
+            f"continuing {where} after {counted(self.pages.size or store.size, 'states')}",
+            file=sys.stderr,
+        )
         fleet = stack.enter_context(closing(self._open_fleet(stack, settings)))
         if not resume:
             durable = settings.durable
@@ -249,7 +253,9 @@ class ShardedSearch(WindowedSearch):
                 losses.append(self._place.head)
                 if not self._checkpoint or losses.count(self._place.head) > RESTARTS:
                     raise
-                print(f"{error}; restarting at {self.pages.size:,} states", file=sys.stderr)
+                print(
+                    f"{error}; restarting at {counted(self.pages.size, 'states')}", file=sys.stderr
+                )
 
     def _note_place(self) -> None:
         if checkpoint := self._checkpoint:

@@ -12,6 +12,7 @@ from splitbrain.configuration.settings import Guess, Setting
 from splitbrain.models.systems.consul.facts import ConsulFacts
 from splitbrain.models.systems.consul.servers import joins, storage, unmatched_joins
 from splitbrain.models.systems.consul.settings import EXPECT
+from splitbrain.traces.wording.scope import amount
 
 ANY_JOINED = Choice(
     "joined",
@@ -29,7 +30,8 @@ LISTS_OTHERS = Guess("a join list names only the other servers, so 3 run", "memb
 
 
 def expected_servers_run(size: int) -> str:
-    return f"{size} servers run, as {EXPECT} says"
+    running = "1 server runs" if size == 1 else f"{size} servers run"
+    return f"{running}, as {EXPECT} says"
 
 
 def assumptions(facts: ConsulFacts, size: Value) -> Iterator[str]:
@@ -74,7 +76,7 @@ def only_read_replicas(place: Place) -> UnknownValueError:
 
 
 def too_few_live_voters(live: Sequence[Member], known: int) -> InputError:
-    message = f"{len(live)} of the {known} servers in the files are voters"
+    message = f"{len(live)} of the {amount(known, 'servers')} in the files are voters"
     return InputError(live[0].location, f"{message}; the others may be a separate cluster")
 
 

@@ -20,6 +20,7 @@ from splitbrain.models.systems.elasticsearch.nodes import (
     may_be_eligible,
     standalone,
 )
+from splitbrain.traces.wording.scope import amount
 
 _UNSAFE = [
     Pitfall(
@@ -52,7 +53,9 @@ def _recovery_waits_for_absent_nodes(node: Node, name: str, size: int) -> Iterat
         return
     require_known(setting)
     if setting.text.isdecimal() and int(setting.text[:9]) > size:
-        message = f"{setting.name} exceeds the {size} nodes, so no index is ever recovered"
+        message = (
+            f"{setting.name} exceeds the {amount(size, 'nodes')}, so no index is ever recovered"
+        )
         yield Diagnostic(
             "elasticsearch/never-forms", "warning", setting.place, message, "Lower it."
         )

@@ -41,7 +41,8 @@ def any_size(sizes: Iterable[int], why: str, beyond: str = "") -> Choice:
 
 
 def too_few_seeds(seeds: int, quorum: int) -> str:
-    return f"the {seeds} seed hosts are only some of the nodes: an election needs {quorum}"
+    hosts = "seed host is only one" if seeds == 1 else f"{seeds} seed hosts are only some"
+    return f"the {hosts} of the nodes: an election needs {quorum}"
 
 
 def joins_no_other(alone: Setting) -> str:

@@ -21,6 +21,7 @@ from splitbrain.models.systems.etcd.rollouts import stop_hook_removes_member
 from splitbrain.models.systems.etcd.roster import Seat
 from splitbrain.models.systems.etcd.scenarios import EtcdRow
 from splitbrain.models.systems.etcd.settings import SCHEMA
+from splitbrain.traces.wording.scope import amount
 
 RULES = {
     "etcd/separate-clusters": "Members with different initial-cluster lists form separate"
@@ -123,7 +124,9 @@ def explain(spec: CheckSpec, violation: Violation) -> Diagnostic | None:
     if nodes % 2:
         return None
     rule_id = "quorum/two-voters" if nodes == 2 else "quorum/even-voters"
-    message = f"writes stop unless {nodes // 2 + 1} of the {nodes} members reach each other"
+    message = (
+        f"writes stop unless {nodes // 2 + 1} of the {amount(nodes, 'members')} reach each other"
+    )
     return Diagnostic(rule_id, "error", spec.place, message, f"Run {nodes + 1}.")
 
 

@@ -32,6 +32,7 @@ from splitbrain.configuration.sources import Source
 from splitbrain.configuration.symptoms import with_symptoms
 from splitbrain.configuration.versions import release_of
 from splitbrain.traces.characters import printable
+from splitbrain.traces.wording.scope import counted
 
 MEMBER_LIST = "member list"
 ENDPOINT_STATUS = "endpoint status"
@@ -299,7 +300,10 @@ def _damage(replies: _Replies) -> Iterator[Observation]:
     yield from (Down(row.place, printable(row.url), "has no leader", fix=INSPECT) for row in lost)
     for row in answered:
         if 0 < row.applied < row.index - _MAX_LAG:
-            problem = f"{printable(row.url)} has not applied {row.index - row.applied:,} entries"
+            problem = (
+                f"{printable(row.url)} has not applied"
+                f" {counted(row.index - row.applied, 'entries')}"
+            )
             yield Outage(row.place, Cause.BLOCKED, problem, "Check its disk and its load.")
     if len(replies.status) > 1:
         # Endpoints that failed are reported on standard error, which a pipe does not get.

@@ -14,6 +14,7 @@ from splitbrain.configuration.scenarios import (
 from splitbrain.configuration.system import CheckSpec, Fix, Values
 from splitbrain.models.systems.kafka.scenarios import ELR, UNFENCED, never_writable
 from splitbrain.models.systems.kafka.settings import FACTOR, MIN_ISR, UNCLEAN, VOTERS
+from splitbrain.traces.wording.scope import amount
 
 RULES = {
     "kafka/acks": "Producers do not wait for the in-sync replicas.",
@@ -103,7 +104,10 @@ def _one_replica(spec: CheckSpec) -> _Cause:
 
 
 def _shared_host(values: Values) -> _Cause:
-    text = f"{values['per_host']} of {values['nodes']} replicas can fail with one host or rack"
+    text = (
+        f"{values['per_host']} of {amount(values['nodes'], 'replicas')} can fail with one"
+        " host or rack"
+    )
     return "kafka/shared-host", "per_host", text
 
 
@@ -172,7 +176,11 @@ def _quorum_causes(spec: CheckSpec, violation: Violation) -> Iterator[_Cause]:
         if violation.scenario == PARTIAL_PARTITION:
             text = "the only controller that reaches a majority has an old log, and is not elected"
             yield "kraft/partial-partition", "nodes", f"{text}: {effect}"
-        yield "kraft/no-majority", "nodes", f"no majority of {nodes} controllers is left: {effect}"
+        yield (
+            "kraft/no-majority",
+            "nodes",
+            f"no majority of {amount(nodes, 'controllers')} is left: {effect}",
+        )
     effect = "a reformatted controller votes again, so two can lead or committed metadata is lost"
     if violation.values["ephemeral"] or not violation.scenario:
         yield "kraft/ephemeral-storage", "ephemeral", f"{_storage(spec)}: {effect} (KIP-853)"

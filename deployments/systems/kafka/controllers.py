@@ -21,6 +21,7 @@ from splitbrain.models.systems.kafka.fragments import KRAFT_VERSION
 from splitbrain.models.systems.kafka.scenarios import SEARCHED
 from splitbrain.models.systems.kafka.settings import VOTERS, node_id
 from splitbrain.models.systems.kafka.state import quorum_health
+from splitbrain.traces.wording.scope import amount
 
 
 def quorum_check(cluster: KafkaFacts, given: Values) -> CheckSpec:
@@ -35,7 +36,7 @@ def quorum_check(cluster: KafkaFacts, given: Values) -> CheckSpec:
     return evolve(
         spec,
         parameters=size | dict(_parameters(cluster, quorum, given)),
-        subject=f"{quorum.size} controllers",
+        subject=f"{amount(quorum.size, 'controllers')}",
         diagnostics=tuple(voter_warnings(quorum.members, "controllers")),
         hosts=hosts if len(set(hosts)) == quorum.size else (),
         health=quorum_health(facts_of(cluster.cluster), quorum.size),

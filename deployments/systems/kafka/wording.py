@@ -26,6 +26,7 @@ from splitbrain.models.systems.kafka.settings import (
     UNCLEAN,
     VOTERS,
 )
+from splitbrain.traces.wording.scope import amount
 
 SINGLE_BROKER = "a single broker: no replication and no failover, which need 3 brokers"
 SINGLE_CONTROLLER = "a single controller: while it is down, no partition can change its leader"
@@ -75,7 +76,7 @@ def topic_assumptions(factor: Value) -> tuple[str, ...]:
 def topics_of_applications(factor: int, *, sets_minimum: bool) -> Guess:
     with_minimum = f" and {MIN_ISR}=2" if sets_minimum else ""
     text = (
-        f"applications create their topics with {factor} replicas{with_minimum}"
+        f"applications create their topics with {amount(factor, 'replicas')}{with_minimum}"
         f" ({AUTO_CREATE} is false; --set {TOPIC_REPLICAS}=...)"
     )
     return Guess(text, "client/topic-settings")

@@ -26,6 +26,7 @@ from splitbrain.models.systems.redis.settings import (
     number,
     words,
 )
+from splitbrain.traces.wording.scope import amount
 
 
 @frozen
@@ -183,7 +184,7 @@ def _with_added(shape: ClusterShape, lines: Sequence[Setting]) -> ClusterShape:
     count = len(shape.shards)
     return evolve(
         shape,
-        rule=f"{count} masters, and {len(joined)} replicas from add-node",
+        rule=f"{amount(count, 'masters')}, and {amount(len(joined), 'replicas')} from add-node",
         replicas=len(joined) // count,
         shards=tuple((*shard, *joined[at::count]) for at, shard in enumerate(shape.shards)),
         assumptions=(*shape.assumptions, "add-node gives each master a replica in turn"),
@@ -201,7 +202,7 @@ def _with_spare(shape: ClusterShape, servers: int, later: Sequence[Setting]) -> 
     )
     return evolve(
         shape,
-        rule=f"{masters} masters among {servers} nodes",
+        rule=f"{amount(masters, 'masters')} among {amount(servers, 'nodes')}",
         replicas=servers // masters - 1,
         shards=(),
         assumptions=(*shape.assumptions, guess),
@@ -247,10 +248,10 @@ def _planned(node: Node, servers: int) -> ClusterShape:
 def _created(node: Node, hosts: Setting, replicas: int) -> ClusterShape:
     """Assign roles as redis-cli does: masters from each host in turn, replicas on other hosts."""
     total = bounded(len(words(hosts)), hosts.place)
-    rule = f"{total} nodes with --cluster-replicas {replicas}"
+    rule = f"{amount(total, 'nodes')} with --cluster-replicas {replicas}"
     if (count := total // (replicas + 1)) < 3:
         raise InputError(
-            hosts.place, f"{rule} make {count} masters, but redis-cli needs at least 3"
+            hosts.place, f"{rule} make {amount(count, 'masters')}, but redis-cli needs at least 3"
         )
     by_host: dict[str, list[ClusterMember]] = {}
     for text in words(hosts):

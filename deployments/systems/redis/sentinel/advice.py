@@ -38,6 +38,7 @@ from splitbrain.models.systems.redis.searches import profiles
 from splitbrain.models.systems.redis.sentinel.monitors import MasterView
 from splitbrain.models.systems.redis.sentinel.scenarios import votes_needed
 from splitbrain.models.systems.redis.settings import MONITOR, argument, last, named, release, words
+from splitbrain.traces.wording.scope import amount
 
 #: The interval, in milliseconds, at which a sentinel polls the replica that it promotes.
 _INFO_PERIOD = 1000
@@ -103,7 +104,8 @@ def explain(spec: CheckSpec, violation: Violation) -> Diagnostic | None:
         return _explain_quorum(spec, values)
     if violation.scenario == TWO_DOWN and votes_needed(values) > values["nodes"] - 2:
         message = (
-            f"a failover needs {votes_needed(values)} of {values['nodes']} sentinels, so none"
+            f"a failover needs {votes_needed(values)} of"
+            f" {amount(values['nodes'], 'sentinels')}, so none"
             " happens if two fail with the master"
         )
         return finding(spec, "sentinel-quorum", "quorum", message)
@@ -118,11 +120,12 @@ def _explain_quorum(spec: CheckSpec, values: Values) -> Diagnostic:
         effect = "a failed master is never replaced"
     if quorum > nodes or quorum == nodes > 2:
         parameter = "quorum"
-        cause = f"the quorum is {quorum} of {nodes} sentinels"
+        cause = f"the quorum is {quorum} of {amount(nodes, 'sentinels')}"
     elif values["phantoms"]:
         known = nodes + values["phantoms"]
         parameter = "phantoms"
-        cause = f"{nodes} sentinels run, but {known} count as voters"
+        running = "1 sentinel runs" if nodes == 1 else f"{nodes} sentinels run"
+        cause = f"{running}, but {known} count as voters"
     else:
         needed = "the only sentinel" if nodes == 1 else "both sentinels"
         parameter = "nodes"

@@ -68,7 +68,8 @@ def phantoms(
     counts = [(len(view.known("known-sentinel")) + 1, view.line.place) for view in views]
     counts += [(int(words(line)[2]), line.place) for line in observed]
     known, place = max(counts, key=lambda count: count[0])
-    rule = f"{known} sentinels are known, of which {running} run"
+    verb = "runs" if running == 1 else "run"
+    rule = f"{known} sentinels are known, of which {running} {verb}"
     return {"phantoms": derived(known - running, rule, place)} if known > running else {}
 
 
