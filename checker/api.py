@@ -260,7 +260,8 @@ def check_model(
             `"set-network"`. The last two need `"dead-messages"`.
         findings: A directory in which a hunt saves its findings. The hunt first replays those that
             are already there, and does not report those in the subdirectory `accepted`.
-        compare: The model with a presumed fix. Each counterexample then marks the steps in which
+        compare: The model with a presumed fix. A bound that it leaves at its default takes the
+            value of `model`. Each counterexample then marks the steps in which
             that behaves differently. The fix itself is not checked.
         **world: Changes to the model's fault model. The keywords are the fields of `Budget` and
             `Environment`, as in `crashes=1` or `network="fifo"`.

@@ -85,8 +85,9 @@ def ordinary_world(model: Protocol, changes: Mapping[str, Any]) -> dict[str, Any
     """Return the changes for an ordinary check. Write-back storage only matters after a crash."""
     environment = model.world() or Environment()
     needs_crash = changes.get("storage") == "write-back" and not environment.budget.crashes
-    restart = {} if rules_out_restarts(model, changes) else {"restarts": 1}
-    crash = {"crashes": 1, **restart} if needs_crash and "crashes" not in changes else {}
+    crash = {"crashes": 1, "restarts": 1} if needs_crash and "crashes" not in changes else {}
+    if rules_out_restarts(model, changes):
+        crash["restarts"] = 0
     return {**crash, **changes}
 
 

@@ -13,6 +13,7 @@ import click
 from splitbrain.cli.reports.outlook import Outlook, memory_range, outlook, time_range
 from splitbrain.host.memory import resident
 from splitbrain.search.api import COMPILING, HUNTING, VERIFYING, Counts, Progress
+from splitbrain.traces.wording.scope import amount
 
 if TYPE_CHECKING:
     from rich.console import Console
@@ -198,9 +199,9 @@ class Ticker:
             return [
                 (1, HUNTING),
                 *([(0, "violated (Ctrl-C shows it)")] if counts.violated else []),
-                (0, f"{number(counts.walks)} walks"),
-                (2, f"{number(counts.transitions)} steps"),
-                (3, f"{number(counts.views)} distinct local states"),
+                (0, amount(number(counts.walks), "walks")),
+                (2, amount(number(counts.transitions), "steps")),
+                (3, amount(number(counts.views), "distinct local states")),
             ]
         if self._phase == VERIFYING and counts.known_calls:
             # Each verified call can add its renamings.
@@ -221,7 +222,7 @@ class Ticker:
             *([(2, f"pass {counts.pass_number}")] if counts.pass_number > 1 else []),
             *([(0, "violated (Ctrl-C shows it)")] if counts.violated else []),
             (3, f"depth {counts.depth}{_lasting(now - self._deepened)}"),
-            (0, f"{number(states)} states"),
+            (0, amount(number(states), "states")),
             *([(6, f"{number(counts.distinct)} in this pass")] if counts.earlier else []),
             (7, f"{number(counts.transitions)} generated"),
             (5, f"walk {number(counts.walks)}" if counts.walks else left),

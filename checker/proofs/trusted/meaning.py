@@ -12,6 +12,7 @@ from splitbrain.proofs.trusted.logic import NO_NUMBER, NUMBER, Expr
 from splitbrain.proofs.trusted.shapes import INTEGER, PROCESS, TRUTH, ValueShape
 from splitbrain.proofs.trusted.vocabulary import Symbol
 from splitbrain.spec.values import Id
+from splitbrain.traces.wording.scope import amount
 
 _MAX_VARIABLES = 8
 #: The text of a term, or of the items of a tuple.
@@ -84,7 +85,8 @@ class Atoms:
             return logic.owns(self.term(terms[0], PROCESS), self.term(terms[1], INTEGER))
         named = self._encoding.vocabulary.symbols.get(relation)
         if named is None or named.result is not None or len(terms) != len(named.arguments):
-            raise LemmaError(f"the model has no relation {relation} with {len(terms)} arguments")
+            arguments = amount(len(terms), "arguments")
+            raise LemmaError(f"the model has no relation {relation} with {arguments}")
         return named(*map(self.term, terms, named.arguments))
 
     def term(self, term: TermText, expected: ValueShape) -> Expr:

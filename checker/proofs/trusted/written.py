@@ -33,6 +33,7 @@ from splitbrain.proofs.trusted.obligations import (
 from splitbrain.proofs.trusted.shapes import INTEGER, PROCESS
 from splitbrain.proofs.trusted.steps import SymbolicTransition
 from splitbrain.spec.protocol import Protocol
+from splitbrain.traces.wording.scope import amount
 
 STRINGS = "strings"
 MAJORITIES = "majorities"
@@ -227,7 +228,7 @@ class _Compiler:
     def _arguments(self, definition: Definition, use: Application, scope: Scope) -> Scope:
         """Return the parameters of a definition, bound to the terms of one use."""
         if len(use.terms) != len(definition.parameters):
-            raise LemmaError(f"{use.name} takes {len(definition.parameters)} arguments")
+            raise LemmaError(f"{use.name} takes {amount(len(definition.parameters), 'arguments')}")
         atoms = Atoms(self._encoding, scope)
         arguments = {}
         parameters = self._variables(definition.parameters).items()
