@@ -147,6 +147,8 @@ class InstanceWalker:
         """
         random = self._random
         weights = [random.choice(_WEIGHTS[event]) for event in self._events]
+        if not any(weights):
+            return
         liking: dict[Any, float] = defaultdict(lambda: random.choice((0.02, 1, 1)))
         recent = random.choice((4, 10, 1000))
         requests = 0

@@ -85,7 +85,7 @@ def _prose(text: object) -> "Markup":
     """Escape a text, and show the parts that it has in backticks as code."""
     from markupsafe import Markup, escape
 
-    return Markup(re.sub(r"`([^`]+)`", r"<code>\1</code>", escape(str(text))))
+    return Markup(re.sub(r"`([^`]+)`", r"<code>\1</code>", str(escape(text))))
 
 
 def _settings_at(judgement: Judgement, place: Place) -> str:

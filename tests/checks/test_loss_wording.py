@@ -12,6 +12,7 @@ from splitbrain.checks.wording.link_caveats import loss_caveats, untried_losses
 from splitbrain.checks.wording.scope_words import scope_line
 from splitbrain.semantics.environment import CrashMode, Links, Timing
 from splitbrain.semantics.network import NetworkKind
+from splitbrain.traces.wording.story import story
 from tests.support.verdicts import conditions
 
 # The ways to lose a message.
@@ -180,3 +181,12 @@ def test_a_deep_check_does_not_say_both(command, name):
     text = " ".join(command.out.split())
     assert "lost messages, except from a node that never returns" in text
     assert "may be lost" not in text
+
+
+@pytest.mark.parametrize(
+    ("name", "links", "loses"),
+    [("safe", "auto", True), ("safe", "reliable", False), ("settles", "auto", False)],
+)
+def test_a_caption_promises_no_more_losses_than_the_report(name, links, loses):
+    run = sb.Simulation(Greeting(), properties=[name], network="set", links=links)
+    assert ("may be lost" in story(run.trace()).settings[-1]) == loses

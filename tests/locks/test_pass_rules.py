@@ -232,3 +232,10 @@ def test_the_command_does_not_pass_an_open_cell(report_on, command, grade, word,
 def test_the_command_does_not_pass_a_bug(report_on, command, table_with):
     assert report_on(table_with("crash", EVERY_SYMPTOM)) == (12, "violated")
     assert ["crash", "violated", "violated", "violated"] in map(str.split, command.out.splitlines())
+
+
+def test_a_table_finds_cells_by_the_string_of_a_grade():
+    table = table_ending_in(Grade.LIMIT)
+    assert [name for _, name, _ in table.graded("limit")] == ["no_error"]
+    with pytest.raises(ValueError, match="limits"):
+        next(table.graded("limits"))

@@ -15,7 +15,7 @@ from splitbrain.errors import UsageError
 from splitbrain.loading.entry_points import entry_points
 from splitbrain.loading.registry import find, model_of
 from splitbrain.runs.comparisons.comparison import record_compared
-from splitbrain.runs.comparisons.controls import Control, control_plan
+from splitbrain.runs.comparisons.controls import Control, changed_plan, control_plan, instance_plan
 from splitbrain.runs.rerun import rerun
 from splitbrain.traces.diagrams.dot import to_dot
 from splitbrain.traces.diagrams.drawing import draw
@@ -348,3 +348,22 @@ def test_a_fix_is_judged_by_all_its_outcomes(monkeypatch, most, violates):
     monkeypatch.setattr("splitbrain.runs.comparisons.comparison.MOST_OUTCOMES", most)
     assert verdict(10) is True
     assert verdict(2) is violates
+
+
+@frozen
+class Short(Voting):
+    rounds: int = sb.bound(1)
+
+
+@frozen
+class Long(Short):
+    nodes: int = 3
+    rounds: int = 3
+
+
+def test_a_fix_keeps_the_bounds_of_the_run_unless_it_is_given_others():
+    plan = Plan(model_of(Long), Long(), environment_with(Long(), {}), ())
+    assert changed_plan(plan, model_of(Short), {}).protocol == Short(nodes=3, rounds=3)
+    assert changed_plan(plan, model_of(Short), {"rounds": 2}).protocol == Short(nodes=3, rounds=2)
+    assert instance_plan(plan, Short(once=True)).protocol == Short(nodes=3, rounds=3, once=True)
+    assert instance_plan(plan, Short(rounds=2)).protocol == Short(nodes=3, rounds=2)

@@ -9,9 +9,11 @@ from hypothesis import Phase, assume, given, settings
 
 from splitbrain.traces.changes import changes
 from splitbrain.traces.text.console import WIDTH, open_console, plain_text
+from splitbrain.traces.text.steps import steps_list
 from splitbrain.traces.text.trace_text import trace_text, whole_trace
-from splitbrain.traces.trace import Envelope, Trace
+from splitbrain.traces.trace import Envelope, State, Trace
 from splitbrain.traces.wording.lines import broken
+from splitbrain.traces.wording.story import story
 from tests.support.counterexamples import STORED, stored_trace
 from tests.support.traces_samples import SAMPLES, Run, both_ways, message, random_runs, split_brain
 
@@ -220,3 +222,11 @@ def test_lines_are_broken_at_commas_and_not_in_small_brackets() -> None:
     ]
     assert broken("a b" * 9, 10) == ["a ba ba ba", "ba ba ba", "ba ba b"]
     assert broken("", 10, "3. ") == ["3. "]
+
+
+def test_the_start_states_only_values_that_a_process_has():
+    trace = split_brain()
+    processes = {lane: {"copies": int(lane != "n3"), "sealed": False} for lane in trace.lanes}
+    trace = evolve(trace, steps=(evolve(trace.steps[0], state=State(processes)),), ending="open")
+    lines = [line.strip() for line in steps_list(story(trace), trace, 80).plain.splitlines()]
+    assert lines[1:] == ["all  sealed: false", "n1 n2  copies: 1", "n3  copies: 0"]
