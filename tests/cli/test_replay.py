@@ -99,7 +99,7 @@ def test_a_trace_survives_new_fields_and_wording(name, command, ring, tmp_path):
     assert replay(command, file) == 0
     assert "n1 and n2" in command.out and "outdated" not in command.out
     file.write_text(
-        text.replace("version = 1", "version = 2").replace('"version": 2', '"version": 3'),
+        text.replace("version = 1", "version = 3").replace('"version": 2', '"version": 3'),
         encoding="utf-8",
     )
     assert replay(command, file) == 2 and "upgrade splitbrain" in command.err
