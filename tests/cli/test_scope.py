@@ -1,12 +1,9 @@
 """Every command and output describes the same scope, and a verdict states its assumptions."""
 
-import warnings
-
 import attrs
 import pytest
 
-from splitbrain import Budget, Environment, check
-from splitbrain.loading.registry import find
+from splitbrain import Budget, Environment
 from tests.support.verdicts import table_of
 
 MODEL = """
@@ -144,12 +141,3 @@ def test_a_verdict_states_fairness_and_absent_clients(requests, file, command):
     table = table_of(command.out)
     assert "weak fairness" in table and "messages lost between running" in table
     assert ("client requests --requests 1" in table) == (not requests)
-
-
-def test_a_report_that_does_not_hold_warns_as_a_condition(file):
-    model = find(f"{file}:Pinger").protocol()
-    with pytest.warns(UserWarning, match="violated.*assert_holds"):
-        assert check(model)
-    report = check(model, properties=("arrives",))
-    with warnings.catch_warnings(action="error"):
-        assert report

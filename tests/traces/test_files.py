@@ -74,7 +74,7 @@ Change = Callable[[dict[str, Any]], Any]
         (lambda d: d["#meta"]["splitbrain"].update(model=3), "model: must be a string"),
         (
             lambda d: d["#meta"]["splitbrain"]["knobs"].update(a=1.5),
-            r"parameters.a: 1.5 is not valid",
+            r"knobs.a: 1.5 is not valid",
         ),
         (lambda d: d.update(states=[]), "at least the initial state"),
         (lambda d: d.update(states=3), "states: must be a list"),
