@@ -136,6 +136,8 @@ def statuses(
         elif at is not None:
             look = "reached" if prop.kind == "reachable" else "violated"
             status = PropertyStatus(prop.name, prop.sentence, look, f"{look} at step {at}")
+        elif prop.name == drawn.property and drawn.ends == "violated":
+            status = PropertyStatus(prop.name, prop.sentence, "violated", "violated by this run")
         else:
             text = result_word(Grade.UNDETERMINED, _why_undetermined(prop))
             status = PropertyStatus(prop.name, prop.sentence, "open", text)

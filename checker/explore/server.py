@@ -17,7 +17,13 @@ from splitbrain.explore.runs import MOST_STEPS, Path, Runs, parse_path, path_tex
 from splitbrain.explore.searches import ExplorerSearch, Searches
 from splitbrain.search.api import Limits
 from splitbrain.traces.diagrams.drawing import draw
-from splitbrain.traces.diagrams.html import changed_fields, step_details, templates, to_html
+from splitbrain.traces.diagrams.html import (
+    changed_fields,
+    opening_step,
+    step_details,
+    templates,
+    to_html,
+)
 from splitbrain.traces.diagrams.svg import to_svg
 from splitbrain.traces.errors import TraceError
 from splitbrain.traces.formats import schedule
@@ -46,7 +52,9 @@ class ExplorerApp:
         self.token = secrets.token_urlsafe(24)
         self.searches = Searches()
         self._runs = runs
-        self._first = first
+        self._first = f"{path_text(first)}@{opening_step(runs.drawn(first)[1].story)}"
+        #: The last search from each run. Several tabs can share the server.
+        self._searched: dict[Path, ExplorerSearch] = {}
         self._scope = scope
         self._limits = limits
         self._nonce = secrets.token_urlsafe(16)
@@ -105,7 +113,7 @@ class ExplorerApp:
         return self._templates.get_template("explore.html").render(
             model=self._runs.plan.model.name,
             scope=self._scope,
-            first=path_text(self._first),
+            first=self._first,
             nonce=self._nonce,
         )
 
@@ -132,14 +140,14 @@ class ExplorerApp:
         budget = simulation.state.world.budget.plain()
         left = {name: budget[name] for name, n in runs.plan.environment.budget.plain().items() if n}
         rows = range(at - SPARE_ROWS, at + SPARE_ROWS + 1)
+        marked = diagram.story.deciding()
         return {
             "at": at,
-            "lane": details["lane"],
             "title": f"Step {at}: {details['title']}",
             "violated": [status.name for status in statuses if status.text == "violated"],
             "drawn": [rows[0], rows[-1]],
             "canvas": self._macro(
-                "parts.html", "canvas", diagram.picture(rows), changed_fields(trace)
+                "parts.html", "canvas", diagram.picture(rows), changed_fields(trace), marked
             ),
             "state": self._macro("parts.html", "state", details),
             "messages": self._macro("parts.html", "messages", details),
@@ -189,24 +197,37 @@ class ExplorerApp:
 
     def _search(self) -> ResponseReturnValue:
         """Start a search for the properties that the end of a run does not violate yet."""
-        simulation = self._runs.at(_path())
+        path = _path()
+        simulation = self._runs.at(path)
         plan = self._runs.plan
         violated = simulation.violations
         left = (p for p in plan.properties if p.kind != "reachable" and p.name not in violated)
         plan = attrs.evolve(plan.searched(limits=self._limits), properties=tuple(left))
         if not plan.properties:
             raise UsageError("no property is left that a further step could violate")
-        self.searches.start(ExplorerSearch(plan, simulation.run))
+        search = ExplorerSearch(plan, simulation.run)
+        self.searches.start(search)
+        self._searched[path] = search
         return {}
 
-    def _search_status(self) -> ResponseReturnValue:
-        search = self.searches.latest
-        if search is None or not search.message:
-            return {"running": search is not None, "message": search.progress if search else ""}
-        return self._serial(self._search_result)(search=search)  # type: ignore[no-any-return]
+    def _named_search(self) -> tuple[str, ExplorerSearch | None]:
+        """The run that the request names, and its search. Without a run, the latest search."""
+        if request.args.get("run"):
+            return request.args["run"], self._searched.get(_path())
+        searched = self._searched.copy().items()
+        latest = ((path_text(p), each) for p, each in searched if each is self.searches.latest)
+        return next(latest, ("", None))
 
-    def _search_result(self, search: ExplorerSearch) -> ResponseReturnValue:
-        answer = {"running": False, "message": rename_text(search.message, self._runs.names)}
+    def _search_status(self) -> ResponseReturnValue:
+        start, search = self._named_search()
+        if search is None or not search.message:
+            message = search.progress if search else ""
+            return {"start": start, "running": search is not None, "message": message}
+        return self._serial(self._search_result)(start=start, search=search)  # type: ignore[no-any-return]
+
+    def _search_result(self, start: str, search: ExplorerSearch) -> ResponseReturnValue:
+        message = rename_text(search.message, self._runs.names)
+        answer = {"start": start, "running": False, "message": message}
         if search.found and search.trace:
             simulation = self._runs.starts[0].retrace(search.found)
             if simulation is None:
@@ -217,7 +238,9 @@ class ExplorerApp:
         return answer
 
     def _cancel(self) -> ResponseReturnValue:
-        self.searches.cancel()
+        _, search = self._named_search()
+        if search is self.searches.latest:
+            self.searches.cancel()
         return {}
 
 

@@ -1,13 +1,22 @@
-"""The explorer in Chromium."""
+"""The explorer in Chromium, and the viewer that it shares with the page of a run."""
 
 import subprocess
 import sys
 from contextlib import ExitStack, contextmanager
+from threading import Thread
 
 import pytest
+from werkzeug.serving import make_server
 
+from splitbrain import Simulation
 from splitbrain.cli.main import run
+from splitbrain.explore.runs import Runs
+from splitbrain.explore.server import ExplorerApp
+from splitbrain.loading.registry import find
+from splitbrain.search.api import Limits
+from splitbrain.traces.diagrams.html import opening_step, to_html
 from splitbrain.traces.formats import schedule
+from splitbrain.traces.wording.story import story
 from tests.support.browser import LOOPBACK_ONLY, launched
 from tests.support.places import ROOT
 
@@ -85,29 +94,69 @@ def browser():
 
 
 @pytest.fixture
-def explore(browser):
-    """Opens a tab. The test fails on a script error or a request to another address."""
-    problems = []
-    with ExitStack() as stack:
-
-        def opened(*arguments):
-            url = stack.enter_context(serving(*map(str, arguments)))
-            tab = browser.new_page(viewport={"width": 1440, "height": 900})
-            stack.callback(tab.close)
-            tab.set_default_timeout(180_000)
-            tab.on("pageerror", lambda error: problems.append(error))
-            tab.on(
-                "request", lambda r: r.url.startswith(url.split("?")[0]) or problems.append(r.url)
-            )
-            tab.goto(url)
-            return settled(tab)
-
+def stack():
+    with ExitStack() as opened:
         yield opened
+
+
+@pytest.fixture(scope="module")
+def window(browser):
+    """The tests share its tabs, because a new tab takes longer than most of them."""
+    context = browser.new_context()
+    context.set_default_timeout(180_000)
+    return context
+
+
+@pytest.fixture
+def visit(window, stack):
+    """Opens an address. The test fails on a script error or a request to another address."""
+    problems = []
+    free = window.pages
+
+    def opened(url, width=1440, height=900):
+        tab = free.pop(0) if free else window.new_page()
+        tab.set_viewport_size({"width": width, "height": height})
+        listeners = {
+            "pageerror": lambda error: problems.append(error),
+            "request": lambda r: r.url.startswith(url.split("?")[0]) or problems.append(r.url),
+        }
+        # The previous page may still ask its server.
+        tab.goto("about:blank")
+        for event, listener in listeners.items():
+            tab.on(event, listener)
+            stack.callback(tab.remove_listener, event, listener)
+        stack.callback(tab.unroute_all)
+        tab.goto(url)
+        return tab
+
+    yield opened
     assert problems == []
 
 
+@pytest.fixture
+def explore(visit, stack):
+    """Runs the command, and opens its page."""
+    return lambda *arguments: settled(visit(stack.enter_context(serving(*map(str, arguments)))))
+
+
+class Served:
+    """An explorer in this process. It starts faster, and the test decides when a search ends."""
+
+    def __init__(self, simulation, stack):
+        runs = Runs(simulation, {})
+        self.explorer = ExplorerApp(runs, runs.path_of(simulation), "", Limits())
+        server = make_server("127.0.0.1", 0, self.explorer.app, threaded=True)
+        Thread(target=server.serve_forever, args=(0.01,), daemon=True).start()
+        stack.callback(server.shutdown)
+        self.url = f"http://127.0.0.1:{server.port}/?token={self.explorer.token}"
+
+    def search(self, tab):
+        Mouse(tab).press("Find a violation from here")
+        self.explorer.searches.latest.perform()
+
+
 def settled(tab):
-    tab.wait_for_selector("body[aria-busy=false]")
+    tab.evaluate("async () => { do await queue; while (waiting); }")
     return tab
 
 
@@ -230,3 +279,161 @@ def test_a_long_run_loads_as_it_scrolls_and_fits_on_request(explore):
     assert tab.evaluate("diagram.scrollWidth > diagram.clientWidth")
     Mouse(tab).press("Fit")
     assert tab.evaluate("diagram.scrollWidth == diagram.clientWidth")
+
+
+# -- a page opens readable ---------------------------------------------------------------------
+
+#: The texts of the elements that lie within the frame of the diagram, and that nothing hides.
+IN_VIEW = """all => all.filter(each => {
+    const box = each.getBoundingClientRect(), view = frame.getBoundingClientRect();
+    return box.width && view.left <= box.left && box.right <= view.right
+        && Math.max(view.top, 0) <= box.top && box.bottom <= Math.min(view.bottom, innerHeight);
+}).map(each => each.textContent)"""
+
+
+def in_view(tab, selector):
+    tab.evaluate("new Promise(requestAnimationFrame)")
+    return tab.locator(selector).evaluate_all(IN_VIEW)
+
+
+def assert_names_and_number(tab, step):
+    names = ", ".join(in_view(tab, "#lanes b, #beyond :enabled"))
+    assert {*names.split(", ")} == {"p1", "p2", "a1", "a2", "a3"}
+    assert str(step) in in_view(tab, ".row span, text.step")
+
+
+@pytest.fixture(scope="module")
+def late_accept():
+    """A run of 24 steps in five lanes."""
+    model = find(f"{ROOT}/examples/errata/made_simple.py:Literal")
+    return Simulation.from_trace(ROOT / "tests/errata/runs/late-accept.trace", model)
+
+
+@pytest.mark.parametrize("width", [1280, 390])
+@pytest.mark.parametrize("kind", ["page", "explorer"])
+def test_a_wide_run_opens_readable_and_keeps_its_names_and_numbers(
+    visit, stack, tmp_path, late_accept, kind, width
+):
+    if kind == "page":
+        (tmp_path / "run.html").write_text(to_html(late_accept.trace()), encoding="utf-8")
+        tab = visit((tmp_path / "run.html").as_uri(), width, 800)
+    else:
+        tab = settled(visit(Served(late_accept, stack).url, width, 800))
+        assert "violated by this run" in tab.inner_text("#properties")
+    step = int(tab.input_value("#slider"))
+    assert step < 24 and tab.locator(".row.current.marked").count() == 1
+    assert tab.inner_text("#zoom") == "80%" and tab.evaluate("diagram.clientHeight") > 300
+    assert tab.evaluate("[scrollY, document.documentElement.scrollWidth]") == [0, width]
+    title = tab.get_attribute("#slider", "aria-valuetext")
+    assert title.split()[3] in in_view(tab, "text.title")
+    assert_names_and_number(tab, step)
+    for left in 0, 400, 9999:
+        tab.evaluate(f"diagram.scrollTo({left}, rows()[20].offsetTop - 60)")
+        assert_names_and_number(tab, 20)
+    while tab.is_enabled("#lanes-left") and "p1" not in in_view(tab, "#lanes b"):
+        tab.click("#lanes-left")
+    assert "p1" in in_view(tab, "#lanes b")
+    tab.emulate_media(media="print")
+    stack.callback(tab.emulate_media, media="screen")
+    assert tab.evaluate("diagram.scrollWidth == diagram.clientWidth")
+    assert tab.evaluate("diagram.scrollHeight == diagram.clientHeight")
+
+
+# -- only the chosen step is taken -------------------------------------------------------------
+
+LOST_VOTE = ("n1 campaign", "n2 RequestVote ← n1", "n1 Vote ← n2", "n2 crash", "n2 restart")
+
+
+def election(*labels, **budgets):
+    simulation = Simulation(find(f"{ROOT}/examples/tutorial.py").build({}), **budgets)
+    for label in labels:
+        simulation.step(label)
+    return simulation
+
+
+def test_a_page_opens_at_a_fault_rather_than_at_its_effects():
+    second = "n3 campaign", "n2 RequestVote ← n3", "n3 Vote ← n2"
+    run = election(*LOST_VOTE, *second, crashes=1, restarts=1)
+    assert opening_step(story(run.trace())) == 4
+    assert opening_step(story(election(*LOST_VOTE[:3]).trace(property=""))) == 3
+
+
+def saved_steps(tab):
+    address = tab.evaluate("document.querySelector('[data-save=trace]').href")
+    return schedule.load(tab.request.get(address).text()).steps
+
+
+def test_a_double_click_and_a_held_key_act_once(visit, stack):
+    served = Served(election(), stack)
+    tab = settled(visit(served.url))
+    tab.get_by_role("button", name="n1 campaign").hover()
+    for count in 1, 2:
+        tab.mouse.down(click_count=count)
+        tab.mouse.up(click_count=count)
+        assert settled(tab).inner_text("#position") == "1 of 1"
+    tab.get_by_role("button", name="n2 campaign").focus()
+    for _ in range(2):
+        tab.keyboard.down("Enter")
+        assert settled(tab).inner_text("#position") == "2 of 2"
+    tab.keyboard.up("Enter")
+    for _ in range(2):
+        tab.keyboard.down("f")
+        assert settled(tab).inner_text("#search") == "Cancel the search"
+    tab.keyboard.up("f")
+    assert not served.explorer.searches.latest.cancelled
+
+
+def test_a_failed_or_slow_request_changes_no_later_choice(visit, stack):
+    tab = settled(visit(Served(election("n1 campaign"), stack).url))
+    tab.route("**/view?*", lambda route: route.abort())
+    Mouse(tab).press("Undo")
+    assert "does not answer" in tab.inner_text("#status")
+    tab.unroute("**/view?*")
+    Mouse(tab).take("n3 campaign")
+    assert saved_steps(tab) == ("n1 campaign", "n3 campaign")
+
+    def hold():
+        """Let all later actions wait, as behind a slow request."""
+        tab.evaluate("void act(() => new Promise((...ends) => ([answer, refuse] = ends)))")
+
+    # The second click is on a step of the state that the first has left. Undo counts from there.
+    hold()
+    for label in "n2 campaign", "n2 RequestVote ← n1", "Undo":
+        tab.get_by_role("button", name=label).dispatch_event("click")
+    tab.evaluate("answer()")
+    assert settled(tab).inner_text("#position") == "2 of 3"
+    assert saved_steps(tab)[2:] == ("n2 campaign",)
+    # This step was typed for the state after the one that fails.
+    hold()
+    tab.fill("#filter", "n2 RequestVote")
+    tab.press("#filter", "Enter")
+    tab.evaluate("refuse(new Error('failed'))")
+    assert settled(tab).inner_text("#position") == "2 of 3"
+
+
+def test_a_file_has_the_whole_run_unless_the_user_chooses_a_part(visit, stack):
+    tab = settled(visit(Served(election("n1 campaign", "n2 campaign"), stack).url))
+    Mouse(tab).press("Undo")
+    assert saved_steps(tab) == ("n1 campaign", "n2 campaign")
+    tab.select_option("#extent", label="up to the selected step")
+    assert saved_steps(tab) == ("n1 campaign",)
+
+
+def test_a_search_moves_only_the_tab_that_still_waits_at_its_start(visit, stack):
+    served = Served(election(*LOST_VOTE, crashes=1, restarts=1), stack)
+    first, second = (settled(visit(served.url)) for _ in range(2))
+    Mouse(second).take("n3 campaign")
+    polls = []
+    first.route(
+        "**/search?*", lambda r: polls.append(r) if r.request.method == "GET" else r.fallback()
+    )
+    served.search(first)
+    Mouse(first).take("n2 campaign")
+    served.search(second)
+    second.wait_for_selector("#status:has-text('one_leader is violated')")
+    assert saved_steps(second)[5:] == ("n3 campaign", "n2 RequestVote ← n3", "n3 Vote ← n2")
+    polls[0].fallback()
+    first.wait_for_selector("#status:has-text('Search from step 5: one_leader is violated')")
+    assert saved_steps(first) == (*LOST_VOTE, "n2 campaign")
+    first.click("#branches button")
+    assert len(saved_steps(settled(first))) == 8

@@ -98,6 +98,16 @@ def test_one_search_runs_at_a_time(raft):
     assert [raft("/search", "POST", run="0").status_code for _ in range(2)] == [200, 400]
 
 
+def test_a_request_cancels_only_the_search_that_it_names(raft):
+    raft("/search", "POST", run="0.0")
+    assert raft("/search").json["start"] == "0.0"
+    assert not raft("/search", run="0").json["running"]
+    raft("/cancel", "POST", run="0")
+    assert not raft.explorer.searches.latest.cancelled
+    raft("/cancel", "POST", run="0.0")
+    assert raft.explorer.searches.latest.cancelled
+
+
 def test_a_trap_is_saved_with_its_claim():
     model = find("bully:KeepsDeadLeader").build({})
     client = Client(Simulation(model, properties=["leadership_recovers"], crashes=1, partitions=0))

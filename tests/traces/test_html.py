@@ -97,13 +97,15 @@ def test_a_cycle_folds_no_message(gallery):
     assert "flight)" in text and "not delivered: Accept" not in text
 
 
-def test_pages_open_at_the_violation_and_fit_a_phone(gallery, page):  # noqa: F811
+def test_pages_open_at_a_marked_step_and_fit_a_phone(gallery, page):  # noqa: F811
     page.set_viewport_size({"width": 420, "height": 800})
     outside = """all => all.map(each => each.getBoundingClientRect())
         .filter(box => box.left < 0 || box.right > 420.5).length"""
     for file in gallery.values():
         page.goto(file.as_uri())
-        assert page.input_value("#slider") == page.get_attribute("#slider", "max")
+        assert page.locator(".row.current.marked").count() == 1, file.name
+        assert page.evaluate("document.documentElement.scrollWidth") == 420
+        page.click("#fit")
         assert page.locator("body *").evaluate_all(outside) == 0, file.name
 
 

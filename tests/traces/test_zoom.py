@@ -1,4 +1,4 @@
-"""The page of a trace fits its diagram to the window, and zooms."""
+"""The page of a trace fits its diagram to the window on request, and zooms."""
 
 from splitbrain import Simulation
 from splitbrain.models.raft.model import Raft
@@ -6,7 +6,7 @@ from splitbrain.traces.render import render
 from tests.support.browser import browser, page  # noqa: F401
 
 
-def test_six_lanes_fit_until_the_user_zooms_in(page, tmp_path):  # noqa: F811
+def test_six_lanes_fit_on_request_until_the_user_zooms_in(page, tmp_path):  # noqa: F811
     sim = Simulation(Raft(nodes=6, terms=1))
     sim.run_until_quiescent()
     render(sim.trace(), tmp_path / "run.html")
@@ -16,6 +16,8 @@ def test_six_lanes_fit_until_the_user_zooms_in(page, tmp_path):  # noqa: F811
     def clipped():
         return page.evaluate("diagram.scrollWidth - diagram.clientWidth")
 
+    assert clipped() > 0
+    page.keyboard.press("0")
     assert clipped() == 0
     page.keyboard.press("+")
     once = clipped()

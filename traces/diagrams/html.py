@@ -13,7 +13,7 @@ from splitbrain.traces.partitions import label
 from splitbrain.traces.trace import Action, Trace
 from splitbrain.traces.wording.actions import action_text, envelope_text
 from splitbrain.traces.wording.comparison_text import both_outcomes, heading
-from splitbrain.traces.wording.story import story, with_senders
+from splitbrain.traces.wording.story import Story, story, with_senders
 from splitbrain.traces.wording.summary import outcome, outline_entries
 
 if TYPE_CHECKING:
@@ -45,7 +45,19 @@ def to_html(trace: Trace) -> str:
         outline=outline_entries(content, is_whole=True),
         fix=fix,
         changed=changed_fields(trace),
+        first=opening_step(content),
     )
+
+
+def opening_step(content: Story) -> int:
+    """The step at which a page opens: the first marked step, or else the last step.
+
+    A step that only writes a conflicting value, or ends the run, says less than a fault or a fix.
+    """
+    last = content.rows - 1
+    marked = content.deciding()
+    effects = {last, *(row for row, _, _ in content.explanation.changes)}
+    return min(marked - effects or marked, default=last)
 
 
 @cache
@@ -83,7 +95,6 @@ def step_details(
     return {
         "number": row,
         "title": action_text(action, lanes, state.blocked) if action else "initial state",
-        "lane": action.process if action and action.process else "",
         "note": action.note if action and action.process else "",
         "abstract": action.action if action else "",
         "differences": [both_outcomes(each, trace.explanation.comparison) for each in differences],

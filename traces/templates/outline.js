@@ -13,13 +13,11 @@ for (const episode of episodes) {
     rows()[first].click();
     // The list of steps then takes room from the diagram.
     requestAnimationFrame(() => {
-      const left = diagram.scrollLeft;
-      rows()[first].scrollIntoView({ block: "start" });
-      diagram.scrollLeft = left;
+      diagram.scrollTop = rows()[first].offsetTop - CLEARANCE.top;
       episode.scrollIntoView({ block: "nearest" });
     });
   });
 }
 
-// The page opens at the last step. Show as much of the final table below it as there is room for.
-if (!location.hash) diagram.scrollTop = [...rows()].at(-1).offsetTop - diagram.clientHeight / 4;
+// The outline may be too long to show the line of the step at which the page opens.
+episodes.find((episode) => current <= episode.dataset.last)?.scrollIntoView({ block: "nearest" });

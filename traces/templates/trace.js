@@ -5,26 +5,23 @@ function show(step) {
   current = Math.min(step, sections.length - 1);
   sections.forEach((section, index) => (section.hidden = index !== current));
   const section = sections[current];
-  showRow(current, section.dataset.lane, section.querySelector("h2").textContent);
+  showRow(current, section.querySelector("h2").textContent);
   section.parentElement.scrollTop = 0;
   // The source of the handler must stay in view.
   section.querySelector(".source, .changed")?.scrollIntoView({ block: "nearest" });
 }
 
-// Without a fragment, the page opens at the last step, which has the violation.
 function showFragment() {
-  show(Number(location.hash.match(/^#step-(\d+)$/)?.[1] ?? Infinity));
+  show(Number(location.hash.match(/^#step-(\d+)$/)?.[1] ?? document.body.dataset.first));
 }
 
-onSelect(
-  () => current,
-  (step) => {
-    show(step);
-    // Replace the history entry, so that Back leaves the page.
-    history.replaceState(null, "", `#step-${current}`);
-  },
-);
+onSelect((move) => {
+  show(move(current));
+  // Replace the history entry, so that Back leaves the page.
+  history.replaceState(null, "", `#step-${current}`);
+});
 addEventListener("hashchange", showFragment);
 document.querySelector("nav").hidden = false;
 applyZoom();
 showFragment();
+showWhatFollows();

@@ -4,12 +4,14 @@ const diagram = element("diagram");
 const slider = element("slider");
 const PIXELS_PER_POINT = 4 / 3;
 const ZOOM = { step: 1.25, least: 0.1, most: 4 };
-// The pixels that a lane and its text take on each side of the lifeline.
-const LANE = { left: 20, right: 280 };
+// The pixels that stay free around the selected step, for its dot and for the names and numbers.
+const CLEARANCE = { top: 48, bottom: 48, left: 56, right: 12 };
+// The diagram's own step numbers begin this many points from its left edge.
+const NUMBERS_FROM = 22;
 // A factor of the diagram's natural size, or null to fit it to the width.
 let zoom = null;
-// Fitting stops at this factor, until the user asks for it.
-let leastFit = 0;
+// Fitting stops at this factor, where the smallest text is still readable, until the user asks for it.
+let leastFit = 0.8;
 // The name of the field whose changes are highlighted.
 let chosenField = null;
 
@@ -24,14 +26,58 @@ function applyZoom() {
   canvas.style.width = zoom ? `${zoom * naturalWidth()}px` : "";
   canvas.style.maxWidth = zoom ? "none" : `${naturalWidth()}px`;
   canvas.style.minWidth = `${leastFit * naturalWidth()}px`;
-  element("fit").setAttribute("aria-pressed", !zoom && diagram.scrollWidth <= diagram.clientWidth);
+  element("beyond").hidden = diagram.scrollWidth <= diagram.clientWidth;
+  element("fit").setAttribute("aria-pressed", !zoom && element("beyond").hidden);
   element("zoom").textContent = `${Math.round(100 * scale())}%`;
-  showLanes();
+  showEdges();
 }
 
-function showLanes() {
+// The lanes to the left and to the right of the view. `x` counts from the left edge of the view.
+function lanesBeyond() {
+  const width = element("canvas").offsetWidth;
+  const lanes = [...element("lanes").children].map((name) => ({
+    name: name.textContent,
+    x: (name.style.getPropertyValue("--x") / 100) * width - diagram.scrollLeft,
+  }));
+  return {
+    left: lanes.filter(({ x }) => x < CLEARANCE.right),
+    right: lanes.filter(({ x }) => x > diagram.clientWidth - CLEARANCE.right),
+  };
+}
+
+// Repeat the names and numbers that have scrolled out of view at its edges.
+function showEdges() {
   if (!element("canvas")) return;
   element("lanes").hidden = diagram.scrollTop <= rows()[0].offsetTop;
+  diagram.classList.toggle("numbered", diagram.scrollLeft > NUMBERS_FROM * PIXELS_PER_POINT * scale());
+  for (const [side, lanes] of Object.entries(lanesBeyond())) {
+    element(`lanes-${side}`).textContent = lanes.map(({ name }) => name).join(", ");
+    element(`lanes-${side}`).disabled = lanes.length === 0;
+  }
+}
+
+// The least scrolling that shows the range from `start` to `end`, or its start if it is too long.
+const distance = (start, end, room) => Math.min(start, Math.max(0, end - room));
+
+// Scroll the diagram, and not the page, to a row and to the text of its step.
+function scrollToRow(row) {
+  const view = diagram.getBoundingClientRect();
+  const { top, bottom } = row.getBoundingClientRect();
+  const texts = [...diagram.querySelectorAll("text:not(.step, .episode, .lane, .time, .source)")]
+    .map((text) => text.getBoundingClientRect())
+    .filter((box) => top <= box.top && box.bottom <= bottom);
+  diagram.scrollTop += distance(top - view.top - CLEARANCE.top, bottom - view.top + CLEARANCE.bottom, diagram.clientHeight);
+  if (!texts.length) return;
+  const left = Math.min(...texts.map((box) => box.left)) - view.left;
+  const right = Math.max(...texts.map((box) => box.right)) - view.left;
+  diagram.scrollLeft += distance(left - CLEARANCE.left, right + CLEARANCE.right, diagram.clientWidth);
+}
+
+// If a page had to scroll to its first step, leave most of the view to what follows that step.
+function showWhatFollows() {
+  const above = diagram.querySelector(".row.current").offsetTop - diagram.clientHeight / 4;
+  if (diagram.scrollTop) diagram.scrollTop = Math.max(diagram.scrollTop, above);
+  showEdges();
 }
 
 // Zoom around the middle of the visible part.
@@ -47,8 +93,8 @@ function setZoom(factor) {
   diagram.scrollTo(x * ratio - diagram.clientWidth / 2, top);
 }
 
-// Mark a row, and scroll to it and to the lane of its process.
-function showRow(step, lane, title) {
+// Mark a row, and scroll to it.
+function showRow(step, title) {
   const all = rows();
   diagram.querySelector(".row.current")?.classList.remove("current");
   all[step].classList.add("current");
@@ -56,13 +102,8 @@ function showRow(step, lane, title) {
   slider.value = step;
   slider.setAttribute("aria-valuetext", title);
   element("position").textContent = `${step} of ${all.length - 1}`;
-  const left = diagram.scrollLeft;
-  all[step].scrollIntoView({ block: "nearest" });
-  const header = [...element("lanes").children].find((name) => name.textContent === lane);
-  const x = header && (header.style.getPropertyValue("--x") / 100) * diagram.scrollWidth;
-  const inView = x >= left + LANE.left && x + LANE.right * scale() <= left + diagram.clientWidth;
-  diagram.scrollLeft = header && !inView ? x - diagram.clientWidth / 3 : left;
-  showLanes();
+  scrollToRow(all[step]);
+  showEdges();
   showWrites();
 }
 
@@ -104,29 +145,31 @@ const shortcuts = {
   s: togglePanel,
 };
 
-// Call `select(step)` when the user picks a step. `current()` is the selected one.
-function onSelect(current, select) {
-  const move = (target) => () => select(Math.max(0, Math.min(target(), rows().length - 1)));
+// Call `select(move)` when the user picks a step. `move` maps the selected step to the new one.
+function onSelect(select) {
+  const move = (target) => () => select((step) => Math.max(0, Math.min(target(step), rows().length - 1)));
+  const moveTo = (step) => move(() => step)();
   Object.assign(shortcuts, {
-    ArrowLeft: move(() => current() - 1),
-    ArrowRight: move(() => current() + 1),
+    ArrowLeft: move((step) => step - 1),
+    ArrowRight: move((step) => step + 1),
     Home: move(() => 0),
     End: move(() => Infinity),
   });
   element("previous").addEventListener("click", shortcuts.ArrowLeft);
   element("next").addEventListener("click", shortcuts.ArrowRight);
-  slider.addEventListener("input", () => select(slider.valueAsNumber));
+  slider.addEventListener("input", () => moveTo(slider.valueAsNumber));
   diagram.addEventListener("click", ({ target }) => {
-    if (target.matches(".row")) select([...rows()].indexOf(target));
+    if (target.closest(".row")) moveTo([...rows()].indexOf(target.closest(".row")));
   });
 }
 
 addEventListener("keydown", (event) => {
   const action = shortcuts[event.key];
   if (!action || event.altKey || event.ctrlKey || event.metaKey) return;
-  if (event.target.matches("[type=search]") || (event.shiftKey && event.key.length > 1)) return;
+  if (event.target.matches("[type=search], select") || (event.shiftKey && event.key.length > 1)) return;
   event.preventDefault();
-  action();
+  // A key that is held down repeats moves and zooms, but not the command of a letter.
+  if (!(event.repeat && /^[a-z]$/.test(event.key))) action();
 });
 for (const [id, key] of Object.entries({ "zoom-in": "+", "zoom-out": "-", fit: "0", panel: "s" })) {
   element(id).addEventListener("click", shortcuts[key]);
@@ -142,5 +185,10 @@ element("state").addEventListener("keydown", (event) => {
   event.preventDefault();
   fields()[fields().indexOf(event.target) + by]?.focus();
 });
-diagram.addEventListener("scroll", showLanes);
+for (const [side, nearest] of Object.entries({ left: -1, right: 0 })) {
+  element(`lanes-${side}`).addEventListener("click", () => {
+    diagram.scrollLeft += lanesBeyond()[side].at(nearest).x - CLEARANCE.left;
+  });
+}
+diagram.addEventListener("scroll", showEdges);
 addEventListener("resize", applyZoom);

@@ -3,15 +3,16 @@ const filter = element("filter");
 const choices = element("choices");
 const POLL_MILLISECONDS = 200;
 const PREFETCH_MILLISECONDS = 30;
-leastFit = 0.7;
 
 // The run is the index of its initial state, then that of each step. `at` is the selected step.
+// Only `show` changes them, together with the page, so a button always belongs to `here()`.
 let run = [];
 let at = 0;
 // The first and last row that the loaded part of the diagram has.
 let drawn = [0, 0];
 let selfLoops = false;
-let searching = false;
+// The run from whose end the current search has started, as text.
+let searching = null;
 // The last step of each run that was shown, and the runs that the user has left, by path.
 const titles = new Map();
 let branches = [];
@@ -40,13 +41,32 @@ function say(message, alarm = false) {
 // Actions run one after the other, so that each sees the result of the one before.
 let queue = Promise.resolve();
 let waiting = 0;
+let failures = 0;
+// The moves along the run that the last action in the queue will make, if it is of that kind.
+let moves = null;
 function act(action) {
+  moves = null;
   document.body.ariaBusy = ++waiting > 0;
   queue = queue
     .then(action)
-    .catch((error) => say(error.message, true))
+    .catch(fail)
     .finally(() => (document.body.ariaBusy = --waiting > 0));
   return queue;
+}
+
+// The page stays at its step, and its controls return to that step.
+function fail(error) {
+  failures++;
+  moves = null;
+  slider.value = at;
+  applyFilter();
+  say(error.message, true);
+}
+
+// An action that builds on the waiting ones. If one of these fails, it would act on the wrong state.
+function actNext(action) {
+  const before = failures;
+  act(() => failures === before && action());
 }
 
 // -- showing a run ---------------------------------------------------------------------------
@@ -85,27 +105,25 @@ function updateChildren(parent, source) {
 
 // The view of the step under the pointer or the focus is requested before the step is chosen.
 let requested = null;
-function viewOf(path, step) {
-  const parameters = { run: text(path), at: step, ...(selfLoops && { "self-loops": 1 }) };
+function viewOf(path, step, listsSelfLoops = selfLoops) {
+  const parameters = { run: text(path), at: step, ...(listsSelfLoops && { "self-loops": 1 }) };
   const key = JSON.stringify(parameters);
   if (requested?.key !== key) requested = { key, view: ask("view", parameters) };
   return requested.view;
 }
 
-async function show(path, step = path.length - 1) {
-  const view = await viewOf(path, step).finally(() => (requested = null));
+async function show(path, step = path.length - 1, listsSelfLoops = selfLoops) {
+  const view = await viewOf(path, step, listsSelfLoops).finally(() => (requested = null));
   const branched = !isPrefix(run, path);
   if (branched && run.length > 1) branches.unshift(run);
   branches = branches.filter((other) => !isPrefix(other, path));
-  [run, at, drawn] = [path, view.at, view.drawn];
+  [run, at, drawn, selfLoops] = [path, view.at, view.drawn, listsSelfLoops];
   titles.set(text(here()), view.title);
 
   const fragment = `#${text(run)}${at < run.length - 1 ? `@${at}` : ""}`;
   // The browser's Back button returns to the branch that was left.
   if (fragment !== location.hash) history[branched ? "pushState" : "replaceState"](null, "", fragment);
-  for (const link of document.querySelectorAll("[data-save]")) {
-    link.href = address(`run.${link.dataset.save}`, { run: text(here()) });
-  }
+  linkFiles();
   element("previous").ariaDisabled = at === 0;
   element("next").ariaDisabled = at === run.length - 1;
 
@@ -119,11 +137,18 @@ async function show(path, step = path.length - 1) {
   showBranches();
   applyFilter();
   applyZoom();
-  showRow(at, view.lane, view.title);
+  showRow(at, view.title);
   if (hadFocus) (visibleChoices()[0] ?? element("search")).focus();
   const violated = view.violated.length > 0;
   if (!searching) say(view.title + (violated ? `. Violated: ${view.violated.join(", ")}` : ""), violated);
   loadVisibleRows();
+}
+
+function linkFiles() {
+  const path = element("extent").value === "all" ? run : here();
+  for (const link of document.querySelectorAll("[data-save]")) {
+    link.href = address(`run.${link.dataset.save}`, { run: text(path) });
+  }
 }
 
 function titleOf(path, step) {
@@ -167,12 +192,16 @@ async function loadVisibleRows() {
   loadVisibleRows();
 }
 
+function showAddress(fragment) {
+  const [path, step] = fragment.split("@");
+  return show(parse(path), step).then(showWhatFollows);
+}
+
 async function showFragment() {
-  const [path, step] = (location.hash.slice(1) || document.body.dataset.first).split("@");
   try {
-    await show(parse(path), step);
+    await showAddress(location.hash.slice(1) || document.body.dataset.first);
   } catch (error) {
-    if (!run.length) await show(parse(document.body.dataset.first));
+    if (!run.length) await showAddress(document.body.dataset.first);
     throw error;
   }
 }
@@ -221,11 +250,27 @@ function prefetch(button) {
 // `find` runs once earlier actions have ended. A button that they have replaced names no step.
 function take(find) {
   filter.value = "";
-  act(async () => {
+  actNext(async () => {
     const button = find();
-    if (button?.isConnected) await extend(after(button));
+    if (button.isConnected) await extend(after(button));
   });
 }
+
+function firstMatch(query) {
+  const [button] = matches(query);
+  if (!button) throw new Error(`No enabled step matches "${query}".`);
+  return button;
+}
+
+// After a click or Enter, another button takes the place of the first, or that one gets another
+// meaning. So the rest of a double click, and the repeats of a key, must not press it.
+function ignoreRepetition(event) {
+  const repeats = event.type === "click" ? event.detail > 1 : event.repeat && event.key === "Enter";
+  if (!repeats || !event.target.closest("#steps button, .actions button")) return;
+  event.preventDefault();
+  event.stopPropagation();
+}
+for (const type of ["click", "keydown"]) addEventListener(type, ignoreRepetition, { capture: true });
 
 function moveFocus(by) {
   const buttons = visibleChoices();
@@ -239,7 +284,7 @@ choices.addEventListener("click", ({ target }) => {
   const button = target.closest("button");
   if (button?.dataset.step) take(() => button);
   else if (button?.dataset.start) act(() => extend([Number(button.dataset.start)]));
-  else if (button) act(() => ((selfLoops = !selfLoops), show(run, at)));
+  else if (button) act(() => button.isConnected && show(run, at, !selfLoops));
 });
 for (const event of ["pointerover", "focusin"]) {
   choices.addEventListener(event, ({ target }) => prefetch(target.closest("[data-step]")));
@@ -251,7 +296,7 @@ filter.addEventListener("input", () => {
 filter.addEventListener("keydown", (event) => {
   const query = filter.value.trim();
   if (event.key === "Enter" && query && (waiting || matches(query).length)) {
-    take(() => matches(query)[0] ?? say(`No enabled step matches "${query}".`, true));
+    take(() => firstMatch(query));
   }
   if (event.key !== "Escape") return;
   filter.value = "";
@@ -261,7 +306,7 @@ filter.addEventListener("keydown", (event) => {
 addEventListener("keydown", (event) => {
   const by = { ArrowDown: 1, ArrowUp: -1 }[event.key];
   // The arrows scroll the diagram and the state if these have the focus.
-  if (!by || event.target.closest("#diagram, #state, #slider")) return;
+  if (!by || event.target.closest("#diagram, #state, #slider, #extent")) return;
   event.preventDefault();
   moveFocus(by);
 });
@@ -269,61 +314,80 @@ addEventListener("keydown", (event) => {
 // -- running and searching -------------------------------------------------------------------
 
 function runUntilQuiescent(parameters) {
-  act(async () => {
+  actNext(async () => {
     const result = await ask("quiescent", { run: text(here()), ...parameters });
     await extend(parse(result.run));
     say(result.message, Boolean(element("properties").querySelector(".violated")));
   });
 }
 
-function setSearching(value) {
-  searching = value;
-  element("busy").hidden = !value;
-  element("search").textContent = value ? "Cancel the search" : "Find a violation from here";
+function setSearching(start) {
+  searching = start;
+  element("busy").hidden = !start;
+  element("search").textContent = start ? "Cancel the search" : "Find a violation from here";
 }
 
-async function followSearch() {
-  setSearching(true);
+// Other tabs search on the same server, so each request names the run at which its search starts.
+async function followSearch(start) {
+  setSearching(start);
   try {
     let status;
-    while ((status = await ask("search")).running) {
+    while ((status = await ask("search", { run: start })).running) {
       say(status.message);
       await new Promise((resolve) => setTimeout(resolve, POLL_MILLISECONDS));
     }
-    await act(async () => {
-      requested = null;
-      if (status.run) await extend(parse(status.run));
-      say(status.message, Boolean(status.run));
-      setSearching(false);
-    });
+    await act(() => showResult(status).finally(() => setSearching(null)));
   } catch (error) {
     say(error.message, true);
+    setSearching(null);
   }
-  setSearching(false);
+}
+
+// If the user has left the step at which the search started, the page stays where it is.
+async function showResult(status) {
+  requested = null;
+  const found = status.run && parse(status.run);
+  if (status.start === text(here())) {
+    if (found) await extend(found);
+    return say(status.message, Boolean(found));
+  }
+  const start = parse(status.start);
+  const where = `step ${start.length - 1}${isPrefix(start, run) ? "" : " of another branch"}`;
+  const isNew = found && !isPrefix(found, run);
+  if (isNew) {
+    branches = [found, ...branches.filter((other) => !isPrefix(other, found))];
+    showBranches();
+  }
+  say(`Search from ${where}: ${status.message}${isNew ? ' Its run is the first of "Other branches".' : ""}`, Boolean(found));
 }
 
 function toggleSearch() {
-  act(async () => {
-    if (searching) return ask("cancel", {}, "POST");
-    await ask("search", { run: text(here()) }, "POST");
-    followSearch();
+  // The search may end before this action runs, and a click on "Cancel" must not start another.
+  const cancelled = searching;
+  if (cancelled) return act(() => ask("cancel", { run: cancelled }, "POST"));
+  actNext(async () => {
+    if (searching) return;
+    const start = text(here());
+    await ask("search", { run: start }, "POST");
+    followSearch(start);
   });
 }
 
-// A key that is held down, or the slider, can select steps faster than they are shown.
-let wanted = null;
-function select(step) {
-  if (wanted === null) {
-    act(() => {
-      const target = Math.min(wanted, run.length - 1);
-      wanted = null;
-      return target !== at && show(run, (at = target));
+// A key that is held down, or the slider, can move faster than steps are shown.
+function select(move) {
+  if (!moves) {
+    const batch = [];
+    actNext(() => {
+      if (moves === batch) moves = null;
+      const target = batch.reduce((step, each) => each(step), at);
+      return target !== at && show(run, target);
     });
+    moves = batch;
   }
-  wanted = step;
+  moves.push(move);
 }
 
-onSelect(() => wanted ?? at, select);
+onSelect(select);
 Object.assign(shortcuts, {
   "/": () => filter.focus(),
   d: () => runUntilQuiescent({}),
@@ -333,9 +397,13 @@ Object.assign(shortcuts, {
 for (const [id, key] of Object.entries({ deliver: "d", quiesce: "q", search: "f" })) {
   element(id).addEventListener("click", shortcuts[key]);
 }
+element("extent").addEventListener("change", linkFiles);
 diagram.addEventListener("scroll", loadVisibleRows);
 new ResizeObserver(loadVisibleRows).observe(diagram);
 addEventListener("hashchange", () => act(showFragment));
 act(showFragment);
 // A search survives a reload of the page.
-act(async () => void ((await ask("search")).running && followSearch()));
+act(async () => {
+  const status = await ask("search");
+  if (status.running) followSearch(status.start);
+});
