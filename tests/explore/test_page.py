@@ -8,7 +8,7 @@ from threading import Thread
 import pytest
 from werkzeug.serving import make_server
 
-from splitbrain import Simulation
+from splitbrain import Simulation, invariant, recoverable
 from splitbrain.cli.main import run
 from splitbrain.explore.runs import Runs
 from splitbrain.explore.server import ExplorerApp
@@ -437,3 +437,42 @@ def test_a_search_moves_only_the_tab_that_still_waits_at_its_start(visit, stack)
     assert saved_steps(first) == (*LOST_VOTE, "n2 campaign")
     first.click("#branches button")
     assert len(saved_steps(settled(first))) == 8
+
+
+# -- a search says only what is true -----------------------------------------------------------
+
+
+@recoverable(holds="with-majority")
+def leader_is_possible(views):
+    """A leader can be elected from every reachable state."""
+    return any(view.leads for view in views) or "there is no leader"
+
+
+@invariant()
+def no_more_votes_than_nodes(views):
+    """No node counts more votes than there are nodes."""
+    return all(len(view.votes) <= len(views) for view in views)
+
+
+def status_after_search(served, tab):
+    served.search(tab)
+    tab.wait_for_function("() => !searching")
+    return tab.inner_text("#status")
+
+
+def test_a_search_after_a_split_vote_finds_the_goal_violated(visit, stack):
+    campaigns = "n1 campaign", "n2 campaign", "n3 campaign"
+    served = Served(election(*campaigns, properties=["one_leader", leader_is_possible]), stack)
+    status = status_after_search(served, settled(visit(served.url)))
+    assert "leader_is_possible is violated" in status
+
+
+def test_a_search_that_finds_nothing_names_its_properties(visit, stack):
+    steps = *LOST_VOTE, "n3 campaign", "n2 RequestVote ← n3", "n3 Vote ← n2"
+    properties = ["one_leader", no_more_votes_than_nodes]
+    served = Served(election(*steps, properties=properties, crashes=1, restarts=1), stack)
+    tab = settled(visit(served.url))
+    tab.keyboard.press("End")
+    status = status_after_search(served, tab)
+    assert "No violation of no_more_votes_than_nodes in" in status
+    assert status.count("No violation") == 1 and "one_leader" in status
