@@ -4,6 +4,7 @@ import subprocess
 import sys
 from contextlib import ExitStack, contextmanager
 from threading import Thread
+from unittest.mock import patch
 
 import pytest
 from werkzeug.serving import make_server
@@ -152,7 +153,9 @@ class Served:
 
     def search(self, tab):
         Mouse(tab).press("Find a violation from here")
-        self.explorer.searches.latest.perform()
+        # That check starts other processes, and has its own tests.
+        with patch("splitbrain.checks.confirmation.confirm._verify_set_order"):
+            self.explorer.searches.latest.perform()
 
 
 def settled(tab):
