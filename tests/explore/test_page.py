@@ -340,6 +340,7 @@ def test_a_wide_run_opens_readable_and_keeps_its_names_and_numbers(
     stack.callback(tab.emulate_media, media="screen")
     assert tab.evaluate("diagram.scrollWidth == diagram.clientWidth")
     assert tab.evaluate("diagram.scrollHeight == diagram.clientHeight")
+    assert tab.locator(".row:visible").count() == 0, "a highlight prints as a white box"
 
 
 # -- only the chosen step is taken -------------------------------------------------------------
