@@ -312,6 +312,7 @@ def late_accept():
     return Simulation.from_trace(ROOT / "tests/errata/runs/late-accept.trace", model)
 
 
+@pytest.mark.release(ci=2, keep=["page-1280", "explorer-390"])
 @pytest.mark.parametrize("width", [1280, 390])
 @pytest.mark.parametrize("kind", ["page", "explorer"])
 def test_a_wide_run_opens_readable_and_keeps_its_names_and_numbers(
