@@ -36,7 +36,7 @@ def quorum_check(cluster: KafkaFacts, given: Values) -> CheckSpec:
     return evolve(
         spec,
         parameters=size | dict(_parameters(cluster, quorum, given)),
-        subject=f"{amount(quorum.size, 'controllers')}",
+        subject=amount(quorum.size, "controllers"),
         diagnostics=tuple(voter_warnings(quorum.members, "controllers")),
         hosts=hosts if len(set(hosts)) == quorum.size else (),
         health=quorum_health(facts_of(cluster.cluster), quorum.size),
