@@ -312,8 +312,15 @@ def late_accept():
     return Simulation.from_trace(ROOT / "tests/errata/runs/late-accept.trace", model)
 
 
-@pytest.mark.parametrize("width", [1280, 390])
-@pytest.mark.parametrize("kind", ["page", "explorer"])
+@pytest.mark.parametrize(
+    ("kind", "width"),
+    [
+        ("page", 1280),
+        ("explorer", 390),
+        pytest.param("page", 390, marks=pytest.mark.release),
+        pytest.param("explorer", 1280, marks=pytest.mark.release),
+    ],
+)
 def test_a_wide_run_opens_readable_and_keeps_its_names_and_numbers(
     visit, stack, tmp_path, late_accept, kind, width
 ):

@@ -105,7 +105,7 @@ def test_pages_open_at_a_marked_step_and_fit_a_phone(gallery, page):  # noqa: F8
         page.goto(file.as_uri())
         assert page.locator(".row.current.marked").count() == 1, file.name
         assert page.evaluate("document.documentElement.scrollWidth") == 420
-        page.click("#fit")
+        page.keyboard.press("0")
         assert page.locator("body *").evaluate_all(outside) == 0, file.name
 
 
