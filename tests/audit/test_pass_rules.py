@@ -1,7 +1,6 @@
 """Each condition on which `audit` or `reproduce` exits with 0."""
 
 from pathlib import Path
-from types import SimpleNamespace
 from unittest.mock import MagicMock, Mock
 
 import pytest
@@ -11,6 +10,7 @@ from splitbrain.audit import checking, declarations
 from splitbrain.audit.baseline import Accepted, accept
 from splitbrain.audit.judgement import NO_VERDICT, Audit, Judgement, unread
 from splitbrain.audit.junit import to_junit
+from splitbrain.audit.output_folder import OutputFolder
 from splitbrain.audit.projects import Project
 from splitbrain.audit.settings_file import Acceptance, AuditSettings, DeclaredScope
 from splitbrain.cli.commands.audit import _exit_code, _write
@@ -94,9 +94,10 @@ def test_a_baseline_does_not_accept_an_interruption():
     assert _exit_code(judgements, "no-verdict") == checking.INTERRUPTED
 
 
-def test_a_report_that_cannot_be_written_fails():
-    folder = SimpleNamespace(clear=Mock(side_effect=OSError("full")))
+def test_a_report_that_cannot_be_written_fails(tmp_path):
+    folder = Mock(OutputFolder, clear=Mock(side_effect=OSError("full")))
     assert _write(folder, Audit([]), 0)[1] != 0
+    assert _write(tmp_path / "absent/audit.html", Audit([]), 0)[1] != 0
 
 
 @pytest.mark.parametrize(
