@@ -27,7 +27,7 @@ from tests.support.places import ROOT
 #: A `sitecustomize` module that gives a check and its compiler an empty kernel cache.
 FRESH = """\
 from pathlib import Path
-from splitbrain.checks import compiling, engines
+from splitbrain.checks.execution import compiling, engines
 from splitbrain.table.native import kernel_cache
 kernel_cache.folders = lambda: (Path(__file__).parent,)
 compiling.ONE_SEARCH_SECONDS, engines.COMPILE_AFTER_SECONDS, engines.STATES_BEFORE_WAITING = {}, 0, 0

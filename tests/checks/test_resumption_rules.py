@@ -311,7 +311,7 @@ def test_the_levels_of_a_pass_with_echoes_are_not_steps():
 
 KILLED = """
 import os, signal, sys
-from splitbrain.checks import auto_reduction, turns
+from splitbrain.checks.reducing import auto_reduction, turns
 from splitbrain.cli.main import run
 from splitbrain.table.search.checkpoint_files import Chain
 

@@ -57,7 +57,7 @@ def test_a_drawn_run_is_abridged_only_if_it_is_long(command, monkeypatch, tmp_pa
     assert "campaign" in command.out
     monkeypatch.setattr("splitbrain.traces.text.trace_text.SHORT_RUN", 7)
     assert command(*ELECTION, "--out", tmp_path / "run.SVG") == 12
-    assert re.findall(r"(?m)^  step (\d+):", command.out) == ["3", "5", "8"]
+    assert re.findall(r"(?m)^  step (\d+):", command.out) == ["3", "5", "7", "8"]
     assert "campaign" not in command.out
     assert "one_leader is violated after step 8" in command.out
 

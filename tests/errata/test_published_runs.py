@@ -4,8 +4,6 @@ The runs are adapted from the sources to the models. Where a repair disables a s
 test shows that step, or lets the repair continue in its own way.
 """
 
-import re
-
 import pytest
 
 from splitbrain import Id, Simulation
@@ -235,8 +233,9 @@ def test_a_dead_successor_cuts_a_member_off(command, tmp_path):
     trace = tmp_path / "run.trace"
     render(run.trace(), trace)
     chord = ROOT / "examples/errata/chord.py:Chord"
-    assert command("check", chord, "--from", trace, "--workers", 1) != 0
-    assert re.search(r"ideal_ring .*\s+no reachable state satisfies it", command.out)
+    assert command("check", chord, "--from", trace, "--workers", 1) == 13
+    assert "ideal_ring is unreachable after step 6; steps 7 to 8 repeat forever" in command.out
+    assert "never happened in the continuations: join, crash" in command.out
 
 
 def test_a_dead_candidate_does_not_replace_the_successor():

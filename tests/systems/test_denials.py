@@ -79,13 +79,15 @@ def with_plugin_warning(rule, denies):
 @pytest.mark.parametrize(
     ("rule", "denies", "columns"),
     [
-        ("ledger/own", None, ()),
-        ("network/own", None, ("availability",)),
+        ("ledger/own", None, QUESTIONS),
+        ("network/own", None, QUESTIONS),
         ("network/wrong-port", (), ()),
         ("ledger/own", ("data-loss",), ("data-loss",)),
     ],
 )
-def test_the_warning_of_a_plugin_keeps_its_effect(rule, denies, columns):
+def test_the_warning_of_a_plugin_contradicts_what_it_declares_or_else_every_cell(
+    rule, denies, columns
+):
     (warning,) = findings_of([with_plugin_warning(rule, denies)], rule)
     assert denied_questions(warning) == columns
 

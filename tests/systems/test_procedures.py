@@ -315,4 +315,4 @@ def test_every_format_has_the_steps_and_the_stored_values(command, tmp_path):
     for report in (command.out, *(file.read_text("utf-8") for file in files)):
         assert "etcdctl member add NAME --peer-urls=URL" in report
         assert "etcd.io/docs/v3.6/op-guide/runtime-configuration/" in report
-    assert "`etcdctl member list` shows the real members" in files[-1].read_text("utf-8")
+    assert "<code>etcdctl member list</code> shows the real" in files[-1].read_text("utf-8")

@@ -115,7 +115,7 @@ class CheckpointPolicy:
             goes_deeper = what == "depth" and type(there) is int and (here is None or here > there)
             if there == here or goes_deeper:
                 continue
-            return difference(what, there, here)
+            return difference("parameters" if what == "knobs" else what, there, here)
         return ""
 
 
