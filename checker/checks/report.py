@@ -127,6 +127,9 @@ class Report:
     kind: SearchKind = attrs.field(factory=BreadthFirst)
     #: If reductions were added automatically, the states of the plain search before that.
     reduced_after: int | None = None
+    #: Whether only the continuations of a run were searched. `plan` and `system` are those of
+    #: the whole model, in which the counterexamples begin.
+    continues_a_run: bool = False
     tally: Tally = attrs.field(factory=Tally, eq=False)
 
     def only_violations(self) -> "Report":

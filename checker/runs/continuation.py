@@ -141,6 +141,7 @@ def check_from(
         exploration=exploration,
         results=tuple(results),
         searches=tuple(searches),
+        continues_a_run=True,
     )
 
 

@@ -3,6 +3,7 @@
 import pytest
 
 import splitbrain as sb
+from splitbrain.checks.wording.summary import remarks
 from splitbrain.runs.continuation import check_from
 from splitbrain.search.api import Limits
 from tests.support.counting import variant
@@ -72,3 +73,17 @@ def test_a_leads_to_violation_begins_at_its_cause_in_the_prefix():
 def test_a_cause_in_the_prefix_is_undetermined_after_an_incomplete_search():
     result = continued(UNANSWERED, from_term=3, limits=Limits(states=2))
     assert (result.verdict, result.lasso) == ("undetermined", None)
+
+
+def test_no_remark_denies_what_the_prefix_has_done():
+    @sb.invariant()
+    def in_a_term(views):
+        """The term is never negative."""
+        return views[0].term >= 0
+
+    simulation = sb.Simulation(variant(properties=(in_a_term,))(nodes=1, most=2))
+    for _ in range(2):
+        simulation.timeout("n1")
+    report = check_from(simulation.run, simulation.plan)
+    assert report.verdict == "holds"
+    assert [*remarks(report)] == ["never happened in the continuations: tick"]

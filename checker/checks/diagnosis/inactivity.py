@@ -66,9 +66,8 @@ def _idle_handlers(system: System) -> list[Handler]:
 def _idle_without_faults(searched: System) -> list[Handler]:
     """A handler that ignores all its messages may still act by accident, as after a restart."""
     budget = Budget(requests=searched.environment.budget.requests)
-    # A search from the end of a run, or one that shifts epochs, has not visited these states.
-    is_subset = type(searched) is System and not spread_of(searched.protocol)
-    if budget == searched.environment.budget or not is_subset:
+    # A search that shifts epochs has not visited these states.
+    if budget == searched.environment.budget or spread_of(searched.protocol):
         return []
     system = System(searched.protocol, attrs.evolve(searched.environment, budget=budget))
     known = _idle_handlers(searched)
@@ -109,8 +108,11 @@ def _constant_fields(report: Report) -> list[str]:
 
 
 def completely_searched(report: Report, results: Iterable[Result]) -> System | None:
-    """The system of a complete search that has given one of these results."""
-    if report.verdict not in (Verdict.HOLDS, Verdict.VACUOUS):
+    """The system of a complete search that has given one of these results.
+
+    None for the continuations of a run, because what never happens there may happen in that run.
+    """
+    if report.continues_a_run or report.verdict not in (Verdict.HOLDS, Verdict.VACUOUS):
         return None
     for result in results:
         # A witness is decided early.

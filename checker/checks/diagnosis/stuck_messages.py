@@ -61,7 +61,7 @@ def stuck_message(report: Report) -> StuckMessage | None:
     # A set network keeps every message, so there a refusal is a way to ignore one.
     if plan.environment.network == "set":
         return None
-    if plan.continues_a_run or is_shipped(type(plan.protocol)):
+    if is_shipped(type(plan.protocol)):
         return None
     without_faults = Budget(requests=plan.environment.budget.requests)
     observed = observed_by(constraints_of(plan.protocol))

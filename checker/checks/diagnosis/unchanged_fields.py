@@ -23,6 +23,6 @@ def unchanged_field_remarks(report: Report, scope: str = "this scope") -> Iterat
     """A line for each of those invariants, which claims no more than its search has seen."""
     for name, fields in unchanged_fields(report).items():
         where = scope
-        if name not in report.tally.complete_systems or report.plan.continues_a_run:
+        if name not in report.tally.complete_systems or report.continues_a_run:
             where = f"the part of {scope} that was searched"
         yield f"read by {name}, but never changed in {where}: {', '.join(fields)}"

@@ -193,7 +193,7 @@ def remarks(report: Report) -> Iterator[str]:
     if report.missing and not report.kind.counts_states:
         yield f"never reached: {', '.join(dict.fromkeys(report.missing))}"
     elif report.missing and exploration.complete:
-        searched = "the continuations" if report.plan.continues_a_run else "this scope"
+        searched = "the continuations" if report.continues_a_run else "this scope"
         yield f"never happened in {searched}: {', '.join(report.missing)}"
     yield from _omissions(report)
     yield from _id_comparisons(report)
