@@ -8,7 +8,7 @@ import ast
 import builtins
 import linecache
 import sys
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from enum import Enum
 from typing import Any
 
@@ -114,6 +114,20 @@ def check_names(prop: Property, model: Protocol, views: Sequence[Any]) -> None:
     conditions = ConstantConditions(NODES, [*_bound_names(tree)], _view_names(tree), true_paths)
     if problem := next(conditions.problems(tree), ""):
         raise _error(prop.expression, problem)
+
+
+def check_node_names(properties: Iterable[Property], names: Mapping[str, str]) -> None:
+    """Raise UsageError if an expression has a name that only reports give to a process.
+
+    Args:
+        names: The name that reports print for each id.
+    """
+    ids = {name: id for id, name in names.items() if name not in names}
+    for prop in properties:
+        for node in ast.walk(_parsed(prop.expression)):
+            if isinstance(node, ast.Constant) and node.value in ids:
+                problem = f"only reports print the name {node.value}, so no value equals it"
+                raise _error(prop.expression, f"{problem}: write {ids[node.value]!r} for str(id)")
 
 
 def _parsed(expression: str) -> ast.expr:

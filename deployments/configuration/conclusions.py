@@ -103,6 +103,11 @@ class Configuration:
     #: The qualified verdict that replaces "holds" if the parameters rest on a guess.
     doubt: str = ""
 
+    def host_names(self, ids: Sequence[object]) -> dict[str, str]:
+        """The host name of each of these processes; {} if the files do not give them."""
+        is_distinct = len(ids) == len(self.hosts) == len({*self.hosts})
+        return dict(zip(map(str, ids), self.hosts, strict=True)) if is_distinct else {}
+
 
 @frozen
 class Membership:

@@ -127,10 +127,7 @@ class Finding:
 
     def hosts(self, configuration: Configuration) -> dict[str, str]:
         """The host names of the processes in the displayed run; {} if the files do not give them."""
-        names = configuration.hosts
-        ids = self.report.system.ids
-        distinct = len(ids) == len(names) == len({*names})
-        return dict(zip(map(str, ids), names, strict=True)) if distinct else {}
+        return configuration.host_names(self.report.system.ids)
 
 
 @attrs.frozen

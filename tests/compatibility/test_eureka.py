@@ -43,7 +43,7 @@ def test_a_checkpoint_resumes_to_the_released_counts(
 def test_a_checkpoint_does_not_resume_under_a_new_rule(name, value, stored, command):
     options = (*STICKY, "--set", f"{name}={value}")
     assert command("check", "eureka", *options, "--resume", stored / "sticky") == 2
-    assert f"knobs: {name}" in command.err
+    assert f"parameters: {name}" in command.err
 
 
 @pytest.mark.parametrize("name", ["404.trace", "404.json"])

@@ -58,6 +58,8 @@ class View:
     pairs: list[tuple[str, Role]] = ()
     log: list[Entry] = ()
     payload: bytes = b""
+    term: int = 0
+    acks: tuple[int, ...] = ()
 """
 WORKER = """
 class Worker(Implementation):
@@ -157,6 +159,12 @@ def test_the_advice_gives_the_violation(write):
         ('set(v.slots) <= {(1, "x")}', "write .items()"),
         ("v.slots == set()", "equals no set"),
         ('"a" in list(v.payload)', "are numbers"),
+        ('v.term == "1"', "declared as int"),
+        ("v.name in (1, 2)", "declared as str"),
+        ('v.payload in {b"x"}', "with bytes()"),
+        ('b"x" in {w.payload for w in views}', "with bytes()"),
+        ("v.acks == []", "equals no list"),
+        ("[1] != v.acks[:1]", "equals no list"),
     ],
 )
 def test_an_impossible_comparison_is_refused(start, condition, advice):
@@ -232,7 +240,9 @@ def test_possible_comparisons_are_accepted(start):
                     v.either == "owner", (v.role or "none") == "none", "owner" in v.roles,
                     is_named(v.role), v.slots.get(1) == "x", v.slots.keys() == {1},
                     any(job == "owner" for job, _ in v.pairs), 97 in list(v.payload),
-                    any(entry.role == "owner" for entry in v.log),
+                    any(entry.role == "owner" for entry in v.log), v.past == [], v.term == 1,
+                    list(v.acks) == [1], v.acks in [(), (1,)], (v.term or "none") == "none",
+                    (v.acks or []) == [], v.payload in (b"x",), bytes(v.payload) in {b"x"},
                 ]
                 previous = v.role
             return bool(tests)

@@ -1,8 +1,8 @@
 """The conversion of ordinary data to views."""
 
 from collections.abc import Mapping
-from enum import Enum
-from typing import Any, NamedTuple
+from enum import Enum, IntEnum, StrEnum
+from typing import Any, Final, Literal, NamedTuple, TypedDict
 
 import pytest
 from attrs import Factory, define, field, frozen, make_class
@@ -51,7 +51,7 @@ def test_a_whole_float_in_an_integer_field_is_converted(build):
     assert repr(build(term=10.0).term) == "10"
 
 
-@pytest.mark.parametrize("fields", [{"term": 10.5}, {"leads": "false"}], ids=str)
+@pytest.mark.parametrize("fields", [{"term": 10.5}, {"term": "10"}, {"leads": "false"}], ids=str)
 def test_data_that_properties_would_misread_is_refused(build, fields):
     with pytest.raises(TypeError, match="but its type is"):
         build(**fields)
@@ -144,6 +144,68 @@ def test_the_parts_of_a_field_follow_their_annotations(converted):
     assert converted(dict, {"a": [1.5]})["a"][0] * 2 == 3
     with pytest.raises(ModelError, match="no member of Role"):
         converted(Role, "chief")
+
+
+@pytest.mark.parametrize("annotation", [Final[Role], Literal[Role.LEADER, None]], ids=str)
+def test_a_qualified_enum_is_an_enum(converted, annotation):
+    assert converted(annotation, "leader") is Role.LEADER
+
+
+def test_an_annotation_finds_an_enum_inside_its_view(build):
+    @frozen
+    class Nested:
+        class Phase(Enum):
+            IDLE = "idle"
+
+        phase: "Phase"
+
+    assert build(Nested, phase="idle").phase is Nested.Phase.IDLE
+
+
+@pytest.mark.parametrize("base", [Enum, StrEnum, IntEnum])
+@pytest.mark.parametrize("annotation", [Role, list[Role]], ids=str)
+def test_a_member_of_another_enum_is_refused(converted, annotation, base):
+    other = base("Other", ["LEADER"]).LEADER
+    with pytest.raises(ModelError, match="annotate the field with Other"):
+        converted(annotation, other if annotation is Role else [other])
+
+
+def test_an_equal_member_of_another_enum_is_converted(converted):
+    ours, theirs = StrEnum("Ours", ["LEADER"]), StrEnum("Theirs", ["LEADER"])
+    assert converted(ours, theirs.LEADER) is ours.LEADER
+
+
+def test_the_converter_of_a_field_gets_a_member_of_another_enum(build):
+    @frozen
+    class Converting:
+        role: Role = field(converter=lambda member: Role[member.name])
+
+    assert build(Converting, role=Enum("Other", ["LEADER"]).LEADER).role is Role.LEADER
+
+
+def test_neither_bytes_nor_text_stand_in_for_an_enum(converted):
+    with pytest.raises(ModelError, match="no member of Role"):
+        converted(Role, b"leader")
+    with pytest.raises(TypeError, match="but its type is str"):
+        converted(str, Role.LEADER)
+
+
+def test_the_parts_of_plain_data_need_the_members_that_their_class_declares(converted):
+    class Pair(NamedTuple):
+        role: Role
+
+    class Status(TypedDict):
+        role: Role
+
+    assert converted(Pair, [Role.LEADER])[0] is converted(Status, {"role": Role.LEADER})["role"]
+    for annotation, data in (Pair, ["leader"]), (Status, {"role": "leader"}):
+        with pytest.raises(ModelError, match=r"\.role is 'leader', which equals no member of Role"):
+            converted(annotation, data)
+
+
+def test_an_undeclared_mapping_equals_its_dict(converted):
+    assert {"a": 1} in converted(list, [{"a": 1}])
+    assert converted(Any, {"a": 1}) != {"a": 2}
 
 
 def test_a_record_follows_its_own_annotations(converted):

@@ -1,5 +1,7 @@
 """The comparison of a counterexample with a fix: which steps it marks, and what it claims."""
 
+import shutil
+
 import pytest
 from attrs import evolve, frozen
 
@@ -23,6 +25,7 @@ from splitbrain.traces.diagrams.html import to_html
 from splitbrain.traces.diagrams.picture import MAGENTA, RED
 from splitbrain.traces.formats import itf, schedule
 from splitbrain.traces.text.trace_text import trace_text
+from tests.runs import voting
 from tests.runs.voting import Failing, VotesOnce, Voting
 
 
@@ -93,6 +96,14 @@ def test_a_fix_that_does_not_help_is_reported_as_such(fixed, remark):
 def test_no_file_stores_a_comparison():
     for dump in (schedule.dump, itf.dump):
         assert dump(compared_with(VotesOnce())) == dump(compared_with(None))
+
+
+def test_only_a_subclass_redefines_methods(tmp_path):
+    # The file of `Voting` is loaded a second time.
+    again = find(f"{voting.__file__}:VotesOnce").protocol
+    assert "VotesOnce redefines refuses." in words(compared_with(again()))
+    copy = shutil.copy(voting.__file__, tmp_path / "copied.py")
+    assert "redefines" not in words(compared_with(find(f"{copy}:VotesOnce").protocol()))
 
 
 def test_the_description_of_a_class_stays_text():

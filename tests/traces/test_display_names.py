@@ -12,6 +12,7 @@ from splitbrain.traces.formats import itf, schedule
 from splitbrain.traces.naming import named
 from splitbrain.traces.render import render
 from tests.runs import voting
+from tests.support.places import ROOT
 
 MODEL = f"{voting.__file__}:Voting"
 HOSTS = {"n1": "es-1", "n2": "es-3"}
@@ -48,6 +49,16 @@ def test_a_search_from_a_run_keeps_its_names(trace, file, command):
     assert not IDS.search(command.out)
     assert schedule.read("on.trace").display_names == HOSTS
     assert command.json("check", MODEL, "--from", file)["hosts"] == HOSTS
+
+
+def test_an_invariant_cannot_hold_because_it_has_a_printed_name(trace, file, command):
+    render(named(trace, HOSTS), file)
+    question = ("--invariant", "all(str(n.id) != 'es-3' for n in nodes)")
+    assert command("check", MODEL, "--from", file, *question) == 2
+    assert "write 'n2' for str(id)" in command.err
+    cluster = ROOT / "examples/elasticsearch-unsafe.yml"
+    assert command("check", "elasticsearch", "--config", cluster, *question) == 2
+    assert "write 'n3' for str(id)" in command.err
 
 
 def test_the_explorer_and_a_simulation_keep_the_names(trace, file):

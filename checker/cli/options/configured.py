@@ -18,6 +18,7 @@ from splitbrain.failures.named import prepare_named
 from splitbrain.failures.preparation import Check, Prepared
 from splitbrain.failures.single_search import configuration_of, reason_for
 from splitbrain.failures.sweeping import cases_of
+from splitbrain.loading.expressions import check_node_names
 from splitbrain.loading.registry import Model
 
 Planner = Callable[[Model, Mapping[str, Any]], Plan]
@@ -38,6 +39,8 @@ def select_search(
     configuration, origins = secrets.mask(
         (evolve(first.configuration, warnings=warnings), first.origins)
     )
+    if invariants := first.plan.model.invariants:
+        check_node_names(invariants, configuration.host_names(first.plan.system().ids))
     return Selection(
         first.plan,
         configuration,

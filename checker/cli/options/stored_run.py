@@ -9,7 +9,7 @@ from splitbrain.checks.plan import environment_with, requested_environment, sele
 from splitbrain.cli.options.model_options import check_invariants, given_parameters, given_rules
 from splitbrain.cli.options.selection import Selection
 from splitbrain.errors import UsageError
-from splitbrain.loading.expressions import invariants_of
+from splitbrain.loading.expressions import check_node_names, invariants_of
 from splitbrain.migrations.variants import find_stored
 from splitbrain.runs.simulation import Simulation
 from splitbrain.spec.stored_values import restored
@@ -74,4 +74,5 @@ def stored_run(
     check_invariants(plan)
     start = file, simulation.length
     shown = usable_names([*map(str, simulation.processes)], trace.display_names)
+    check_node_names(found.invariants, shown)
     return Selection(plan, None, origins, start=start, display_names=shown), simulation

@@ -254,7 +254,8 @@ class _Scope:
                 return self._inference.attribute(self._type(owner), name)
             case ast.Subscript(whole, ast.Slice()):
                 sliced = self._type(whole)
-                return sequence(sliced.item()) if sliced.kind is Sequence else sliced
+                is_sequence = sliced.kind is Sequence
+                return sliced._replace(items=(sliced.item(),)) if is_sequence else sliced
             case ast.Subscript(whole, key):
                 return self._lookup(node, self._type(whole), self._type(key))
             case ast.UnaryOp(ast.USub(), ast.Constant(int(number))):
@@ -293,7 +294,9 @@ class _Scope:
                 items = tuple(map(self._type, parts))
                 if any(isinstance(part, ast.Starred) for part in parts):
                     items = (joined(items),)
-                return Inferred(Set if isinstance(node, ast.Set) else Sequence, items=items)
+                if isinstance(node, ast.Set):
+                    return Inferred(Set, items=items)
+                return Inferred(Sequence, list if isinstance(node, ast.List) else None, items)
             case ast.Starred(whole):
                 return self._type(whole).item()
             case ast.Dict(keys, values) if all(keys):

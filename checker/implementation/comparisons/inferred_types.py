@@ -39,6 +39,7 @@ class Inferred(NamedTuple):
 
     kind: Any
     #: The class of an enum or a key, a definition, or a constant that the expression may have.
+    #: For a sequence, `list` if it is written as one, and `tuple` if a view declares no list.
     detail: Any = None
     #: The keys and values of a mapping, the positions of a tuple, or all items. For a method, its
     #: receiver.
@@ -96,7 +97,9 @@ def joined(types: Iterable[Inferred]) -> Inferred:
     if any(each.kind is not first.kind for each in filled):
         return UNKNOWN
     if first.kind not in COLLECTIONS:
-        return first if first.kind in (str, int) or len(set(filled)) == 1 else OTHER
+        return first if first.kind in (str, int, bytes) or len(set(filled)) == 1 else OTHER
+    if any(each.detail is not first.detail for each in types):
+        first = first._replace(detail=None)
     if first.kind is Set or len({len(each.items) for each in filled}) > 1:
         return first._replace(items=(joined(item for each in filled for item in each.items),))
     columns = zip(*(each.items for each in filled), strict=True)
@@ -115,7 +118,9 @@ def type_of_shape(shape: AnnotationShape) -> Inferred:
         return mapping(key_type, type_of_shape(shape.item(1)))
     if shape.kind in (Set, MutableSequence, tuple, Iterable) and shape.items:
         items = tuple(map(type_of_shape, shape.items))
-        return Inferred(Set if shape.kind is Set else Sequence, items=items)
+        if shape.kind is Set:
+            return Inferred(Set, items=items)
+        return Inferred(Sequence, None if shape.kind is MutableSequence else tuple, items)
     is_record = shape.kind in (object, Set, MutableSequence, tuple, Iterable)
     return Inferred(Kind.RECORD) if is_record else OTHER
 
@@ -129,7 +134,7 @@ def type_of_constant(value: Any, depth: int = 0) -> Inferred:
         return NONE
     if issubclass(cls, Enum):
         return Inferred(Enum, cls)
-    if cls in (str, int):
+    if cls in (str, int, bytes):
         return Inferred(cls, value)
     if issubclass(cls, type | ModuleType | FunctionType):
         return Inferred(Kind.DEFINITION, value)

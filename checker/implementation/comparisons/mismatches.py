@@ -13,7 +13,9 @@ PAIRS_ADVICE = "a mapping yields its keys: write .items() for its pairs"
 
 def mismatches(left: Inferred, right: Inferred) -> Iterator[str]:
     """The problem and its fix, for each two parts that `==` compares and that cannot be equal."""
-    if left.kind is right.kind is Sequence and left.items and right.items:
+    if left.kind is right.kind is Sequence and {left.detail, right.detail} == {list, tuple}:
+        yield "this field is a tuple, which equals no list: write a tuple, or declare it as a list"
+    elif left.kind is right.kind is Sequence and left.items and right.items:
         for index in range(max(len(left.items), len(right.items))):
             yield from mismatches(left.item(index), right.item(index))
     elif left.kind is right.kind is Set:
@@ -27,8 +29,15 @@ def mismatches(left: Inferred, right: Inferred) -> Iterator[str]:
 
 def member_mismatches(left: Inferred, right: Inferred) -> Iterator[str]:
     """Those between the members of two collections."""
-    for members in product(left.members, right.members):
-        yield from mismatches(*members)
+    for first, second in product(left.members, right.members):
+        yield from mismatches(first, second)
+        has_one_literal = (first.detail is None) != (second.detail is None)
+        if (
+            first.kind is second.kind is bytes
+            and has_one_literal
+            and Set in (left.kind, right.kind)
+        ):
+            yield "the bytes of a view have the hash of their text: convert them with bytes()"
 
 
 def _mismatch(first: Inferred, second: Inferred) -> str:
@@ -46,6 +55,12 @@ def _mismatch(first: Inferred, second: Inferred) -> str:
     if first.kind is Kind.KEY and is_literal and second.kind is not first.detail:
         return (
             f"the keys of this mapping are declared as {first.detail.__name__}, so none equals"
+            f" {second.detail!r}: use the declared type"
+        )
+    is_declared = first.kind in (str, int) and first.detail is None
+    if is_declared and is_literal and second.kind is not first.kind:
+        return (
+            f"this value is declared as {first.kind.__name__}, so it never equals"
             f" {second.detail!r}: use the declared type"
         )
     return ""

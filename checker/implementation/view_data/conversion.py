@@ -5,7 +5,7 @@ from collections import deque
 from collections.abc import Mapping, MutableSequence, Set
 from contextlib import suppress
 from enum import Enum
-from typing import Any
+from typing import Any, is_typeddict
 
 from splitbrain.errors import ModelError
 from splitbrain.implementation.view_data.shapes import (
@@ -53,7 +53,7 @@ class Converter:
         if depth > MAX_DEPTH:
             raise ModelError(f"a value is nested more than {MAX_DEPTH} levels deep: flatten it")
         cls: Any = type(data)
-        if shape.kind is Enum and cls in (str, int):
+        if shape.kind is Enum and data is not None and not isinstance(data, shape.cls):
             return member_of(shape.cls, data)
         if cls in UNCHANGED_TYPES:
             return data
@@ -80,6 +80,8 @@ class Converter:
         """The collection of converted items. JSON has only arrays, so the shape chooses it."""
         if shape.kind is Set:
             return self._set(items)
+        if hasattr(shape.cls, "_fields"):
+            _require_members(shape.cls, dict(zip(shape.cls._fields, items, strict=False)))
         return Items(items) if shape.kind in (MutableSequence, Any) else tuple(items)
 
     def _items(self, data: Any, shape: AnnotationShape, has_ids: bool, depth: int) -> list[Any]:
@@ -93,6 +95,8 @@ class Converter:
         return Members(items) if has_nodes else frozenset(items)
 
     def _mapping(self, data: Any, shape: AnnotationShape, has_ids: bool, depth: int) -> Any:
+        if is_typeddict(shape.cls):
+            _require_members(shape.cls, dict(data))
         # In a record, a mapping has never been turned into pairs, also not in stored traces.
         is_in_record = self is self._for_records
         if shape.kind not in (Mapping, Any) and not is_in_record:
@@ -130,8 +134,30 @@ def _is_pair(item: object) -> bool:
     return isinstance(item, list | tuple) and len(item) == 2
 
 
-def member_of(enum: type[Enum], data: str | int) -> Any:
+def _require_members(cls: type, parts: Mapping[str, Any]) -> None:
+    """Plain data is not converted to a named tuple or a `TypedDict`, so neither are its parts."""
+    for name, field in field_types(cls).items():
+        part = parts.get(name)
+        if field.shape.kind is not Enum or isinstance(part, field.shape.cls | None):
+            continue
+        if part not in [*field.shape.cls]:
+            raise ModelError(
+                f"{cls.__name__}.{name} is {part!r}, which equals no member of"
+                f" {field.shape.cls.__name__}: report a member, or change the annotation"
+            )
+
+
+def member_of(enum: type[Enum], data: Any) -> Any:
     """The member with this value, or else with this name in any case."""
+    if isinstance(data, Enum):
+        # A property may name either enum, so the two members must be interchangeable.
+        for member in enum.__members__.values():
+            if member == data:
+                return member
+        raise ModelError(
+            f"{data!r} is no member of {enum.__name__}: report its name, or annotate the field"
+            f" with {type(data).__name__}"
+        )
     with suppress(ValueError):
         return enum(data)
     for name, member in enum.__members__.items():

@@ -9,7 +9,17 @@ from collections.abc import Iterable, Mapping, MutableSequence, Set
 from enum import Enum
 from functools import cache
 from types import NoneType, UnionType
-from typing import Annotated, Any, ForwardRef, NamedTuple, Union, get_args, get_origin
+from typing import (
+    Annotated,
+    Any,
+    Final,
+    ForwardRef,
+    Literal,
+    NamedTuple,
+    Union,
+    get_args,
+    get_origin,
+)
 
 import attrs
 
@@ -60,10 +70,11 @@ class FieldType(NamedTuple):
 
 @cache
 def field_types(cls: Any) -> dict[str, FieldType]:
-    """The fields of a record or a named tuple, by the arguments of its constructor."""
+    """The fields of a record, a named tuple or a `TypedDict`, by the arguments of its constructor."""
     if not attrs.has(cls):
         hints = getattr(cls, "__annotations__", {})
-        return {name: _field_type(cls, name, hints.get(name)) for name in cls._fields}
+        names = getattr(cls, "_fields", hints)
+        return {name: _field_type(cls, name, hints.get(name)) for name in names}
     types = {}
     for field in attrs.fields(cls):
         field_type = _field_type(cls, field.name, field.type)
@@ -77,7 +88,9 @@ def _field_type(cls: type, name: str, annotation: Any) -> FieldType:
     module = sys.modules.get(owner.__module__, builtins)
     # An annotation may use names that exist only for type checkers, or inside a function.
     usual = defaultdict[str, Any](lambda: Any, Id=Id, FrozenDict=FrozenDict)
-    names = ChainMap(_enums_beside(owner), vars(module), vars(builtins), vars(typing), usual)
+    nested = {key: each for key, each in vars(owner).items() if isinstance(each, type)}
+    local = _enums_beside(owner) | nested
+    names = ChainMap(local, vars(module), vars(builtins), vars(typing), usual)
     if owners:
         annotation = owner.__annotations__[name]
     shape = _shape(annotation, names, 0)
@@ -121,8 +134,10 @@ def _shape(annotation: Any, names: Mapping[str, Any], depth: int) -> AnnotationS
             return _shape(getattr(annotation, attribute), names, depth + 1)
     cls = get_origin(annotation) or annotation
     arguments = [each for each in get_args(annotation) if each is not Ellipsis]
-    if cls is Annotated:
+    if cls in (Annotated, Final) and arguments:
         return _shape(arguments[0], names, depth + 1)
+    if cls is Literal and all(isinstance(each, Enum | None) for each in arguments):
+        cls, arguments = Union, [*map(type, arguments)]
     if cls in (Union, UnionType):
         shapes = {_shape(each, names, depth + 1) for each in arguments if each is not NoneType}
         if AnnotationShape(float, float) in shapes:

@@ -6,6 +6,7 @@ false. Traces store and print each of them as the plain value of its base class,
 
 import operator
 from ast import literal_eval
+from collections.abc import Mapping
 from typing import Any
 
 from splitbrain.spec.frozen_dict import FrozenDict
@@ -60,10 +61,16 @@ class Members(frozenset[Any]):
         return repr(frozenset(self))
 
 
-class Pairs(Members):
+class Pairs(_Equality, Members):
     """A mapping in a field that is not declared as one. It contains its pairs and its keys."""
 
     __slots__ = ()
+    __hash__ = frozenset.__hash__
+
+    def __eq__(self, other: object) -> bool:
+        if isinstance(other, Mapping):
+            return dict(self) == other
+        return frozenset.__eq__(self, other)
 
     def __contains__(self, item: object) -> bool:
         return any(item == pair or item == pair[0] for pair in self)

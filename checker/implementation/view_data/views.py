@@ -61,7 +61,9 @@ class ViewBuilder:
             shape, has_ids, has_converter = types[name]
             if type(data) in UNCHANGED_TYPES and shape.kind is not Enum:
                 continue
-            if shape.kind in (bool, int) and not has_converter:
+            if has_converter and shape.kind is Enum and type(data) not in (str, int):
+                shape = UNDECLARED
+            if shape.kind in (bool, int, str) and not has_converter:
                 if shape.kind is int and isinstance(data, float) and data.is_integer():
                     # Some JSON libraries write every number as a float.
                     values[name] = int(data)
@@ -140,8 +142,14 @@ def _warn_of_names(cls: type, name: str) -> None:
 
 
 def _check_scalar(name: str, data: Any, declared: str) -> None:
-    """Refuse data that properties would misread: "false" is true, and "10.5" is less than "9.5"."""
-    if isinstance(data, float) or (declared == "bool" and data in ("false", "False")):
+    """Refuse data that properties would misread: "false" is true, and "10" is less than "9"."""
+    if declared == "str":
+        is_misread = isinstance(data, Enum) and not isinstance(data, str)
+    elif declared == "int":
+        is_misread = isinstance(data, float | str)
+    else:
+        is_misread = isinstance(data, float) or data in ("false", "False")
+    if is_misread:
         raise TypeError(f"`{name}` of the view is {data!r}, but its type is {declared}")
 
 

@@ -2,6 +2,7 @@
 
 import inspect
 from collections.abc import Callable, Iterable, Iterator, Mapping
+from pathlib import Path
 from typing import Any, NamedTuple
 
 import attrs
@@ -128,7 +129,7 @@ def variant_text(plan: Plan, control: Plan) -> str:
     theirs = control.model.protocol
     if ours is theirs:
         return ""
-    variant = theirs if issubclass(theirs, ours) else ours
+    variant = theirs if _derives(theirs, ours) else ours
     # A class without a docstring would inherit one.
     paragraph = inspect.cleandoc(vars(variant).get("__doc__") or "").partition("\n\n")[0]
     base = ours if variant is theirs else theirs
@@ -137,9 +138,19 @@ def variant_text(plan: Plan, control: Plan) -> str:
         for name, member in vars(variant).items()
         if inspect.isfunction(member) and hasattr(base, name) and not name.startswith("__")
     ]
-    if is_shipped(variant):
+    if is_shipped(variant) or not _derives(variant, base):
         methods = []
     sentences = [f"{variant.__name__} redefines {', '.join(methods)}."] if methods else []
     if paragraph and not methods:
         sentences.append(f"{variant.__name__}:")
     return " ".join([*sentences, *paragraph.split()])
+
+
+def _derives(cls: type, base: type) -> bool:
+    """A checked file is loaded a second time if another file imports it, so compare locations."""
+    bases = [each for each in cls.__mro__ if each.__qualname__ == base.__qualname__]
+    return any(_file_of(each) == _file_of(base) for each in bases)
+
+
+def _file_of(cls: type) -> Path:
+    return Path(getattr(inspect.getmodule(cls), "__file__", None) or cls.__module__).resolve()
