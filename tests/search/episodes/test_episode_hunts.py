@@ -209,6 +209,7 @@ def test_episodes_need_asynchronous_messages_and_no_shared_component(name, scope
     assert episodes_apply(plan.system(), plan.properties) is applies
 
 
+@pytest.mark.release("ten seconds")
 def test_episodes_get_at_least_half_of_the_work_even_beside_a_property_of_progress():
     protocol = find("raft").build({"nodes": 5})
     wanted = [p for p in protocol.properties if p.name == "election_safety"]
