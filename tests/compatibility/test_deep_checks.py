@@ -52,6 +52,9 @@ def test_the_commands_of_a_stored_table_repeat_its_findings(table, project, comm
 def test_a_new_table_has_the_keys_and_the_violation_of_a_stored_one(table, project, command):
     options = ("--deep", "--workers", 1, "--json-trace", "--out", "new.trace")
     new = command.json("check", table["model"], *options)
+    # The changelog's upgrade step for readers of this JSON.
+    for finding in new["findings"]:
+        finding["scope"].setdefault("links", "auto")
     # The keys inside a trace depend on the run that the search finds.
     promised = {key for key in key_paths(table) if not key.startswith("/findings/trace/")}
     assert promised <= key_paths(new)
