@@ -193,6 +193,8 @@ def _next_steps(table: Table) -> list[str]:
 
 def _detail(table: Table, row: DeepRow) -> str:
     detail = table.detail(row, TEXT_WORDS)
+    if row.grade is Grade.VACUOUS and detail.removesuffix(".") in table.outcome():
+        detail = "see the result below"
     if not row.is_claimed and row.grade not in (Grade.LIMIT, Grade.BUG):
         detail += "; not claimed"
     return printable(detail)
