@@ -4,7 +4,7 @@ import nox
 
 nox.options.sessions = ["lint", "types", "smoke", "docs"]
 nox.options.reuse_existing_virtualenvs = True
-PYTHONS = ["3.11", "3.12", "3.13", "3.14"]
+PYTHONS = ["3.14", "3.15"]
 
 
 @nox.session

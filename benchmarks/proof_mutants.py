@@ -47,7 +47,7 @@ def proves_agreement(model: Protocol) -> bool:
     try:
         encoding = encode(model, agreement, write_back=False, is_extended=True)
         return verify_written(encoding, model, proof, lambda: None).failed is None
-    except (RefusedError, LemmaError):
+    except RefusedError, LemmaError:
         return False
 
 

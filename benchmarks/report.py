@@ -32,7 +32,7 @@ class Grid:
     rows: tuple[tuple[str, ...], ...]
     styles: tuple[str, ...]
 
-    def select(self, columns: tuple[str, ...]) -> "Grid":
+    def select(self, columns: tuple[str, ...]) -> Grid:
         """The same table with only these columns."""
         rows = tuple(tuple(row[self.columns.index(name)] for name in columns) for row in self.rows)
         return Grid(self.title, columns, rows, self.styles)

@@ -48,7 +48,7 @@ class CheckReport:
 
     #: All details of the search.
     report: Report
-    _controls: "Controls | None" = None
+    _controls: Controls | None = None
     #: How to accept the findings of a hunt that has saved some.
     _accept_advice: str = ""
 
@@ -106,11 +106,11 @@ class CheckReport:
         return {result.property.name: result.verdict for result in self.report.results}
 
     @property
-    def traces(self) -> "dict[str, Trace]":
+    def traces(self) -> dict[str, Trace]:
         """The counterexamples by property name, shortest first."""
         return {r.property.name: self._trace(r) for r in self.report.decisive}
 
-    def _trace(self, result: Result) -> "Trace":
+    def _trace(self, result: Result) -> Trace:
         from splitbrain.runs.comparisons.comparison import record_compared
 
         return record_compared(self.report, result, self._controls)
@@ -325,7 +325,7 @@ def check(
         return CheckReport(check_plan(plan), controls)
 
 
-def _control(plan: Plan, fixed: Protocol) -> "Controls":
+def _control(plan: Plan, fixed: Protocol) -> Controls:
     from splitbrain.runs.comparisons.controls import Control, instance_plan
 
     if not isinstance(fixed, Protocol):

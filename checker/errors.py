@@ -104,7 +104,7 @@ class CallError(ModelError):
         self.place = place
         self.what = what
 
-    def copy(self, message: str = "") -> "CallError":
+    def copy(self, message: str = "") -> CallError:
         """A copy of this failure, not yet tied to a call.
 
         Args:
@@ -115,7 +115,7 @@ class CallError(ModelError):
         error.is_hang = self.is_hang
         return error
 
-    def about(self, call: Any, arguments: tuple[Any, ...]) -> "CallError":
+    def about(self, call: Any, arguments: tuple[Any, ...]) -> CallError:
         """Attach the failed call, unless an inner one is already attached. Returns self."""
         if self.call is None:
             self.call = call

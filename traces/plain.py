@@ -36,7 +36,7 @@ class NamedItems(dict[str, Any]):
     field_names: tuple[str, ...]
 
     @classmethod
-    def of(cls, class_name: str, field_names: Iterable[str], items: list[Any]) -> "NamedItems":
+    def of(cls, class_name: str, field_names: Iterable[str], items: list[Any]) -> NamedItems:
         """The constructor stays that of `dict`, with which libraries copy a mapping."""
         data = cls({"#tup": items})
         data.class_name = class_name

@@ -1,7 +1,7 @@
 """Run a stored trace again on the system that it came from, and see whether it shows what it claims."""
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from typing import Any, Generic, Protocol, TypeVar
+from typing import Any, Protocol, TypeVar
 
 from attrs import frozen
 
@@ -55,11 +55,11 @@ class Replay:
 
 
 @frozen(eq=False)
-class _Run(Generic[S]):
+class _Run[S]:
     """A linked list of states, so that a step does not copy the run."""
 
     last: S
-    earlier: "_Run[S] | None" = None
+    earlier: _Run[S] | None = None
 
     def states(self) -> tuple[S, ...]:
         states = []
@@ -70,7 +70,7 @@ class _Run(Generic[S]):
         return tuple(reversed(states))
 
 
-def replay(
+def replay[S](
     trace: Trace,
     system: Replayable[S],
     objection: Objection[S],
@@ -110,7 +110,7 @@ def replay(
     return Replay() if "" in objections else Replay(trace.length, objections[0])
 
 
-def _distinct(runs: Iterable[_Run[S]]) -> list[_Run[S]]:
+def _distinct[S](runs: Iterable[_Run[S]]) -> list[_Run[S]]:
     """One run to each of their last states, which need not be hashable."""
     kept: list[_Run[S]] = []
     for run in runs:

@@ -22,7 +22,7 @@ from splitbrain.traces.timeline import Timeline
 #: The result for the property at the end of a run.
 Ending = Literal["violated", "reached", "open"]
 #: How Jupyter shows a trace. `notebook.py` fills it in, because the writers import this module.
-MIME_WRITERS: dict[str, Callable[["Trace"], str]] = {}
+MIME_WRITERS: dict[str, Callable[[Trace], str]] = {}
 
 
 @frozen
@@ -55,7 +55,7 @@ class Envelope:
         return short(with_names(self.message))
 
     @cached_property
-    def stored(self) -> "Envelope":
+    def stored(self) -> Envelope:
         """The envelope whose `text` a `.trace` file has, in which a named tuple has no names."""
         return Envelope(self.src, self.dst, without_names(self.message))
 
@@ -110,7 +110,7 @@ class State:
     leads: Mapping[str, str] = field(factory=dict)
     extra: Mapping[str, Any] = field(factory=dict)
 
-    def changes_since(self, before: "State") -> Mapping[str, tuple[str, ...]]:
+    def changes_since(self, before: State) -> Mapping[str, tuple[str, ...]]:
         """The changes of each process in words. Cached, because a growing run is drawn repeatedly."""
         if not self._changes or self._changes[0] is not before.processes:
             lanes = (lane for lane, new in self.processes.items() if before.processes[lane] != new)

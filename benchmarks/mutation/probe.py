@@ -36,13 +36,13 @@ def pytest_runtest_logstart() -> None:
     _reached.clear()
 
 
-def pytest_runtest_logreport(report: "pytest.TestReport") -> None:
+def pytest_runtest_logreport(report: pytest.TestReport) -> None:
     # The controller gets each report of a worker too.
     if "PYTEST_XDIST_WORKER" not in os.environ:
         _record(case=report.nodeid, seconds=report.duration, failed=report.failed)
 
 
-def pytest_collection_finish(session: "pytest.Session") -> None:
+def pytest_collection_finish(session: pytest.Session) -> None:
     """Run only the listed cases, in their order. Some ids cannot be given as arguments."""
     listing = _FOLDER / "cases.json"
     if listing.exists():

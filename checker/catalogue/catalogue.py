@@ -8,7 +8,7 @@ import re
 import tomllib
 from collections.abc import Iterable, Mapping
 from pathlib import Path
-from typing import Any, TypeVar, get_origin
+from typing import Any, get_origin
 
 import attrs
 
@@ -32,9 +32,6 @@ KINDS = {
 }
 #: Those of a scope with `reduce`, on which its stored counts depend.
 _COUNTED_REDUCTIONS = frozenset({SYMMETRY, DEAD_MESSAGES, DEFERRED_REPLIES})
-
-R = TypeVar("R", "Scope", "Bug")
-AnyRow = TypeVar("AnyRow", bound="Scope | Bug")
 
 
 #: For each field type, the Python type of its TOML value and a description.
@@ -214,7 +211,7 @@ def is_called(name: str, *known: str) -> bool:
     return _folded(name) in map(_folded, known)
 
 
-def find_row(
+def find_row[AnyRow: "Scope | Bug"](
     name: str, rows: Iterable[tuple[Catalogue, AnyRow]], what: str, others: Iterable[str] = ()
 ) -> tuple[Catalogue, AnyRow]:
     """Find a row by full name, or by a unique name or id. Raises UsageError, whose message uses the
@@ -247,7 +244,7 @@ def _tables(path: Path, document: Mapping[str, Any], name: str) -> list[Mapping[
     return tables
 
 
-def _row(path: Path, kind: type[R], row: Mapping[str, Any]) -> R:
+def _row[R: ("Scope", "Bug")](path: Path, kind: type[R], row: Mapping[str, Any]) -> R:
     fields = attrs.fields_dict(kind)
     where = f"{path}: {kind.__name__.lower()} {row.get('name', '(without a name)')}"
     for key in row:

@@ -14,15 +14,13 @@ from concurrent.futures import FIRST_COMPLETED, Future, ProcessPoolExecutor
 from concurrent.futures import wait as wait_for_futures
 from contextlib import contextmanager, suppress
 from multiprocessing.connection import Connection, wait
-from typing import Any, TypeVar
+from typing import Any
 
 from splitbrain.checks.execution import fallback
 from splitbrain.errors import UsageError
 from splitbrain.host.processors import MOST_WORKERS
 from splitbrain.host.signals import deferring_interrupt, deferring_termination
 from splitbrain.host.undo import restoring, set_attribute
-
-T = TypeVar("T")
 
 _TICK_SECONDS = 0.2
 
@@ -73,7 +71,7 @@ def _start_with_safe_path() -> None:
 
 
 @restoring
-def submit_all(
+def submit_all[T](
     pool: ProcessPoolExecutor, function: Callable[..., T], calls: Iterable[tuple[Any, ...]]
 ) -> list[Future[T]]:
     """Submit a function once for each tuple of arguments."""
@@ -83,14 +81,14 @@ def submit_all(
         return [pool.submit(_run_in_worker, function, arguments) for arguments in calls]
 
 
-def result_of(future: Future[T], tick: Callable[[], None] = lambda: None) -> T:
+def result_of[T](future: Future[T], tick: Callable[[], None] = lambda: None) -> T:
     """Wait for a result, and call `tick` regularly until then."""
     first_done([future], tick)
     with deferring_interrupt():
         return future.result()
 
 
-def first_done(futures: Collection[Future[T]], tick: Callable[[], None]) -> set[Future[T]]:
+def first_done[T](futures: Collection[Future[T]], tick: Callable[[], None]) -> set[Future[T]]:
     """Wait until some of these have ended, and call `tick` regularly until then."""
     while True:
         with deferring_interrupt():
@@ -106,7 +104,7 @@ def _close_result_writer(pool: ProcessPoolExecutor) -> None:
         pool._result_queue._writer.close()  # type: ignore[attr-defined]
 
 
-def _run_in_worker(function: Callable[..., T], arguments: tuple[Any, ...]) -> T:
+def _run_in_worker[T](function: Callable[..., T], arguments: tuple[Any, ...]) -> T:
     # If one worker dies, the executor terminates the others and waits for them. A search handles
     # that signal, so the worker would live on.
     with deferring_termination():

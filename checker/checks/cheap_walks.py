@@ -3,7 +3,6 @@
 from collections.abc import Callable, Generator, Iterator, Sequence
 from itertools import count, islice
 from random import Random
-from typing import TypeVar
 
 from splitbrain.host.undo import restoring
 from splitbrain.search.monitor import Monitor
@@ -27,11 +26,9 @@ _SHORT_WALK_STEPS = 40
 #: The time limit outside a search. The result is only a hint, so it is omitted after that.
 _SECONDS = 1.0
 
-T = TypeVar("T")
-
 
 @restoring
-def finish(work: Generator[None, None, T], *, precedes_search: bool = False) -> T | None:
+def finish[T](work: Generator[None, None, T], *, precedes_search: bool = False) -> T | None:
     """The result of a diagnosis outside a search; None if it takes long, or the model fails.
 
     Args:
@@ -45,7 +42,7 @@ def finish(work: Generator[None, None, T], *, precedes_search: bool = False) -> 
                 next(work)
     except StopIteration as end:
         result = end.value
-    except (Exception, Stopped):
+    except Exception, Stopped:
         # It is for the search to report a function that raises or does not return.
         pass
     if precedes_search and watchdog.interrupted:

@@ -123,7 +123,7 @@ def _sharding(plan: Plan, spill: Path | None, cluster: str | None) -> Sharding |
     _prepare_spill(spill)
     try:
         code = ModelCode(type(plan.protocol))
-    except (TypeError, OSError):
+    except TypeError, OSError:
         # A model without a source file, as in an interactive session, cannot be resumed.
         return Sharding(spill)
     code.digests()

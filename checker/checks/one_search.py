@@ -150,7 +150,7 @@ def _search(plan: Plan, task: Task, inference: FieldInference) -> SearchResult:
     task.system.assume_fields(guesses, partial(review_guess, task))
     try:
         return with_refinements(kind_of(plan).run, plan, task)
-    except (NotApplicableError, IncompleteFieldsError):
+    except NotApplicableError, IncompleteFieldsError:
         raise
     except Exception as error:
         if getattr(error, "exit_code", SplitbrainError.exit_code) == SplitbrainError.exit_code:

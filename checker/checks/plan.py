@@ -58,7 +58,7 @@ class Plan:
     #: The processes that seem interchangeable, if the model declares none; see `reducing/likeness.py`.
     found_groups: tuple[tuple[Id, ...], ...] = ()
 
-    def searched(self, **changes: Any) -> "Plan":
+    def searched(self, **changes: Any) -> Plan:
         """Return the plan with other options of the search, by their names in `SearchRequest`."""
         return attrs.evolve(self, request=attrs.evolve(self.request, **changes))
 
@@ -81,17 +81,17 @@ class Plan:
         """The capabilities of the model."""
         return subject_of(self.protocol)
 
-    def for_single_runs(self) -> "Plan":
+    def for_single_runs(self) -> Plan:
         """The plan for walks and replay, unless a property must recognise a repeated state."""
         if any(prop.kind == "at_rest" for prop in self.properties):
             return self
         return attrs.evolve(self, protocol=self.subject.for_single_runs())
 
-    def with_harness(self, harness: Harness) -> "Plan":
+    def with_harness(self, harness: Harness) -> Plan:
         """The plan in which real code runs under these rules."""
         return attrs.evolve(self, protocol=self.subject.with_harness(harness))
 
-    def with_view_form(self, form: ViewForm) -> "Plan":
+    def with_view_form(self, form: ViewForm) -> Plan:
         """The plan in which the views of real code are converted to this form."""
         return self.with_harness(attrs.evolve(self.subject.harness, view_form=form))
 

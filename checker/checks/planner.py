@@ -217,7 +217,7 @@ def is_allowed(plan: Plan, options: Collection[str] = ()) -> bool:
     """Whether a check would run. A hint asks this before it advises an option."""
     try:
         plan_searches(plan, options)
-    except (UnsoundError, UsageError):
+    except UnsoundError, UsageError:
         return False
     return True
 

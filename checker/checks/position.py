@@ -43,7 +43,7 @@ class Position:
     covered_if_symmetric: dict[str, int] = attrs.Factory(dict)
 
     @classmethod
-    def of(cls, plan: Plan, tally: Tally, **decisions: Any) -> "Position":
+    def of(cls, plan: Plan, tally: Tally, **decisions: Any) -> Position:
         request = plan.request
         return cls(
             symmetry=request.symmetry,

@@ -70,7 +70,7 @@ class SearchSummary:
     @classmethod
     def of(
         cls, search: PlannedSearch, exploration: Exploration, passes: int, trusted: bool
-    ) -> "SearchSummary":
+    ) -> SearchSummary:
         """Summarise a search that has run."""
         return cls(
             tuple(prop.name for prop in search.properties),
@@ -91,7 +91,7 @@ class Seconds:
     #: Confirming determinism and symmetry.
     checking: float = 0.0
 
-    def __add__(self, other: "Seconds") -> "Seconds":
+    def __add__(self, other: Seconds) -> Seconds:
         return Seconds(
             self.compiling + other.compiling,
             self.searching + other.searching,
@@ -132,7 +132,7 @@ class Report:
     continues_a_run: bool = False
     tally: Tally = attrs.field(factory=Tally, eq=False)
 
-    def only_violations(self) -> "Report":
+    def only_violations(self) -> Report:
         """This report of one search, as if it had checked only the violated properties."""
         results = tuple(result for result in self.results if result.verdict is Verdict.VIOLATED)
         names = tuple(result.property.name for result in results)

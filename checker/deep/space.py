@@ -75,7 +75,7 @@ class Space:
         names: Sequence[str],
         *,
         all_properties: bool,
-    ) -> "Space":
+    ) -> Space:
         """The space around a plan. The other arguments are the options that gave this plan."""
         protocol = plan.protocol
         values = {name: getattr(protocol, name) for name in parameters}

@@ -73,7 +73,7 @@ class Trial(NamedTuple):
     skips_suspects: bool = False
 
     @classmethod
-    def from_json(cls, fields: Sequence[Any]) -> "Trial":
+    def from_json(cls, fields: Sequence[Any]) -> Trial:
         """Restore a trial that has passed through JSON."""
         trial = cls(*_as_tuples(fields))
         return trial._replace(scope=TrialScope(*trial.scope))
@@ -198,7 +198,7 @@ class TrialResult(NamedTuple):
     has_untested_retries: bool = False
 
     @classmethod
-    def from_json(cls, fields: Sequence[Any]) -> "TrialResult":
+    def from_json(cls, fields: Sequence[Any]) -> TrialResult:
         """Restore a result that has passed through JSON."""
         result = cls(*_as_tuples(fields))
         return result._replace(

@@ -3,7 +3,6 @@
 from collections import Counter
 from collections.abc import Collection, Mapping
 from itertools import count
-from typing import TypeVar
 
 from splitbrain.deep.coordinator import Coordinator
 from splitbrain.deep.scope_claims import Names
@@ -20,10 +19,8 @@ MIN_WORK = 25_000
 #: no run yet.
 UNCLAIMED_WORK = 100_000
 
-T = TypeVar("T")
 
-
-def shares_of(work: float, weights: Mapping[T, float]) -> dict[T, int]:
+def shares_of[T](work: float, weights: Mapping[T, float]) -> dict[T, int]:
     """Divide work among scopes by weight. If the work is too little, the lightest scopes get none."""
     scopes = sorted(weights, key=lambda each: weights[each], reverse=True)
     while scopes and work * weights[scopes[-1]] < MIN_WORK * sum(weights[s] for s in scopes):

@@ -36,7 +36,7 @@ def _usage(figure: str) -> int:
 
 
 @cache
-def _process(pid: int) -> "psutil.Process":
+def _process(pid: int) -> psutil.Process:
     import psutil
 
     return psutil.Process(pid)
@@ -63,7 +63,7 @@ def group_room(membership: Path = _MEMBERSHIP, groups: Path = _GROUPS) -> Iterat
     """
     try:
         lines = membership.read_text(encoding="utf-8").splitlines()
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return
     for line in lines:
         controllers, _, own = line.partition(":")[2].partition(":")

@@ -3,6 +3,7 @@
 import errno
 import mmap
 from contextlib import suppress
+from typing import Any
 
 #: The size of a large page. Large pages are quicker to obtain, and to read at random.
 LARGE_PAGE = 1 << 21
@@ -12,7 +13,7 @@ _PAGING_FILE_FULL = 1455
 
 def allocate(size: int) -> mmap.mmap:
     """Map zeroed memory, in large pages if the system has them. Raises MemoryError."""
-    options = {"flags": mmap.MAP_PRIVATE} if hasattr(mmap, "MAP_PRIVATE") else {}
+    options: dict[str, Any] = {"flags": mmap.MAP_PRIVATE} if hasattr(mmap, "MAP_PRIVATE") else {}
     try:
         memory = mmap.mmap(-1, size, **options)
     except OSError as error:

@@ -89,7 +89,7 @@ def open_pipes(input: int, output: int) -> Pipes:
     return (_PolledPipes if hasattr(select, "poll") else _ThreadedPipes)(input, output)
 
 
-def await_exits(children: "Sequence[tuple[Popen[bytes], Pipes]]", seconds: float) -> None:
+def await_exits(children: Sequence[tuple[Popen[bytes], Pipes]], seconds: float) -> None:
     """End the input of child processes, and wait at most this long until all have exited."""
     for process, pipes in children:
         assert process.stdin

@@ -24,7 +24,7 @@ def python_command() -> list[str]:
 @contextmanager
 def child(
     command: Sequence[str], folder: Path | None = None, **streams: Any
-) -> "Iterator[Popen[bytes]]":
+) -> Iterator[Popen[bytes]]:
     """Run a program in a folder, out of reach of Ctrl-C and with unbuffered pipes. Raises OSError.
 
     It is killed, with all that it has started, on leaving the block or when this process dies.
@@ -42,7 +42,7 @@ if sys.platform == "win32":
 
     def _start(
         stack: ExitStack, command: Sequence[str], folder: Path | None, streams: dict[str, Any]
-    ) -> "Popen[bytes]":
+    ) -> Popen[bytes]:
         # Windows looks for a relative program in our directory, not in the child's.
         if folder and os.path.dirname(command[0]):
             command = [str(folder / command[0]), *command[1:]]
@@ -64,7 +64,7 @@ else:
 
     def _start(
         stack: ExitStack, command: Sequence[str], folder: Path | None, streams: dict[str, Any]
-    ) -> "Popen[bytes]":
+    ) -> Popen[bytes]:
         group = 0
         # Without a shell, the program leads its own group, and survives if this process is killed.
         with suppress(OSError):

@@ -121,7 +121,7 @@ def has_interval_timers() -> bool:
     """Whether the system sends timer signals."""
     try:
         signal.setitimer(signal.ITIMER_VIRTUAL, *signal.getitimer(signal.ITIMER_VIRTUAL))
-    except (AttributeError, OSError):
+    except AttributeError, OSError:
         return False
     return True
 

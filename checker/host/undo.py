@@ -13,16 +13,13 @@ import warnings
 from collections.abc import Callable
 from contextlib import suppress
 from functools import partial, wraps
-from typing import Any, ParamSpec, TypeVar
-
-P = ParamSpec("P")
-T = TypeVar("T")
+from typing import Any
 
 #: The thresholds of the garbage collector during a search. A search keeps most objects, and the
 #: default collection rate would cost a seventh of its time.
 SEARCH_THRESHOLDS = (100_000, 20, 100)
-#: Python's own first threshold, up to version 3.12 and after it.
-_DEFAULT_THRESHOLDS = (700, 2000)
+#: Python's own first threshold.
+_DEFAULT_THRESHOLD = 2000
 
 
 class _Log(threading.local):
@@ -69,7 +66,7 @@ class UndoScope:
             entries.pop()
 
 
-def restoring(function: Callable[P, T]) -> Callable[P, T]:
+def restoring[**P, T](function: Callable[P, T]) -> Callable[P, T]:
     """Make a function a scope that is undone wherever an exception interrupts it."""
 
     @wraps(function)
@@ -103,16 +100,15 @@ def pause_garbage_collection() -> None:
 def collect_garbage_rarely() -> None:
     """Use `SEARCH_THRESHOLDS`, unless the program has chosen its own rate."""
     thresholds = gc.get_threshold()
-    if thresholds[0] in _DEFAULT_THRESHOLDS:
+    if thresholds[0] == _DEFAULT_THRESHOLD:
         on_exit(gc.set_threshold, *thresholds)
         gc.set_threshold(*SEARCH_THRESHOLDS)
 
 
 def freeze_present_objects() -> None:
     """Spare later collections the modules and all else that is alive now."""
-    # Objects cannot be thawed selectively, and those that the caller has frozen must stay so. Their
-    # count does not tell, because Python 3.12 starts with some.
-    if gc.get_freeze_count() and not any(each is sys.modules for each in gc.get_objects()):
+    # Objects cannot be thawed selectively, and those that the caller has frozen must stay so.
+    if gc.get_freeze_count():
         return
     # Frozen garbage, such as the states of an earlier search, would count against a memory limit.
     gc.collect()

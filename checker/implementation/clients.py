@@ -3,7 +3,6 @@
 An operation depends only on the earlier ones of its node, so a replay needs only that node's inputs.
 """
 
-import inspect
 import json
 from collections.abc import Callable, Sequence
 from functools import cache
@@ -16,6 +15,7 @@ from splitbrain.implementation.events import Variant
 from splitbrain.implementation.node import Answer, Input, Observation
 from splitbrain.implementation.view_data.views import json_value, view_fields
 from splitbrain.spec.clients import ClientEvent
+from splitbrain.spec.inspection.annotations import signature_of
 from splitbrain.spec.linearizability.answers import has_type
 from splitbrain.spec.objects import SequentialObject
 from splitbrain.spec.properties import history
@@ -148,7 +148,7 @@ def step_note(new_events: ClientEvents) -> str:
 @cache
 def arguments_of(operation: Callable[..., Any]) -> tuple[str, ...]:
     """The names of the arguments that an operation takes after the state."""
-    return tuple(inspect.signature(operation).parameters)[1:]
+    return tuple(signature_of(operation).parameters)[1:]
 
 
 @cache

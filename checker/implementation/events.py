@@ -7,6 +7,7 @@ from typing import Any, Literal, NamedTuple
 from splitbrain.errors import ModelError
 from splitbrain.implementation.locations import definition_site
 from splitbrain.implementation.node import Input
+from splitbrain.spec.inspection.annotations import signature_of
 from splitbrain.spec.protocol import Handler
 from splitbrain.spec.signatures import check_signature
 
@@ -86,7 +87,7 @@ def read_event(adapter: type, handler: Handler, parameters: Collection[str]) -> 
 def _required_names(function: Callable[..., Any]) -> list[str]:
     """The parameters without which a function cannot be called."""
     names = []
-    for parameter in inspect.signature(function).parameters.values():
+    for parameter in signature_of(function).parameters.values():
         is_variadic = parameter.kind in (parameter.VAR_POSITIONAL, parameter.VAR_KEYWORD)
         if parameter.default is parameter.empty and not is_variadic:
             names.append(parameter.name)
@@ -106,8 +107,8 @@ def _argument_of(method: Callable[..., Any]) -> Argument:
 def _takes_target(guard: Callable[..., Any], error_prefix: str) -> bool:
     """Whether a guard has a second parameter that is required, or that is called `target`."""
     try:
-        names = list(inspect.signature(guard).parameters)
-    except (TypeError, ValueError):
+        names = list(signature_of(guard).parameters)
+    except TypeError, ValueError:
         # Some built-in functions, such as `attrgetter`, have no signature.
         return False
     if "target" not in names:

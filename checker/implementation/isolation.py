@@ -189,7 +189,7 @@ class _Replacement:
     def __ror__(self, other: Any) -> Any:
         return other | _FAKES[self._index].real
 
-    def __getitem__(self, parameters: object) -> "_Replacement":
+    def __getitem__(self, parameters: object) -> _Replacement:
         return self
 
     # `__getitem__` alone would make it an endless sequence.

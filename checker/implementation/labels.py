@@ -75,7 +75,7 @@ def _json_content(text: str | bytes | bytearray) -> Any:
         if text.lstrip()[:1] not in ("{", "[", b"{", b"["):
             return None
         return json.loads(text)
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return None
 
 

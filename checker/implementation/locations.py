@@ -18,7 +18,7 @@ def definition_site(definition: Any) -> str:
         definition = inspect.unwrap(definition)
         _, line = inspect.getsourcelines(definition)
         return f"{inspect.getfile(definition)}:{line}"
-    except (OSError, TypeError):
+    except OSError, TypeError:
         return str(getattr(definition, "__qualname__", definition))
 
 

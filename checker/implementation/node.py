@@ -133,7 +133,7 @@ class Observation:
     #: The view as a driver reported it, serialised with `marshal`.
     reported_view: bytes = attrs.field(default=b"", eq=False)
 
-    def with_events(self, events: EventStatus) -> "Observation":
+    def with_events(self, events: EventStatus) -> Observation:
         """A copy with other results of the guards. `attrs.evolve` is too slow for every step."""
         return Observation(
             self.view,
@@ -146,7 +146,7 @@ class Observation:
             self.reported_view,
         )
 
-    def with_key(self, key: str) -> "Observation":
+    def with_key(self, key: str) -> Observation:
         """A copy in which one key replaces all that the code has reported about its state."""
         return Observation(
             self.view, self.events, self.sends, self.answers, key, key, "", self.reported_view

@@ -16,6 +16,7 @@ from typing import Any, Literal
 from splitbrain.errors import is_engine
 from splitbrain.host.undo import catch_warnings, restoring
 from splitbrain.loading.source import module_tree
+from splitbrain.spec.inspection.annotations import own_annotations
 from splitbrain.spec.ownership import ownership_of
 
 #: Some `x.name` has an unknown `x` in the two middle cases. That use is ambiguous if another
@@ -123,7 +124,7 @@ def _receivers(code: CodeType, name: str) -> Iterator[str]:
     instructions = (i for i in dis.get_instructions(code) if i.opname != "EXTENDED_ARG")
     for previous, instruction in pairwise(instructions):
         if instruction.argval == name and instruction.opname.endswith(operations):
-            # From Python 3.13 on, one instruction can load two variables.
+            # One instruction can load two variables.
             yield previous.argrepr.rpartition(" ")[2]
 
 
@@ -131,6 +132,6 @@ def _has_other_field(module: ModuleType, cls: type, name: str) -> bool:
     for other in vars(module).values():
         if not issubclass(type(other), type) or is_engine(other.__module__):
             continue
-        if name in getattr(other, "__annotations__", ()) and other not in _family(cls):
+        if name in own_annotations(other) and other not in _family(cls):
             return True
     return False

@@ -16,13 +16,13 @@ def kebab(name: str) -> str:
     return name.replace("_", "-")
 
 
-def entry_points() -> "Mapping[str, EntryPoint]":
+def entry_points() -> Mapping[str, EntryPoint]:
     """The entry points of all installed models, by name."""
     return _entry_points_on(tuple(sys.path))
 
 
 @lru_cache(maxsize=1)
-def _entry_points_on(import_path: tuple[str, ...]) -> "Mapping[str, EntryPoint]":
+def _entry_points_on(import_path: tuple[str, ...]) -> Mapping[str, EntryPoint]:
     """Cached, because an audit looks up a model for each of its searches."""
     # Imported late, because the check of a file needs no entry point.
     from importlib import metadata

@@ -123,7 +123,7 @@ class _Guard:
     def __init__(self, check: TextCheck) -> None:
         self._check = check
 
-    def operand(self, value: Any, operation: Operation = operator.eq) -> "_Operand":
+    def operand(self, value: Any, operation: Operation = operator.eq) -> _Operand:
         """One side of an operator. The operation is that on its left."""
         if type(value) is _Uncalled:
             value.refuse()
@@ -155,7 +155,7 @@ class _Operand:
         self._operation = operation
         self._check = check
 
-    def __lt__(self, other: "_Operand") -> Any:
+    def __lt__(self, other: _Operand) -> Any:
         left = self._value
         right = other._value
         if other._operation in _SEARCHES:

@@ -36,7 +36,7 @@ from splitbrain.spec.ownership import ownership_of
 _DERIVED = {
     "__annotations__", "__attrs_attrs__", "__attrs_props__", "__dataclass_fields__", "__dict__",
     "__slotnames__", "__slots__", "__weakref__", "__splitbrain_body__", "_abc_impl",
-    "_attrs_cached_hash",
+    "_attrs_cached_hash", "__annotate_func__", "__annotations_cache__",
 }  # fmt: skip
 _GENERATED = {"__init__", "__eq__", "__hash__", "__repr__"}
 #: An adapter keeps its parameters in this form.

@@ -18,6 +18,7 @@ from splitbrain.loading.hidden_environment import hidden_environment
 from splitbrain.search.sources import is_shipped
 from splitbrain.semantics.environment import Budget, Environment
 from splitbrain.spec.epochs import SPREAD
+from splitbrain.spec.inspection.annotations import own_annotations
 from splitbrain.spec.inspection.locations import class_location
 from splitbrain.spec.ownership import BY_LOCATION, ownership_of
 from splitbrain.spec.protocol import Protocol
@@ -137,7 +138,7 @@ def _users_members(cls: type) -> dict[str, type]:
         )
         # An installed base that is no model may be a library's, whose attributes are not the user's.
         if not (ownership.is_users(base.__module__) and (is_model or is_near)):
-            declared.update(vars(base), getattr(base, "__annotations__", ()))
+            declared.update(vars(base), own_annotations(base))
     owners = {name: base for base in reversed(cls.__mro__) for name in vars(base)}
     return {name: owner for name, owner in owners.items() if name not in declared}
 

@@ -20,6 +20,7 @@ from splitbrain.loading.unlisted import unlisted
 from splitbrain.spec.claims.default_properties import default_properties
 from splitbrain.spec.claims.views import classes_in
 from splitbrain.spec.components import components
+from splitbrain.spec.inspection.annotations import signature_of
 from splitbrain.spec.parameters import parameters_of
 from splitbrain.spec.properties import Property
 from splitbrain.spec.protocol import Handler, Outcome, Protocol, Send, handlers, to
@@ -192,7 +193,7 @@ def _forgotten(protocol: type[Protocol], table: tuple[Handler, ...]) -> Iterator
         tree = tree_of(function)
         taken = {share.name for share in handler.shares}
         if handler.kind == "meet" and not handler.reply:
-            taken.add(tuple(inspect.signature(function).parameters)[2])
+            taken.add(tuple(signature_of(function).parameters)[2])
         if tree is None or not taken:
             continue
         given = {part.arg for part in ast.walk(tree) if isinstance(part, ast.keyword)}

@@ -15,6 +15,7 @@ from splitbrain.loading.source import own_nodes, returned, tree_of, value_of
 from splitbrain.spec.components import components
 from splitbrain.spec.dataclass_values import objections
 from splitbrain.spec.frozen_dict import FrozenDict
+from splitbrain.spec.inspection.annotations import own_annotations
 from splitbrain.spec.protocol import Protocol
 from splitbrain.spec.values import field_problem, has_fields, is_dataclass, is_value_class, remedy
 
@@ -133,7 +134,7 @@ def _declarations(cls: Any) -> Iterator[tuple[str, Any, Any]]:
         for attribute in attrs.fields(cls):
             yield attribute.name, attribute.type, attribute.default
     else:
-        for name, annotation in getattr(cls, "__annotations__", {}).items():
+        for name, annotation in own_annotations(cls).items():
             yield name, annotation, getattr(cls, "_field_defaults", {}).get(name)
 
 

@@ -62,7 +62,7 @@ def _parse(file: Path) -> ast.AST:
     catch_warnings(action="ignore")
     try:
         return ast.parse(file.read_bytes())
-    except (OSError, SyntaxError, ValueError, RecursionError):
+    except OSError, SyntaxError, ValueError, RecursionError:
         return ast.Module([], [])
 
 

@@ -23,7 +23,7 @@ from typing import Any, NamedTuple, NoReturn
 from splitbrain.errors import ConnectionAtLoadError
 from splitbrain.host.clients import bar_libpq
 from splitbrain.host.signals import Timer
-from splitbrain.host.threads import THREAD_EVENTS, audit_thread_starts
+from splitbrain.host.threads import THREAD_EVENTS
 from splitbrain.host.undo import UndoScope, on_exit, set_attribute
 from splitbrain.loading.client_hooks import NATIVE_CONNECT, install_client_hooks
 from splitbrain.spec.ownership import is_library_file
@@ -131,7 +131,7 @@ def offline(path: Path, code: str) -> Iterator[None]:
                 timer.start(_TICK_SECONDS, _TICK_SECONDS)
                 yield
             guard.settle()
-    except (Exception, SystemExit, BaseExceptionGroup):
+    except Exception, SystemExit, BaseExceptionGroup:
         # After a refusal, any error is only its consequence.
         if not guard.refusal:
             raise
@@ -160,7 +160,6 @@ def _restore_handler(number: int, handler: Any) -> None:
 
 @cache
 def _install_audit_hook() -> None:
-    audit_thread_starts()
     # The hook outlives the globals of this module when Python exits.
     sys.addaudithook(partial(_audit, _EVENTS, _current))
 

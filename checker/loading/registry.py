@@ -3,6 +3,7 @@
 import inspect
 import sys
 from collections.abc import Mapping
+from importlib.machinery import ModuleSpec, SourceFileLoader
 from pathlib import Path
 from types import ModuleType
 from typing import TYPE_CHECKING, Any
@@ -72,7 +73,7 @@ class Model:
         path = file.with_name("bugs.toml") if file.name == "model.py" else file.with_suffix(".toml")
         return path if path.exists() else None
 
-    def variant(self, name: str) -> "Model":
+    def variant(self, name: str) -> Model:
         """A subclass from `bugs.py`, or from the file of a user's model. Raises UsageError."""
         base = self.name.rpartition(":")[0] or self.name
         return attrs.evolve(find(f"{base}:{name}"), invariants=self.invariants)
@@ -148,7 +149,7 @@ def installed() -> tuple[Model, ...]:
 
 
 @restoring
-def _load(entry: "EntryPoint") -> Model:
+def _load(entry: EntryPoint) -> Model:
     if not entry.module.startswith("splitbrain."):
         install_finder()
     try:
@@ -224,7 +225,7 @@ def model_of(cls: type) -> Model:
 
 
 @restoring
-def _bug(model: Model, entry: "EntryPoint", name: str) -> Model:
+def _bug(model: Model, entry: EntryPoint, name: str) -> Model:
     """The class of this name in `bugs.py` beside an installed model. Raises UsageError."""
     module = f"{entry.module.rpartition('.')[0]}.bugs"
     from importlib import import_module
@@ -388,6 +389,8 @@ def _module(path: Path) -> ModuleType:
         name += f"_{len(_modules)}"
     module = ModuleType(name)
     module.__file__ = str(path)
+    # Without a loader, Python warns whenever a traceback passes through the module.
+    module.__spec__ = ModuleSpec(name, SourceFileLoader(name, str(path)))
     sys.modules[name] = module
     install_finder()
     add_import_folder(0, str(whole.parent))

@@ -7,11 +7,9 @@ from collections.abc import Callable, Iterator
 from contextlib import suppress
 from functools import cache
 from types import CodeType, FunctionType
-from typing import Any, TypeVar
+from typing import Any
 
 from splitbrain.spec.protocol import Protocol
-
-T = TypeVar("T")
 
 
 def reachable(
@@ -95,7 +93,7 @@ def closure_of(function: FunctionType) -> dict[str, Any]:
     return values
 
 
-def _for_each_module(read: Callable[[str], T]) -> Callable[[str], T]:
+def _for_each_module[T](read: Callable[[str], T]) -> Callable[[str], T]:
     """Cache by module and not by its name, which a file that fails to load leaves to the next."""
     cached = cache(lambda name, module: read(name))
     return lambda name: cached(name, sys.modules.get(name))
@@ -106,7 +104,7 @@ def module_tree(name: str) -> ast.Module | None:
     """Parse the source of a loaded module; None if it is unavailable."""
     try:
         return ast.parse(inspect.getsource(sys.modules[name]))
-    except (KeyError, OSError, SyntaxError, TypeError):
+    except KeyError, OSError, SyntaxError, TypeError:
         return None
 
 

@@ -15,6 +15,7 @@ from typing import Any
 import attrs
 
 from splitbrain.loading.literal_comparisons import ADVICE
+from splitbrain.spec.inspection.annotations import own_annotations
 from splitbrain.spec.values import Id
 
 _Pair = tuple[Enum | Id, str]
@@ -134,10 +135,7 @@ def names_beside_text(classes: Iterable[type]) -> frozenset[str]:
 
 def _annotations(cls: type) -> Iterator[Any]:
     for base in cls.__mro__:
-        annotations = getattr(base, "__annotations__", None)
-        # For `type` itself, this is a descriptor.
-        if isinstance(annotations, dict):
-            yield from annotations.values()
+        yield from own_annotations(base).values()
 
 
 def _is_printed_id(text: str, id: Id) -> bool:

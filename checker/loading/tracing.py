@@ -58,7 +58,7 @@ def trace_lines(
             known = tracers[id(code)] = code, tracer
         if known[1] is None:
             return None
-        # From Python 3.13 on, the next line takes effect only in a frame that has its tracer.
+        # The next line takes effect only in a frame that has its tracer.
         frame.f_trace = known[1]
         frame.f_trace_opcodes = with_spans
         return known[1]
@@ -66,8 +66,6 @@ def trace_lines(
     # The report is being written, and the model may print.
     set_attribute(sys, "stdout", StringIO())
     on_exit(sys.settrace, sys.gettrace())
-    # Python 3.12 reports instructions only if some frame has asked for them before tracing starts.
-    sys._getframe().f_trace_opcodes = with_spans
     sys.settrace(on_call)
     return execution
 

@@ -31,6 +31,7 @@ from splitbrain.locks.stores.base import Store
 from splitbrain.locks.trials import initial_state
 from splitbrain.locks.units import seconds_text
 from splitbrain.semantics.environment import Environment
+from splitbrain.spec.inspection.annotations import own_annotations, signature_of
 from splitbrain.spec.protocol import AtLeast, Count, Outcome, Outcomes, Protocol, bound, timeout
 from splitbrain.spec.real_code.harness import NEWEST_LOCKS
 from splitbrain.spec.values import Id
@@ -115,7 +116,7 @@ class LockModel(Protocol[RunState]):
     def __init_subclass__(cls, **options: Any) -> None:
         # attrs would ignore a plain `takeover = 30`, and most of these classes have no decorator.
         seconds = vars(cls).get("takeover")
-        is_plain = type(seconds) in (int, float) and "takeover" not in inspect.get_annotations(cls)
+        is_plain = type(seconds) in (int, float) and "takeover" not in own_annotations(cls)
         if is_plain and fields_dict(cls)["takeover"].default is None:
             if not isinstance(seconds, int) or seconds < 1:
                 raise ModelError(
@@ -205,7 +206,7 @@ class LockModel(Protocol[RunState]):
         if inspect.isgeneratorfunction(self.main) or inspect.isasyncgenfunction(self.main):
             return "has a main that yields, so it would never run: remove the yield"
         try:
-            inspect.signature(self.main).bind(None)
+            signature_of(self.main).bind(None)
         except TypeError:
             return "has a main with other arguments: define main(self, node)"
         if not isinstance(self.stores, Mapping) or not self.stores:

@@ -239,7 +239,7 @@ class LockState:
     #: The time at which the run has begun, from which its horizon counts.
     begin_ms: int = 0
 
-    def copy(self) -> "LockState":
+    def copy(self) -> LockState:
         """An independent state."""
         state = LockState(*_state_values(self))
         state.contenders = [Contender(*_contender_values(each)) for each in self.contenders]

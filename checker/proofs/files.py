@@ -7,7 +7,7 @@ the lemmas that inference finds, and version 2 a written proof.
 import json
 from collections.abc import Callable, Iterable, Iterator
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import Any
 
 import z3
 
@@ -30,7 +30,6 @@ SHIPPED = Path(__file__).with_name("shipped")
 _MAX_BYTES = 1 << 20
 #: The content of a proof file.
 Lemmas = list[Lemma] | WrittenProof
-T = TypeVar("T")
 
 
 def proof_text(model: Protocol, property: str, scope: Scope, lemmas: Lemmas) -> str:
@@ -116,7 +115,7 @@ def _strings(where: str, entry: dict[str, Any], key: str) -> tuple[str, ...]:
     return tuple(texts)
 
 
-def _parsed(where: str, parser: Callable[[str], T], text: str) -> T:
+def _parsed[T](where: str, parser: Callable[[str], T], text: str) -> T:
     try:
         return parser(text)
     except LemmaError as error:

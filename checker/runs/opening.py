@@ -5,7 +5,7 @@ not always repeat a run. So there may be several attempts. Each format only matc
 """
 
 from collections.abc import Callable, Iterable, Iterator
-from typing import Generic, TypeVar
+from typing import TypeVar
 
 import attrs
 
@@ -26,7 +26,7 @@ Found = TypeVar("Found")
 
 
 @attrs.frozen
-class Attempt(Generic[Found]):
+class Attempt[Found]:
     """One replay of a stored trace."""
 
     plan: Plan
@@ -129,7 +129,7 @@ def as_stored(prop: Property, model: Protocol, reason: str) -> Property:
     return stored_property(prop, reason)
 
 
-def best_of(attempts: Iterable[Attempt[Found]]) -> Attempt[Found]:
+def best_of[Found](attempts: Iterable[Attempt[Found]]) -> Attempt[Found]:
     """The first attempt that succeeds, after which no more are made, or the one that gets furthest."""
     failed = []
     for attempt in attempts:

@@ -27,7 +27,7 @@ class Step:
     action: Action
     #: The state after the step.
     state: ClusterState
-    origin: "Position" = attrs.field(eq=False)
+    origin: Position = attrs.field(eq=False)
 
     @property
     def kind(self) -> str:
@@ -101,15 +101,15 @@ class Position:
         self._steps_by_line: dict[str, tuple[Step, ...]] = {}
 
     @classmethod
-    def initial(cls, recorder: Recorder) -> Iterator["Position"]:
+    def initial(cls, recorder: Recorder) -> Iterator[Position]:
         """The runs of no steps."""
         return (cls(recorder, state, start=text) for text, state in recorder.starts_apart())
 
-    def after(self, step: Step) -> "Position":
+    def after(self, step: Step) -> Position:
         """This run, extended by one of its enabled steps."""
         return Position(self.recorder, step.state, step)
 
-    def path(self) -> list["Position"]:
+    def path(self) -> list[Position]:
         """All prefixes of the run, the shortest first."""
         path = [self]
         while path[-1].last:

@@ -92,7 +92,7 @@ def _replacement(report: Report, result: Result, watchdog: Watchdog) -> Result |
             return result
         limit = report.plan.request.limits.states or MAX_STATES
         found = find_violation(system, prop, limit, watchdog)
-    except (CallError, Stopped):
+    except CallError, Stopped:
         return None
     if found is None:
         return None

@@ -217,7 +217,7 @@ def _replay_on(trace: Trace, plan: Plan, system: System) -> Attempt[None]:
     return best_of(Attempt(plan, system, outcome, None) for outcome in outcomes)
 
 
-def _replay_with(recorder: "Recorder", trace: Trace, plan: Plan) -> Replay:
+def _replay_with(recorder: Recorder, trace: Trace, plan: Plan) -> Replay:
     system = recorder.system
     last = trace.steps[-1].action
     fails = trace.property == MODEL_ERROR
@@ -272,7 +272,7 @@ class Recorder:
         self._plain_views: dict[int, tuple[Any, Any]] = {}
 
     @cached_property
-    def versions(self) -> tuple["Recorder", ...]:
+    def versions(self) -> tuple[Recorder, ...]:
         """The recorders that may have written a stored trace, this one first."""
         if self.system.subject.can_export:
             return self, _EarlierRecorder(self.system, ())

@@ -111,7 +111,7 @@ class Simulation:
         self._position = self._starts[start]
 
     @classmethod
-    def from_plan(cls, plan: Plan, system: System | None = None) -> "Simulation":
+    def from_plan(cls, plan: Plan, system: System | None = None) -> Simulation:
         """A simulation in the first initial state.
 
         Args:
@@ -138,7 +138,7 @@ class Simulation:
         trace: str | os.PathLike[str] | Trace | Schedule,
         model: type[Protocol] | Model | None = None,
         properties: Iterable[str | Property] | None = None,
-    ) -> "Simulation":
+    ) -> Simulation:
         """Replay a stored run, with its parameters and fault model.
 
         If `splitbrain replay` confirms the trace's violation, the simulation has it too. A run
@@ -166,7 +166,7 @@ class Simulation:
         properties: Iterable[str | Property] | None = None,
         *,
         prefers_claim: bool,
-    ) -> "Simulation":
+    ) -> Simulation:
         """Like `from_trace`.
 
         Args:
@@ -216,7 +216,7 @@ class Simulation:
     @classmethod
     def _after(
         cls, attempt: ScheduleAttempt, properties: tuple[Property, ...], stored: Schedule
-    ) -> "Simulation":
+    ) -> Simulation:
         assert attempt.found.end is not None
         simulation = cls.from_plan(attempt.plan, attempt.system).at(attempt.found.end)
         simulation = simulation.with_plan(attrs.evolve(attempt.plan, properties=properties))
@@ -225,7 +225,7 @@ class Simulation:
         simulation._display_names = stored.display_names
         return simulation
 
-    def with_plan(self, plan: Plan) -> "Simulation":
+    def with_plan(self, plan: Plan) -> Simulation:
         """This run with another plan's properties, and without reductions if possible."""
         # A state that is quiescent under reductions may still send messages that they discard.
         claimed = self.violations.keys() & {prop.name for prop in plan.properties}
@@ -236,29 +236,29 @@ class Simulation:
                 return simulation
         raise StepError("the run depends on a reduction that these properties do not allow")
 
-    def follow(self, schedule: Schedule) -> tuple[list["Simulation"], str]:
+    def follow(self, schedule: Schedule) -> tuple[list[Simulation], str]:
         """The longest runs that match a schedule, and why its next step is impossible, if it is."""
         runs, why = matching_runs(self._starts, schedule)
         return [*map(self.at, runs)], why
 
-    def retrace(self, run: Run) -> "Simulation | None":
+    def retrace(self, run: Run) -> Simulation | None:
         """A copy at the end of a run that a search found; None if this system has no such run."""
         position = retrace(self._starts, run)
         return self.at(position) if position else None
 
     # -- branching -------------------------------------------------------------------------
 
-    def copy(self) -> "Simulation":
+    def copy(self) -> Simulation:
         """Return an independent simulation with the same run so far."""
         return copy(self)
 
-    def at(self, position: Position) -> "Simulation":
+    def at(self, position: Position) -> Simulation:
         """A copy at the end of another run of the same system."""
         simulation = self.copy()
         simulation._position = position
         return simulation
 
-    def initial_states(self) -> list["Simulation"]:
+    def initial_states(self) -> list[Simulation]:
         """Return a new simulation for each initial state."""
         return [self.at(position) for position in self._starts]
 

@@ -13,7 +13,7 @@ class StatePath(NamedTuple):
 
     state: Any
     action: Any = None
-    parent: "StatePath | None" = None
+    parent: StatePath | None = None
 
     def run(self) -> Run:
         """The run from the start of the path."""

@@ -90,7 +90,7 @@ class Monitor:
         #: How often a failed disk has excused a quiescent state.
         self.excused_count = 0
 
-    def sharing(self, properties: Iterable[Property]) -> "Monitor":
+    def sharing(self, properties: Iterable[Property]) -> Monitor:
         """A new monitor of these properties, with the values that this one has memoised."""
         other = Monitor(self.system, properties, tuple(self._at))
         other.values = self.values

@@ -38,7 +38,7 @@ def _known_word(name: str, word: Any, words: tuple[str, ...]) -> None:
         raise ModelError(f"{name}: {word!r} is not one of {', '.join(words)}{hint}")
 
 
-def _word(instance: Any, field: "attrs.Attribute[Any]", value: Any) -> None:
+def _word(instance: Any, field: attrs.Attribute[Any], value: Any) -> None:
     _known_word(field.name, value, get_args(field.type))
 
 
@@ -46,7 +46,7 @@ def _list_as_tuple(value: Any) -> Any:
     return tuple(value) if isinstance(value, list) else value
 
 
-def _shapes(instance: Any, field: "attrs.Attribute[Any]", value: Any) -> None:
+def _shapes(instance: Any, field: attrs.Attribute[Any], value: Any) -> None:
     if not isinstance(value, tuple):
         raise ModelError(f"cuts: {value!r} is not a tuple of shapes: write cuts=({CUTS[0]!r},)")
     for shape in value:

@@ -22,11 +22,11 @@ class Rollout:
         """The process that is in this phase, if any."""
         return self.current if self.phase == phase else None
 
-    def at(self, id: Id, phase: Phase) -> "Rollout":
+    def at(self, id: Id, phase: Phase) -> Rollout:
         """Return the rollout with this process in this phase."""
         return Rollout(self.waiting - {id}, id, phase)
 
-    def ready(self) -> "Rollout":
+    def ready(self) -> Rollout:
         """Return the rollout once its current process has passed the gate."""
         return Rollout(self.waiting)
 

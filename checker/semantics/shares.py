@@ -22,7 +22,7 @@ class Unlimited(int):
 
     __slots__ = ()
 
-    def __sub__(self, other: int) -> "Unlimited":
+    def __sub__(self, other: int) -> Unlimited:
         return self
 
     def __repr__(self) -> str:
@@ -138,7 +138,7 @@ def budget() -> Any:
     return attrs.field(default=0, converter=shared, validator=_times)
 
 
-def _times(instance: Any, field: "attrs.Attribute[Any]", value: Any) -> None:
+def _times(instance: Any, field: attrs.Attribute[Any], value: Any) -> None:
     per = BY_BUDGET[field.name].per
     if isinstance(value, Shares) and per:
         return

@@ -1,12 +1,10 @@
 """The successors of one state, as a partly lazy sequence."""
 
 from collections.abc import Callable, Iterator, Sequence
-from typing import Any, Generic, TypeVar
-
-T = TypeVar("T")
+from typing import Any
 
 
-class LazySuccessors(Sequence[T], Generic[T]):
+class LazySuccessors[T](Sequence[T]):
     """`first`, then `make` applied to each of `many`, then `last`.
 
     Indexing builds only the requested successor, which suits random walks.

@@ -149,7 +149,7 @@ class System:
     @classmethod
     def checking(
         cls, protocol: Protocol, environment: Environment, properties: Sequence[Property]
-    ) -> "System":
+    ) -> System:
         """The system with the histories that these properties need and the reductions they allow."""
         observed = observed_by((*properties, *constraints_of(protocol)))
         return cls(protocol, environment, folds_of(properties), resting=False, observed=observed)

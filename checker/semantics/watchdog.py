@@ -11,7 +11,7 @@ from contextlib import ExitStack
 from pathlib import Path
 from time import monotonic
 from types import CodeType, FrameType
-from typing import Any, TypeVar
+from typing import Any
 
 import attrs
 
@@ -19,8 +19,6 @@ from splitbrain.host.memory import resident
 from splitbrain.host.signals import Timer, on_interrupt
 from splitbrain.host.undo import restoring
 from splitbrain.semantics.stop_reason import StopReason
-
-F = TypeVar("F", bound=Callable[..., Any])
 
 #: The interval between checks of time and memory.
 POLL_INTERVAL_SECONDS = 0.1
@@ -35,7 +33,7 @@ LONG = 5.0
 _callers: set[CodeType] = set()
 
 
-def calls_model(function: F) -> F:
+def calls_model[F: Callable[..., Any]](function: F) -> F:
     """Mark a function as one that calls functions of a model."""
     _callers.add(function.__code__)
     return function
@@ -124,7 +122,7 @@ class Watchdog:
             elif self._memory is not None and resident() > self._memory:
                 self._reason = StopReason("memory", self._memory)
 
-    def __enter__(self) -> "Watchdog":
+    def __enter__(self) -> Watchdog:
         self._stack.enter_context(on_interrupt(self._interrupt))
         self._stack.enter_context(Timer("wall", self._tick)).start(TICK, TICK)
         return self

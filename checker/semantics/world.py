@@ -63,7 +63,7 @@ class World:
         """Whether a process can take a step together with a shared component."""
         return self.answers(component, process)
 
-    def reach(self, ids: Sequence[Id], link: Link | None = None) -> "Reach":
+    def reach(self, ids: Sequence[Id], link: Link | None = None) -> Reach:
         """The processes that can step, and the peers that each reaches over this link."""
         stepping = tuple(id for id in ids if self.steps(id))
         heard, silent = (
@@ -116,7 +116,7 @@ class World:
 
     # -- its steps -------------------------------------------------------------------------
 
-    def spending(self, kind: str, times: int = 1, name: str = "") -> "World":
+    def spending(self, kind: str, times: int = 1, name: str = "") -> World:
         """Return the fault state after spending this amount of a budget.
 
         name: the role or link, if these have their own budgets.
@@ -126,7 +126,7 @@ class World:
             budget, self.down, self.paused, self.blocked, self.rollout, self.detector, self.gone
         )
 
-    def allowed_faults(self, kind: str, ids: Iterable[Id]) -> Iterator[tuple[Id, "World"]]:
+    def allowed_faults(self, kind: str, ids: Iterable[Id]) -> Iterator[tuple[Id, World]]:
         """Yield each of these processes whose budget allows this fault, with the budget spent."""
         times = getattr(self.budget, kind)
         if not times:
@@ -136,7 +136,7 @@ class World:
             if name is not None:
                 yield id, self.spending(kind, 1, name)
 
-    def restarts(self, ids: Sequence[Id], gated: bool = False) -> Iterator[tuple[Id, "World"]]:
+    def restarts(self, ids: Sequence[Id], gated: bool = False) -> Iterator[tuple[Id, World]]:
         """Yield each process that can restart, with the next fault state.
 
         gated: whether a rollout waits for a readiness probe.
@@ -151,7 +151,7 @@ class World:
 
     def harms(
         self, ids: Sequence[Id], stopping: Collection[Id] = (), hooked: Collection[Id] = ()
-    ) -> Iterator[tuple[str, Id, "World"]]:
+    ) -> Iterator[tuple[str, Id, World]]:
         """Yield each process or disk fault with the next fault state, in the order of `HARMS`.
 
         Args:
@@ -173,7 +173,7 @@ class World:
 
     def _rollout_steps(
         self, ids: Sequence[Id], hooked: Collection[Id]
-    ) -> Iterator[tuple[str, Id, "World"]]:
+    ) -> Iterator[tuple[str, Id, World]]:
         world = self
         rollout = self.rollout
         if id := rollout.process("terminating"):
@@ -191,20 +191,20 @@ class World:
             after = attrs.evolve(world, rollout=rollout.at(id, "terminating"))
             yield ("terminate", id, after) if id in hooked else ("stop", id, after.without(id))
 
-    def without(self, id: Id) -> "World":
+    def without(self, id: Id) -> World:
         """Return the fault state in which this node is down."""
         rollout = self.rollout
         if id == rollout.process("terminating"):
             rollout = rollout.at(id, "stopped")
         return attrs.evolve(self, down=self.down | {id}, paused=self.paused - {id}, rollout=rollout)
 
-    def without_restart_of(self, id: Id) -> "World":
+    def without_restart_of(self, id: Id) -> World:
         """Return the fault state in which this crashed node never returns."""
         if id in self.gone or id in self.dead():
             return self
         return attrs.evolve(self, gone=self.gone | {id})
 
-    def cut(self, pairs: frozenset[Pair]) -> "Change":
+    def cut(self, pairs: frozenset[Pair]) -> Change:
         """Return the cut that also blocks these pairs.
 
         There may be millions, so each is built on demand: see `Partitions`.
@@ -221,11 +221,11 @@ class World:
         a, b = next(iter(pairs))
         return share(self.budget.partitions, a.kind, b.kind)
 
-    def heal(self) -> "Change":
+    def heal(self) -> Change:
         """Return the step that ends all partitions."""
         return Change("heal", attrs.evolve(self, blocked=frozenset()), pairs=self.blocked)
 
-    def changes(self, ids: Sequence[Id]) -> Iterator["Change"]:
+    def changes(self, ids: Sequence[Id]) -> Iterator[Change]:
         """Yield all other steps that leave every process and message as it is, in a fixed order."""
         if self.blocked:
             yield self.heal()

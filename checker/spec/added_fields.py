@@ -1,14 +1,12 @@
 """Keeps the fields that a subclass of a model has added to its local state."""
 
 from collections.abc import Sequence
-from typing import Any, TypeVar
+from typing import Any
 
 import attrs
 
-T = TypeVar("T")
 
-
-def rebuilt(state: T, new: T) -> T:
+def rebuilt[T](state: T, new: T) -> T:
     """`new` in the class of `state`, from which it takes the fields that its own class lacks.
 
     A handler of a shipped model uses this where `evolve` would have to reset many fields.

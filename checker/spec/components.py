@@ -11,12 +11,12 @@ A component has its own local state and `Id`, and never crashes. A handler takes
         return Outcome(evolve(s, holds=True), lock=evolve(lock, holder=s.id))
 """
 
-import inspect
 from collections.abc import Callable
 from functools import cache
 from typing import Any, NamedTuple, TypeVar, overload
 
 from splitbrain.errors import ModelError
+from splitbrain.spec.inspection.annotations import signature_of
 from splitbrain.spec.roles import method_of
 from splitbrain.spec.values import Id
 
@@ -47,7 +47,7 @@ def shared(cut: bool = True) -> Callable[[F], F]: ...
 
 
 @overload
-def shared(method: F, /) -> F: ...
+def shared[F: Callable[..., Any]](method: F, /) -> F: ...
 
 
 def shared(cut: bool | Callable[..., Any] = True) -> Callable[..., Any]:
@@ -108,7 +108,7 @@ def shares_of(protocol: type, name: str) -> tuple[Share, ...]:
     if not names:
         return ()
     method = method_of(protocol, name)
-    taken = inspect.signature(method).parameters.values()
+    taken = signature_of(method).parameters.values()
     return tuple(
         Share(each.name, each.default is each.empty) for each in taken if each.name in names
     )

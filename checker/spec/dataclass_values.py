@@ -7,11 +7,13 @@ to know about dataclasses. `values.py` adopts a class when it first sees an inst
 import dataclasses
 from collections.abc import Iterator
 from functools import cache, cached_property
-from inspect import getattr_static, signature
+from inspect import getattr_static
 from types import MemberDescriptorType
 from typing import Any
 
 import attrs
+
+from splitbrain.spec.inspection.annotations import signature_of
 
 _ATTRS_FIELD = (
     "uses durable() or attrs.field() in a dataclass: write dataclasses.field(default=...), with"
@@ -52,7 +54,7 @@ def _member_problems(cls: Any) -> Iterator[tuple[str, str]]:
             yield name, _ATTRS_FIELD
         elif hasattr(member, "__get__") and not isinstance(member, MemberDescriptorType | _Default):
             yield name, "is both a field and a descriptor: rename one of them"
-    for name in [*signature(cls.__init__).parameters][1:]:
+    for name in [*signature_of(cls.__init__).parameters][1:]:
         if name not in fields:
             yield name, "is an InitVar, which no state stores: make it an ordinary field"
     for base in cls.__mro__:

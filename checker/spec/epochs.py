@@ -31,7 +31,7 @@ class Epoch:
     #: Whether it represents any epoch below those that it is compared with.
     _ancient: bool = False
 
-    def next(self, owner: Id | None = None) -> "Epoch":
+    def next(self, owner: Id | None = None) -> Epoch:
         """Increment the epoch.
 
         Args:
@@ -45,7 +45,7 @@ class Epoch:
         same_round = owner is not None and self._owner is not None and owner > self._owner
         return Epoch(self._round if same_round else self._round + 1, owner)
 
-    def _keys(self, other: "Epoch") -> tuple[Any, Any]:
+    def _keys(self, other: Epoch) -> tuple[Any, Any]:
         if abs(self._round - other._round) > FAR // 2:
             raise ValueError("an epoch is compared with a constant one")
         return (self._round, self._owner or ()), (other._round, other._owner or ())
@@ -56,7 +56,7 @@ class Epoch:
         first, second = self._keys(other)
         return bool(first == second)
 
-    def __lt__(self, other: "Epoch") -> bool:
+    def __lt__(self, other: Epoch) -> bool:
         if not isinstance(other, Epoch):
             return NotImplemented
         first, second = self._keys(other)

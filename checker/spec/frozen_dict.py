@@ -39,9 +39,9 @@ class FrozenDict(immutabledict[K, V]):
     @overload
     def __new__(
         cls, items: Mapping[str, V] | Iterable[tuple[str, V]] = ..., /, **named: V
-    ) -> "FrozenDict[str, V]": ...
+    ) -> FrozenDict[str, V]: ...
 
-    def __new__(cls, /, *args: Any, **named: Any) -> "FrozenDict[Any, Any]":
+    def __new__(cls, /, *args: Any, **named: Any) -> FrozenDict[Any, Any]:
         # Equal mappings are one state, so they must iterate alike.
         pairs = sorted(dict(*args, **named).items(), key=lambda pair: order_key(pair[0]))
         mapping = cast(Self, super().__new__(cls, pairs))
@@ -84,11 +84,11 @@ class FrozenDict(immutabledict[K, V]):
 
         @overload  # type: ignore[override]
         @classmethod
-        def fromkeys(cls, seq: Iterable[K]) -> "FrozenDict[K, Any | None]": ...
+        def fromkeys(cls, seq: Iterable[K]) -> FrozenDict[K, Any | None]: ...
 
         @overload
         @classmethod
-        def fromkeys(cls, seq: Iterable[K], value: V) -> "FrozenDict[K, V]": ...
+        def fromkeys(cls, seq: Iterable[K], value: V) -> FrozenDict[K, V]: ...
 
         @classmethod
-        def fromkeys(cls, seq: Iterable[K], value: Any = None) -> "FrozenDict[K, Any]": ...
+        def fromkeys(cls, seq: Iterable[K], value: Any = None) -> FrozenDict[K, Any]: ...

@@ -8,12 +8,13 @@ skips the steps that keep its fields.
 import sys
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from functools import wraps
-from inspect import Parameter, Signature, signature
+from inspect import Parameter, Signature
 from itertools import combinations
 from types import FrameType
 from typing import Any, Literal
 
 from splitbrain.errors import ModelError
+from splitbrain.spec.inspection.annotations import signature_of
 from splitbrain.spec.values import Exact
 
 Over = Literal["cluster", "process", "pair"]
@@ -103,7 +104,7 @@ def whole_cluster(
         return combined(results, kind == "reachable")
 
     # Other properties may be built from this function, so it must show the arguments that it takes.
-    declared = list(signature(function).parameters.values())
+    declared = list(signature_of(function).parameters.values())
     views = [
         Parameter(end, Parameter.POSITIONAL_ONLY, annotation=declared[0].annotation) for end in ends
     ]

@@ -1,7 +1,7 @@
 """`option`: a parameter of an adapter whose value a hunt may choose."""
 
 import sys
-from typing import Any, NamedTuple, TypeVar
+from typing import Any, NamedTuple
 
 import attrs
 
@@ -12,8 +12,6 @@ OPTION = "splitbrain_option"
 #: The same in the model that is generated from the adapter, where `OPTION` is refused.
 MODEL_OPTION = "splitbrain_model_option"
 
-T = TypeVar("T")
-
 
 class Option(NamedTuple):
     """The arguments of one call of `option`."""
@@ -23,7 +21,7 @@ class Option(NamedTuple):
     location: str
 
 
-def option(*values: T) -> T:
+def option[T](*values: T) -> T:
     """Declare a parameter of an adapter that a hunt varies, as in
     `pre_vote: bool = option(False, True)`.
 

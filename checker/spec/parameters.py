@@ -154,7 +154,7 @@ def _class_source(cls: type) -> str:
         module = "".join(linecache.getlines(file))
         pattern = rf"(?ms)^class {re.escape(cls.__qualname__)}\b.*?(?=^class |^def |\Z)"
         return found[0] if (found := re.search(pattern, module)) else inspect.getsource(cls)
-    except (OSError, TypeError):
+    except OSError, TypeError:
         return ""
 
 

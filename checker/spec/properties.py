@@ -11,7 +11,6 @@ it with one view at a time (for a step, the old and new view of each process tha
 reads besides `id`, so that one call can serve many views.
 """
 
-import inspect as signatures
 import re
 import typing
 from collections.abc import Callable, Collection, Iterable, Sequence
@@ -21,6 +20,7 @@ from typing import Any, Literal, NamedTuple, get_args
 import attrs
 
 from splitbrain.errors import ModelError, did_you_mean
+from splitbrain.spec.inspection.annotations import signature_of
 from splitbrain.spec.locality import (
     Fields,
     Over,
@@ -137,7 +137,7 @@ class Observation(NamedTuple):
     messages: Any
     world: Situation
 
-    def value_of(self, prop: "Property") -> bool | str:
+    def value_of(self, prop: Property) -> bool | str:
         """Call a property with those that it takes."""
         views = () if prop.blind else (self.views,)
         named = [self.world if word == "world" else self.messages for word in prop.words]
@@ -194,7 +194,7 @@ class Property:
     function: Callable[..., bool | str]
     sentence: str
     source: str
-    about: "Property | None" = None
+    about: Property | None = None
     folds: tuple[Fold, ...] = ()
     healed: bool = False
     after: tuple[Help, ...] = ()
@@ -204,11 +204,11 @@ class Property:
     fields: Fields = None
     on_change: Callable[..., bool | str] | None = None
     is_shipped: bool = False
-    implied_by: "Property | None" = None
+    implied_by: Property | None = None
     decorated: tuple[Any, ...] = attrs.field(default=(), repr=False)
     excuse: Excuse | None = attrs.field(default=None, repr=False)
     holds: Holds | None = None
-    origin: "Property | None" = attrs.field(default=None, repr=False)
+    origin: Property | None = attrs.field(default=None, repr=False)
     expression: str = attrs.field(default="", repr=False)
 
     def __attrs_post_init__(self) -> None:
@@ -224,7 +224,7 @@ class Property:
         return self.name
 
     @property
-    def declared(self) -> "Property":
+    def declared(self) -> Property:
         """The property as the model lists it."""
         return self.origin.declared if self.origin else self
 
@@ -403,8 +403,8 @@ def _check_locality(
 def _words_of(function: Callable[..., Any]) -> tuple[tuple[Word, ...], list[str]]:
     """The trailing optional arguments of a property, and the parameters before them."""
     try:
-        names = list(signatures.signature(function).parameters)
-    except (TypeError, ValueError):
+        names = list(signature_of(function).parameters)
+    except TypeError, ValueError:
         return (), []
     words: list[Word] = []
     while names and names[-1] in get_args(Word):

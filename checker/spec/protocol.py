@@ -8,10 +8,9 @@ annotation such as `s: Sentinel` restricts it to the nodes with that class of lo
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import suppress
 from functools import lru_cache
-from inspect import isfunction, signature
+from inspect import isfunction
 from types import UnionType
 from typing import (
-    TYPE_CHECKING,
     Annotated,
     Any,
     ClassVar,
@@ -43,6 +42,7 @@ from splitbrain.spec.events import (
     Trust,
 )
 from splitbrain.spec.fairness import Condition
+from splitbrain.spec.inspection.annotations import signature_of
 from splitbrain.spec.inspection.class_members import ClassMembers
 from splitbrain.spec.options import refuse_options
 from splitbrain.spec.roles import Roles, named, overlap, roles_of
@@ -63,15 +63,8 @@ BODY = "__splitbrain_body__"
 ASSUMPTION = "splitbrain_assumption"
 
 F = TypeVar("F", bound=Callable[..., Any])
-T = TypeVar("T")
-if TYPE_CHECKING:
-    # `typing.TypeVar` supports defaults only from Python 3.13.
-    from typing_extensions import TypeVar as TypeVariable
-
-    #: The class of a process's local state. Protocol alone is Protocol[Any].
-    State = TypeVariable("State", default=Any)
-else:
-    State = TypeVar("State")
+#: The class of a process's local state. Protocol alone is Protocol[Any].
+State = TypeVar("State", default=Any)
 
 
 @attrs.frozen
@@ -169,10 +162,6 @@ _set_state, _set_sends, _set_note, _set_sync, _set_others, _set_label = (
 Outcomes = Outcome | tuple[Outcome, ...] | list[Outcome]
 #: A handler. It may also yield its outcomes, and the handler of an adapter has none.
 H = TypeVar("H", bound=Callable[..., Outcomes | Iterator[Outcome] | None])
-#: The handler of a poll. Its third parameter tells it from a `reply`.
-PollH = TypeVar(
-    "PollH", bound=Callable[Concatenate[Any, Any, Any, ...], Outcomes | Iterator[Outcome]]
-)
 #: The `when` or `limit` of a handler.
 Guard = Callable[..., bool]
 
@@ -357,7 +346,7 @@ def _event_classes(events: Iterable[Any]) -> Iterator[Any]:
 
 def _annotated_message(method: Callable[..., Any]) -> Any:
     """The annotation of the message of a method under a bare `@upon`."""
-    names = [*signature(method).parameters]
+    names = [*signature_of(method).parameters]
     with suppress(LookupError, NameError):
         annotation = method.__annotations__[names[2]]
         if isinstance(annotation, str):
@@ -380,7 +369,7 @@ def upon(
 
 
 @overload
-def upon(method: H, /) -> H: ...
+def upon[H: Callable[..., Outcomes | Iterator[Outcome] | None]](method: H, /) -> H: ...
 
 
 def upon(
@@ -461,7 +450,7 @@ def timeout(
 
 
 @overload
-def timeout(method: H, /) -> H: ...
+def timeout[H: Callable[..., Outcomes | Iterator[Outcome] | None]](method: H, /) -> H: ...
 
 
 def timeout(  # type: ignore[misc]
@@ -499,7 +488,7 @@ def request(when: Guard | None = None) -> Callable[[H], H]: ...
 
 
 @overload
-def request(method: H, /) -> H: ...
+def request[H: Callable[..., Outcomes | Iterator[Outcome] | None]](method: H, /) -> H: ...
 
 
 def request(when: Callable[..., bool] | None = None) -> Callable[..., Any]:  # type: ignore[misc]
@@ -514,8 +503,11 @@ def request(when: Callable[..., bool] | None = None) -> Callable[..., Any]:  # t
     return _Decorator(lambda name: [Handler("request", name, when=when)], first=when)
 
 
+# Its third parameter tells the handler of a poll from a `reply`.
 @overload
-def poll(method: PollH, /) -> PollH: ...
+def poll[PollH: Callable[Concatenate[Any, Any, Any, ...], Outcomes | Iterator[Outcome]]](
+    method: PollH, /
+) -> PollH: ...
 
 
 @overload
@@ -581,7 +573,7 @@ def poll(
     )
 
 
-def not_inherited(select: F) -> F:
+def not_inherited[F: Callable[..., Any]](select: F) -> F:
     """Restrict the `select` method of a `poll` to the classes that define or assign it.
 
     The handler of any other subclass receives whole replies, because its rules may read more of
@@ -608,7 +600,7 @@ def meet(
 
 
 @overload
-def meet(method: H, /) -> H: ...
+def meet[H: Callable[..., Outcomes | Iterator[Outcome] | None]](method: H, /) -> H: ...
 
 
 def meet(  # type: ignore[misc]
@@ -650,12 +642,12 @@ def meet(  # type: ignore[misc]
     )
 
 
-def _mark_bound(method: F) -> F:
+def _mark_bound[F: Callable[..., Any]](method: F) -> F:
     setattr(method, BOUND, True)
     return method
 
 
-def setting(name: str, default: T) -> T:
+def setting[T](name: str, default: T) -> T:
     """Declare a parameter that stands for a setting of the real system.
 
     Args:
@@ -673,7 +665,7 @@ def bound() -> Callable[[F], F]: ...
 
 
 @overload
-def bound(default: T) -> T: ...
+def bound[T](default: T) -> T: ...
 
 
 def bound(default: Any = attrs.NOTHING) -> Any:
@@ -701,7 +693,7 @@ def assumes() -> Callable[[F], F]: ...
 
 
 @overload
-def assumes(method: F, /) -> F: ...
+def assumes[F: Callable[..., Any]](method: F, /) -> F: ...
 
 
 @optional_parentheses
@@ -1009,8 +1001,8 @@ def _with_helpers(
 def required_arguments(function: Callable[..., Any]) -> int:
     """The number of positional parameters without a default; 0 if the signature is unknown."""
     try:
-        parameters = signature(function).parameters.values()
-    except (TypeError, ValueError):
+        parameters = signature_of(function).parameters.values()
+    except TypeError, ValueError:
         return 0
     return sum(p.default is p.empty and p.kind <= p.POSITIONAL_OR_KEYWORD for p in parameters)
 

@@ -1,6 +1,5 @@
 """Safety refinement: each step of a model maps to a step of a specification, or to no change."""
 
-import inspect
 import re
 from collections.abc import Callable, Iterable, Mapping
 from functools import wraps
@@ -9,6 +8,7 @@ from typing import Any
 import attrs
 
 from splitbrain.errors import ModelError
+from splitbrain.spec.inspection.annotations import signature_of
 from splitbrain.spec.properties import Fold, Property
 from splitbrain.spec.signatures import check_signature
 from splitbrain.spec.specifications.factories import make_specification, model_parameter
@@ -77,7 +77,7 @@ def refines(
         _check_methods(spec)
     if _is_factory(spec):
         model_parameter(spec)
-    takes_spec = [*inspect.signature(mapping).parameters][-1:] == ["spec"]
+    takes_spec = [*signature_of(mapping).parameters][-1:] == ["spec"]
     taken = ["views", *(fold.name for fold in folds)]
     if takes_spec:
         taken.append("spec")

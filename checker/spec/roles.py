@@ -6,6 +6,7 @@ from types import UnionType
 from typing import Any, TypeVar, Union, get_args, get_origin
 
 from splitbrain.errors import ModelError
+from splitbrain.spec.inspection.annotations import signature_of
 from splitbrain.spec.values import has_fields
 
 #: Classes of local states; () means all.
@@ -53,8 +54,8 @@ def _annotated(cls: type, name: str, place: int) -> Roles | None:
     """The roles in the annotation of a method's state, or None without an annotation."""
     method = method_of(cls, name)
     try:
-        taken = tuple(inspect.signature(method).parameters.values())
-    except (TypeError, ValueError):
+        taken = tuple(signature_of(method).parameters.values())
+    except TypeError, ValueError:
         return None  # `check_signatures` reports this.
     if place >= len(taken) or taken[place].annotation is inspect.Parameter.empty:
         return None

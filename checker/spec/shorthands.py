@@ -5,9 +5,7 @@ from functools import wraps
 from typing import Any, ParamSpec, Protocol, TypeVar, overload
 
 P = ParamSpec("P")
-T = TypeVar("T")
 T_co = TypeVar("T_co", covariant=True)
-F = TypeVar("F")
 F_contra = TypeVar("F_contra", contravariant=True)
 #: A handler or its name.
 Named = str | Callable[..., Any]
@@ -25,7 +23,9 @@ class OptionalCall(Protocol[P, F_contra, T_co]):
     def __call__(self, function: F_contra, /) -> T_co: ...
 
 
-def optional_parentheses(factory: Callable[P, Callable[[F], T]]) -> OptionalCall[P, F, T]:
+def optional_parentheses[**P, F, T](
+    factory: Callable[P, Callable[[F], T]],
+) -> OptionalCall[P, F, T]:
     """Make `@factory` mean `@factory()`. The factory must take only keyword arguments."""
 
     @wraps(factory)

@@ -6,6 +6,7 @@ from typing import Any
 
 from splitbrain.errors import STOP_AT_FIRST, Attempt, ModelError, did_you_mean
 from splitbrain.spec.components import components
+from splitbrain.spec.inspection.annotations import signature_of
 from splitbrain.spec.inspection.locations import class_location
 from splitbrain.spec.protocol import Handler, Kind, Protocol, handlers, required_arguments
 from splitbrain.spec.roles import method_of
@@ -64,7 +65,7 @@ def _check_handler(protocol: type[Protocol], handler: Handler) -> None:
         _check_method(protocol, handler.name, taken, known)
         if handler.kind == "deliver":
             _check_sender(protocol, handler.name)
-        names = [*inspect.signature(method).parameters]
+        names = [*signature_of(method).parameters]
         if shares and names[-len(shares) :] != shares:
             raise ModelError(
                 f"{protocol.__name__}.{handler.name} takes ({', '.join(names)}): name shared"
@@ -106,7 +107,7 @@ def _check_limit(protocol: type[Protocol], handler: Handler) -> None:
 def _check_sender(protocol: type[Protocol], name: str) -> None:
     """Raise ModelError if the sender of a message would replace the default of another parameter."""
     method = method_of(protocol, name)
-    parameters = [*inspect.signature(method).parameters.values()]
+    parameters = [*signature_of(method).parameters.values()]
     if len(parameters) < 3:
         return  # The handler takes *args.
     receiver = parameters[2]
@@ -126,7 +127,7 @@ def limit_takes_model(limit: Callable[..., Any]) -> bool:
     """Whether a limit is called with (self, s) instead of (s), as it is in doubt."""
     if required_arguments(limit) != 1:
         return True
-    first, *others = inspect.signature(limit).parameters
+    first, *others = signature_of(limit).parameters
     return first == "self" or (bool(others) and first != "s")
 
 
@@ -138,12 +139,12 @@ def takes_sender(method: Callable[..., Any], shares: int = 0, bound: bool = True
     """
     leading = ["s", "msg"] if bound else ["self", "s", "msg"]
     if shares:
-        return len(inspect.signature(method).parameters) > len(leading) + shares
+        return len(signature_of(method).parameters) > len(leading) + shares
     try:
-        inspect.signature(method).bind(*leading)
+        signature_of(method).bind(*leading)
     except TypeError:
         return True
-    return not SENDER_NAMES.isdisjoint(inspect.signature(method).parameters)
+    return not SENDER_NAMES.isdisjoint(signature_of(method).parameters)
 
 
 def _place(function: Callable[..., Any]) -> str:
@@ -175,8 +176,8 @@ def check_signature(
     if not callable(function):
         raise ModelError(f"{name} is {function!r}: write a function of ({taken})")
     try:
-        signature = inspect.signature(function)
-    except (TypeError, ValueError):
+        signature = signature_of(function)
+    except TypeError, ValueError:
         return  # Some built-in functions have no signature.
     where = _place(function)
     names = [*filter(None, taken.split(", "))]

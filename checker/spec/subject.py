@@ -2,12 +2,13 @@
 
 from collections.abc import Callable, Collection, Mapping, Sequence
 from contextlib import AbstractContextManager, nullcontext
-from inspect import ismethod, signature
+from inspect import ismethod
 from typing import Any
 
 import attrs
 
 from splitbrain.errors import ModelError
+from splitbrain.spec.inspection.annotations import signature_of
 from splitbrain.spec.inspection.locations import class_location
 from splitbrain.spec.objects import SequentialObject
 from splitbrain.spec.properties import Property
@@ -108,7 +109,7 @@ class Subject:
     def check_declarations(self, properties: Sequence[Property]) -> None:
         """Raise ModelError for a mistake that stops a new check, but not the replay of a trace."""
         advice = self.model.search_advice
-        if not ismethod(advice) or signature(advice).parameters:
+        if not ismethod(advice) or signature_of(advice).parameters:
             cls = self.written_class(type(self.model))
             raise ModelError(
                 f"{class_location(cls, 'search_advice')}: {cls.__name__}.search_advice shadows a"

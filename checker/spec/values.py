@@ -24,7 +24,7 @@ from enum import Enum, Flag
 from functools import cache, lru_cache, partial
 from itertools import count
 from operator import attrgetter, eq
-from typing import Any, Generic, NamedTuple, NoReturn, TypeVar, overload
+from typing import Any, NamedTuple, NoReturn, overload
 
 import attrs
 
@@ -36,8 +36,6 @@ _DURABLE = "splitbrain_durable"
 DURABLE: Mapping[str, bool] = {_DURABLE: True}
 #: A mistyped size, or one in a damaged trace, would exhaust the memory before any limit applies.
 MAX_NODES = 1_000_000
-
-T = TypeVar("T")
 
 
 class Id(NamedTuple):
@@ -82,7 +80,7 @@ def durable(*, kw_only: bool = False) -> Any: ...
 
 
 @overload
-def durable(default: T, *, kw_only: bool = False) -> T: ...
+def durable[T](default: T, *, kw_only: bool = False) -> T: ...
 
 
 def durable(default: Any = attrs.NOTHING, *, kw_only: bool = False) -> Any:
@@ -103,7 +101,7 @@ def durable(default: Any = attrs.NOTHING, *, kw_only: bool = False) -> Any:
 
 
 @cache
-def volatile_fields(cls: Any) -> tuple["attrs.Attribute[Any]", ...]:
+def volatile_fields(cls: Any) -> tuple[attrs.Attribute[Any], ...]:
     """The fields of a local state that a crash resets, except derived ones."""
     fields = attrs.fields(cls)
     return tuple(f for f in fields if f.init and f.name != "id" and _DURABLE not in f.metadata)
@@ -475,7 +473,7 @@ DEEPEST = 200
 _TOO_DEEP = f"it is nested more than {DEEPEST} levels deep: store a long chain as one flat tuple"
 
 
-class Interned(Generic[T]):
+class Interned[T]:
     """A table of values, each held once and numbered in order of arrival.
 
     Values are hash-consed: each distinct part has a code, found by its exact class and the codes of

@@ -81,7 +81,7 @@ def _page(
     )
 
 
-def _prose(text: object) -> "Markup":
+def _prose(text: object) -> Markup:
     """Escape a text, and show the parts that it has in backticks as code."""
     from markupsafe import Markup, escape
 

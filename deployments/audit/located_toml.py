@@ -37,15 +37,15 @@ class Located:
         name = ".".join(key for key in self.keys if isinstance(key, str))
         raise UsageError(printable(f"{self.place}: {name}: {problem}"))
 
-    def __getitem__(self, key: str) -> "Located":
+    def __getitem__(self, key: str) -> Located:
         value = self._typed(dict, "a table", {}).get(key)
         return evolve(self, value=value, keys=(*self.keys, key))
 
-    def entries(self) -> dict[str, "Located"]:
+    def entries(self) -> dict[str, Located]:
         """Return the entries of a table."""
         return {key: self[key] for key in self._typed(dict, "a table", {})}
 
-    def only(self, known: Collection[str]) -> "Located":
+    def only(self, known: Collection[str]) -> Located:
         """Return a table that has no other keys than these."""
         for key, entry in self.entries().items():
             if key not in known:
@@ -53,7 +53,7 @@ class Located:
                 entry.reject(f"unknown key{hint}")
         return self
 
-    def elements(self) -> list["Located"]:
+    def elements(self) -> list[Located]:
         """Return the elements of an array."""
         items = enumerate(self._typed(list, "an array, as in [...]", []))
         return [evolve(self, value=item, keys=(*self.keys, at)) for at, item in items]

@@ -48,7 +48,7 @@ class Node:
         """Whether it runs in a container whose image the files name."""
         return bool(self.process and self.process.image)
 
-    def assuming(self, *notes: str) -> "Node":
+    def assuming(self, *notes: str) -> Node:
         """Return the node with further notes."""
         return evolve(self, workload=self.workload.assuming(*notes))
 

@@ -54,7 +54,7 @@ class Build:
     dockerfile: Path | Source
     arguments: Mapping[str, Setting] = field(factory=dict)
     target: str = ""
-    parent: "Build | None" = None
+    parent: Build | None = None
 
 
 @frozen
@@ -82,14 +82,14 @@ class Container:
     environment: Mapping[str, Setting] = field(factory=dict)
     working_directory: str = ""
     mounts: tuple[Mount, ...] = ()
-    init: tuple["Container", ...] = ()
+    init: tuple[Container, ...] = ()
     hooks: tuple[tuple[Setting, ...], ...] = ()
     storage: Storage | None = None
     one_shot: bool = False
     unknown: tuple[Diagnostic, ...] = ()
     unknown_environment: tuple[Diagnostic, ...] = ()
     before_stop: tuple[Setting, ...] = ()
-    preparers: tuple["Container", ...] = ()
+    preparers: tuple[Container, ...] = ()
 
 
 @frozen

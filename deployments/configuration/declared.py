@@ -25,7 +25,7 @@ class HelmValues:
     files: tuple[Path, ...] = ()
     options: tuple[str, ...] = ()
 
-    def __add__(self, other: "HelmValues") -> "HelmValues":
+    def __add__(self, other: HelmValues) -> HelmValues:
         return HelmValues((*self.files, *other.files), (*self.options, *other.options))
 
 

@@ -104,7 +104,7 @@ class Diagnostic:
     def _cause(self) -> Cause:
         return self.message if isinstance(self.message, Cause) else Cause.OTHER
 
-    def error(self) -> "InputError":
+    def error(self) -> InputError:
         """Return the exception that carries it."""
         error = (InputError if self.rule == INVALID else UnknownValueError)(self.location, "")
         error.diagnostic = self

@@ -83,7 +83,7 @@ class Health:
     def __bool__(self) -> bool:
         return bool(self.outages or self.losses or self.notices)
 
-    def __or__(self, other: "Health") -> "Health":
+    def __or__(self, other: Health) -> Health:
         outages = tuple(dict.fromkeys((*self.outages, *other.outages)))
         notices = tuple(dict.fromkeys((*self.notices, *other.notices)))
         losses = (*self.losses, *other.losses)

@@ -51,7 +51,7 @@ class ReadLimits:
         self._timer = Timer("cpu", self._expire)
 
     @classmethod
-    def of(cls, time_limit: float | None) -> "ReadLimits":
+    def of(cls, time_limit: float | None) -> ReadLimits:
         """Return the limits for a value of `--time-limit`."""
         return cls(READ_SECONDS if time_limit is None else min(max(time_limit, MIN_SECONDS), 1e6))
 

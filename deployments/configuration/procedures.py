@@ -141,7 +141,7 @@ class Procedure:
         lines.extend(f"{number}. {step}" for number, step in enumerate(self.steps, 1))
         return lines
 
-    def postponed(self, rules: Sequence[str]) -> "Procedure":
+    def postponed(self, rules: Sequence[str]) -> Procedure:
         """Return it as advice to wait for other remedies. Its summary becomes a later step."""
         names = " and ".join(rules)
         reason = "can restart a node" if self.restarts else "depends on others"
@@ -149,20 +149,20 @@ class Procedure:
         steps: list[Any] = [f"Resolve {names}.", f"Only then: {self.summary}", *self.steps]
         return evolve(self, summary=summary, steps=steps)
 
-    def withheld(self, rules: Sequence[str]) -> "Procedure":
+    def withheld(self, rules: Sequence[str]) -> Procedure:
         """Return it with only its warning, because no order of these remedies is safe."""
         names = " and ".join(rules)
         summary = f"not on its own. There is no safe order for {names}, so plan them as one change."
         return evolve(self, summary=summary, steps=())
 
-    def combined(self, rules: Sequence[str]) -> "Procedure":
+    def combined(self, rules: Sequence[str]) -> Procedure:
         """Return it as a part of one edit with other remedies."""
         names = " and ".join(rules)
         summary = f"resolve {names} in one edit, so that no server restarts with a part of it."
         steps: list[Any] = [f"For this part: {self.summary}", *self.steps]
         return evolve(self, summary=summary, steps=steps)
 
-    def unordered(self) -> "Procedure":
+    def unordered(self) -> Procedure:
         """Return it with only its warning, because its place among the remedies is unknown."""
         summary = "the order of the remedies was not checked, so plan this one with the others."
         return evolve(self, summary=summary, steps=())

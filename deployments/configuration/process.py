@@ -62,7 +62,7 @@ class Restart(Protocol):
 
     def __call__(
         self, saved: Mapping[str, str] | None, *, unanswered: Requests = ...
-    ) -> Sequence["Process"]:
+    ) -> Sequence[Process]:
         """Return the servers and tools of that start. Raises InputError.
 
         saved: the texts that the server has saved, by path; None repeats the first start.

@@ -186,7 +186,7 @@ class Workload:
             return label
         return Platform.OTHER if label else Platform.FILE
 
-    def assuming(self, *notes: str) -> "Workload":
+    def assuming(self, *notes: str) -> Workload:
         """Return the workload with further notes."""
         return evolve(self, notes=(*self.notes, *notes))
 

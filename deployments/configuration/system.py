@@ -71,7 +71,7 @@ class CheckSpec:
     #: The damage that the output of the running cluster shows.
     health: Health = field(factory=Health)
 
-    def may_repeat(self, other: "CheckSpec") -> bool:
+    def may_repeat(self, other: CheckSpec) -> bool:
         """Whether it may describe the same cluster as another check."""
         return self.model == other.model and self.mode in ("", other.mode)
 

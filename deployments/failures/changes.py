@@ -94,7 +94,7 @@ class Advice:
     @classmethod
     def of(
         cls, tables: Sequence[FailureTable], required: Collection[str], accepted: Collection[str]
-    ) -> "Advice":
+    ) -> Advice:
         """Collect the advice of a cluster's tables."""
         advice = cls(required, accepted)
         for table in tables:

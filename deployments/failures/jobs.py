@@ -46,7 +46,7 @@ class Job:
     size_rank: int = field(default=0, eq=False, repr=False)
 
     @classmethod
-    def of(cls, model: Model, plan: Plan, symmetry: bool = False, reduce: bool = False) -> "Job":
+    def of(cls, model: Model, plan: Plan, symmetry: bool = False, reduce: bool = False) -> Job:
         """Describe a plan."""
         defaults = {parameter.name: parameter.default for parameter in model.parameters()}
         usual = attrs.evolve(
@@ -166,7 +166,7 @@ class JobResult:
     coverage: Mapping[str, int] = field(factory=dict)
 
     @classmethod
-    def undetermined(cls, job: Job, reason: str) -> "JobResult":
+    def undetermined(cls, job: Job, reason: str) -> JobResult:
         """Return the result of a search that did not run."""
         return cls(dict.fromkeys(job.properties, PropertyResult(Verdict.UNDETERMINED, reason)))
 

@@ -96,7 +96,7 @@ def _concern_only(system: SystemSpec, names: Sequence[str], limits: ReadLimits) 
             if any(map(_may_deploy, names)):
                 return False
         trial = Inventory([system], os.environ, limits=limits).read(names)
-    except (ConfigurationError, LimitExceeded):
+    except ConfigurationError, LimitExceeded:
         return False
     claimed = {node.place.file for node in trial.nodes(system)}
     are_claimed = all(source.file in claimed for source in trial.named)

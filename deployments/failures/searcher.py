@@ -45,7 +45,7 @@ class Searcher:
     #: Called regularly while searches run.
     tick: Callable[[], None] = lambda: None
     #: Of their kernels, if it has been started.
-    compilation: "Compilation | None" = None
+    compilation: Compilation | None = None
     _results: dict[Job, JobResult] = field(factory=dict, init=False)
     #: The jobs that have not begun, the next one first, each with its deadline.
     _waiting: dict[Job, float] = field(factory=dict, init=False)
@@ -56,7 +56,7 @@ class Searcher:
     _pool: ProcessPoolExecutor | None = field(default=None, init=False)
     _stack: ExitStack = field(factory=ExitStack, init=False)
 
-    def __enter__(self) -> "Searcher":
+    def __enter__(self) -> Searcher:
         return self
 
     def __exit__(self, *error: Any) -> None:

@@ -62,7 +62,7 @@ class Case:
             return self.smaller.plan.protocol.nodes, False
         return self.plan.protocol.nodes, True
 
-    def searched(self, request: SearchRequest) -> "Case":
+    def searched(self, request: SearchRequest) -> Case:
         """The case with another way to search. A smaller cluster is another search, of which no
         checkpoint is kept."""
         beside = attrs.evolve(request, checkpoints=None)

@@ -55,7 +55,7 @@ class Expected:
     voters: frozenset[str] = frozenset()
 
 
-class Driver(ABC, Generic[P]):
+class Driver(ABC, Generic[P]):  # noqa: UP046 (the drivers of models import P)
     """Starts and queries the servers of one model. Nodes are named as the model's processes.
 
     Queries must return within a few seconds, and must not raise if a server does not answer.

@@ -13,11 +13,10 @@ import threading
 import traceback
 from collections.abc import Callable
 from contextlib import suppress
-from typing import Any, TypeVar, cast
+from typing import Any, cast
 
 from splitbrain.errors import SplitbrainError, UsageError
 
-T = TypeVar("T")
 Emit = Callable[[Any], None]
 
 _UNSHARE = (
@@ -63,7 +62,7 @@ def check_platform() -> None:
         )
 
 
-def run_isolated(job: Callable[[Emit], T], on_event: Emit = lambda event: None) -> T:
+def run_isolated[T](job: Callable[[Emit], T], on_event: Emit = lambda event: None) -> T:
     """Return the result of a picklable job. It is called with a function that reports an event."""
     # A session of its own keeps Ctrl-C from the sandbox. Leaving the block closes its input and waits.
     with subprocess.Popen(
@@ -81,7 +80,7 @@ def run_isolated(job: Callable[[Emit], T], on_event: Emit = lambda event: None) 
         while True:
             try:
                 kind, value = pickle.load(child.stdout)
-            except (EOFError, pickle.UnpicklingError):
+            except EOFError, pickle.UnpicklingError:
                 raise SplitbrainError("the sandbox exited without a result") from None
             if kind == "error":
                 raise value

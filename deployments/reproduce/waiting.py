@@ -2,16 +2,13 @@
 
 from collections.abc import Callable
 from time import monotonic, sleep
-from typing import TypeVar
-
-T = TypeVar("T")
 
 
 class DivergedError(Exception):
     """The servers did not do what the trace requires."""
 
 
-def within(seconds: float, probe: Callable[[], T]) -> T:
+def within[T](seconds: float, probe: Callable[[], T]) -> T:
     """Return the first true result of `probe`, or its last result at the deadline."""
     deadline = monotonic() + seconds
     pause = 0.02
@@ -21,7 +18,7 @@ def within(seconds: float, probe: Callable[[], T]) -> T:
     return result
 
 
-def until(expectation: str, probe: Callable[[], T | None], seconds: float = 60) -> T:
+def until[T](expectation: str, probe: Callable[[], T | None], seconds: float = 60) -> T:
     """Return the first true result of `probe`. Raises DivergedError at the deadline."""
     if result := within(seconds, probe):
         return result

@@ -12,14 +12,11 @@ Omitted: keys, lookups, finger tables, and nodes that rejoin. Failure detection 
 """
 
 from collections.abc import Sequence
-from typing import TypeVar
 
 from attrs import evolve, frozen
 
 import splitbrain as sb
 from splitbrain import Id, Outcome, Outcomes, Send
-
-T = TypeVar("T")
 
 
 @frozen
@@ -158,7 +155,7 @@ class CorrectedNode(Node):
     notifier: Id | None = None
 
 
-def base(nodes: Sequence[T]) -> tuple[T, T, T]:
+def base[T](nodes: Sequence[T]) -> tuple[T, T, T]:
     """The stable base: the first, the middle and the last node."""
     return nodes[0], nodes[len(nodes) // 2], nodes[-1]
 

@@ -133,7 +133,7 @@ class Replica:
             return False
         return self.log[msg.instance].ballot == msg.ballot
 
-    def with_reply(self, instance: Instance, src: Id, reply: object) -> "Replica":
+    def with_reply(self, instance: Instance, src: Id, reply: object) -> Replica:
         round = self.leading[instance]
         round = evolve(round, replies=round.replies.set(src, reply))
         return evolve(self, leading=self.leading.set(instance, round))

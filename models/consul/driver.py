@@ -163,7 +163,7 @@ class ConsulDriver(Driver[Consul]):
         try:
             with client.http.session:
                 return request(client)
-        except (consul.ConsulException, OSError):
+        except consul.ConsulException, OSError:
             return None
 
     def follows(self, node: str) -> str | None:

@@ -25,7 +25,7 @@ def call(server: str, method: str, path: str, body: str | None = None) -> tuple[
             connection.request(method, path, body, _HEADERS)
             response = connection.getresponse()
             return response.status, response.read()
-    except (OSError, HTTPException):
+    except OSError, HTTPException:
         return 0, b""
 
 

@@ -42,7 +42,7 @@ from splitbrain.spec.protocol import BOUND, SETTING
 def _priorities(instance: Any, attribute: Any, value: str) -> None:
     try:
         numbers = [int(one) for one in value.split(",")]
-    except (AttributeError, ValueError):
+    except AttributeError, ValueError:
         numbers = [-1]
     if min(numbers) < 0:
         raise UsageError(

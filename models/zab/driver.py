@@ -147,7 +147,7 @@ class ZooKeeperDriver(Driver[Zab]):
             return request(client).get(timeout=TIMEOUT) is not None
         except NodeExistsError:
             return True  # A retry. This error is a transaction too, so a quorum has logged it.
-        except (KazooException, KazooTimeoutError):
+        except KazooException, KazooTimeoutError:
             return None
         finally:
             client.stop()

@@ -79,11 +79,11 @@ class Compiling:
     def __init__(self, looks: int) -> None:
         self.looks, self.asked, self.ended = looks, "", False
 
-    def __call__(self, search: str, draft: bool) -> "Compiling":
+    def __call__(self, search: str, draft: bool) -> Compiling:
         self.asked = search
         return self
 
-    def __enter__(self) -> "Compiling":
+    def __enter__(self) -> Compiling:
         return self
 
     def __exit__(self, *error: object) -> None:

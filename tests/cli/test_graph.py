@@ -21,7 +21,7 @@ STATES, TRANSITIONS = 123, 294
 needs_graphviz = pytest.mark.skipif(not shutil.which("dot"), reason="Graphviz is not installed")
 
 
-def written(command: Command, file: Path, *args: Any) -> "nx.MultiDiGraph[int]":
+def written(command: Command, file: Path, *args: Any) -> nx.MultiDiGraph[int]:
     """The graph that a command writes as JSON."""
     assert command("graph", *args, "--out", file) == 0
     graph: nx.MultiDiGraph[int] = nx.node_link_graph(json.loads(file.read_text()), edges="edges")
@@ -66,7 +66,7 @@ def test_json_has_data_and_the_shortest_way_to_a_violation(
     assert not any(rests for _, rests in safe.nodes(data="at_rest"))
 
 
-def edges(graph: "nx.MultiDiGraph[int]", *names: str) -> list[tuple[Any, ...]]:
+def edges(graph: nx.MultiDiGraph[int], *names: str) -> list[tuple[Any, ...]]:
     """The edges with some of their attributes."""
     return [(*ends, *(data[name] for name in names)) for *ends, data in graph.edges(data=True)]
 
@@ -195,7 +195,7 @@ def test_a_merged_graph_is_the_quotient(command: Command, tmp_path: Path) -> Non
     whole = written(command, tmp_path / "a.json", *UNSAFE_BULLY)
     merged = written(command, tmp_path / "b.json", *UNSAFE_BULLY, "--merge-by", "n1.role")
 
-    def role(graph: "nx.MultiDiGraph[int]", node: int) -> str:
+    def role(graph: nx.MultiDiGraph[int], node: int) -> str:
         return str(graph.nodes[node]["processes"]["n1"]["role"])
 
     steps = {(role(whole, a), role(whole, b)) for a, b in whole.edges()}

@@ -57,7 +57,7 @@ class Endless(Protocol):
 """
 
 
-def start(*args: Any, **more: Any) -> "subprocess.Popen[str]":
+def start(*args: Any, **more: Any) -> subprocess.Popen[str]:
     """The command, begun; a shell in the background may have turned SIGINT off, which is undone."""
     return subprocess.Popen(
         [*SPLITBRAIN, *map(str, args)],

@@ -217,7 +217,7 @@ def test_an_annotation_finds_an_enum_of_the_same_function():
 
     @frozen
     class View:
-        role: "Role"
+        role: Role
 
     assert field_types(View)["role"].shape.cls is Role
 

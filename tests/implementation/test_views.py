@@ -22,7 +22,7 @@ class View:
     leads: bool = False
     term: int | None = None
     log: Any = ()
-    voters: "Voters" = frozenset()
+    voters: Voters = frozenset()
 
 
 @pytest.fixture
@@ -157,7 +157,7 @@ def test_an_annotation_finds_an_enum_inside_its_view(build):
         class Phase(Enum):
             IDLE = "idle"
 
-        phase: "Phase"
+        phase: Phase
 
     assert build(Nested, phase="idle").phase is Nested.Phase.IDLE
 

@@ -44,7 +44,7 @@ def random_move(module, model, random):
     envelope = Envelope(pick(ids), state.id, module.Ask(pick(NUMBERS), pick((None, *ids))))
     try:
         outcome = model.ask(state, envelope.message, envelope.src)
-    except (ArithmeticError, AttributeError, LookupError, TypeError, ValueError):
+    except ArithmeticError, AttributeError, LookupError, TypeError, ValueError:
         return None
     if any(send.dst not in ids for send in outcome.sends):
         return None
@@ -104,9 +104,9 @@ def holds_in_python(module, model, states, notes):
     """Whether the property returns True. None stands for an error that a proof's scope excludes."""
     try:
         return module.checked.function(tuple(map(model.view, states))) is True
-    except (AttributeError, TypeError):
+    except AttributeError, TypeError:
         return None if notes.well_typed else False
-    except (ArithmeticError, AssertionError, LookupError, ValueError):
+    except ArithmeticError, AssertionError, LookupError, ValueError:
         return False
 
 

@@ -69,7 +69,7 @@ def random_move(module, model, random):
         earlier = update(frozenset(), None, random_state(module, pick(ids), ids, random, "ab"))
         seen = update(earlier, None, state)
         after = WalkState((outcome.state,), frozenset(), (), (update(seen, state, outcome.state),))
-    except (ArithmeticError, AttributeError, LookupError, TypeError, ValueError):
+    except ArithmeticError, AttributeError, LookupError, TypeError, ValueError:
         return None
     if any(send.dst not in ids for send in outcome.sends):
         return None
@@ -139,7 +139,7 @@ def compare_idleness(folder, seed):
         where = f"seed {seed}: {state}\n{text[text.index('def look') :]}"
         try:
             moves = system.spontaneous(state, limited=False)
-        except (CallError, ModelError):
+        except CallError, ModelError:
             continue
         idle = validator.idle_activities(state)
         assert validator.allows_idle(state, idle), where

@@ -64,7 +64,7 @@ def a_version_has_one_configuration(views: Servers) -> bool:
     return len({view.at for view in views}) == len({(view.at, view.config) for view in views})
 
 
-def may_rise(self: "Logless", s: Server) -> bool:
+def may_rise(self: Logless, s: Server) -> bool:
     """Whether another term is within the bound."""
     return s.term < self.terms
 

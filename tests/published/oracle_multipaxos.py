@@ -89,7 +89,7 @@ class Clients:
     seen: tuple[tuple[str, str | None], ...] = ()
     ballots: frozenset[int] = frozenset()
 
-    def see(self, command: str, answer: str | None) -> "Clients":
+    def see(self, command: str, answer: str | None) -> Clients:
         event = (command, answer)
         return self if event in self.seen else evolve(self, seen=(*self.seen, event))
 

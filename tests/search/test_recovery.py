@@ -81,7 +81,7 @@ def expected(question: Question, prop: Property) -> Expected:
     def asked(state: ClusterState) -> bool:
         return not state.world.paused and not (prop.healed and state.world.blocked)
 
-    def beyond(graph: "nx.DiGraph[Any]", state: ClusterState) -> bool:
+    def beyond(graph: nx.DiGraph[Any], state: ClusterState) -> bool:
         """Whether the goal can be reached where no bound is kept."""
         waiting, known = [state], {state}
         for state in waiting:

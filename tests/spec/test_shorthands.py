@@ -68,7 +68,7 @@ def test_a_wrapper_cannot_hide_a_bare_handler():
 def test_a_bare_upon_reads_the_annotation():
     class Model(sb.Protocol):
         @sb.upon
-        def take(self, s, msg: "Hello | Peer"): ...
+        def take(self, s, msg: Hello | Peer): ...
 
     assert [handler.message for handler in handlers(Model)] == [Hello, Peer]
     with pytest.raises(ModelError, match=r"write @upon\(Message\)"):

@@ -10,7 +10,7 @@ import pytest
 from tests.support.processes import HUNG
 
 
-def parsed(source: str) -> "nx.MultiDiGraph[str]":
+def parsed(source: str) -> nx.MultiDiGraph[str]:
     """The graph as plain `dot` lays it out, which must give no warning."""
     if not which("dot"):
         pytest.skip("Graphviz is not installed")

@@ -22,7 +22,7 @@ class Run:
         self.state = State({lane: dict(fields) for lane in lanes})
         self.steps = [Step(None, self.state)]
 
-    def start(self, **parts: Any) -> "Run":
+    def start(self, **parts: Any) -> Run:
         """Change the initial state."""
         self.state = evolve(self.state, **parts)
         self.steps = [Step(None, self.state)]
@@ -34,7 +34,7 @@ class Run:
         changes: dict[str, Any] | None = None,
         leads: str | None = None,
         **parts: Any,
-    ) -> "Run":
+    ) -> Run:
         """Append a step, and derive the messages in flight from its action."""
         network = list(self.state.network)
         if action.envelope is not None:
@@ -69,7 +69,7 @@ class Run:
         reads: tuple[str, ...] = (),
         note: str = "",
         **changes: Any,
-    ) -> "Run":
+    ) -> Run:
         """A timeout, poll or detector report on one lane."""
         action = Action(kind, name, lane, peer=peer, sends=sends, reads=reads, note=note)
         return self.step(action, changes, leads)
@@ -82,45 +82,45 @@ class Run:
         leads: str | None = None,
         note: str = "",
         **changes: Any,
-    ) -> "Run":
+    ) -> Run:
         """A message is delivered."""
         action = Action("deliver", name, envelope.dst, envelope=envelope, sends=sends, note=note)
         return self.step(action, changes, leads)
 
-    def drop(self, envelope: Envelope) -> "Run":
+    def drop(self, envelope: Envelope) -> Run:
         """The network loses a message."""
         return self.step(Action("drop", "drop", envelope=envelope))
 
-    def duplicate(self, envelope: Envelope) -> "Run":
+    def duplicate(self, envelope: Envelope) -> Run:
         """The network duplicates a message."""
         return self.step(Action("duplicate", "duplicate", envelope=envelope))
 
-    def crash(self, lane: str, **changes: Any) -> "Run":
+    def crash(self, lane: str, **changes: Any) -> Run:
         """A process crashes; a leader stops to lead."""
         leads = "" if lane in self.state.leads else None
         return self.step(
             Action("crash", "crash", lane), changes, leads, down=(*self.state.down, lane)
         )
 
-    def restart(self, lane: str) -> "Run":
+    def restart(self, lane: str) -> Run:
         """A process starts again."""
         down = tuple(other for other in self.state.down if other != lane)
         return self.step(Action("restart", "restart", lane), down=down)
 
-    def pause(self, lane: str) -> "Run":
+    def pause(self, lane: str) -> Run:
         """A process stands still."""
         return self.step(Action("pause", "pause", lane), paused=(*self.state.paused, lane))
 
-    def resume(self, lane: str) -> "Run":
+    def resume(self, lane: str) -> Run:
         """A process comes back."""
         paused = tuple(other for other in self.state.paused if other != lane)
         return self.step(Action("resume", "resume", lane), paused=paused)
 
-    def cut(self, *pairs: tuple[str, str]) -> "Run":
+    def cut(self, *pairs: tuple[str, str]) -> Run:
         """A partition begins."""
         return self.step(Action("cut", "cut", pairs=pairs), blocked=pairs)
 
-    def heal(self) -> "Run":
+    def heal(self) -> Run:
         """The partition ends."""
         return self.step(Action("heal", "heal", pairs=self.state.blocked), blocked=())
 

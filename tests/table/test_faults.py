@@ -43,7 +43,7 @@ def spoilt(
     engine = engine_with(question, prepare)
     try:
         return told((engine.explore(), engine.monitor))
-    except (SplitbrainError, StopIteration):
+    except SplitbrainError, StopIteration:
         return None
 
 

@@ -33,9 +33,9 @@ define i64 @around(i64 %x, i64 %y) nounwind {
 WRITING = """
 @times = internal global i64 40
 define i64 @count() nounwind {
-    %n = load i64, TYPE @times
+    %n = load i64, ptr @times
     %m = add i64 %n, 1
-    store i64 %m, TYPE @times
+    store i64 %m, ptr @times
     ret i64 %m
 }
 """
@@ -47,8 +47,7 @@ def compiled(source: str) -> bytes:
     llvm.initialize_native_asmprinter()
     target = llvm.Target.from_default_triple()
     machine = target.create_target_machine(opt=2, reloc="static", codemodel="large")
-    pointer = "ptr" if llvm.llvm_version_info >= (15, 0, 0) else "i64*"
-    made: bytes = machine.emit_object(llvm.parse_assembly(source.replace("TYPE", pointer)))
+    made: bytes = machine.emit_object(llvm.parse_assembly(source))
     return made
 
 

@@ -1,7 +1,5 @@
 """Collects the parts of a picture, and draws the marks that a diagram and its legend share."""
 
-from typing import TypeVar
-
 from attrs import define, evolve, field
 
 from splitbrain.traces.diagrams import lettering
@@ -10,8 +8,6 @@ from splitbrain.traces.diagrams.picture import AMBER, INK, RED, WHITE, Label, Li
 _CROSS = 4.5
 #: The height of a line of text, as a multiple of the font size.
 LEADING = 1.35
-
-_Box = TypeVar("_Box", Shape, Label)
 
 
 @define
@@ -22,7 +18,7 @@ class Canvas:
     shapes: list[Shape] = field(factory=list, init=False)
     labels: list[Label] = field(factory=list, init=False)
 
-    def add_enlarged(self, other: "Canvas", factor: float) -> None:
+    def add_enlarged(self, other: Canvas, factor: float) -> None:
         """Draw another canvas at a multiple of its size."""
         for line in other.lines:
             points = tuple((x * factor, y * factor) for x, y in line.points)
@@ -83,7 +79,7 @@ class Canvas:
         return y
 
 
-def _enlarged(box: _Box, factor: float) -> _Box:
+def _enlarged[Box: (Shape, Label)](box: Box, factor: float) -> Box:
     return evolve(
         box,
         x=box.x * factor,

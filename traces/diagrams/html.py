@@ -61,7 +61,7 @@ def opening_step(content: Story) -> int:
 
 
 @cache
-def templates(*packages: str) -> "Environment":
+def templates(*packages: str) -> Environment:
     """The templates of this package and of others. They escape all text."""
     from jinja2 import ChoiceLoader, Environment, PackageLoader, StrictUndefined
     from markupsafe import Markup

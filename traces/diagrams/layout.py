@@ -71,7 +71,7 @@ class TextLine:
     mono: bool = False
     pill: bool = False
     #: A further text that ends the line. `width` includes it.
-    tail: "TextLine | None" = None
+    tail: TextLine | None = None
 
 
 @frozen

@@ -96,7 +96,7 @@ def remove_own(
     try:
         require_expendable(path, inputs, is_own=is_own)
         path.unlink()
-    except (TraceError, OSError):
+    except TraceError, OSError:
         return False
     return True
 

@@ -35,14 +35,14 @@ class ItfNode:
         place = f"{self.where}: " if self.where else ""
         return TraceError(f"{self.file}: {place}{what}")
 
-    def at(self, key: str) -> "ItfNode":
+    def at(self, key: str) -> ItfNode:
         """A field that must be there."""
         child = self.maybe(key)
         if child is None:
             raise self.wrong(f'has no "{key}"')
         return child
 
-    def maybe(self, key: str) -> "ItfNode | None":
+    def maybe(self, key: str) -> ItfNode | None:
         """A field that may be missing."""
         if not isinstance(self.value, dict):
             raise self.wrong("must be an object")
@@ -56,7 +56,7 @@ class ItfNode:
         if version and (problem := version_problem(version.value, newest)):
             raise self.wrong(problem)
 
-    def items(self) -> tuple["ItfNode", ...]:
+    def items(self) -> tuple[ItfNode, ...]:
         """The items of a list."""
         if not isinstance(self.value, list):
             raise self.wrong("must be a list")
@@ -112,19 +112,19 @@ class ItfNode:
             raise self.wrong("must be an integer of at least 0")
         return self.value
 
-    def inside_set(self) -> "ItfNode":
+    def inside_set(self) -> ItfNode:
         """The list inside a set."""
         return self.at("#set")
 
-    def inside_tuple(self) -> "ItfNode":
+    def inside_tuple(self) -> ItfNode:
         """The list inside a tuple."""
         return self.at("#tup")
 
-    def mapping(self, lanes: Sequence[str]) -> list[tuple[str, "ItfNode"]]:
+    def mapping(self, lanes: Sequence[str]) -> list[tuple[str, ItfNode]]:
         """The pairs of a map whose keys are processes."""
         return self.at("#map").entries(lanes)
 
-    def entries(self, lanes: Sequence[str] = ()) -> list[tuple[str, "ItfNode"]]:
+    def entries(self, lanes: Sequence[str] = ()) -> list[tuple[str, ItfNode]]:
         """A list of pairs whose keys are strings; with `lanes`, names of processes."""
         pairs = []
         for item in self.items():

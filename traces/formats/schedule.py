@@ -233,7 +233,7 @@ def load(text: str, name: str = "the trace") -> Schedule:
         document = ItfNode(name, "", tomllib.loads(head))
     except tomllib.TOMLDecodeError as error:
         raise TraceError(f"{name}: not a trace: its header is not TOML: {error}") from None
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         raise TraceError(f"{name}: not a trace: its header has an invalid value") from None
     document.check_version(VERSION)
     for key in document.value:

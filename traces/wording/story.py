@@ -8,7 +8,6 @@ from bisect import bisect_left, bisect_right
 from collections.abc import Callable
 from itertools import groupby
 from operator import attrgetter
-from typing import TypeVar
 
 from attrs import evolve, frozen
 
@@ -225,10 +224,7 @@ def _failure(trace: Trace) -> str:
     return f"{action.name} {note}" if action.kind == "property" else note
 
 
-_InRow = TypeVar("_InRow", LaneCell, Banner)
-
-
-def in_row(items: tuple[_InRow, ...], row: int) -> tuple[_InRow, ...]:
+def in_row[InRow: (LaneCell, Banner)](items: tuple[InRow, ...], row: int) -> tuple[InRow, ...]:
     """The cells or banners of one row. A story has them in the order of their rows."""
     row_of = attrgetter("row")
     return items[bisect_left(items, row, key=row_of) : bisect_right(items, row, key=row_of)]

@@ -8,7 +8,6 @@ import sys
 from collections.abc import Callable
 from contextlib import suppress
 from time import monotonic, process_time
-from typing import TypeVar
 
 from splitbrain.checks.execution.task import Task
 from splitbrain.errors import KernelError
@@ -16,8 +15,6 @@ from splitbrain.search.api import COMPILING, Counts
 from splitbrain.search.request import SearchRequest
 from splitbrain.table.native import cache
 from splitbrain.table.native.kernel import reload_kernels
-
-T = TypeVar("T")
 
 #: Kernels are optimised once one search has spent this many CPU seconds on drafts.
 ONE_SEARCH_SECONDS = 3.0
@@ -71,7 +68,7 @@ def wait_for(compilation: cache.Compilation, task: Task) -> bool:
     return True
 
 
-def search_and_optimise(task: Task, search: Callable[[Task], T]) -> tuple[T, float]:
+def search_and_optimise[T](task: Task, search: Callable[[Task], T]) -> tuple[T, float]:
     """Run a search on the table engine, and replace its drafts once that pays.
 
     Returns its result, and the seconds for which it has waited for the compiler.

@@ -48,7 +48,7 @@ class SearchResult(NamedTuple):
     #: See `splitbrain.checks.execution.passes`.
     passes: int = 1
     #: For the next of those passes.
-    tables: "SystemTables | None" = None
+    tables: SystemTables | None = None
 
 
 def search(task: Task) -> SearchResult:
@@ -213,7 +213,7 @@ def _tables(task: Task) -> SearchResult:
     return with_file(task, partial(_search_tables, task))
 
 
-def _search_tables(task: Task, file: "TableFile | None") -> SearchResult:
+def _search_tables(task: Task, file: TableFile | None) -> SearchResult:
     from splitbrain.table.explorer import TableExplorer
     from splitbrain.table.tabulate.snapshot import OutdatedError
 
@@ -243,7 +243,7 @@ def _search_tables(task: Task, file: "TableFile | None") -> SearchResult:
 
 
 def _explored(
-    task: Task, explorer: "ReferenceSearch | TableExplorer", side_hunt: SideHunt | None
+    task: Task, explorer: ReferenceSearch | TableExplorer, side_hunt: SideHunt | None
 ) -> Exploration:
     """Run the search, and add the findings of its side hunt."""
     explorer.counts.coverage.update(dict.fromkeys(task.coverage, 0))

@@ -55,7 +55,7 @@ class Tally:
         count_parts = self.counts.count_parts
         return count_parts(states) if count_parts else 0
 
-    def add(self, other: "Tally") -> None:
+    def add(self, other: Tally) -> None:
         """Count a further search of the same check."""
         self.earlier_states += other.states
         self.earlier_work += other.work

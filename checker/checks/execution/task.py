@@ -1,7 +1,7 @@
 """A search before an engine is chosen, and the file that caches its tables."""
 
 from collections.abc import Callable, Sequence
-from typing import TYPE_CHECKING, NamedTuple, TypeVar
+from typing import TYPE_CHECKING, NamedTuple
 
 import attrs
 
@@ -23,8 +23,6 @@ from splitbrain.spec.properties import Property
 if TYPE_CHECKING:
     from splitbrain.table.search.table_files import TableFile
     from splitbrain.table.tabulate.tables import SystemTables
-
-T = TypeVar("T")
 
 
 class Task(NamedTuple):
@@ -51,7 +49,7 @@ class Task(NamedTuple):
     #: Given the number of states after a level, each raises NotApplicableError to give up a reduction.
     reduction_tests: tuple[Callable[[int], None], ...] = ()
     #: Those of the previous pass.
-    earlier_tables: "SystemTables | None" = None
+    earlier_tables: SystemTables | None = None
     #: Whether a complete search must tell if second copies can matter; see `checks/dead_senders.py`.
     examines_second_copies: bool = False
     #: False if the user has asked for the symmetry by name.
@@ -74,7 +72,7 @@ class Task(NamedTuple):
         recovers = any(prop.kind in ("recoverable", "at_rest") for prop in self.properties)
         return "recovery" if recovers and self.request.has_levels else self.request.search
 
-    def limited(self, limits: Limits) -> "Task":
+    def limited(self, limits: Limits) -> Task:
         return self._replace(request=attrs.evolve(self.request, limits=limits))
 
     @property
@@ -180,7 +178,7 @@ class Task(NamedTuple):
         return monitor
 
 
-def with_file(task: Task, search: "Callable[[TableFile | None], T]") -> T:
+def with_file[T](task: Task, search: Callable[[TableFile | None], T]) -> T:
     """Run a search with its table cache file, if it has one."""
     # A sharded search writes checkpoints, which need the complete log of misses.
     if task.unsaved is None or task.request.sharding:

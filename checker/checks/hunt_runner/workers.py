@@ -87,7 +87,7 @@ class WorkerReport(NamedTuple):
         return json.dumps(self._asdict() | {"statistics": statistics}, default=list)
 
     @classmethod
-    def decode(cls, line: bytes) -> "WorkerReport":
+    def decode(cls, line: bytes) -> WorkerReport:
         """The inverse of `encode`."""
         fields = json.loads(line)
         statistics = Statistics()
@@ -131,7 +131,7 @@ class Worker(JobProcess):
             yield report
 
     @staticmethod
-    def stop_all(workers: Iterable["Worker"]) -> None:
+    def stop_all(workers: Iterable[Worker]) -> None:
         """Let the workers end their drivers normally, before the stack kills them."""
         children = []
         for worker in workers:

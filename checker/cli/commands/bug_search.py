@@ -78,7 +78,7 @@ class _Matches:
     rules: dict[str, str]
     messages: list[tuple[Guide, ServerMessage]]
 
-    def extended(self, rows: Iterable[Row], rules: dict[str, str]) -> "_Matches":
+    def extended(self, rows: Iterable[Row], rules: dict[str, str]) -> _Matches:
         new_rows = [row for row in rows if row not in self.rows]
         return _Matches(self.rows + new_rows, self.rules | rules, self.messages)
 
@@ -93,7 +93,7 @@ class BugQuery:
     line: str = ""
 
     @classmethod
-    def parse(cls, terms: Sequence[str], catalogues: Sequence[Catalogue]) -> "BugQuery":
+    def parse(cls, terms: Sequence[str], catalogues: Sequence[Catalogue]) -> BugQuery:
         """The first name of a system and a version number are not words. Raises UsageError."""
         line = " ".join(terms)
         words = in_english(line).lower().split()

@@ -320,7 +320,7 @@ def _check_deeply(arguments: CheckArguments) -> int:
     return check_deeply(arguments, selected)
 
 
-def _start_drafts(arguments: CheckArguments) -> "Compilation | None":
+def _start_drafts(arguments: CheckArguments) -> Compilation | None:
     """In a new installation, compile on another core while the readers are imported."""
     from splitbrain.checks.execution.compiling import may_draft, start_for_table
 
@@ -338,7 +338,7 @@ def _has_failure_table(options: dict[str, Any]) -> bool:
         return has_table(find(options["model"]))
 
 
-def _fill_failure_table(arguments: CheckArguments, compilation: "Compilation | None") -> int:
+def _fill_failure_table(arguments: CheckArguments, compilation: Compilation | None) -> int:
     if arguments.compare:
         raise UsageError(
             "--compare applies to a single search: add --property, or omit it to compare with"

@@ -35,7 +35,7 @@ class Guide:
     """
 
     name: str
-    system: "SystemSpec"
+    system: SystemSpec
     rules: Mapping[str, str]
     messages: Sequence[ServerMessage]
     settings: Mapping[str, Sequence[str]]

@@ -4,7 +4,7 @@ import sys
 from collections.abc import Callable, Iterator
 from contextlib import redirect_stdout
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import Any
 
 import attrs
 import click
@@ -32,7 +32,6 @@ from splitbrain.traces.formats.files import require_expendable, write_whole
 from splitbrain.traces.text.trace_text import trace_text
 from splitbrain.traces.wording.scope import counted
 
-F = TypeVar("F", bound=Callable[..., Any])
 EXIT_CODES = {Verdict.PROVED: 0, Verdict.VIOLATED: 12, Verdict.NOT_PROVED: 20}
 _RESULTS = {
     Verdict.PROVED: result_word(Grade.HOLDS, "proved"),
@@ -46,7 +45,7 @@ _SOURCES = {
 }
 
 
-def _budget_options(function: F) -> F:
+def _budget_options[F: Callable[..., Any]](function: F) -> F:
     for name, text in reversed(BUDGETS.items()):
         option = click.option(f"--{name.replace('_', '-')}", type=Times(), metavar="N", help=text)
         function = option(function)

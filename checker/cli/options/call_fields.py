@@ -2,11 +2,11 @@
 
 from collections import defaultdict
 from collections.abc import Callable, Iterator
-from inspect import signature
 from typing import Any, NamedTuple
 
 import attrs
 
+from splitbrain.spec.inspection.annotations import signature_of
 from splitbrain.spec.values import Id, Interned
 
 #: The number of a handler's first calls that are analysed. An even sample would be too sparse to
@@ -26,7 +26,7 @@ class CallLog:
     """The number of calls of one handler, and the arguments of the first ones."""
 
     def __init__(self, method: Callable[..., Any]) -> None:
-        self._names = dict(enumerate(signature(method).parameters))
+        self._names = dict(enumerate(signature_of(method).parameters))
         self.count = 0
         self.kept: list[tuple[Any, ...]] = []
 

@@ -22,7 +22,7 @@ compare_option = click.option(
 )
 
 
-def named_control(plan: Plan, words: Sequence[str], usual: "Controls | None") -> "Controls":
+def named_control(plan: Plan, words: Sequence[str], usual: Controls | None) -> Controls:
     """The control that --compare names. Raises UsageError at once if it does not suit the plan.
 
     usual: the controls without the option, which may know the bug and this control.

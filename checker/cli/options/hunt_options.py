@@ -3,7 +3,7 @@
 from collections.abc import Callable
 from functools import partial
 from pathlib import Path
-from typing import Any, NamedTuple, TypeVar
+from typing import Any, NamedTuple
 
 import attrs
 import click
@@ -12,10 +12,8 @@ from splitbrain.checks.report import Report
 from splitbrain.errors import UsageError
 from splitbrain.search.request import SearchRequest
 
-F = TypeVar("F", bound=Callable[..., Any])
 
-
-def hunt_options(command: F) -> F:
+def hunt_options[F: Callable[..., Any]](command: F) -> F:
     """Add the fields of `HuntOptions` to a command."""
     ci = click.option(
         "--ci",

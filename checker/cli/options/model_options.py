@@ -4,7 +4,7 @@ import os
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from itertools import islice
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import Any
 
 import attrs
 import click
@@ -29,8 +29,6 @@ from splitbrain.loading.registry import Model, find
 from splitbrain.search.request import SearchRequest
 from splitbrain.semantics.environment import CUTS
 from splitbrain.traces.faults import FAULTS
-
-F = TypeVar("F", bound=Callable[..., Any])
 
 BUDGETS = {fault.budget: fault.about for fault in FAULTS}
 
@@ -68,7 +66,7 @@ class Times(click.ParamType):  # type: ignore[type-arg]
         return int(value) if str(value).isdecimal() else str(value)
 
 
-def model_options(function: F) -> F:
+def model_options[F: Callable[..., Any]](function: F) -> F:
     """Add the options that select a model and its fault model."""
     options = [
         click.argument("model", shell_complete=complete_model),
@@ -160,7 +158,7 @@ invariant_option = click.option(
 )
 
 
-def table_options(function: F) -> F:
+def table_options[F: Callable[..., Any]](function: F) -> F:
     """Add the options of the failure table."""
     options = [
         click.option(

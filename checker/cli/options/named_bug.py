@@ -18,7 +18,7 @@ def is_bug_name(name: str) -> bool:
     return bool(slash) and ".py" not in name and kebab(model) in entry_points()
 
 
-def find_bug(name: str) -> tuple[Model, "Bug"]:
+def find_bug(name: str) -> tuple[Model, Bug]:
     """The model of a catalogue, and its bug of this name. Raises UsageError."""
     # Most commands read no catalogue.
     from splitbrain.catalogue.catalogue import find_row, read
@@ -37,7 +37,7 @@ def refuse_other_parameters(name: str, config: Sequence[str], trace: str | None 
         )
 
 
-def rules_of(bug: "Bug", given: Mapping[str, Any]) -> dict[str, Any]:
+def rules_of(bug: Bug, given: Mapping[str, Any]) -> dict[str, Any]:
     """The bug's fault model with these changes. A budget of 0 also ends the rules for that fault."""
     ended = {rule for rule, fault in FAULT_OF_RULE.items() if given.get(fault) == 0}
     return {rule: value for rule, value in bug.world.items() if rule not in ended} | dict(given)

@@ -2,7 +2,7 @@
 
 import re
 from collections.abc import Callable, Sequence
-from typing import Any, TypeVar, get_args
+from typing import Any, get_args
 
 import attrs
 import click
@@ -14,8 +14,6 @@ from splitbrain.host.memory import obtainable, resident
 from splitbrain.host.processors import cores
 from splitbrain.search.api import DEFAULT_WALKS, ENDLESS, HUNT_SECONDS, WALK_DEPTH, Limits, Search
 from splitbrain.search.request import SearchRequest
-
-F = TypeVar("F", bound=Callable[..., Any])
 
 #: The default --max-memory, as a fraction of the available memory.
 SHARE = 0.8
@@ -174,7 +172,7 @@ _OPTIONS = [
 ]
 
 
-def search_options(function: F) -> F:
+def search_options[F: Callable[..., Any]](function: F) -> F:
     for option in reversed(_OPTIONS):
         function = option(function)
     return function

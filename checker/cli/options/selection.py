@@ -16,7 +16,7 @@ if TYPE_CHECKING:
     from splitbrain.runs.comparisons.controls import Control, Controls
 
 
-def _catalogued_fixes(plan: Plan, violated: str) -> Iterable["Control"]:
+def _catalogued_fixes(plan: Plan, violated: str) -> Iterable[Control]:
     # Only a counterexample needs the catalogue.
     from splitbrain.catalogue.fixes import catalogued_fixes
 
@@ -35,12 +35,12 @@ class Selection(NamedTuple):
     """
 
     plan: Plan
-    configuration: "Configuration | None"
+    configuration: Configuration | None
     origins: Mapping[str, str]
-    cases: tuple["Case", ...] = ()
-    reason: Callable[["Finding"], str] = lambda finding: ""
+    cases: tuple[Case, ...] = ()
+    reason: Callable[[Finding], str] = lambda finding: ""
     start: tuple[str, int] | None = None
-    controls: "Controls | None" = _catalogued_fixes
+    controls: Controls | None = _catalogued_fixes
     rules: Mapping[str, Any] = MappingProxyType({})
     names: Sequence[str] = ()
     #: See `CheckArguments`.

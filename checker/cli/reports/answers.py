@@ -18,8 +18,8 @@ COLOURS = {Verdict.HOLDS: "green", Verdict.VIOLATED: "red"}
 
 
 def sweep_cases(
-    selected: "Selection", plan: Plan, progress: Progress, begun: float | None = None
-) -> "Sweep":
+    selected: Selection, plan: Plan, progress: Progress, begun: float | None = None
+) -> Sweep:
     """Check every cluster that the configuration allows, with the search options of `plan`."""
     # Only a check of files needs it.
     from splitbrain.failures.sweeping import sweep
@@ -29,12 +29,12 @@ def sweep_cases(
     return sweep(selected.configuration.open, cases, progress, begun)
 
 
-def hosts(selected: "Selection", finding: "Finding") -> dict[str, str]:
+def hosts(selected: Selection, finding: Finding) -> dict[str, str]:
     """The configured host names of the processes in a finding; {} if unknown."""
     return finding.hosts(selected.configuration) if selected.configuration else {}
 
 
-def print_answer(console: "Console", selected: "Selection", sweep: "Sweep") -> None:
+def print_answer(console: Console, selected: Selection, sweep: Sweep) -> None:
     """Print the verdict on the files, the clusters to which it applies, and the reason."""
     from rich.markup import escape
 
@@ -51,7 +51,7 @@ def print_answer(console: "Console", selected: "Selection", sweep: "Sweep") -> N
     console.print()
 
 
-def _limits(selected: "Selection", sweep: "Sweep") -> list[str]:
+def _limits(selected: Selection, sweep: Sweep) -> list[str]:
     """Return what limits the remedies, which are in the warnings and in a violation's reason."""
     # Only a check of files needs it.
     from splitbrain.configuration.diagnostics import AUDIT_AGAIN
@@ -60,7 +60,7 @@ def _limits(selected: "Selection", sweep: "Sweep") -> list[str]:
     return [AUDIT_AGAIN] if has_warnings or sweep.verdict is Verdict.VIOLATED else []
 
 
-def unspecified(choices: Sequence["Choice"]) -> list[dict[str, Any]]:
+def unspecified(choices: Sequence[Choice]) -> list[dict[str, Any]]:
     """Return the `open` key of --json."""
     return [
         {"knob": c.knob, "values": list(c.values), "why": c.why, "beyond": c.beyond}
@@ -68,7 +68,7 @@ def unspecified(choices: Sequence["Choice"]) -> list[dict[str, Any]]:
     ]
 
 
-def answer(selected: "Selection", sweep: "Sweep") -> dict[str, Any]:
+def answer(selected: Selection, sweep: Sweep) -> dict[str, Any]:
     """The verdict on the files, for --json."""
     return {
         "verdict": str(sweep.verdict),

@@ -36,7 +36,7 @@ class CheckOutcome(NamedTuple):
     selected: Selection
     report: Report
     #: If configuration files allow several clusters, the results of all. `report` is of one of them.
-    sweep: "Sweep | None"
+    sweep: Sweep | None
     #: The decision of --ci.
     gate: Gate | None
     pictures: Pictures

@@ -44,7 +44,7 @@ def nearby_bugs(plan: Plan) -> str:
     )
 
 
-def _changed_causes(plan: Plan, bug: "Bug") -> list[str]:
+def _changed_causes(plan: Plan, bug: Bug) -> list[str]:
     """The parameters that distinguish a bug from its control, and also from the plan."""
     if bug.variant or bug.repair:
         return []

@@ -53,7 +53,7 @@ def write_pictures(
     out: Sequence[str],
     inline: bool,
     names: Mapping[str, str],
-    controls: "Controls | None" = None,
+    controls: Controls | None = None,
     inputs: Sequence[str] = (),
 ) -> Pictures:
     """Write the first trace to the files in `out`, and add the property's name for the others.

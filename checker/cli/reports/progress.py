@@ -47,7 +47,7 @@ class Ticker:
 
     def __init__(
         self,
-        console: "Console | None" = None,
+        console: Console | None = None,
         clock: Callable[[], float] = monotonic,
         memory: Callable[[], int] = resident,
         hint: Callable[[], str] | None = None,
@@ -78,7 +78,7 @@ class Ticker:
         self._has_warned = False
         self._moments: deque[CountsSample] = deque()
 
-    def __enter__(self) -> "Ticker":
+    def __enter__(self) -> Ticker:
         if self._console and self._console.is_terminal:
             from rich.live import Live
             from rich.spinner import Spinner
@@ -248,7 +248,7 @@ def _lasting(seconds: float) -> str:
     return f" for {seconds:.0f} s" if seconds >= 2 else ""
 
 
-def _terminal() -> "Console | None":
+def _terminal() -> Console | None:
     """A console for stderr if it may be a terminal. Otherwise avoids the slow import of Rich."""
     forced = {"FORCE_COLOR", "TTY_COMPATIBLE"} & os.environ.keys()
     if not forced and not sys.stderr.isatty():

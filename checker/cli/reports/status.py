@@ -23,7 +23,7 @@ class StatusLine:
     _last: float = field(factory=monotonic, init=False)
     _live: Live | None = field(default=None, init=False)
 
-    def __enter__(self) -> "StatusLine":
+    def __enter__(self) -> StatusLine:
         return self
 
     def __exit__(self, *error: object) -> None:

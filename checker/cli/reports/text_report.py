@@ -48,7 +48,7 @@ def print_report(
     report: Report,
     selected: Selection,
     written: dict[str, list[str]],
-    sweep: "Sweep | None" = None,
+    sweep: Sweep | None = None,
     verbose: bool = False,
 ) -> None:
     """Print the verdicts, the shortest counterexample and the search statistics."""
@@ -108,7 +108,7 @@ def print_gate(gate: Gate) -> None:
 def print_verdict(
     report: Report,
     selected: Selection,
-    sweep: "Sweep | None",
+    sweep: Sweep | None,
     next_step: NextStep | None,
 ) -> None:
     """Print the assumptions, the next step and the last line of a check."""
@@ -127,7 +127,7 @@ def print_verdict(
     print_verdict_line(console, label, COLOURS[verdict], words)
 
 
-def _answer_for_files(report: Report, selected: Selection, sweep: "Sweep") -> str:
+def _answer_for_files(report: Report, selected: Selection, sweep: Sweep) -> str:
     """Why the search that is shown does not give the verdict alone; "" if it does."""
     shown = sweep.shown
     if not (sweep.choices or sweep.verdict is not report.verdict or shown.smaller):
@@ -193,7 +193,7 @@ def _print_runs(
     written: dict[str, list[str]],
     names: Mapping[str, str],
     verbose: bool,
-    controls: "Controls | None",
+    controls: Controls | None,
 ) -> None:
     """Print the first trace or that of each group of findings, and how to get the others."""
     runs = report.shown

@@ -117,7 +117,7 @@ class _Scope:
         self._variables = variables
         self._returned: list[Inferred] = []
 
-    def _inner(self) -> "_Scope":
+    def _inner(self) -> _Scope:
         return _Scope(self._inference, self._function, self._constants, dict(self._variables))
 
     def _refuse(self, node: Any, problems: Iterable[str]) -> None:
@@ -312,7 +312,7 @@ class _Scope:
         self._run(ast.iter_child_nodes(node))
         return OTHER
 
-    def _inside(self, loops: Sequence[ast.comprehension]) -> "_Scope":
+    def _inside(self, loops: Sequence[ast.comprehension]) -> _Scope:
         inner = self._inner()
         for loop in loops:
             inner._bind(loop.target, inner._type(loop.iter).item())

@@ -43,7 +43,7 @@ class Inferred(NamedTuple):
     detail: Any = None
     #: The keys and values of a mapping, the positions of a tuple, or all items. For a method, its
     #: receiver.
-    items: tuple["Inferred", ...] = ()
+    items: tuple[Inferred, ...] = ()
 
     @property
     def is_empty(self) -> bool:
@@ -52,7 +52,7 @@ class Inferred(NamedTuple):
         return is_container and all(item.kind is Kind.NONE for item in self.items)
 
     @property
-    def members(self) -> tuple["Inferred", ...]:
+    def members(self) -> tuple[Inferred, ...]:
         """The types that an iteration can yield."""
         if self.kind is Kind.VIEW:
             return (self,)
@@ -62,7 +62,7 @@ class Inferred(NamedTuple):
             return self.items[:1]
         return self.items if self.kind in (Sequence, Set) else (UNKNOWN,)
 
-    def item(self, index: int | None = None) -> "Inferred":
+    def item(self, index: int | None = None) -> Inferred:
         """The type at a position, or at any position."""
         members = self.members
         if index is not None and self.kind is Sequence and -len(members) <= index < len(members):

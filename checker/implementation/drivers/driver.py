@@ -177,7 +177,7 @@ class Driver:
         return self._log.excerpt()
 
 
-def _let_exit(process: "Popen[bytes]", pipes: Pipes, program: tuple[str, ...]) -> None:
+def _let_exit(process: Popen[bytes], pipes: Pipes, program: tuple[str, ...]) -> None:
     if program in _lingering_programs:
         return
     await_exits([(process, pipes)], GRACE_SECONDS)

@@ -44,7 +44,7 @@ class DriverNode:
 
     def __init__(
         self,
-        runtime: "DriverRuntime",
+        runtime: DriverRuntime,
         setup: ClusterSetup,
         id: Id,
         needs_key: bool,

@@ -89,7 +89,7 @@ class ObjectRuntime(Runtime):
 
     def node(
         self, setup: ClusterSetup, id: Id, *, needs_key: bool = True, may_stay_alive: bool = False
-    ) -> "_ObjectNode":
+    ) -> _ObjectNode:
         return _ObjectNode(self, setup, id, needs_key)
 
     def missing_key_error(self) -> SplitbrainError:
@@ -169,7 +169,7 @@ class ObjectRuntime(Runtime):
         fields = view_fields(raw_view)
         try:
             pickled = pickle.dumps(fields)
-        except (pickle.PicklingError, AttributeError, TypeError, RecursionError):
+        except pickle.PicklingError, AttributeError, TypeError, RecursionError:
             return self._view_builder.build(view_class, fields, setup.ids)
         key = (view_class, len(setup.ids), pickled)
         view = self._views.get(key)
@@ -357,7 +357,7 @@ def _survives_json(content: Any) -> bool:
     """Whether JSON holds data exactly. It turns tuples into lists, and integer keys into text."""
     try:
         restored = json.loads(json.dumps(content, allow_nan=False))
-    except (TypeError, ValueError):
+    except TypeError, ValueError:
         return False
     return repr(restored) == repr(content)
 

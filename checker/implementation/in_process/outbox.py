@@ -20,7 +20,7 @@ class Snapshot:
         self._copy = None
         try:
             self.pickled = pickle.dumps(message)
-        except (pickle.PicklingError, AttributeError):
+        except pickle.PicklingError, AttributeError:
             self._copy = deepcopy(message)
 
     def restore(self) -> Any:

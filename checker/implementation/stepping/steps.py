@@ -25,7 +25,7 @@ class NodeState(NamedTuple):
     disk: str = ""
 
     @property
-    def crashed(self) -> "NodeState":
+    def crashed(self) -> NodeState:
         """The state after a crash."""
         return NodeState(self.id, "", self.disk)
 

@@ -24,6 +24,7 @@ from typing import (
 import attrs
 
 from splitbrain.spec.frozen_dict import FrozenDict
+from splitbrain.spec.inspection.annotations import own_annotations
 from splitbrain.spec.values import Id
 
 #: The first of these that an annotation derives from decides the conversion.
@@ -39,9 +40,9 @@ class AnnotationShape(NamedTuple):
     kind: Any = object
     cls: Any = object
     #: The shapes of a mapping's keys and values, of a tuple's positions, or of all items.
-    items: tuple["AnnotationShape", ...] = ()
+    items: tuple[AnnotationShape, ...] = ()
 
-    def item(self, index: int) -> "AnnotationShape":
+    def item(self, index: int) -> AnnotationShape:
         """The shape of the part at this position."""
         if self.kind is Any:
             return self
@@ -72,7 +73,7 @@ class FieldType(NamedTuple):
 def field_types(cls: Any) -> dict[str, FieldType]:
     """The fields of a record, a named tuple or a `TypedDict`, by the arguments of its constructor."""
     if not attrs.has(cls):
-        hints = getattr(cls, "__annotations__", {})
+        hints = own_annotations(cls)
         names = getattr(cls, "_fields", hints)
         return {name: _field_type(cls, name, hints.get(name)) for name in names}
     types = {}
@@ -83,7 +84,7 @@ def field_types(cls: Any) -> dict[str, FieldType]:
 
 
 def _field_type(cls: type, name: str, annotation: Any) -> FieldType:
-    owners = [base for base in cls.__mro__ if name in vars(base).get("__annotations__", ())]
+    owners = [base for base in cls.__mro__ if name in own_annotations(base)]
     owner = owners[0] if owners else cls
     module = sys.modules.get(owner.__module__, builtins)
     # An annotation may use names that exist only for type checkers, or inside a function.
@@ -92,7 +93,7 @@ def _field_type(cls: type, name: str, annotation: Any) -> FieldType:
     local = _enums_beside(owner) | nested
     names = ChainMap(local, vars(module), vars(builtins), vars(typing), usual)
     if owners:
-        annotation = owner.__annotations__[name]
+        annotation = own_annotations(owner)[name]
     shape = _shape(annotation, names, 0)
     text = f"{annotation} {_resolved(annotation, names)}"
     return FieldType(shape, shape.mentions(Id) or re.search(r"\bId\b", text) is not None)

@@ -13,7 +13,7 @@ class Claim:
     """One `holding` block, and those inside which it, its thread or its task has started."""
 
     end_ms: int
-    enclosing: tuple["Claim", ...]
+    enclosing: tuple[Claim, ...]
 
 
 # Each thread has its own value, and a task inherits that of its creator.

@@ -17,7 +17,7 @@ from typing import Any
 
 from greenlet import getcurrent
 
-from splitbrain.host.threads import THREAD_EVENTS, audit_thread_starts
+from splitbrain.host.threads import THREAD_EVENTS
 from splitbrain.host.undo import (
     UndoScope,
     set_profile,
@@ -71,7 +71,6 @@ _collection = _Collection()
 @cache
 def install_audit_hook() -> None:
     """Python cannot remove an audit hook. Outside a run, this one refuses only leftover clients."""
-    audit_thread_starts()
     # The hook outlives the globals of this module when Python exits.
     sys.addaudithook(partial(_audit, _REFUSED_EVENTS))
     gc.callbacks.append(_collection)

@@ -36,7 +36,7 @@ class History:
     __slots__ = ("children", "digest", "identity", "last_input", "observation", "parent")
 
     def __init__(
-        self, identity: Identity, parent: "History | None", last: Input, observation: Observation
+        self, identity: Identity, parent: History | None, last: Input, observation: Observation
     ) -> None:
         self.identity = identity
         self.parent = parent

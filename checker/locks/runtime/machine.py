@@ -18,6 +18,7 @@ from splitbrain.locks.runtime.hashing import seeded_hash
 from splitbrain.locks.runtime.process import Process
 from splitbrain.locks.runtime.routes import host_of
 from splitbrain.locks.runtime.sockets import USE_A_STORE
+from splitbrain.spec.inspection.annotations import signature_of
 
 _KUBERNETES_PACKAGES = ("kubernetes", "kubernetes.aio", "kubernetes_asyncio")
 #: The other loaders, such as `new_client_from_config`, call these.
@@ -98,7 +99,7 @@ def _load(package: str, loader: Any, process: Process, /, *args: Any, **options:
             f"calls {loader.__name__}, but has {len(servers)} Kubernetes stores: declare exactly one"
         )
     client = import_module(f"{package}.client")
-    arguments = inspect.signature(loader).bind(*args, **options).arguments | options
+    arguments = signature_of(loader).bind(*args, **options).arguments | options
     configuration = arguments.get("client_configuration")
     if configuration is None:
         configuration = client.Configuration()

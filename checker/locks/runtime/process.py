@@ -253,9 +253,9 @@ class Process(Isolation):
         def run() -> None:
             try:
                 function()
-            except (SystemExit, asyncio.CancelledError):
+            except SystemExit, asyncio.CancelledError:
                 pass
-            except (GreenletExit, KeyboardInterrupt, MemoryError):
+            except GreenletExit, KeyboardInterrupt, MemoryError:
                 raise
             except UsageError as error:
                 self.refusal = error

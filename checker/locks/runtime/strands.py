@@ -16,7 +16,7 @@ from splitbrain.locks.runtime.sites import Site
 MAX_UNWINDS = 20
 
 # The greenlets that refuse to end. Freeing one would resume it outside the sandbox.
-_unfinished: list["Strand"] = []
+_unfinished: list[Strand] = []
 
 
 def never() -> bool:
@@ -78,7 +78,7 @@ class Strand(greenlet):
     def suspend(self) -> None:
         """Give up control until the next `resume`. Only the thread itself may call this."""
         assert self.parent is not None
-        # From Python 3.14, the current task belongs to the real thread, which all greenlets share.
+        # The current task belongs to the real thread, which all greenlets share.
         loop = asyncio._get_running_loop()
         task = asyncio.current_task(loop) if loop else None
         if task:

@@ -88,7 +88,7 @@ class Kubernetes(Store):
             process.override(client.ApiClient, "_default", api_client)
         return api_client
 
-    def session(self, process: Process, name: str) -> "_HttpSession":
+    def session(self, process: Process, name: str) -> _HttpSession:
         return _HttpSession(process.rules)
 
     def serve(self, data: _Data, request: Request, now_ms: int) -> Served:

@@ -109,7 +109,7 @@ class Plain(Store):
         defect = ""
         try:
             result = getattr(value, request.method)(*args, **keywords)
-        except (ModelError, UnsupportedError):
+        except ModelError, UnsupportedError:
             raise
         except Exception as error:
             is_gap = isinstance(error, AttributeError) and isinstance(error.obj, StandIn)

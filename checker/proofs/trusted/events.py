@@ -1,6 +1,5 @@
 """What a handler receives and what a property sees, in an arbitrary state of the cluster."""
 
-import inspect
 from collections.abc import Callable, Iterator
 from typing import Protocol
 
@@ -12,6 +11,7 @@ from splitbrain.proofs.trusted.paths import Context, DeadEndError
 from splitbrain.proofs.trusted.refusal import RefusedError
 from splitbrain.proofs.trusted.source import location_of
 from splitbrain.proofs.trusted.values import RecordValue, Replies, Term, Unknown, Value
+from splitbrain.spec.inspection.annotations import signature_of
 from splitbrain.spec.protocol import Handler, Outcome
 from splitbrain.spec.roles import belongs, roles_of
 from splitbrain.spec.signatures import takes_model
@@ -99,7 +99,7 @@ def partner_outcomes(
     """Yield the outcome for the partner of a meeting, if there is one. Raises RefusedError."""
     for name, result in outcome.fields["others"].items():
         method = getattr(interpreter.model.instance, handler.name)
-        parameters = list(inspect.signature(method).parameters)
+        parameters = list(signature_of(method).parameters)
         if handler.kind != "meet" or handler.reply or name != parameters[1]:
             raise RefusedError(interpreter.cx.location, f"{handler.name} cannot change {name}")
         if operators.class_of(result) is not Outcome:

@@ -14,7 +14,7 @@ A simple term is one of `lemmas.py`.
 """
 
 from collections.abc import Callable
-from typing import NamedTuple, TypeAlias
+from typing import NamedTuple
 
 from splitbrain.proofs.trusted.lemmas import Tokens
 
@@ -39,7 +39,7 @@ class Remainder(NamedTuple):
 
 
 #: A simple term is its text.
-WrittenTerm: TypeAlias = str | list[str] | Remainder
+type WrittenTerm = str | list[str] | Remainder
 
 
 class Application(NamedTuple):
@@ -53,7 +53,7 @@ class Connective(NamedTuple):
     """One of "not", "and", "or" and "->", with its operands."""
 
     word: str
-    operands: tuple["Formula", ...]
+    operands: tuple[Formula, ...]
 
 
 class Quantifier(NamedTuple):
@@ -61,10 +61,10 @@ class Quantifier(NamedTuple):
 
     word: str
     binders: Binders
-    body: "Formula"
+    body: Formula
 
 
-Formula: TypeAlias = Application | Connective | Quantifier
+type Formula = Application | Connective | Quantifier
 
 
 class Definition(NamedTuple):

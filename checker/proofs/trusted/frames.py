@@ -93,7 +93,7 @@ class Frame:
         ended = self._block(body)
         return ended.value if ended else None
 
-    def _copy(self) -> "Frame":
+    def _copy(self) -> Frame:
         variables = dict(self._variables)
         return Frame(self._calls, self._source, variables, returns_verdict=self._returns_verdict)
 
@@ -227,7 +227,7 @@ class Frame:
 
         bags.assume_empty(self._cx, bags.transform(self._cx, elements, returns))
 
-    def _saturate(self, loop: ast.For, elements: Bag) -> tuple["Frame", bool]:
+    def _saturate(self, loop: ast.For, elements: Bag) -> tuple[Frame, bool]:
         """Make everything arbitrary that iterations can change. Also returns whether one returns."""
         is_stable = can_return = False
         while not is_stable:

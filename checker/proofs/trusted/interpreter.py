@@ -32,6 +32,7 @@ from splitbrain.proofs.trusted.values import (
     is_plain,
 )
 from splitbrain.spec.epochs import Epoch
+from splitbrain.spec.inspection.annotations import signature_of
 from splitbrain.spec.protocol import Outcome, Protocol
 from splitbrain.spec.values import Id, order_key
 
@@ -46,7 +47,7 @@ def _signature(function: FunctionType) -> inspect.Signature:
     """Return the parameters that a function's code has, whatever a decorator declares."""
     bare = FunctionType(function.__code__, {}, None, function.__defaults__, function.__closure__)
     bare.__kwdefaults__ = function.__kwdefaults__
-    return inspect.signature(bare)
+    return signature_of(bare)
 
 
 class Interpreter:

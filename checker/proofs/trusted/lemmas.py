@@ -93,7 +93,7 @@ def parse(text: str) -> Lemma:
     return Lemma(variables, (*literals, (atom, not holds)))
 
 
-def _literal(tokens: "Tokens") -> Literal:
+def _literal(tokens: Tokens) -> Literal:
     is_negated = tokens.accept("not")
     first = tokens.term()
     if tokens.accept("("):

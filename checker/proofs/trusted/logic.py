@@ -11,13 +11,13 @@ import re
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from functools import cache
 from itertools import count
-from typing import Any, TypeAlias
+from typing import Any
 
 import z3
 
 #: A term or formula of the solver.
-Expr: TypeAlias = Any
-Sort: TypeAlias = Any
+type Expr = Any
+type Sort = Any
 
 # The argument checks of z3's Python layer take a third of the time. Its C layer checks them again.
 z3.z3.Z3_DEBUG = False

@@ -6,7 +6,7 @@ receives anything else is untracked.
 
 import typing
 from itertools import count
-from typing import Any, NamedTuple, TypeAlias
+from typing import Any, NamedTuple
 
 import attrs
 import z3
@@ -53,7 +53,7 @@ class RecordShape:
 class TupleShape:
     """Tuples of one length."""
 
-    parts: tuple["Shape", ...]
+    parts: tuple[Shape, ...]
     optional: bool
 
 
@@ -61,11 +61,11 @@ class TupleShape:
 class SetShape:
     """Frozen sets."""
 
-    element: "Shape"
+    element: Shape
     optional: bool
 
 
-Shape: TypeAlias = ValueShape | RecordShape | TupleShape | SetShape
+type Shape = ValueShape | RecordShape | TupleShape | SetShape
 
 
 class Location(NamedTuple):
@@ -74,11 +74,11 @@ class Location(NamedTuple):
     path: tuple[str, ...]
     arguments: tuple[Expr, ...]
 
-    def part(self, name: str | int) -> "Location":
+    def part(self, name: str | int) -> Location:
         """Return the location of a field or an item."""
         return Location((*self.path, str(name)), self.arguments)
 
-    def element(self, index: Expr) -> "Location":
+    def element(self, index: Expr) -> Location:
         """Return the location of an element of a set."""
         return Location((*self.path, "element"), (*self.arguments, index))
 

@@ -25,7 +25,7 @@ class ValueShape:
     cls: type
     optional: bool = False
     values: tuple[Any, ...] = ()
-    parts: tuple["ValueShape", ...] = ()
+    parts: tuple[ValueShape, ...] = ()
 
     @property
     def sort(self) -> Sort:
@@ -69,7 +69,7 @@ def annotations_of(cls: type) -> dict[str, Any]:
     """Return the annotation of each field of a record."""
     try:
         return typing.get_type_hints(cls)
-    except (NameError, TypeError):
+    except NameError, TypeError:
         return {field.name: field.type for field in attrs.fields(cls)}
 
 

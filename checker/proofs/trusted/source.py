@@ -81,7 +81,7 @@ def location_of(definition: Any) -> str:
 def _find_in_source(cls: type) -> str:
     try:
         return f"{inspect.getsourcefile(cls)}:{inspect.getsourcelines(cls)[1]}"
-    except (OSError, TypeError):
+    except OSError, TypeError:
         return ""
 
 
@@ -114,7 +114,7 @@ def _parse(text: str) -> tuple[list[Definition], list[CodeType]]:
     try:
         tree = ast.parse(text)
         compiled = [compile(text, "<model>", "exec", dont_inherit=True)]
-    except (SyntaxError, ValueError):
+    except SyntaxError, ValueError:
         return [], []
     for code in compiled:
         compiled += [each for each in code.co_consts if isinstance(each, CodeType)]

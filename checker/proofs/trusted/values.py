@@ -7,7 +7,7 @@ lists and dicts of known length, whose items can be symbolic. Everything else ha
 from collections.abc import Sequence
 from enum import Enum
 from types import FunctionType
-from typing import Any, TypeAlias
+from typing import Any
 
 import attrs
 
@@ -15,7 +15,7 @@ from splitbrain.proofs.trusted.logic import BOOL, NODE, NUMBER, Expr, Sort, subs
 from splitbrain.spec.epochs import Epoch
 from splitbrain.spec.values import Id
 
-Value: TypeAlias = Any
+type Value = Any
 SORTS: dict[type, Sort] = {bool: BOOL, int: NUMBER, Epoch: NUMBER, Id: NODE}
 
 

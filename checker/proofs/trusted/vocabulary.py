@@ -8,7 +8,7 @@ a field. Every write is checked against it, and a field that receives anything e
 import re
 import typing
 from collections.abc import Callable, Iterable
-from typing import Any, TypeVar
+from typing import Any
 
 import attrs
 import z3
@@ -41,7 +41,6 @@ from splitbrain.spec.values import Id, same, volatile_fields
 #: A field of a state or message, as its class and name.
 Field = tuple[type, str]
 _MAX_PASSES = 20
-T = TypeVar("T")
 #: Stands for all fields in an extended translation, whose strings are of one sort.
 _ALL_FIELDS: Field = (object, "")
 
@@ -102,7 +101,7 @@ class FieldLayout:
         self.changed = True
 
 
-def settled(model_class: type, translate: Callable[[FieldLayout], T | None]) -> T:
+def settled[T](model_class: type, translate: Callable[[FieldLayout], T | None]) -> T:
     """Repeat a translation, which returns None if it has changed the layout. Raises RefusedError."""
     layout = FieldLayout()
     for _ in range(_MAX_PASSES):

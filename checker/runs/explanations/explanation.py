@@ -325,7 +325,7 @@ class _Item:
 
     value: Any
 
-    def __getitem__(self, index: int) -> "_Item":
+    def __getitem__(self, index: int) -> _Item:
         if type(self.value) is not tuple:
             raise IndexError(index)
         return _Item(self.value[index])

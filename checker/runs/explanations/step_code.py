@@ -78,7 +78,7 @@ def _listing(code: CodeType, file: str, module: str) -> Listing:
         name = f"{path.parent.name}/{name}"
     try:
         source, first = inspect.getsourcelines(code)
-    except (OSError, SyntaxError, TokenError):
+    except OSError, SyntaxError, TokenError:
         source = []
         first = 0
     lines = dedent("".join(source)).expandtabs(4).rstrip("\n").split("\n")

@@ -2,7 +2,7 @@
 
 from collections.abc import Hashable, Sequence
 from itertools import pairwise
-from typing import Any, TypeAlias
+from typing import Any
 
 import attrs
 import networkx as nx
@@ -21,7 +21,7 @@ from splitbrain.traces.trace import Action, Envelope, State
 from splitbrain.traces.wording.actions import action_text
 
 #: States are numbered in breadth-first order.
-Graph: TypeAlias = "nx.MultiDiGraph[int]"
+type Graph = nx.MultiDiGraph[int]
 
 
 def state_graph(plan: Plan) -> Graph:

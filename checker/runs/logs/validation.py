@@ -75,7 +75,7 @@ class _Node(NamedTuple):
     cursor: Cursor
     #: When each message was last sent, by `id()`.
     born: dict[int, int]
-    parent: "_Node | None" = None
+    parent: _Node | None = None
     unobserved: int = 0
 
 

@@ -38,7 +38,7 @@ def parse_behaviour(source: bytes) -> ast.Module | None:
     """The syntax tree without the parts that change no transition; None if it is not Python."""
     try:
         tree = ast.parse(source)
-    except (SyntaxError, ValueError):
+    except SyntaxError, ValueError:
         return None
     documented = (ast.Module, ast.ClassDef, ast.FunctionDef)
     for node in ast.walk(tree):
@@ -73,7 +73,7 @@ def _is_declaration(decorator: ast.expr) -> bool:
 
 
 def _dump(node: object) -> str:
-    """The output of `ast.dump` on Python 3.11. Later versions each changed that format."""
+    """The output of `ast.dump` on Python 3.11, of which stored checkpoints have digests."""
     if isinstance(node, list):
         return f"[{', '.join(map(_dump, node))}]"
     if not isinstance(node, ast.AST):
@@ -84,11 +84,8 @@ def _dump(node: object) -> str:
         is_literal = name == "value" and isinstance(node, ast.Constant | ast.MatchSingleton)
         if value is None and not is_literal:
             continue
-        # Python 3.12 added this field to every class and function.
-        if name == "type_params" and not value:
+        # That format lacks these fields of definitions and imports.
+        if name in ("type_params", "is_lazy") and not value:
             continue
-        # Some releases of Python 3.12 put empty strings between the parts of an f-string.
-        if isinstance(node, ast.JoinedStr):
-            value = [part for part in value if not isinstance(part, ast.Constant) or part.value]
         fields.append(f"{name}={_dump(value)}")
     return f"{type(node).__name__}({', '.join(fields)})"

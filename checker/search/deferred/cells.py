@@ -3,7 +3,7 @@
 from collections.abc import Callable, Hashable, Iterable
 from functools import lru_cache, partial
 from struct import Struct
-from typing import Any, Generic, NamedTuple, TypeVar
+from typing import Any, NamedTuple
 
 from splitbrain.search.memo import Memo
 from splitbrain.semantics.state import ClusterState
@@ -11,8 +11,6 @@ from splitbrain.semantics.system import System
 from splitbrain.semantics.world import World
 from splitbrain.spec.protocol import Envelope
 from splitbrain.spec.values import Exact
-
-V = TypeVar("V")
 
 
 class DeferredState(NamedTuple):
@@ -39,7 +37,7 @@ class Leg(NamedTuple):
 Arrivals = list[tuple[int, Memo[int, int]]]
 
 
-class Numbering(list[V], Generic[V]):
+class Numbering[V](list[V]):
     """Values in the order of their first appearance."""
 
     def __init__(self, key: Callable[[V], Hashable] = lambda value: value) -> None:

@@ -5,15 +5,13 @@ from collections.abc import Callable, Iterable, Sequence
 from functools import cache, reduce
 from itertools import chain
 from operator import or_
-from typing import NamedTuple, TypeVar
+from typing import NamedTuple
 
 from splitbrain.errors import NotApplicableError
 from splitbrain.search.deferred.cells import Cells, Leg, Numbering, bits
 from splitbrain.search.deferred.steps import LOUD, SILENT, Answers, LocalStep, LocalSteps
 from splitbrain.search.request import DEFERRED_REPLIES
 from splitbrain.spec.properties import Property
-
-T = TypeVar("T")
 
 #: The limit on one process's paths to local states, per stored state.
 MAX_PATHS = 20_000
@@ -262,7 +260,7 @@ def _maximal(sets: Iterable[int]) -> list[int]:
     return kept
 
 
-def _earliest(items: Sequence[T], covered: Callable[[T], set[T]]) -> list[T]:
+def _earliest[T](items: Sequence[T], covered: Callable[[T], set[T]]) -> list[T]:
     """Some items that cover all. Covering is not transitive, so a dropped item may have to return."""
     kept: dict[T, set[T]] = {}
     all_covered: set[T] = set()

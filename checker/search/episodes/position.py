@@ -1,6 +1,6 @@
 """A state of the search, in the numbers of `tables.py`."""
 
-from typing import NamedTuple, TypeAlias
+from typing import NamedTuple
 
 from splitbrain.search.episodes.tables import LocalStep
 from splitbrain.semantics.network import Flight
@@ -10,7 +10,7 @@ from splitbrain.semantics.state import ClusterState
 Wave = tuple[int, tuple[int, ...]]
 #: A run as a linked list, so that positions share their beginnings. It is an initial state, or a
 #: shorter trail with one more step.
-Trail: TypeAlias = "ClusterState | tuple[Trail, LocalStep]"
+type Trail = ClusterState | tuple[Trail, LocalStep]
 
 #: The length of `Life.latest`.
 REMEMBERED_KINDS = 3
@@ -23,7 +23,7 @@ class Life(NamedTuple):
     kinds: int = 0
     latest: tuple[int, ...] = ()
 
-    def after(self, kind: int) -> "Life":
+    def after(self, kind: int) -> Life:
         return Life(self.kinds | 1 << kind, (*self.latest, kind)[-REMEMBERED_KINDS:])
 
 

@@ -160,7 +160,7 @@ class _Test:
             return value is True
         except MemoryError:
             raise
-        except (Exception, SystemExit):
+        except Exception, SystemExit:
             if self._fields is None:
                 # Repeating the run reports the error with its location.
                 return False

@@ -4,7 +4,7 @@ The numbers depend on the earlier rounds of a process, so only their equality ma
 """
 
 from collections.abc import Callable, Hashable, Iterable
-from typing import Any, Generic, NamedTuple, TypeVar
+from typing import Any, NamedTuple
 
 import attrs
 
@@ -16,13 +16,11 @@ from splitbrain.semantics.world import World
 from splitbrain.spec.protocol import Envelope
 from splitbrain.spec.values import Id
 
-V = TypeVar("V")
-
 #: The faults of `World.harms` that affect the disk of a crashed node.
 DISK_FAULTS = ("disk-lost", "disk-damaged")
 
 
-class Numbering(Generic[V]):
+class Numbering[V]:
     """Numbers values in the order of their arrival."""
 
     def __init__(self, key: Callable[[V], Hashable] = id) -> None:

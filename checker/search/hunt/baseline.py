@@ -67,7 +67,7 @@ class Signature(NamedTuple):
     @classmethod
     def of(
         cls, name: str, reason: str, run: Run, settings: Settings, table: EventTable
-    ) -> "Signature":
+    ) -> Signature:
         """The signature of a finding."""
         steps = {(action.kind, action.name) for action, _ in run[1:]}
         used = [event for event in table.events if (event.kind, event.name) in steps]
@@ -76,7 +76,7 @@ class Signature(NamedTuple):
         features = frozenset((*admin_families, *settings))
         return cls(name, without_numbers(reason), faults - _INTERCHANGEABLE_FAULTS, features)
 
-    def with_outage(self) -> "Signature":
+    def with_outage(self) -> Signature:
         """The signature of a stall for which some node stays down, which its run does not show."""
         return self._replace(faults=self.faults | {OUTAGE})
 
@@ -85,7 +85,7 @@ class Signature(NamedTuple):
         """The faults and the features."""
         return self.faults | self.features
 
-    def may_explain(self, other: "Signature") -> bool:
+    def may_explain(self, other: Signature) -> bool:
         """Whether another finding has this symptom and all these ingredients."""
         if (self.name, self.reason) != (other.name, other.reason):
             return False

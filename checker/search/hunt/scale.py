@@ -35,7 +35,7 @@ class Scale:
     is_binding: bool = False
 
     @classmethod
-    def draw(cls, random: Random, table: EventTable, walk_number: int) -> "Scale":
+    def draw(cls, random: Random, table: EventTable, walk_number: int) -> Scale:
         """The scale of the walk with this number."""
         size = random.choice(EARLY_SIZES if walk_number < EARLY_WALKS else LATER_SIZES)
         if size is None:

@@ -78,7 +78,7 @@ class Statistics:
             if event.name in service.reads:
                 self.read_outcomes.add(event.outcome)
 
-    def add(self, other: "Statistics") -> None:
+    def add(self, other: Statistics) -> None:
         """Add the counts of other walks."""
         self.walks += other.walks
         self.steps += other.steps

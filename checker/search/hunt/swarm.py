@@ -66,7 +66,7 @@ class Swarm:
     priorities: list[float]
 
     @classmethod
-    def draw(cls, random: Random, table: EventTable, node_count: int) -> "Swarm":
+    def draw(cls, random: Random, table: EventTable, node_count: int) -> Swarm:
         """Draw the parameters. The order of the draws determines the walks of a seed."""
         choice = random.choice
         unlimited_eagerness = choice((1, 1, 0.8, 0.5))
@@ -102,7 +102,7 @@ class Swarm:
             priorities=[random.random() for _ in range(node_count)],
         )
 
-    def with_all_timers_eager(self, table: EventTable) -> "Swarm":
+    def with_all_timers_eager(self, table: EventTable) -> Swarm:
         """These parameters, changed so that settling leads to a quiescent state."""
         eager = frozenset(event for event in table.events if not (event.is_fault or event.budget))
         return attrs.evolve(

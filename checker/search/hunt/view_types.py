@@ -37,7 +37,7 @@ def _committed_mistakes(view: Any, node: Id) -> Iterator[tuple[str, str]]:
 def _annotations(view_class: type) -> dict[str, Any]:
     try:
         return get_type_hints(view_class)
-    except (NameError, TypeError):
+    except NameError, TypeError:
         return {}
 
 

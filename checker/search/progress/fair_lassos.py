@@ -38,7 +38,7 @@ class Demand(NamedTuple):
         fairness: Fairness,
         enabled: Iterable[FairnessLabel | None],
         waiting: Iterable[FairnessLabel | None],
-    ) -> "Demand":
+    ) -> Demand:
         """The demand of a state whose steps have these labels."""
         now, later = ({c for x in xs for c in fairness.conditions(x)} for xs in (enabled, waiting))
         return cls(now, now | later)

@@ -27,7 +27,7 @@ from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from functools import cache, partial
 from itertools import chain, islice, zip_longest
-from typing import NamedTuple, TypeVar
+from typing import NamedTuple
 
 from splitbrain.search.graphs import leading_to
 from splitbrain.search.lasso import ProgressResult, can_close, close, close_through
@@ -43,8 +43,6 @@ from splitbrain.semantics.system import System
 from splitbrain.semantics.watchdog import Stopped
 from splitbrain.semantics.world import World
 from splitbrain.spec.properties import Property
-
-T = TypeVar("T")
 
 #: The sample is chosen among all states up to this number, and among a share of any more.
 _SAMPLED_STATES = 2_000
@@ -122,7 +120,7 @@ def find_unsettled(
     )
 
 
-def within_limits(analysis: Callable[[], T]) -> T | Unsought:
+def within_limits[T](analysis: Callable[[], T]) -> T | Unsought:
     """The result of a part of the analysis, or the resource limit that has ended it."""
     try:
         return analysis()

@@ -12,13 +12,13 @@ class StateSet:
     _bits: int = 0
 
     @classmethod
-    def marked(cls, marks: bytes, mark: int = 1) -> "StateSet":
+    def marked(cls, marks: bytes, mark: int = 1) -> StateSet:
         """The states whose byte has this value."""
         members = marks.translate(bytes(each == mark for each in range(256)))
         return cls(int.from_bytes(members, "little"))
 
     @classmethod
-    def of(cls, numbers: Iterable[int]) -> "StateSet":
+    def of(cls, numbers: Iterable[int]) -> StateSet:
         members = list(numbers)
         marks = bytearray(max(members, default=0) + 1)
         for at in members:
@@ -29,13 +29,13 @@ class StateSet:
         """The bytes of at least this many states."""
         return self._bits.to_bytes(max(size, (self._bits.bit_length() + 7) // 8), "little")
 
-    def __and__(self, other: "StateSet") -> "StateSet":
+    def __and__(self, other: StateSet) -> StateSet:
         return StateSet(self._bits & other._bits)
 
-    def __or__(self, other: "StateSet") -> "StateSet":
+    def __or__(self, other: StateSet) -> StateSet:
         return StateSet(self._bits | other._bits)
 
-    def __sub__(self, other: "StateSet") -> "StateSet":
+    def __sub__(self, other: StateSet) -> StateSet:
         return StateSet(self._bits & ~other._bits)
 
     def __bool__(self) -> bool:

@@ -23,7 +23,6 @@ from splitbrain.spec.properties import Property
 from splitbrain.spec.protocol import Cluster, Envelope
 from splitbrain.spec.values import PLAIN, Id, Renaming, rename, same, value_type
 
-K = TypeVar("K")
 V = TypeVar("V")
 
 #: The calls of each function that are verified if no verdict depends on the symmetry.
@@ -190,7 +189,7 @@ class Symmetry:
         self,
         call: MemoisedCall,
         batch: Batch,
-        agenda: "_Agenda",
+        agenda: _Agenda,
         *,
         obeys_limits: bool,
     ) -> None:
@@ -253,7 +252,7 @@ class Symmetry:
         return changes and not self.system.model_cache.within_limit(handler, local)
 
     def _renamed_arguments(
-        self, prop: Property, args: tuple[Any, ...], by: "InternedPermutation"
+        self, prop: Property, args: tuple[Any, ...], by: InternedPermutation
     ) -> Iterator[Any]:
         """A property's arguments under a renaming of the processes."""
         images = [
@@ -307,7 +306,7 @@ class _Agenda:
                 self._progress(self.verified, self.total)
 
 
-def _growing(results: dict[K, V]) -> Iterator[tuple[K, V]]:
+def _growing[K, V](results: dict[K, V]) -> Iterator[tuple[K, V]]:
     """The items of a dict, including those that are added during the iteration."""
     done = 0
     while more := list(islice(results.items(), done, None)):

@@ -249,7 +249,7 @@ class SideHunt:
 
 
 def with_findings(
-    exploration: Exploration, monitor: Monitor, findings: "dict[str, Finding]"
+    exploration: Exploration, monitor: Monitor, findings: dict[str, Finding]
 ) -> Exploration:
     """Add findings to a result, and record them in the monitor."""
     failure = next((each.failure for each in findings.values() if each.failure), None)

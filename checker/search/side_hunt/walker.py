@@ -77,7 +77,7 @@ class SideWalker:
         self._findings: dict[str, tuple[int, Finding, System]] = {}
 
     @cached_property
-    def _hunter(self) -> "Hunter":
+    def _hunter(self) -> Hunter:
         # Imported late: most searches end before it is needed.
         from splitbrain.search.hunt.hunter import Hunter
 
@@ -139,7 +139,7 @@ class SideWalker:
         _, finding, _ = self._findings[name]
         return len(finding.run) - 1
 
-    def finding(self, name: str, monitor: Monitor) -> "Finding":
+    def finding(self, name: str, monitor: Monitor) -> Finding:
         """A finding, for the search that has this monitor."""
         _, finding, system = self._findings[name]
         searched = cast(System, monitor.system)

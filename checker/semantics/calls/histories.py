@@ -97,7 +97,7 @@ class Histories:
         clusters = () if before is None else (before,), (after,)
         try:
             result = self._merged_views.call(fold, partial(_updated, fold.update), clusters, seen)
-        except (ModelError, IncompleteFieldsError):
+        except ModelError, IncompleteFieldsError:
             raise
         except FAULTS as error:
             raise raised(fold.update, (seen, before, after), error) from error

@@ -5,7 +5,7 @@ calls and a sample of the later ones are made twice, and their results compared.
 """
 
 from collections.abc import Callable, Iterable, Iterator
-from inspect import getsourcefile, getsourcelines, isgeneratorfunction, signature, unwrap
+from inspect import getsourcefile, getsourcelines, isgeneratorfunction, unwrap
 from pathlib import Path
 from types import GeneratorType, NoneType
 from typing import Any, ClassVar
@@ -17,6 +17,7 @@ from splitbrain.semantics.storage import memory, stuck, written
 from splitbrain.semantics.watchdog import calls_model
 from splitbrain.spec.added_fields import extended
 from splitbrain.spec.claims.views import missing_family
+from splitbrain.spec.inspection.annotations import signature_of
 from splitbrain.spec.inspection.missing_imports import import_advice
 from splitbrain.spec.protocol import Envelope, Handler, Outcome, Protocol, Send
 from splitbrain.spec.signatures import takes_sender
@@ -69,7 +70,7 @@ def place(function: Callable[..., Any]) -> str:
     try:
         file = getsourcefile(unwrap(function))
         _, line = getsourcelines(function)
-    except (OSError, TypeError):
+    except OSError, TypeError:
         code = getattr(unwrap(function), "__code__", None)
         if code is None:
             return function.__qualname__
@@ -257,11 +258,11 @@ class HandlerCall:
         #: The names under which the handler receives and returns the step's other participants.
         self._partners = tuple(share.name for share in handler.shares)
         if handler.kind == "meet" and not handler.reply:
-            self._partners = (tuple(signature(self._method).parameters)[1], *self._partners)
+            self._partners = (tuple(signature_of(self._method).parameters)[1], *self._partners)
         #: The name under which it receives its peers, if it changes several processes.
         self._peers = ""
         if handler.kind == "poll" and not handler.reply:
-            self._peers = tuple(signature(self._method).parameters)[1]
+            self._peers = tuple(signature_of(self._method).parameters)[1]
         self._ids = protocol.processes()
         self._value = value.__call__
         self._fresh = fresh
@@ -539,7 +540,7 @@ class HandlerCall:
             known = self._envelopes[key]
             if same(known.message, send.message):
                 return known
-        except (KeyError, TypeError):
+        except KeyError, TypeError:
             pass  # The message is new or invalid, which `accept` reports below.
         if send.dst not in self._ids:
             raise misused(

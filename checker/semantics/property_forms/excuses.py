@@ -47,7 +47,7 @@ def with_majority(prop: Property, protocol: Protocol, quorum: Quorum | None = No
     return _excused(prop, prop.name + SUFFIX, excuse)
 
 
-def _excused(prop: Property, name: str, excuse: "DeclaredExcuse") -> Property:
+def _excused(prop: Property, name: str, excuse: DeclaredExcuse) -> Property:
     excused = attrs.evolve(prop, name=name, excuse=excuse, implied_by=None, origin=prop)
     if prop.is_progress:
         # A weaker goal would not do: `@eventually` would be met by a majority that is lost briefly.
@@ -68,7 +68,7 @@ def _excused(prop: Property, name: str, excuse: "DeclaredExcuse") -> Property:
     return taking_world(excused, holds)
 
 
-def _precondition(about: Property | None, excuse: "DeclaredExcuse") -> Property:
+def _precondition(about: Property | None, excuse: DeclaredExcuse) -> Property:
     """A cluster that comes to rest only after too many crashes has not been tested."""
     sentence = f"The cluster runs {excuse.quorum}."
     given = about or make_property("reachable", lambda views: True)

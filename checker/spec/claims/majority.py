@@ -32,7 +32,7 @@ class VoterGroup(NamedTuple):
     needed: int
 
     @classmethod
-    def of(cls, protocol: Protocol, names: Collection[str]) -> "VoterGroup":
+    def of(cls, protocol: Protocol, names: Collection[str]) -> VoterGroup:
         """The group of these roles and processes."""
         members = tuple(id for id in protocol.processes() if id.kind in names or str(id) in names)
         # A model that is written for a pair, such as a primary and a backup, must survive the loss
@@ -42,7 +42,7 @@ class VoterGroup(NamedTuple):
             return cls(members, 1)
         return cls(members, len(members) // 2 + 1)
 
-    def without_takeover(self) -> "VoterGroup":
+    def without_takeover(self) -> VoterGroup:
         """The group in which even a pair needs a majority."""
         return self._replace(needed=len(self.members) // 2 + 1)
 
@@ -70,7 +70,7 @@ class Quorum:
     needs_all: bool = False
 
     @classmethod
-    def declared_by(cls, prop: Property, protocol: Protocol) -> "Quorum":
+    def declared_by(cls, prop: Property, protocol: Protocol) -> Quorum:
         """That of a property's `holds`, which guesses no voters and makes no exception for a pair.
 
         Raises ModelError if the model has several roles, and names no voters or an unknown one.
@@ -96,19 +96,19 @@ class Quorum:
         return cls.of_voters(protocol)
 
     @classmethod
-    def of_voters(cls, protocol: Protocol) -> "Quorum":
+    def of_voters(cls, protocol: Protocol) -> Quorum:
         """A plain majority of the voters, whatever else the model claims."""
         return cls(tuple(group.without_takeover() for group in _voter_groups(protocol)))
 
     @classmethod
-    def of(cls, protocol: Protocol) -> "Quorum":
+    def of(cls, protocol: Protocol) -> Quorum:
         """That of the declared voters, or else of the most numerous roles."""
         # Without any process, nothing can make progress.
         crashes = min(claimed_crashes(protocol) or 0, len(protocol.processes()) - 1)
         return cls(_voter_groups(protocol), crashes)
 
     @classmethod
-    def of_any_voters(cls, protocol: Protocol) -> "Quorum":
+    def of_any_voters(cls, protocol: Protocol) -> Quorum:
         """It is lost if any roles that might be the voters lack their majority."""
         usual = cls.of(protocol)
         if declared_voters(protocol) is not None:

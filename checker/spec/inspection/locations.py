@@ -38,7 +38,7 @@ def _declarations(cls: type) -> dict[str, str]:
         header = "if True:\n" if lines[0][0].isspace() else "\n"
         tree = ast.parse(header + "".join(lines))
         definition = next(node for node in ast.walk(tree) if isinstance(node, ast.ClassDef))
-    except (OSError, TypeError, SyntaxError, StopIteration):
+    except OSError, TypeError, SyntaxError, StopIteration:
         return {}
     found = {"": f"{file}:{first_line}"}
     for statement in definition.body:

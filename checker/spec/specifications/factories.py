@@ -9,6 +9,7 @@ from collections.abc import Callable
 from typing import Any
 
 from splitbrain.errors import ModelError
+from splitbrain.spec.inspection.annotations import signature_of
 from splitbrain.spec.protocol import Protocol
 
 
@@ -18,7 +19,7 @@ def model_parameter(factory: Callable[..., Any]) -> inspect.Parameter | None:
     advice = f"pass an instance, {title}(...), or name the parameter for the model `model`"
     parameters = [
         parameter
-        for parameter in inspect.signature(factory).parameters.values()
+        for parameter in signature_of(factory).parameters.values()
         if parameter.kind is not parameter.VAR_KEYWORD
     ]
     required = [p for p in parameters if p.default is p.empty and p.kind is not p.VAR_POSITIONAL]
@@ -48,7 +49,7 @@ def make_specification(factory: Callable[..., Any], model: Any) -> Any:
         return factory()
     if parameter.name != "model":
         model = _GuardedModel(model, parameter.name)
-    is_first = parameter.name == next(iter(inspect.signature(factory).parameters))
+    is_first = parameter.name == next(iter(signature_of(factory).parameters))
     if is_first and parameter.kind is not parameter.KEYWORD_ONLY:
         return factory(model)
     return factory(**{parameter.name: model})

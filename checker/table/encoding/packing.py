@@ -44,7 +44,7 @@ class RowLayout:
         word, shift, mask = (Block.from_values("int64", x) for x in zip(*self._fields, strict=True))
         self.places = FieldPlaces(word=word, shift=shift, mask=mask)
 
-    def grown(self, counts: Sequence[int]) -> "RowLayout":
+    def grown(self, counts: Sequence[int]) -> RowLayout:
         """The layout with the fewest words for these counts of values. Spare bits go to the fields that
         are closest to overflowing, with a preference for those that just overflowed."""
         bits = _widths(counts)

@@ -59,7 +59,7 @@ class Lists:
         self._used = len(numbers)
         self.block = Block.from_values("int64", numbers)
 
-    def has_all_of(self, others: "Lists") -> bool:
+    def has_all_of(self, others: Lists) -> bool:
         return others._interned.keys() <= self._interned.keys()
 
     def reserve(self, count: int) -> int:
@@ -83,7 +83,7 @@ class Combinations:
     def __len__(self) -> int:
         return len(self._values)
 
-    def contents(self) -> dict[str, "array[int]"]:
+    def contents(self) -> dict[str, array[int]]:
         """All keys and their values, in the order in which they were added."""
         return {"keys": array("q", self._values), "values": array("q", self._values.values())}
 

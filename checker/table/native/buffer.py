@@ -56,7 +56,7 @@ class Block:
         self.head = self._head.buffer_info()[0]
 
     @classmethod
-    def from_values(cls, kind: str, numbers: Iterable[int], *shape: int) -> "Block":
+    def from_values(cls, kind: str, numbers: Iterable[int], *shape: int) -> Block:
         """A block of these numbers, one-dimensional by default."""
         told = array(CODES[kind], numbers)
         made = cls(kind, *(shape or (len(told),)))
@@ -64,7 +64,7 @@ class Block:
         return made
 
     @classmethod
-    def over(cls, kind: str, shape: tuple[int, ...], memory: memoryview, address: int) -> "Block":
+    def over(cls, kind: str, shape: tuple[int, ...], memory: memoryview, address: int) -> Block:
         """A block over existing bytes, which start at this address."""
         made = cls.__new__(cls)
         made._take(kind, shape, memory, address, memory.cast(CODES[kind]))
@@ -73,7 +73,7 @@ class Block:
     def __len__(self) -> int:
         return self.shape[0]
 
-    def part(self, begin: int, end: int) -> "Block":
+    def part(self, begin: int, end: int) -> Block:
         """A view of [begin, end) on the first axis."""
         step = 1
         for length in self.shape[1:]:
@@ -84,7 +84,7 @@ class Block:
         made._take(self.kind, (end - begin, *self.shape[1:]), self._memory, address, flat)
         return made
 
-    def shaped(self, *shape: int) -> "Block":
+    def shaped(self, *shape: int) -> Block:
         """A view with another shape."""
         made = Block.__new__(Block)
         made._take(self.kind, shape, self._memory, self._address, self.flat)
@@ -98,7 +98,7 @@ class Block:
         width = self.shape[1]
         self.flat[at * width : (at + 1) * width] = array(CODES[self.kind], row)
 
-    def copy_to(self, other: "Block") -> "Block":
+    def copy_to(self, other: Block) -> Block:
         """Copy all numbers to the beginning of another block, which is returned."""
         other.flat[: len(self.flat)] = self.flat
         return other

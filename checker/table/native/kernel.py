@@ -7,17 +7,15 @@ integer (0 for None), and cannot allocate or raise.
 import ctypes
 from collections.abc import Callable
 from inspect import signature
-from typing import Any, TypeVar
+from typing import Any
 
 from splitbrain.table.native.buffer import Block
 from splitbrain.table.native.record import Record, is_of, mismatch, type_of
 
-Function = TypeVar("Function", bound=Callable[..., Any])
-
 INLINED: set[Callable[..., Any]] = set()
-LINKED: dict[Callable[..., Any], "Kernel"] = {}
+LINKED: dict[Callable[..., Any], Kernel] = {}
 #: The machine code of the kernels that have been called.
-_code: dict["Kernel", Any] = {}
+_code: dict[Kernel, Any] = {}
 
 
 def kernel(function: Any) -> Any:
@@ -25,18 +23,18 @@ def kernel(function: Any) -> Any:
     return Kernel(function)
 
 
-def device(function: Function) -> Function:
+def device[Function: Callable[..., Any]](function: Function) -> Function:
     """Mark a helper of kernels. A call from Python runs it uncompiled."""
     return function
 
 
-def linked(function: Function) -> Function:
+def linked[Function: Callable[..., Any]](function: Function) -> Function:
     """A large function that is compiled once, and linked into every kernel that calls it."""
     LINKED[function] = Kernel(function)
     return function
 
 
-def inlined(function: Function) -> Function:
+def inlined[Function: Callable[..., Any]](function: Function) -> Function:
     """Mark a helper that is always inlined."""
     INLINED.add(function)
     return function

@@ -61,7 +61,7 @@ class SearchContext:
 class TableSearch(Protocol):
     """A kind of search: breadth first, depth first, or random walks."""
 
-    workspace: "Workspace"
+    workspace: Workspace
 
     def __init__(self, context: SearchContext, counts: Counts) -> None: ...
 

@@ -298,7 +298,7 @@ class Checkpoint:
         if (before < -1).any() or (before >= np.arange(len(before))).any():
             raise ValueError("parents")
 
-    def _replay(self, log: "array[int]") -> None:
+    def _replay(self, log: array[int]) -> None:
         """Resolve all misses of a log again, in the same order."""
         tables = self._workspace.tables
         dead = tables.system.dead_messages

@@ -157,7 +157,7 @@ def table_file(
         script = _read(started) if started else b""
         # attrs generates part of every model's code.
         library = os.stat(sys.modules["attr._make"].__file__ or "")
-    except (TypeError, OSError):
+    except TypeError, OSError:
         return None
     facts = (
         model.__module__, model.__qualname__, json.dumps(parameters), repr(system.environment),

@@ -86,7 +86,7 @@ class WorkerPool:
             queue.put(None)
 
 
-def _serve(calls: "SimpleQueue[Any]", results: "SimpleQueue[Any]") -> None:
+def _serve(calls: SimpleQueue[Any], results: SimpleQueue[Any]) -> None:
     """Run calls until None arrives, and queue each result or exception."""
     while order := calls.get():
         function, call = order

@@ -45,7 +45,7 @@ class Page:
             return rows.size + 4 * self.count
         return self.count * (8 * layout_of(self.rows.bits).words + 4)
 
-    def clipped(self, begin: int, end: int) -> "Page":
+    def clipped(self, begin: int, end: int) -> Page:
         """The part of the page within these state numbers."""
         begin = max(begin, self.first)
         end = min(end, self.first + self.count)

@@ -127,7 +127,7 @@ class File:
             assert isinstance(stream, BufferedIOBase)
             yield stream
 
-    def append(self, block: Block) -> "FileExtent":
+    def append(self, block: Block) -> FileExtent:
         """Write an array. Raises OSError, whose filename is this file's path."""
         with self._writing() as stream:
             offset = stream.seek(self.size)

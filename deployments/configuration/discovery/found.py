@@ -56,7 +56,7 @@ class Found:
         charts = {file.parent.name for file in files if file.name == "Chart.yaml"}
         return (p for p in self.problems if p.cause is Cause.UNREAD_RELEASE and p.subject in charts)
 
-    def add(self, other: "Found") -> None:
+    def add(self, other: Found) -> None:
         """Append the contents of another result."""
         self.nodes += other.nodes
         self.problems += other.problems

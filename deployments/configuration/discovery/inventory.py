@@ -103,7 +103,7 @@ class Inventory:
     _given: dict[str, Source | InputError] = field(factory=dict, init=False)
     _refused: dict[str, Diagnostic] = field(factory=dict, init=False)
 
-    def read(self, names: Sequence[str]) -> "Inventory":
+    def read(self, names: Sequence[str]) -> Inventory:
         """Read files, folders, `-`, or NAME=value. Raises UsageError if a path does not exist.
 
         Deployments share state, which one that fails or exceeds a limit leaves half updated. Reading

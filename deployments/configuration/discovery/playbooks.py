@@ -100,7 +100,7 @@ def _unused_roles(
     for role in _unnamed_roles(runs, playbooks):
         try:
             files = [project.read(path) for path in project.walk(role)]
-        except (InputError, LimitError):
+        except InputError, LimitError:
             continue  # A role that cannot be read is not skipped.
         text = " ".join(f"{source.file} {source.text}" for source in files)
         systems = {system for system in discovery.systems if system.mentioned(text)}
@@ -152,7 +152,7 @@ def search_role(tasks: Source, discovery: Discovery) -> Found:
     run = Run(project, Inventory(Path(tasks.file)), programs)
     try:
         run.role(Path(tasks.file).parent.parent)
-    except (InputError, LimitError, RecursionError):
+    except InputError, LimitError, RecursionError:
         return Found()
     guesses = (note for note in project.notes if isinstance(note, Guess))
     notes = ("the role runs with its defaults", *guesses)
@@ -217,7 +217,7 @@ def _runs(playbooks: Sequence[Source], discovery: Discovery) -> Iterator[Run]:
                 require_static(project)
         except InputError as error:
             yield _failed(project, programs, error.diagnostic)
-        except (LimitError, RecursionError):
+        except LimitError, RecursionError:
             message = "the playbook exceeds the limits on hosts, steps, size or depth"
             yield _failed(project, programs, unknown(source.place(), message))
 
@@ -267,7 +267,7 @@ def _on_platforms(run: Run, discovery: Discovery) -> tuple[Run, Found]:
         variant = Run(project, run.inventory, run.programs, run.is_relevant, facts)
         try:
             variant.playbook(Path(project.place.file))
-        except (InputError, LimitError, RecursionError):
+        except InputError, LimitError, RecursionError:
             return general
         result = _outcome(_of_run(variant, discovery))
         # Without its own file of variables or tasks, the playbook fails on that platform.
@@ -303,7 +303,7 @@ def _without_needless_guesses(run: Run, found: Found, discovery: Discovery) -> F
     strict = Run(project, run.inventory, run.programs, run.is_relevant, run.platform, trusted)
     try:
         strict.playbook(Path(project.place.file))
-    except (InputError, LimitError, RecursionError):
+    except InputError, LimitError, RecursionError:
         return found
     if _outcome(_of_run(strict, discovery)) != expected:
         return found

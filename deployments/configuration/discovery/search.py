@@ -48,7 +48,7 @@ class PlatformSpec:
     """
 
     claims: Callable[[Source], object]
-    read: Callable[[Sequence[Source], "Discovery"], Found]
+    read: Callable[[Sequence[Source], Discovery], Found]
     files: tuple[str, ...] = ()
     shares: bool = False
     searches: bool = False

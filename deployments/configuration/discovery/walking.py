@@ -162,7 +162,7 @@ class FolderWalk:
     def _is_project(self, folder: Path) -> bool:
         return not folder.is_symlink() and self.declared.is_project(folder)
 
-    def _chart(self, folder: Path, names: Sequence[str], outer: "_Chart | None") -> "_Chart | None":
+    def _chart(self, folder: Path, names: Sequence[str], outer: _Chart | None) -> _Chart | None:
         """Return the innermost chart that a folder is in. Helm renders a subchart with its parent."""
         if "Chart.yaml" not in names:
             return outer
@@ -199,7 +199,7 @@ class _Folder:
     path: Path
     absolute: str
     subfolders: frozenset[str]
-    git: "_GitRules"
+    git: _GitRules
     chart: _Chart | None
 
     def entries(self, files: Sequence[str]) -> Iterator[str]:
@@ -318,7 +318,7 @@ class _GitRules:
     #: The index, split at NUL. A short path is one piece, after a byte for its length.
     pieces: frozenset[bytes] = frozenset()
 
-    def enter(self, folder: str) -> "_GitRules":
+    def enter(self, folder: str) -> _GitRules:
         rules = self
         if os.path.exists(f"{folder}/.git"):
             index = _read_index(Path(folder, ".git"))

@@ -67,7 +67,7 @@ def _past_blanks(line: str, at: int) -> int:
     return at
 
 
-def _meant(piece: "re.Match[str]") -> str:
+def _meant(piece: re.Match[str]) -> str:
     """Decode one piece of a quoted word."""
     said = piece.groupdict()
     if said.get("byte"):

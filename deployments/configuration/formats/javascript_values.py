@@ -41,7 +41,7 @@ class Value:
     data: Any = None
 
     @classmethod
-    def of(cls, place: Place, data: Any) -> "Value":
+    def of(cls, place: Place, data: Any) -> Value:
         """Return a deep copy of Python data, which may contain values."""
         if isinstance(data, Value):
             return cls.of(data.place, data.data)
@@ -70,14 +70,14 @@ class Value:
         return self.data if isinstance(self.data, str) else f"{GAP}{self.place.line}"
 
     @property
-    def entries(self) -> "dict[str, Value]":
+    def entries(self) -> dict[str, Value]:
         return self.data if isinstance(self.data, dict) else {}
 
     @property
-    def elements(self) -> "list[Value]":
+    def elements(self) -> list[Value]:
         return self.data if isinstance(self.data, list) else []
 
-    def get(self, key: str) -> "Value":
+    def get(self, key: str) -> Value:
         """Return a property or an element."""
         if self.doubt or GAP in key:
             return Value(self.place, self.doubt or Unknown.INPUT)

@@ -26,7 +26,7 @@ def split_replies(source: Source) -> Iterator[Tree]:
         try:
             end = json.JSONDecoder().raw_decode(text, match.start())[1]
             (document,) = load(evolve(source, text=text[match.start() : end]), offset=first - 1)
-        except (ValueError, RecursionError, InputError):
+        except ValueError, RecursionError, InputError:
             break
         yield from _lines(source, before, line)
         yield document

@@ -26,7 +26,7 @@ class Tree:
     """A mapping, list or scalar with its location. Scalars stay text; null and absent are None."""
 
     place: Place
-    data: "dict[str, Tree] | tuple[Tree, ...] | str | None" = None
+    data: dict[str, Tree] | tuple[Tree, ...] | str | None = None
     #: Whether a scalar is a literal block, whose lines are lines of the file.
     literal: bool = False
     #: Whether a scalar is unquoted, so that YAML may read it as a number or a boolean.
@@ -41,7 +41,7 @@ class Tree:
     def __bool__(self) -> bool:
         return self.data is not None
 
-    def get(self, *path: str) -> "Tree":
+    def get(self, *path: str) -> Tree:
         """Return the value below these keys; a false Tree if there is none."""
         tree = self
         for key in path:
@@ -49,12 +49,12 @@ class Tree:
         return tree
 
     @property
-    def entries(self) -> "Mapping[str, Tree]":
+    def entries(self) -> Mapping[str, Tree]:
         """The entries of a mapping; empty for anything else."""
         return self.data if isinstance(self.data, dict) else {}
 
     @property
-    def elements(self) -> "tuple[Tree, ...]":
+    def elements(self) -> tuple[Tree, ...]:
         """The elements of a list; empty for anything else."""
         return self.data if isinstance(self.data, tuple) else ()
 
@@ -68,7 +68,7 @@ class Tree:
         """The entries of a mapping as text."""
         return {key: value.text for key, value in self.entries.items()}
 
-    def scalars(self) -> "Iterator[Tree]":
+    def scalars(self) -> Iterator[Tree]:
         """Yield every scalar in this tree."""
         if isinstance(self.data, str):
             yield self
@@ -83,7 +83,7 @@ class Tree:
             return [element.unlocated() for element in self.data]
         return self.data
 
-    def put(self, value: "Tree", *path: str) -> "Tree":
+    def put(self, value: Tree, *path: str) -> Tree:
         """Return a copy that has `value` below these keys."""
         if not path:
             return value

@@ -144,7 +144,7 @@ class AuditEntry:
         """Whether it is checked as a single node."""
         return bool(self.specs) and all(spec.single for spec in self.specs)
 
-    def contains(self, part: "AuditEntry") -> bool:
+    def contains(self, part: AuditEntry) -> bool:
         """Whether another entry is in its project, and for no other environment."""
         inside = part.project[: len(self.project)] == self.project
         return inside and part.environment <= self.environment

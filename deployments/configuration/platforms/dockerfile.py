@@ -175,7 +175,7 @@ def base_image(build: Build, workspace: Workspace) -> Setting | None:
     """Return the image that a build starts from, or None if its Dockerfile cannot be read."""
     try:
         return _stages(build, workspace)[0][build.target.lower()].image
-    except (InputError, LimitError, RecursionError):
+    except InputError, LimitError, RecursionError:
         return None
 
 

@@ -110,7 +110,7 @@ class Machine:
         programs: Programs,
         workspace: Workspace,
         mounts: Sequence[Mount] = (),
-    ) -> "Machine":
+    ) -> Machine:
         """Return a machine that has no files but those of its shared folders."""
         place = workload.place
         provided = Provided(workspace, place, tuple(mounts), image=_NEW, host=True, guest=True)

@@ -164,7 +164,7 @@ def _run(command: list[str], place: Place, files: Mapping[str, str] | None = Non
         return output.read_text("utf-8", "replace")
 
 
-def _wait(process: "subprocess.Popen[bytes]", outputs: Sequence[Path]) -> str:
+def _wait(process: subprocess.Popen[bytes], outputs: Sequence[Path]) -> str:
     """Wait for a process. If it exceeds a limit, kill it and return that limit."""
     deadline = time.monotonic() + MAX_SECONDS
     try:

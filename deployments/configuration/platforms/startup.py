@@ -38,7 +38,7 @@ def start(container: Container, workspace: Workspace, programs: Programs) -> lis
         _initialise_all(container, workspace, programs, volumes)
         started = _run(*_prepare(container, workspace, programs, volumes), programs)
         return processes.restartable(started, partial(_start_again, container), empty, programs)
-    except (LimitError, RecursionError):
+    except LimitError, RecursionError:
         problem = unknown(place, "the container's files or commands exceed the size limits")
         return [Process(container.workload, empty, container.image, unknown=(problem,))]
 

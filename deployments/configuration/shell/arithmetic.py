@@ -43,7 +43,7 @@ def calculate(expression: str, state: State) -> str:
         if assigned and re.search(r"&&|\|\||\?", expression):
             raise UndecidableError
         return str(_Evaluation(expression, state).result())
-    except (UndecidableError, ValueError, IndexError, ZeroDivisionError):
+    except UndecidableError, ValueError, IndexError, ZeroDivisionError:
         for name in assigned:
             state.assign(name, placeholder(name))
         operands = "".join(state.value(name) for name in re.findall(r"[A-Za-z_]\w*", expression))

@@ -88,7 +88,7 @@ class _Test:
         if len(self.words) > 1 and self.words[0] in _BINARY:
             try:
                 return self._binary(word, self.words.pop(0), self.words.pop(0))
-            except (UndecidableError, ValueError):
+            except UndecidableError, ValueError:
                 return None
         if self.words and word == "!":
             return _not(self._primary())

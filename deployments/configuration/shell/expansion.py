@@ -175,7 +175,7 @@ class WordExpander:
             return [text]
         try:
             return glob(_pattern(pieces), self.state.files) or [text]
-        except (InputError, UndecidableError):
+        except InputError, UndecidableError:
             return [text.replace("*", placeholder("files"))]
 
     def _split(self, pieces: Iterable[_Piece]) -> Iterator[list[_Piece]]:

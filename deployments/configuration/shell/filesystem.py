@@ -277,7 +277,7 @@ class FileSystem:
             return any(layer.target == parent != "/" for layer in self.provided.layers)
         return False
 
-    def put(self, path: str, file: File, place: Place) -> "FileSystem":
+    def put(self, path: str, file: File, place: Place) -> FileSystem:
         """Create or replace a file."""
         path = self.resolve(path, follow=not file.link)
         if path.startswith(("/dev/", "/proc/", "/sys/")) and not path.startswith(
@@ -288,7 +288,7 @@ class FileSystem:
         files = self if is_known(path) or file.directory else self._stray(path, place)
         return evolve(files, changes={**files.changes, path: file})
 
-    def rewritten(self, texts: Mapping[str, str]) -> "FileSystem":
+    def rewritten(self, texts: Mapping[str, str]) -> FileSystem:
         """Return the files after a server has replaced some that it has `read`."""
         changes = dict(self.changes)
         for path, text in texts.items():
@@ -296,7 +296,7 @@ class FileSystem:
             changes[self._locate(_with_placeholders(path))] = File(lines)
         return evolve(self, changes=changes)
 
-    def _stray(self, path: str, place: Place) -> "FileSystem":
+    def _stray(self, path: str, place: Place) -> FileSystem:
         if re.search(r"(?i)(?:\b|_)(?:log|pid)", render(posixpath.basename(path))):
             return self
         pattern = UNKNOWN.sub("*", path)
@@ -326,7 +326,7 @@ class FileSystem:
         message = "this command edits or copies a file that is not among the checked files"
         return File(problem=unknown(place, message, PROVIDE))
 
-    def append(self, path: str, lines: Text, place: Place) -> "FileSystem":
+    def append(self, path: str, lines: Text, place: Place) -> FileSystem:
         """Append to a file."""
         # A new machine has no settings in a drop-in directory, except those of a package.
         folder, name = posixpath.split(self.resolve(path))
@@ -338,13 +338,13 @@ class FileSystem:
         file = File() if new or self.is_absent(path) else self.original(path, place)
         return self.put(path, File(concatenate(file.lines, lines), file.problem), place)
 
-    def remove(self, path: str) -> "FileSystem":
+    def remove(self, path: str) -> FileSystem:
         """Delete a file or a tree."""
         path = self.resolve(path, follow=False)
         kept = {name: file for name, file in self.changes.items() if below(name, path) is None}
         return evolve(self, changes={**kept, path: None})
 
-    def spoil(self, path: str, problem: Diagnostic) -> "FileSystem":
+    def spoil(self, path: str, problem: Diagnostic) -> FileSystem:
         """Make the content of a file or a tree unknown."""
         path = self.resolve(path)
         files = self

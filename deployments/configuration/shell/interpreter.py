@@ -55,7 +55,7 @@ class Interpreter:
     def _finish(self, action: Action, state: State) -> State:
         try:
             ends = action(evolve(state))
-        except (LimitError, RecursionError):
+        except LimitError, RecursionError:
             state.give_up(
                 "the script exceeds the limits on steps or size, so its effect is unknown"
             )

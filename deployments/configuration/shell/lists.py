@@ -59,7 +59,7 @@ def xargs(call: Call) -> list[list[str]] | None:
         command = command or ["echo"]
         items = shlex.split(text)
         size = int(options.get("n", MAX_WORDS))
-    except (UndecidableError, ValueError):
+    except UndecidableError, ValueError:
         return None
     if call.state.unanswered and call.state.stdin == () and not call.arguments:
         return [command]  # It joins the lines of an answer that did not come.

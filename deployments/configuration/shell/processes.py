@@ -138,7 +138,7 @@ def restartable(
         try:
             files = initial if saved is None else first.files.rewritten(saved)
             return start(files, evolve(programs, is_unanswered=unanswered))
-        except (LimitError, RecursionError):
+        except LimitError, RecursionError:
             message = "the files or commands of a second start exceed the size limits"
             raise UnknownValueError(first.workload.place, message) from None
 

@@ -39,7 +39,7 @@ class _Command:
     flags: str = ""
     #: The unknown parts of `pattern`.
     missing: tuple[str, ...] = ()
-    body: list["_Command"] = field(factory=list)
+    body: list[_Command] = field(factory=list)
     active: bool = False
 
 

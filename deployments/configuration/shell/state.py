@@ -62,7 +62,7 @@ class Launch:
     #: Equal for launches on different paths that are alternatives to each other.
     identity: tuple[str, ...]
     words: Text
-    state: "State"
+    state: State
     #: The location of an undecidable condition under which it runs.
     condition: Place | None = None
 
@@ -224,7 +224,7 @@ class State:
         self.status = 1
         self.aborted = True
 
-    def outcomes(self, place: Place) -> list[tuple[bool, "State"]]:
+    def outcomes(self, place: Place) -> list[tuple[bool, State]]:
         """Return whether the last command succeeded; both outcomes if that is unknown."""
         if self.status is not None:
             return [(self.status == 0, self)]
@@ -233,7 +233,7 @@ class State:
             for success in (True, False)
         ]
 
-    def after(self, child: "State") -> "State":
+    def after(self, child: State) -> State:
         """Return this state with the effects that outlive a subshell."""
         return evolve(
             self,

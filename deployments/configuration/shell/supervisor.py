@@ -31,7 +31,7 @@ def script(call: Call) -> Text:
         if path in _MAIN and not call.state.files.get(path):
             return tuple(_included(call, _PACKAGED, "/"))
         return tuple(_programs(call, path, main=True))
-    except (InputError, configparser.Error, ValueError, KeyError):
+    except InputError, configparser.Error, ValueError, KeyError:
         return ()
 
 

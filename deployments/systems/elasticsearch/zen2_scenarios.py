@@ -60,7 +60,7 @@ class VoterLayout:
     ephemeral: Numbers
 
     @classmethod
-    def of(cls, values: Values) -> "VoterLayout":
+    def of(cls, values: Values) -> VoterLayout:
         """Parse the parameters of a cluster."""
         size = values["nodes"]
         sets = (numbers(values[name], size) for name in ("voting_only", "ephemeral"))
@@ -86,7 +86,7 @@ class VoterLayout:
             for (a, first), (b, second) in combinations(self.founders.items(), 2)
         )
 
-    def reduced(self, lost: int) -> "VoterLayout":
+    def reduced(self, lost: int) -> VoterLayout:
         """Return three nodes that behave like these when a fault removes `lost` of them."""
         if self.size <= 3:
             return self

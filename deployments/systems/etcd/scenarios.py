@@ -118,7 +118,7 @@ class EtcdRow:
         """Whether every member restarts in this scenario."""
         return self.scenario in ("restart-all", ROLLING_RESTART)
 
-    def canonical(self) -> "EtcdRow":
+    def canonical(self) -> EtcdRow:
         """Reset the settings that have no effect in this scenario, so that searches are shared."""
         values = dict(self.values)
         restarts = "restarts" in _FAULTS[self.scenario]
@@ -132,7 +132,7 @@ class EtcdRow:
                 values["force_new_cluster"] = "false"
         return evolve(self, values=values)
 
-    def reduced(self, nodes: int, **changes: Any) -> "EtcdRow":
+    def reduced(self, nodes: int, **changes: Any) -> EtcdRow:
         """Return this scenario on a small, regular cluster in which one member stays down."""
         regular = {"initial_cluster": "", "tokens": "", **dict.fromkeys(SWITCHES, "false")}
         regular["existing"] = "true" if self.layout.grown else "false"

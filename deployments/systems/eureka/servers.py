@@ -165,7 +165,7 @@ class EurekaServer:
             return [address for address in self.listed() if not self.is_at(address, self)]
         return []
 
-    def is_at(self, address: ServerAddress, caller: "EurekaServer") -> bool:
+    def is_at(self, address: ServerAddress, caller: EurekaServer) -> bool:
         """Whether an address in the caller's list evidently leads to this server."""
         if is_local(address.host) and not self.address.port:
             # Without a port of its own it is taken for the first local entry of its list.

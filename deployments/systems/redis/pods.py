@@ -36,7 +36,7 @@ class RedisPods:
     volume: Storage
 
     @classmethod
-    def of(cls, workload: Workload, image: str, storage: Tree, persistent: bool) -> "RedisPods":
+    def of(cls, workload: Workload, image: str, storage: Tree, persistent: bool) -> RedisPods:
         """Describe pods by their image, and by the value that decides their storage."""
         repository, tag = split_reference(image)
         if "valkey" in repository:

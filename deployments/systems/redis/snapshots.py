@@ -51,7 +51,7 @@ class _ServerBuild:
             return _LAST_COMMON
         return max(number for since, number in _REDIS.items() if since <= self.release)
 
-    def loads(self, master: "_ServerBuild") -> bool:
+    def loads(self, master: _ServerBuild) -> bool:
         """Whether it is known to load a master's snapshot."""
         if not master.is_known:
             return self.is_valkey == master.is_valkey and self.release[:2] >= master.release[:2]

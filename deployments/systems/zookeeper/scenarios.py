@@ -137,7 +137,7 @@ class EnsembleRow:
             outcomes = layout.divisions()
         return any(not any(any(layout.leaders(side)) for side in sides) for sides in outcomes)
 
-    def reduced(self, nodes: int, **changes: Any) -> "EnsembleRow":
+    def reduced(self, nodes: int, **changes: Any) -> EnsembleRow:
         """Return this scenario on a small majority ensemble, in which one server stays down."""
         storage = {"ephemeral": "all" if self.ephemeral else ""}
         values = {**self.values, **_MAJORITY, **storage, "nodes": nodes, **changes}

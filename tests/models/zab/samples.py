@@ -1,6 +1,6 @@
 """Servers in every role, for the tests of ZAB."""
 
-from typing import Any, TypeVar
+from typing import Any
 
 from attrs import asdict, evolve
 
@@ -13,7 +13,6 @@ from splitbrain.spec.values import Id
 N1, N2, N3, O1 = Id("n", 1), Id("n", 2), Id("n", 3), Id("o", 1)
 LEADING, FOLLOWING, LOOKING = Role.LEADING, Role.FOLLOWING, Role.LOOKING
 DISCOVERY, SYNC, BROADCAST = Phase.DISCOVERY, Phase.SYNCHRONIZATION, Phase.BROADCAST
-ServerT = TypeVar("ServerT", bound=Server)
 A, B, C = (1, (1, N3)), (1, (2, N3)), (2, (1, N2))
 
 
@@ -68,6 +67,6 @@ def looking(id: Id, for_: Vote, *others: Heard, round: int = 1) -> Server:
     return Server(id, round=round, vote=for_, votes=frozenset({own, *others}))
 
 
-def with_more(kind: type[ServerT], s: Server, **more: Any) -> ServerT:
+def with_more[ServerT: Server](kind: type[ServerT], s: Server, **more: Any) -> ServerT:
     """The server as one of a historical bug, which remembers more."""
     return kind(**asdict(s, recurse=False), **more)

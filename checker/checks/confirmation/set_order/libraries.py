@@ -57,12 +57,12 @@ def import_library(name: str, members: Sequence[str]) -> Any:
 class _Silent:
     """Accepts any call, and does nothing."""
 
-    def __getattr__(self, name: str) -> "_Silent":
+    def __getattr__(self, name: str) -> _Silent:
         if name.startswith("__"):
             raise AttributeError(name)
         return self
 
-    def __call__(self, *args: Any, **options: Any) -> "_Silent":
+    def __call__(self, *args: Any, **options: Any) -> _Silent:
         return self
 
 

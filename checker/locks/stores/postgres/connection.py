@@ -52,7 +52,7 @@ class Connection:
         self._socket.settimeout(seconds)
         try:
             data = self._socket.recv(1 << 16)
-        except (TimeoutError, BlockingIOError):
+        except TimeoutError, BlockingIOError:
             return False
         if not data:
             self._raise_error()

@@ -35,7 +35,7 @@ class Inspection(NamedTuple):
         """A value that identifies the transaction of a process."""
         return [each for each in self.locks.get(pid, ()) if each.kind == "virtualxid"]
 
-    def may_have_changed(self, before: "Inspection") -> bool:
+    def may_have_changed(self, before: Inspection) -> bool:
         """Whether a transaction may have committed, or left another effect that no rollback undoes."""
         for pid, locks in before.locks.items():
             has_written = any(each.kind == "transactionid" for each in locks)

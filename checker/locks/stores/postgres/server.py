@@ -101,7 +101,7 @@ class Server:
             self._service.check()
             try:
                 return Connection(self.folder, (("user", "postgres"),))
-            except (OSError, ServerError):
+            except OSError, ServerError:
                 if time.monotonic() > deadline:
                     raise
             time.sleep(0.02)

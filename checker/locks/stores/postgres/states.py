@@ -239,7 +239,7 @@ class State:
         self,
         content: Content,
         backends: tuple[Backend, ...] = (),
-        origin: "tuple[State, Step] | None" = None,
+        origin: tuple[State, Step] | None = None,
     ) -> None:
         self.content = content
         self.backends = backends

@@ -67,13 +67,13 @@ class Data(NamedTuple):
         """None if the session has ended."""
         return next((each for each in self.clients if each.session == session), None)
 
-    def without(self, session: SessionId) -> "Data":
+    def without(self, session: SessionId) -> Data:
         """The data without one client."""
         return self._replace(
             clients=tuple(each for each in self.clients if each.session != session)
         )
 
-    def updated(self, client: Client) -> "Data":
+    def updated(self, client: Client) -> Data:
         """The data with a new or changed client."""
         return self._replace(clients=tuple(sorted([*self.without(client.session).clients, client])))
 

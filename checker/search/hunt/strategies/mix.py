@@ -3,7 +3,6 @@
 from collections.abc import Sequence
 from functools import partial
 from random import Random
-from typing import TypeVar
 
 from splitbrain.search.hunt.events import EventTable
 from splitbrain.search.hunt.modes import Mode
@@ -49,8 +48,6 @@ MIN_STEPS = 200
 #: One walk of this many consists of `Restarts`, which then take up to about half of all steps. It is a
 #: prime, so that the workers take turns. The seed shifts it: see `hunt_seed`.
 RESTART_PERIOD = 307
-
-S = TypeVar("S", bound=type[Strategy])
 
 
 class StrategyMix:
@@ -118,6 +115,6 @@ def hunt_seed(index: int, *, restarts_first: bool) -> int:
     return seed + RESTART_PERIOD - 1 if restarts_first else seed
 
 
-def _draw(strategies: Sequence[S], table: EventTable, random: Random) -> S:
+def _draw[S: type[Strategy]](strategies: Sequence[S], table: EventTable, random: Random) -> S:
     (strategy,) = random.choices(strategies, [each.weight(table) for each in strategies])
     return strategy

@@ -58,7 +58,7 @@ def _default(value: Any, fallback: Any = "", boolean: bool = False) -> Any:
 def _integer(value: Any, default: int = 0) -> int:
     try:
         return int(float(value))
-    except (ValueError, TypeError):
+    except ValueError, TypeError:
         return default
 
 

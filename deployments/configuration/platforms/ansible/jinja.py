@@ -161,7 +161,7 @@ class Template:
                 for index, item in enumerate(target.items):
                     self._assign(item, member(value, index))
 
-    def _undecided(self, node: nodes.Node) -> "Template":
+    def _undecided(self, node: nodes.Node) -> Template:
         condition = f"the run-time value at {self._place(node.lineno)}"
         return evolve(self, conditions=(*self.conditions, condition))
 

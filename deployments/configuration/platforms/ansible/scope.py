@@ -84,7 +84,7 @@ class HostScope:
     #: The location of a run-time condition under which the task runs.
     undecided: Place | None = None
 
-    def having(self, **layers: Variables) -> "HostScope":
+    def having(self, **layers: Variables) -> HostScope:
         """Return a scope with further variables in these layers."""
         merged: dict[str, Any] = {n: {**getattr(self, n), **more} for n, more in layers.items()}
         for name in layers.keys() & {"defaults", "variables", "parameters"}:

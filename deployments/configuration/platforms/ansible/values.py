@@ -163,5 +163,5 @@ def member(value: Any, key: Any) -> Any:
     certain((key, value) if isinstance(value, str) else key)
     try:
         return value[str(key) if isinstance(value, dict) and key not in value else key]
-    except (LookupError, TypeError):
+    except LookupError, TypeError:
         return Undefined(str(key))

@@ -36,7 +36,7 @@ class ProjectContext:
     lookup: Lookup
     unknown: tuple[Diagnostic, ...] = ()
 
-    def moved(self, folder: Path) -> "ProjectContext":
+    def moved(self, folder: Path) -> ProjectContext:
         """Return the context of a file in another folder, in which PWD names the same place."""
         pwd = self.lookup("PWD")
         if pwd:

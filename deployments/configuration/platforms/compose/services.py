@@ -35,7 +35,6 @@ from splitbrain.traces.characters import printable
 _PIECE = re.compile(
     r"""(\\.)|'([^']*)'|"((?:\\.|[^"\\])*)"|(\$\([^()]*\)|`[^`]*`|[^\s\\'";&|<>])""", re.DOTALL
 )
-# Not possessive: with groups inside, that crashes the `re` of Python 3.11.
 _WORD = re.compile(rf"\s*((?:{_PIECE.pattern})+)", re.DOTALL)
 _ESCAPES = {"n": "\n", "t": "\t"}
 _SWARM_ONLY = {"placement", "update_config", "rollback_config", "endpoint_mode"}

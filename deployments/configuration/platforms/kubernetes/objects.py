@@ -98,12 +98,12 @@ class Object:
         path = TEMPLATES.get(self.kind)
         return Tree(self.tree.place) if path is None else self.tree.get(*path)
 
-    def put(self, value: Tree, *path: str) -> "Object":
+    def put(self, value: Tree, *path: str) -> Object:
         """Return a copy that has `value` below these keys."""
         changed = evolve(self, tree=self.tree.put(value, *path))
         return changed if changed.identity == self.identity else evolve(changed, former=self.names)
 
-    def with_unknown(self, *diagnostics: Diagnostic) -> "Object":
+    def with_unknown(self, *diagnostics: Diagnostic) -> Object:
         """Return a copy that is affected by constructs that were not applied."""
         return evolve(self, unknown=tuple(dict.fromkeys((*self.unknown, *diagnostics))))
 

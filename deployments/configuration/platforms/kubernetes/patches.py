@@ -172,7 +172,7 @@ def _operate(tree: Tree, operation: Tree) -> Tree:
             return _edit(tree, path, name, value)
         if name == "test" and _at(tree, path).unlocated() == value.unlocated():
             return tree
-    except (LookupError, ValueError):
+    except LookupError, ValueError:
         pass
     raise InputError(operation.place, "this JSON patch operation fails on its target")
 

@@ -56,7 +56,7 @@ class Configuration:
 
     workspace: Workspace
     folder: Path
-    owners: dict[str, "Instance"] = field(factory=dict)
+    owners: dict[str, Instance] = field(factory=dict)
     modules: dict[Path, Body] = field(factory=dict)
     steps: int = 0
 
@@ -105,7 +105,7 @@ def _add(module: Body, block: Body, override: bool) -> None:
 class Instance:
     """One instance of a resource, data source or module call."""
 
-    module: "Module"
+    module: Module
     block: Body
     name: str
     names: Names
@@ -193,7 +193,7 @@ class Instance:
         return parts
 
     @cached_property
-    def child(self) -> "Module":
+    def child(self) -> Module:
         """The module that it calls. Raises UndecidableError unless that is in the tree."""
         source = certain(self.argument("source"))
         parent = self.module

@@ -100,7 +100,7 @@ def machines(
     return found
 
 
-def _run_provisioners(site: "_Site", workspace: Workspace) -> dict[Place, Diagnostic]:
+def _run_provisioners(site: _Site, workspace: Workspace) -> dict[Place, Diagnostic]:
     """Apply the provisioners. Return the local commands that are guessed to change no machine."""
     suspects: dict[Place, Diagnostic] = {}
     for instance in _ordered(site.resources):
@@ -198,7 +198,7 @@ def _boot_code(instance: Instance) -> tuple[dict[str, Any], list[tuple[str, Plac
     return given, [(name, place) for name, place in others if name not in given]
 
 
-def _boot(instance: Instance, site: "_Site") -> None:
+def _boot(instance: Instance, site: _Site) -> None:
     """Apply user data and start-up scripts."""
     block = instance.block
     given, unapplied = _boot_code(instance)

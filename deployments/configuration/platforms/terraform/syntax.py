@@ -26,11 +26,11 @@ class Body:
     #: The block's type, and then its labels.
     labels: tuple[str, ...] = ()
     attributes: dict[str, Expression] = field(factory=dict)
-    blocks: list["Body"] = field(factory=list)
+    blocks: list[Body] = field(factory=list)
     #: Its code.
     text: str = ""
 
-    def named(self, kind: str) -> list["Body"]:
+    def named(self, kind: str) -> list[Body]:
         """Return the inner blocks of a type."""
         return [block for block in self.blocks if block.labels[0] == kind]
 

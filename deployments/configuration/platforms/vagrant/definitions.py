@@ -63,7 +63,7 @@ class Provisioner(Object):
 class _Provider(Object):
     """The settings of a provider that may also run commands, such as `aws` or `docker`."""
 
-    owner: "Definition"
+    owner: Definition
 
     def call(self, name: str, arguments: Sequence[Any], block: Block | None, place: Place) -> Any:
         if not _HARDWARE.fullmatch(name.removesuffix("=")):
@@ -75,7 +75,7 @@ class _Provider(Object):
 class _Triggers(Object):
     """`config.trigger`. A script that runs on the guest after `up` is its last provisioner."""
 
-    owner: "Definition"
+    owner: Definition
 
     def call(self, name: str, arguments: Sequence[Any], block: Block | None, place: Place) -> Any:
         ruby = self.owner.ruby

@@ -30,7 +30,7 @@ class Token:
     text: str
     place: Place
     #: The content of a bracket.
-    inner: Sequence["Token"] = ()
+    inner: Sequence[Token] = ()
     spaced: bool = True
 
 

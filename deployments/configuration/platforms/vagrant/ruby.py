@@ -50,7 +50,7 @@ class _Jump(UndecidableError):
 class Block:
     """A closure."""
 
-    ruby: "Ruby"
+    ruby: Ruby
     names: Sequence[str]
     body: Expression
     variables: Variables

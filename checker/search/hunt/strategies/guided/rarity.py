@@ -31,7 +31,7 @@ class RestartPoint(NamedTuple):
     """A point from which a short walk can continue."""
 
     savepoint: Savepoint
-    parent: "RestartPoint | None" = None
+    parent: RestartPoint | None = None
     #: The number of steps, in which a fault counts several times.
     cost: int = 0
     #: The type of the first outdated message that a process has accepted in the run.

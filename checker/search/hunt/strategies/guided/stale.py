@@ -23,7 +23,7 @@ class HeldMessage(NamedTuple):
         """Sets the run apart, although its states may look ordinary."""
         return type(self.message.envelope.message).__qualname__, self.awaits, self.status
 
-    def after(self, before: ClusterState, action: Action, state: ClusterState) -> "HeldMessage":
+    def after(self, before: ClusterState, action: Action, state: ClusterState) -> HeldMessage:
         """Its status after a step."""
         if self.status != "waiting" or action.process != self.message.envelope.dst:
             return self

@@ -3,7 +3,16 @@
 from attrs import evolve, frozen
 
 from splitbrain import (
-    Id, Outcome, Protocol, Send, durable, invariant, timeout, to, tolerates, upon,
+    Id,
+    Outcome,
+    Protocol,
+    Send,
+    durable,
+    invariant,
+    timeout,
+    to,
+    tolerates,
+    upon,
 )
 
 

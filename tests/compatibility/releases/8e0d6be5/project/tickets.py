@@ -2,7 +2,17 @@
 
 from attrs import evolve, frozen
 
-from splitbrain import Id, Outcome, Protocol, bound, durable, invariant, step, timeout, tolerates
+from splitbrain import (
+    Id,
+    Outcome,
+    Protocol,
+    bound,
+    durable,
+    invariant,
+    step,
+    timeout,
+    tolerates,
+)
 
 
 @frozen

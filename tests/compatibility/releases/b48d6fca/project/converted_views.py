@@ -36,7 +36,10 @@ def owners(views):
 @invariant
 def mappings_are_pairs(views):
     pairs = frozenset({("backup", 1)})
-    return all(v.jobs_as_set == v.jobs_as_tuple == v.jobs_as_any == pairs for v in owners(views))
+    return all(
+        v.jobs_as_set == v.jobs_as_tuple == v.jobs_as_any == pairs
+        for v in owners(views)
+    )
 
 
 @invariant
@@ -47,7 +50,10 @@ def nested_mappings_are_pairs(views):
 @invariant
 def declared_mappings_convert_back(views):
     jobs = {"backup": 1}
-    return all(dict(v.jobs_as_dict) == dict(v.jobs_as_frozen_dict) == jobs for v in owners(views))
+    return all(
+        dict(v.jobs_as_dict) == dict(v.jobs_as_frozen_dict) == jobs
+        for v in owners(views)
+    )
 
 
 @invariant
@@ -67,7 +73,9 @@ def sequences_are_immutable(views):
 
 @invariant
 def only_declared_names_are_ids(views):
-    return all(v.owner == v.id and v.owner_name == v.owner_as_any == str(v.id) for v in views)
+    return all(
+        v.owner == v.id and v.owner_name == v.owner_as_any == str(v.id) for v in views
+    )
 
 
 @invariant
