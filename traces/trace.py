@@ -55,7 +55,7 @@ class Envelope:
         return short(with_names(self.message))
 
     @cached_property
-    def stored(self) -> Envelope:
+    def stored(self) -> "Envelope":  # noqa: UP037 (attrs evaluates it)
         """The envelope whose `text` a `.trace` file has, in which a named tuple has no names."""
         return Envelope(self.src, self.dst, without_names(self.message))
 

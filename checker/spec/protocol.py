@@ -42,7 +42,7 @@ from splitbrain.spec.events import (
     Trust,
 )
 from splitbrain.spec.fairness import Condition
-from splitbrain.spec.inspection.annotations import signature_of
+from splitbrain.spec.inspection.annotations import own_annotations, signature_of
 from splitbrain.spec.inspection.class_members import ClassMembers
 from splitbrain.spec.options import refuse_options
 from splitbrain.spec.roles import Roles, named, overlap, roles_of
@@ -348,7 +348,8 @@ def _annotated_message(method: Callable[..., Any]) -> Any:
     """The annotation of the message of a method under a bare `@upon`."""
     names = [*signature_of(method).parameters]
     with suppress(LookupError, NameError):
-        annotation = method.__annotations__[names[2]]
+        annotation = own_annotations(method)[names[2]]
+        annotation = getattr(annotation, "__forward_arg__", annotation)
         if isinstance(annotation, str):
             annotation = eval(annotation, method.__globals__)
         # An Id is the peer of an event such as Suspect.

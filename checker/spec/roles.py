@@ -106,4 +106,5 @@ def _union(annotations: tuple[Any, ...], names: dict[str, Any]) -> Roles | None:
 
 
 def _text(annotation: Any) -> str:
+    annotation = getattr(annotation, "__forward_arg__", annotation)
     return getattr(annotation, "__name__", None) or str(annotation)

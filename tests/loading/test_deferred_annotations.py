@@ -47,14 +47,14 @@ class Owners(Protocol):
         return View(id)
 
     @timeout(when=lambda s: s.role == Role.IDLE)
-    def take(self, s: Hidden) -> Hidden:
+    def take(self, s: View) -> Hidden:
         return Outcome(evolve(s, role=Role.OWNER), to(self.others(s), Take()))
 
     @upon
-    def taken(self, s: Hidden, msg: Take, src: Hidden) -> Hidden:
+    def taken(self, s: View, msg: Take, src: Hidden) -> Hidden:
         return Outcome(s)
 
-    def view(self, s: Hidden) -> Hidden:
+    def view(self, s: View) -> Hidden:
         return s
 """
 ADAPTER = """

@@ -193,7 +193,7 @@ class Instance:
         return parts
 
     @cached_property
-    def child(self) -> Module:
+    def child(self) -> "Module":  # noqa: UP037 (attrs evaluates it)
         """The module that it calls. Raises UndecidableError unless that is in the tree."""
         source = certain(self.argument("source"))
         parent = self.module
