@@ -289,7 +289,8 @@ class Reference:
             return "".join(self.type(part) for part in annotation.iterate(flat=True))
         name = annotation.name
         path = annotation.canonical_path
-        if path.startswith("splitbrain."):
+        # The path of a type parameter ends with its name in brackets.
+        if path.startswith("splitbrain.") and not path.endswith("]"):
             target = definition(path)
             if target.path in self.titles:
                 return f"[{name}]({anchor(self.titles[target.path])})"

@@ -149,9 +149,10 @@ def test_every_model_can_be_stepped_searched_and_saved(name):
     message = client.search(path)["message"]
     # These do not hold with their default settings.
     is_known = name in ("elasticsearch", "kubernetes-lease", "mongodb-pv0", "raft-vote-record")
-    assert ("violated" in message and is_known) or re.search(
-        "No violation of|Undetermined", message
-    )
+    # After these steps, no write can succeed.
+    is_vacuous = name in ("consul-sessions", "zab-reads")
+    expected = "is vacuous from here" if is_vacuous else "No violation of|Undetermined"
+    assert ("violated" in message and is_known) or re.search(expected, message)
     assert "violated" not in message or is_known
 
 

@@ -82,4 +82,6 @@ def test_the_error_is_found(command, tmp_path, source):
     file.write_text(HEAD + source, encoding="utf-8")
     assert command("check", file, "--nodes", 2) == 12, command.err
     assert command("check", file, "--nodes", 1) == 0, command.err
-    assert command("check", file, "--invariant", "all(n.id for n in nodes)") == 0, command.err
+    assert command("check", file, "--invariant", "all(len(n.log) == 1 for n in nodes)") == 0, (
+        command.err
+    )

@@ -189,7 +189,7 @@ FEATURES = {
     "replaced-code": hidden(
         "no()",
         top="def no():\n    return False\nno.__code__ = no.__code__.replace("
-        "co_code=(lambda: True).__code__.co_code, co_consts=(None, True))",
+        "co_code=(lambda: True).__code__.co_code, co_consts=(True,))",
     ),
     "lambdas-on-one-line": hidden("TESTS[1]()", top="TESTS = (lambda: False, lambda: True)"),
 }

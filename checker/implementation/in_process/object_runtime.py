@@ -133,7 +133,8 @@ class ObjectRuntime(Runtime):
             return input.data(content)
         data = input.data(input.message.label)
         with suppress(pickle.PicklingError, AttributeError):
-            data["pickle"] = b64encode(pickle.dumps(content)).decode()
+            # A fixed protocol gives the same file on every Python.
+            data["pickle"] = b64encode(pickle.dumps(content, protocol=4)).decode()
         return data
 
     def exported_view(self, observation: Observation) -> Any:
