@@ -27,6 +27,7 @@ class Node:
 
     id: sb.Id
     has_restarts: bool
+    up: bool = True
     sent: int = sb.durable(0)
     has_first: bool = sb.durable(False)
     #: The receiver has acted on its evidence, although it did not have the first message.
