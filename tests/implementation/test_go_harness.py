@@ -142,9 +142,10 @@ def test_one_process_serves_different_clusters(folder, varied):
     assert serve(folder, *requests).stdout == "".join(separate)
 
 
-def test_the_driver_overrides_asynchronous_timers(folder, monkeypatch):
-    monkeypatch.setitem(ENVIRONMENT, "GODEBUG", "asynctimerchan=1")
-    assert len(draws(folder, request(START, ACT))) == 1
+def test_the_driver_overrides_a_setting_that_disables_seeding(folder, monkeypatch):
+    expected = draws(folder, request(START, ACT))
+    monkeypatch.setitem(ENVIRONMENT, "GODEBUG", "randseednop=1")
+    assert draws(folder, request(START, ACT)) == expected
 
 
 @pytest.mark.parametrize(("name", "clock"), [("draw", ""), ("draw_after_restart", "reset")])

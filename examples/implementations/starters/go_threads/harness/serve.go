@@ -35,8 +35,8 @@ func Main(start Start) {
 
 // serialize turns off parallelism and the concurrent collector, because both reorder goroutines.
 func serialize(t *testing.T) {
-	// rand.Seed needs the first setting, and synctest the second.
-	t.Setenv("GODEBUG", os.Getenv("GODEBUG")+",randseednop=0,asynctimerchan=0")
+	// Without this setting, rand.Seed does nothing.
+	t.Setenv("GODEBUG", os.Getenv("GODEBUG")+",randseednop=0")
 	processors, percent, limit := runtime.GOMAXPROCS(1), debug.SetGCPercent(-1), debug.SetMemoryLimit(1<<30)
 	t.Cleanup(func() {
 		runtime.GOMAXPROCS(processors)
