@@ -16,7 +16,7 @@ import yaml
 from splitbrain.loading.registry import find
 from tests.support.places import ROOT
 from tests.support.plans import compare_interpreters
-from tests.support.toolchains import ENVIRONMENT, require, run
+from tests.support.toolchains import ENVIRONMENT, require, run, write_harness
 
 #: `needs` never compiles the driver, so that a mistake in it fails the tests instead of skipping them.
 LANGUAGES = {
@@ -278,6 +278,17 @@ def test_a_driver_writes_its_coverage_at_the_end_of_stdin(starter, tmp_path, mon
     assert run([starter.folder / "driver"], starter.folder, request).returncode == 0
     report = run(["go", "tool", "covdata", "func", f"-i={tmp_path}"], starter.folder).stdout
     assert re.search(r"\sstart\s+100.0%", report)
+
+
+@pytest.mark.release("toolchain")
+@pytest.mark.parametrize(("kind", "version"), [("go", "1.21"), ("go-threads", "1.26")])
+def test_a_refreshed_harness_builds_under_an_older_go_mod(kind, version, tmp_path):
+    """`new --refresh` keeps go.mod, whose version also limits the syntax of the harness."""
+    (tmp_path / "go.mod").write_text(f"module starter\n\ngo {version}\n")
+    write_harness(kind, tmp_path)
+    require(["go", "list", "slices"], tmp_path)
+    result = run(["go", "build", "./harness"], tmp_path)
+    assert result.returncode == 0, result.stderr
 
 
 @pytest.mark.release("toolchain")

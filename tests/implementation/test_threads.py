@@ -252,10 +252,10 @@ def test_the_go_test_refuses_runs_that_it_cannot_judge(starter):
         assert problem in output
 
 
-@pytest.mark.parametrize("version", ["go1.25.3", "go1.27.0", "go1.260.1", "go1.26rc1", "go1.26.0"])
+@pytest.mark.parametrize("version", ["go1.26.3", "go1.28.0", "go1.270.1", "go1.27rc1", "go1.27.0"])
 def test_the_overlay_refuses_an_unknown_toolchain(version, tmp_path):
     (tmp_path / "select.go").write_text("package runtime")
-    problem = "select.go differs" if version == "go1.26.0" else f"the toolchain is {version}"
+    problem = "select.go differs" if version == "go1.27.0" else f"the toolchain is {version}"
     with pytest.raises(ValueError, match=problem):
         runpy.run_path(str(STARTER / "overlay.py"))["overlaid"](version, tmp_path)
 
@@ -312,7 +312,7 @@ def build_as_declared(folder):
 
 @pytest.mark.parametrize(
     ("version", "overlay_exit_code", "has_overlay"),
-    [("go1.26.1", 0, True), ("go1.26.1", 1, False), ("go1.27.0", 0, False)],
+    [("go1.27.1", 0, True), ("go1.27.1", 1, False), ("go1.28.0", 0, False)],
     ids=["known", "refused", "unknown"],
 )
 def test_hashicorp_raft_is_built_with_the_overlay_or_a_warning(

@@ -101,7 +101,7 @@ func start(cx *harness.Context, d *disk) harness.Node {
 			voters = append(voters, uint64(i+1))
 		}
 		d.storage = raft.NewMemoryStorage()
-		members := &pb.SnapshotMetadata{Index: proto.Uint64(1), ConfState: &pb.ConfState{Voters: voters}}
+		members := &pb.SnapshotMetadata{Index: new(uint64(1)), ConfState: &pb.ConfState{Voters: voters}}
 		check(d.storage.ApplySnapshot(&pb.Snapshot{Metadata: members}))
 	}
 	raw := must(raft.NewRawNode(&raft.Config{

@@ -1,4 +1,4 @@
-"""etcd's raft package, go.etcd.io/raft/v3 v3.7.0, checked through `driver.go`. Needs Go 1.26.
+"""etcd's raft package, go.etcd.io/raft/v3 v3.7.0, checked through `driver.go`. Needs Go 1.27.
 
 Each node is a `RawNode` on a `MemoryStorage`. After every event, the driver handles each `Ready`:
 it stores the state and entries, and then sends the messages. Not explored: snapshots, membership

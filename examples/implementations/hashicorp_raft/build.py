@@ -42,7 +42,7 @@ def main(scratch: Path) -> None:
     except subprocess.CalledProcessError:
         # The script refuses an unknown release, and Go refuses to overlay its module cache.
         build(shared_files(), scratch)
-        print("warning: built without the overlay, so some runs will not repeat: install Go 1.26")
+        print("warning: built without the overlay, so some runs will not repeat: install Go 1.27")
 
 
 if __name__ == "__main__":

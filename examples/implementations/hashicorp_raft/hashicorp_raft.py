@@ -1,4 +1,4 @@
-"""github.com/hashicorp/raft v1.8.0, unmodified. Needs Go 1.26.
+"""github.com/hashicorp/raft v1.8.0, unmodified. Needs Go 1.27.
 
 Each node is a key-value store with the library's default timeouts, under the harness of
 ../starters/go_threads. Not explored: races and crashes within one input, pipelining, the TCP

@@ -42,7 +42,7 @@ func storedState(disk raft.Storage) (term, vote, commit uint64) {
 func membersOf(s snapshot) *pb.ConfState { return s.GetMetadata().GetConfState() }
 
 func firstSnapshot(voters []uint64) snapshot {
-	metadata := &pb.SnapshotMetadata{Index: proto.Uint64(1), ConfState: &pb.ConfState{Voters: voters}}
+	metadata := &pb.SnapshotMetadata{Index: new(uint64(1)), ConfState: &pb.ConfState{Voters: voters}}
 	return &pb.Snapshot{Data: []byte("[]"), Metadata: metadata}
 }
 

@@ -77,7 +77,9 @@ func start(cx *harness.Context, d *disk) harness.Node {
 	}
 	n := &node{
 		parameters: harness.Decode[parameters](cx.Parameters),
-		store:      store{cx: cx}, id: uint64(cx.ID), disk: d.storage,
+		cx:         cx,
+		id:         uint64(cx.ID),
+		disk:       d.storage,
 	}
 	n.start()
 	n.finishInput()

@@ -1,4 +1,4 @@
-"""A key-value store on etcd's raft 3.7.0, for `--search hunt`. Needs Go 1.26.
+"""A key-value store on etcd's raft 3.7.0, for `--search hunt`. Needs Go 1.27.
 
 Writes go through the log, and reads through `ReadIndex`, at any node that knows a leader. Not explored:
 lease-based reads, which rely on clocks, several inputs in one `Ready`, and a partly finished flush:

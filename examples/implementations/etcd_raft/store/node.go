@@ -93,7 +93,7 @@ func (n *node) setConfig() {
 	if n.StepsDown {
 		n.configure("StepDownOnRemoval", "true")
 	}
-	for _, setting := range strings.Fields(n.Config) {
+	for setting := range strings.FieldsSeq(n.Config) {
 		name, value, _ := strings.Cut(setting, "=")
 		n.configure(name, value)
 	}

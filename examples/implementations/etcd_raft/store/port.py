@@ -50,7 +50,7 @@ def port(release: str, folder: Path) -> None:
     shutil.copytree(HERE / "../../starters/go/harness", folder / "harness")
     module = package.removesuffix("/raft")
     version = release if module == package else f"{release}+incompatible"
-    (folder / "go.mod").write_text(f"module starter\n\ngo 1.26\n\nrequire {module} v{version}\n")
+    (folder / "go.mod").write_text(f"module starter\n\ngo 1.27\n\nrequire {module} v{version}\n")
     subprocess.run(["go", "build", "-mod=mod", "-o", "driver"], cwd=folder, check=True)
 
 

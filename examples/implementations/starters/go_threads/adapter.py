@@ -1,4 +1,4 @@
-"""A toy election with goroutines and timers. Needs Go 1.26."""
+"""A toy election with goroutines and timers. Needs Go 1.27."""
 
 from splitbrain import Subprocess, bound, timeout
 from splitbrain.properties.election import election_safety

@@ -10,7 +10,7 @@ import subprocess
 import sys
 from pathlib import Path
 
-KNOWN = "go1.26"
+KNOWN = "go1.27"
 EDITS = {
     # The choice among the ready cases of a select.
     "select.go": ("j := cheaprandn(uint32(norder + 1))", "j := bubbleRand() % uint32(norder+1)"),

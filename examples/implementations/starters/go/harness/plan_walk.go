@@ -110,6 +110,7 @@ func (w *walk) takeEvent(index int, n *walkNode) bool {
 
 func (w *walk) firePromptEvents(n *walkNode) {
 	alwaysEnabled := append(make([]int, 0, 16), n.promptEvents...)
+	// A project's go.mod may say 1.21, which cannot range over an integer.
 	for round := 0; round < maxFirings; round++ {
 		fired := make([]int, 0, 16)
 		for _, index := range n.promptEvents {
