@@ -54,7 +54,7 @@ LANGUAGES = {
     },
     "java": {
         "source": "Driver.java",
-        "needs": ["javac --release 17 --version", "mvn -B -q dependency:copy-dependencies"],
+        "needs": ["javac --release 25 --version", "mvn -B -q dependency:copy-dependencies"],
         "compiler": "javac -cp .:target/dependency/* -d target/classes Driver.java",
         "driver": "java -ea -cp target/classes:target/dependency/* Driver",
         "fixes": {"disk.voted = 0": "disk.voted = voted", "!votes.contains(from)": "true"},

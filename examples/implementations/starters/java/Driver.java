@@ -107,7 +107,7 @@ public class Driver {
                 if (acks.size() == cx.nodes.size()) {
                     acks.clear();
                     applied = message.index;
-                    execute(disk.log.get(applied - 1));
+                    execute(disk.log.getLast());
                 }
             }
         }

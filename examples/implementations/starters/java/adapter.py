@@ -1,4 +1,4 @@
-"""A toy election, checked through `Driver.java`. Needs JDK 17 or later, and Maven."""
+"""A toy election, checked through `Driver.java`. Needs JDK 25 and Maven 3.10."""
 
 import os
 
