@@ -6,7 +6,7 @@ mod state_machine;
 mod types;
 
 use harness::tokio::{AsyncNode, Message, Paused, Port};
-use harness::{array, fail, text, Context, Event};
+use harness::{Context, Event, array, fail, text};
 use log_store::LogStore;
 use network::Network;
 use openraft::async_runtime::watch::WatchReceiver;
@@ -14,12 +14,12 @@ use openraft::type_config::alias::EntryOf;
 use openraft::{
     ChangeMembers, Config, EntryPayload, Raft, RaftMetrics, ReadPolicy, SnapshotPolicy,
 };
-use serde_json::{json, Value};
+use serde_json::{Value, json};
 use state_machine::StateMachine;
 use std::collections::BTreeSet;
 use std::time::Duration;
 use tokio::time::sleep;
-use types::{ballot, Seeded, Types};
+use types::{Seeded, Types, ballot};
 
 /// Every input takes a millisecond, so the library's intervals are long.
 const HEARTBEAT_MS: u64 = 10_000;

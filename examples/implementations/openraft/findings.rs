@@ -11,7 +11,7 @@ mod types;
 
 use log_store::LogStore;
 use openraft::errors::{RPCError, ReplicationClosed, StreamingError, Unreachable};
-use openraft::network::{v2::RaftNetworkV2, RPCOption};
+use openraft::network::{RPCOption, v2::RaftNetworkV2};
 use openraft::raft::{
     AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, VoteRequest, VoteResponse,
 };
@@ -19,7 +19,6 @@ use openraft::type_config::alias::VoteOf;
 use openraft::{Config, Raft, RaftLogReader, RaftNetworkFactory};
 use state_machine::StateMachine;
 use std::collections::{BTreeMap, BTreeSet};
-use std::future::Future;
 use std::process::ExitCode;
 use std::sync::Mutex;
 use std::time::Duration;

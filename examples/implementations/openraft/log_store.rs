@@ -1,10 +1,10 @@
 //! The log and the vote. With late flushes, a crash loses the appends since the last flush.
 
 use crate::types::{Entries, Types};
+use openraft::Membership;
 use openraft::entry::RaftEntry;
 use openraft::storage::{IOFlushed, LogState, RaftLogReader, RaftLogStorage};
 use openraft::type_config::alias::{EntryOf, LeaderIdOf, LogIdOf, VoteOf};
-use openraft::Membership;
 use std::io::Result;
 use std::ops::RangeBounds;
 use std::sync::{Arc, Mutex, MutexGuard};

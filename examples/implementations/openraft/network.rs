@@ -1,18 +1,17 @@
 //! Both ends of openraft's remote calls.
 
-use crate::state_machine::{snapshot_of, StateMachine};
-use crate::types::{ballot, Snapshot, TransferResponse, Types};
+use crate::state_machine::{StateMachine, snapshot_of};
+use crate::types::{Snapshot, TransferResponse, Types, ballot};
 use harness::fail;
 use harness::tokio::{Message, Port};
 use openraft::errors::{RPCError, ReplicationClosed, StreamingError, Unreachable};
-use openraft::network::{v2::RaftNetworkV2, RPCOption};
+use openraft::network::{RPCOption, v2::RaftNetworkV2};
 use openraft::raft::{AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse};
 use openraft::raft::{TransferLeaderRequest, VoteRequest, VoteResponse};
 use openraft::type_config::alias::{LogIdOf, VoteOf};
 use openraft::{Raft, RaftNetworkFactory};
 use serde::de::DeserializeOwned;
-use serde_json::{json, Value};
-use std::future::Future;
+use serde_json::{Value, json};
 
 type Reply<T> = Result<T, RPCError<Types>>;
 

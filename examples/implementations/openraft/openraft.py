@@ -1,4 +1,4 @@
-"""openraft 0.10.0-alpha.37, unmodified, with its own tasks and timers. Needs Rust 1.88.
+"""openraft 0.10.0-alpha.37, unmodified, with its own tasks and timers. Needs Rust 1.100.
 
 openraft allows several leaders in a term, so the term of a view is 100 × term + the leader's id.
 Not explored: lease reads, which rely on clocks, pipelined appends, a volatile state machine, nodes

@@ -2,9 +2,9 @@
 
 use crate::types::{Entries, Snapshot, Types};
 use futures_util::{Stream, TryStreamExt};
+use openraft::EntryPayload;
 use openraft::storage::{EntryResponder, RaftSnapshotBuilder, RaftStateMachine};
 use openraft::type_config::alias::{LogIdOf, SnapshotMetaOf, StoredMembershipOf};
-use openraft::EntryPayload;
 use std::io::Result;
 use std::sync::{Arc, Mutex, MutexGuard};
 

@@ -7,13 +7,13 @@ extern crate raft_old as raft;
 
 mod logger;
 
-use harness::{array, fail, parse, text, Context, Event};
+use harness::{Context, Event, array, fail, parse, text};
 use protobuf::Message as _;
 use raft::prelude::ConfChangeType::{AddLearnerNode, AddNode, RemoveNode};
 use raft::prelude::{ConfChangeSingle, ConfChangeV2, EntryType, MessageType};
 use raft::prelude::{ConfState, Config, Entry, HardState, Message, RawNode, Snapshot};
 use raft::{RaftState, SnapshotStatus, StateRole, Storage, StorageError};
-use serde_json::{json, Value};
+use serde_json::{Value, json};
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
@@ -146,10 +146,11 @@ impl Call {
     fn result(&self, disk: &Disk) -> Option<Value> {
         let (mut ids, mut latest) = (BTreeSet::new(), Value::Null);
         for (_, content) in &disk.log[..disk.applied as usize] {
-            if let ["put", id, key, value] = content.split(' ').collect::<Vec<_>>()[..] {
-                if ids.insert(id) && key == self.operation["key"] {
-                    latest = parse(value);
-                }
+            if let ["put", id, key, value] = content.split(' ').collect::<Vec<_>>()[..]
+                && ids.insert(id)
+                && key == self.operation["key"]
+            {
+                latest = parse(value);
             }
         }
         match self.read_index {

@@ -1,6 +1,6 @@
 //! Writes the library's log to stderr if splitbrain collects it.
 
-use slog::{Discard, Drain, Key, Logger, OwnedKVList, Record, Serializer, KV};
+use slog::{Discard, Drain, KV, Key, Logger, OwnedKVList, Record, Serializer};
 
 pub fn new() -> Logger {
     match std::env::var_os("SPLITBRAIN_LOG") {

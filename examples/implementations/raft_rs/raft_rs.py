@@ -1,4 +1,4 @@
-"""The crate `raft` (raft-rs) 0.7.0, checked through `driver.rs`. Needs Cargo.
+"""The crate `raft` (raft-rs) 0.7.0, checked through `driver.rs`. Needs Rust 1.100.
 
 The driver has no key, so use `--search hunt`. Each node is a `RawNode` whose `Ready` is handled after
 every event. `raft_rs_store.py` adds clients and membership changes. Not explored: lease-based reads,

@@ -1,4 +1,4 @@
-"""A toy election, checked through `driver.rs`. Needs Cargo."""
+"""A toy election, checked through `driver.rs`. Needs Rust 1.100."""
 
 from splitbrain import Subprocess, bound, timeout
 from splitbrain.properties.election import election_safety

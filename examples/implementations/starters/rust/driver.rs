@@ -3,8 +3,8 @@
 //!     splitbrain check adapter.py --search hunt --out run.jsonl
 //!     cargo run -- run.jsonl
 
-use harness::{array, fail, text, Context, Event};
-use serde_json::{json, Value};
+use harness::{Context, Event, array, fail, text};
+use serde_json::{Value, json};
 use std::cell::RefCell;
 use std::collections::BTreeSet;
 use std::rc::Rc;

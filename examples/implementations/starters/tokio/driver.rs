@@ -5,10 +5,10 @@
 
 mod election;
 
-use election::{Platform, Server, Vote, ELECTION_TIMEOUT};
+use election::{ELECTION_TIMEOUT, Platform, Server, Vote};
 use harness::tokio::{AsyncNode, Message, Paused, Port};
-use harness::{fail, Context, Event};
-use serde_json::{json, Value};
+use harness::{Context, Event, fail};
+use serde_json::{Value, json};
 use std::sync::{Arc, Mutex};
 
 fn main() {

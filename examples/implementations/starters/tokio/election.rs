@@ -1,6 +1,5 @@
 //! A toy election with a planted bug. It stands for your library, and knows no checker.
 
-use std::future::Future;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 

@@ -1,7 +1,7 @@
 //! The network and the clients of one node.
 
 use crate::{array, fail};
-use serde_json::{json, Value};
+use serde_json::{Value, json};
 
 /// The cluster as one node sees it. Ids count from 1.
 #[derive(Clone)]

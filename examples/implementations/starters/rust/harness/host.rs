@@ -1,6 +1,6 @@
 //! Applies inputs to one node.
 
-use crate::{fail, panics, text, Context, Event, Node};
+use crate::{Context, Event, Node, fail, panics, text};
 use serde_json::Value;
 use std::cell::RefCell;
 use std::rc::Rc;

@@ -1,8 +1,8 @@
 //! Repeats an exported run without the checker.
 
 use crate::host::Host;
-use crate::{array, fail, parse, text, Node};
-use serde_json::{json, Value};
+use crate::{Node, array, fail, parse, text};
+use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 /// Limits the deliveries after one line, because nodes may exchange messages forever.

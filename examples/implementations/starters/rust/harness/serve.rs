@@ -3,8 +3,8 @@
 use crate::context::Sent;
 use crate::host::Host;
 use crate::plans::{self, Interpreter};
-use crate::{array, panics, pipe, text, Context, Node};
-use serde_json::{json, Value};
+use crate::{Context, Node, array, panics, pipe, text};
+use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::hash::{DefaultHasher, Hasher};
 use std::mem::take;
@@ -39,12 +39,12 @@ fn answer<N: Node>(host: &mut Host<N>, request: &Value, offers_plans: bool) -> V
     reply["view"] = host.view();
     reply["sends"] = take(&mut host.cx.sends).into_iter().map(|s| send_json(&host.cx, s)).collect();
     reply["answers"] = take(&mut host.cx.answers).into();
-    if request["key"] != false {
-        if let Some((state, disk)) = host.node().state() {
-            reply["key"] = digest(&format!("{state} {disk}"));
-            reply["disk"] = digest(&disk);
-            reply["state"] = state.into();
-        }
+    if request["key"] != false
+        && let Some((state, disk)) = host.node().state()
+    {
+        reply["key"] = digest(&format!("{state} {disk}"));
+        reply["disk"] = digest(&disk);
+        reply["state"] = state.into();
     }
     if offers_plans {
         reply["plans"] = plans::VERSION.into();

@@ -1,7 +1,7 @@
 //! Generates operations as the checker's module `splitbrain.implementation.clients` does.
 
-use crate::{array, fail, text, Context};
-use serde_json::{json, Value};
+use crate::{Context, array, fail, text};
+use serde_json::{Value, json};
 use std::collections::BTreeMap;
 
 /// The clients of one node. They outlive its disk.

@@ -1,6 +1,6 @@
 //! The timeouts and requests that the adapter declares.
 
-use crate::{text, Context, Event};
+use crate::{Context, Event, text};
 use serde_json::Value;
 
 /// An event with one value of its argument.

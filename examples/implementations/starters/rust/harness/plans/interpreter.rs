@@ -1,6 +1,6 @@
 //! Turns ops into the steps of a walk.
 
-use super::ops::{Deliver, Op, Repeat, Step, Until, DELIVER, DUPLICATE, LOOK, REBOOT, WIPE};
+use super::ops::{DELIVER, DUPLICATE, Deliver, LOOK, Op, REBOOT, Repeat, Step, Until, WIPE};
 use super::walk::Walk;
 use crate::Node;
 use serde_json::Value;

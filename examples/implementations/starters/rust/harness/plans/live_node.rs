@@ -2,7 +2,7 @@
 
 use super::events::Variant;
 use crate::host::Host;
-use crate::{panics, Context, Node};
+use crate::{Context, Node, panics};
 use serde_json::Value;
 use std::rc::Rc;
 

@@ -16,7 +16,7 @@ mod walk;
 pub use interpreter::Interpreter;
 
 use crate::json::list;
-use crate::{fail, panics, Node};
+use crate::{Node, fail, panics};
 use ops::Op;
 use serde_json::Value;
 

@@ -2,7 +2,7 @@
 
 use super::ops::Step;
 use crate::{fail, pipe};
-use serde_json::{to_string, Value};
+use serde_json::{Value, to_string};
 use std::mem::take;
 use std::time::{Duration, Instant};
 

@@ -2,15 +2,15 @@
 
 use super::clients::Clients;
 use super::draws::Draws;
-use super::events::{parse_variants, Variant};
-use super::live_node::{is_unchanged, LiveNode};
+use super::events::{Variant, parse_variants};
+use super::live_node::{LiveNode, is_unchanged};
 use super::network::{Message, Network};
 use super::ops::{DELIVER, DUPLICATE, LOOK, REBOOT, WIPE};
 use super::reply::Reply;
 use crate::host::Host;
 use crate::json::{list, number};
-use crate::{array, Event, Node};
-use serde_json::{json, Value};
+use crate::{Event, Node, array};
+use serde_json::{Value, json};
 use std::rc::Rc;
 
 pub struct Walk<N: Node> {

@@ -1,10 +1,9 @@
 //! A runtime whose clock moves only while all of its tasks wait.
 
 use super::{AsyncNode, Port};
-use crate::{fail, panics, Context, Event, Node};
+use crate::{Context, Event, Node, fail, panics};
 use serde_json::Value;
 use std::cell::RefCell;
-use std::future::Future;
 use std::rc::Rc;
 use std::time::Duration;
 use tokio::runtime::{Builder, RngSeed, Runtime, UnhandledPanic};

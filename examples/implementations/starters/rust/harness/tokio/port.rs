@@ -1,12 +1,12 @@
 //! The network and the clients, as the tasks of a node see them.
 
 use crate::context::Sent;
-use crate::{fail, text, Context};
-use serde_json::{json, Value};
+use crate::{Context, fail, text};
+use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
-use tokio::sync::{oneshot, Notify};
+use tokio::sync::{Notify, oneshot};
 
 /// A one-way message, or a call that awaits [`Port::reply`].
 pub struct Message {
