@@ -12,6 +12,9 @@ _SMALL = (
     *("-Xmx192m", "-XX:+UseSerialGC", "-XX:-UsePerfData", "-XX:TieredStopAtLevel=1"),
     *("-XX:Tier3InvocationThreshold=2000", "-XX:Tier3MinInvocationThreshold=1000"),
 )
+#: By default a JVM warns on stdout, where a client writes its replies. Java 25 does so whenever a
+#: class data archive is used with `--add-opens`.
+_WARNINGS_TO_STDERR = ("-Xlog:disable", "-Xlog:all=warning:stderr")
 
 
 def _home(program: str) -> Path:
@@ -34,7 +37,8 @@ def java(program: str, *arguments: object) -> list[str]:
     """Return the command of a small JVM. It uses the class data archive `classes.jsa`, if any."""
     home = _home(program)
     archive = [f"-XX:SharedArchiveFile={file}" for file in home.glob("classes.jsa")]
-    return ["java", *_SMALL, *archive, "-cp", f"{home}/lib/*", *map(str, arguments)]
+    options = *_SMALL, *_WARNINGS_TO_STDERR, *archive
+    return ["java", *options, "-cp", f"{home}/lib/*", *map(str, arguments)]
 
 
 def write_properties(file: Path, settings: Mapping[str, object]) -> Path:

@@ -20,6 +20,7 @@ from splitbrain.reproduce.waiting import DivergedError
 from splitbrain.semantics.system import System
 from tests.reproduce.prediction import Input, Prediction
 from tests.reproduce.samples import bug
+from tests.support import toolchains
 
 KEY = "instance (version 1)"
 LISTED = 200, b'{"application": {"instance": [{"metadata": {"key": "k"}}]}}'
@@ -76,6 +77,15 @@ def test_a_distribution_without_jars_or_a_jdk_is_explained(tmp_path, monkeypatch
     assert jvm.jars(program, "*.jar").startswith("no *.jar in")
     (tmp_path / "lib/a-1.jar").touch()
     assert jvm.jars(program, "*.jar") == "a-1.jar"
+
+
+@pytest.mark.release("toolchain")
+def test_the_warnings_of_a_jvm_stay_out_of_its_replies(tmp_path):
+    toolchains.require(["java", "--version"], tmp_path)
+    (tmp_path / "classes.jsa").write_text("not an archive")
+    result = toolchains.run(jvm.java(str(tmp_path / "bin/mqbroker"), "Absent"), tmp_path)
+    assert result.stdout == ""
+    assert "shared archive" in result.stderr
 
 
 @pytest.mark.parametrize(
