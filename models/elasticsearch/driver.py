@@ -71,8 +71,8 @@ def release(major: int, minor: int, patch: int) -> Server:
         version_pattern=r"elasticsearch-(?P<version>\d+(\.\d+)+)\.jar",
         oldest=(major, minor),
         install=(
-            f"unpack release {version} and add its bin folder to PATH; Maven can fetch it:"
-            f" mvn dependency:unpack -Dartifact={artifact} -DoutputDirectory=."
+            f"unpack release {version}, and add its bin folder and Java 17 to PATH; Maven can fetch"
+            f" the release: mvn dependency:unpack -Dartifact={artifact} -DoutputDirectory=."
         ),
         clients=("urllib3",),
         name="Elasticsearch",

@@ -49,7 +49,7 @@ class EurekaServers(Driver[P]):
         version_pattern=r"eureka-core-(?P<version>\d+(\.\d+)+)\.jar",
         oldest=(2, 0),
         install="run tests/reproduce/eureka/assemble FOLDER in splitbrain's source, which needs"
-        " Maven and JDK 17, and add FOLDER/bin to PATH",
+        " Maven and JDK 17 or later, and add FOLDER/bin to PATH",
         name="Eureka",
     )
 
