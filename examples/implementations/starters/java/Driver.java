@@ -107,7 +107,7 @@ public class Driver {
                 if (acks.size() == cx.nodes.size()) {
                     acks.clear();
                     applied = message.index;
-                    execute(disk.log.getLast());
+                    execute(disk.log.get(applied - 1));
                 }
             }
         }
