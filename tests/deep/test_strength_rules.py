@@ -70,7 +70,7 @@ def claiming(parent, faults, most, sizes=(5,), **body):
 # -- ordered claims ---------------------------------------------------------------------------------
 
 
-@pytest.mark.release(readme=1, ci=3)
+@pytest.mark.release(readme=1, ci=2)
 @pytest.mark.parametrize(("fatal", "nodes"), [(3, 3), (2, 3), (4, 3), (4, 5), (3, 5)])
 def test_a_stronger_claim_fails_wherever_a_weaker_one_does(fatal, nodes):
     models = [claiming(Fragile, *claim)(nodes=nodes, fatal=fatal) for claim in CLAIMS]

@@ -18,7 +18,7 @@ def test_chang_and_roberts(engine: str) -> None:
     assert counted_by(engine, ChangRoberts(), (one_winner,)) == (137, 10)
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release("ten seconds")
 @pytest.mark.parametrize("engine", ENGINES)
 def test_simple_broadcast(engine: str) -> None:
     """The published count is that of three participants."""

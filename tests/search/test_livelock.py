@@ -166,6 +166,7 @@ def expected_verdict(model, environment, is_true):
     return "undetermined" if {False, True} in values else "holds"
 
 
+@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("engine", ["reference", "table"])
 def test_a_property_holds_only_if_it_is_true_wherever_a_run_can_end(engine) -> None:
     def is_not_two(views):

@@ -155,7 +155,7 @@ def test_deep_searches_five_voters_as_five_with_the_reduced_verdicts(name, row):
 
 
 @pytest.mark.release(
-    ci=1, soak=["elasticsearch/contract/recommended-5", "consul/contract/recommended-5"]
+    "ten seconds", soak=["elasticsearch/contract/recommended-5", "consul/contract/recommended-5"]
 )
 @pytest.mark.parametrize(
     "folder",
