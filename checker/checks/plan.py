@@ -8,6 +8,7 @@ from typing import Any, ClassVar, Literal
 import attrs
 
 from splitbrain.errors import ModelError, UsageError, did_you_mean
+from splitbrain.loading.lazy_imports import resolve_lazy_imports
 from splitbrain.loading.registry import Model
 from splitbrain.loading.scope import objection, without_effect
 from splitbrain.loading.transfer import MARK
@@ -57,6 +58,10 @@ class Plan:
     is_claimed: RunFilter | None = None
     #: The processes that seem interchangeable, if the model declares none; see `reducing/likeness.py`.
     found_groups: tuple[tuple[Id, ...], ...] = ()
+
+    def __attrs_post_init__(self) -> None:
+        definitions = *type(self.protocol).__mro__, *(prop.function for prop in self.properties)
+        resolve_lazy_imports(each.__module__ for each in definitions)
 
     def searched(self, **changes: Any) -> Plan:
         """Return the plan with other options of the search, by their names in `SearchRequest`."""

@@ -23,6 +23,7 @@ from splitbrain.errors import (
 )
 from splitbrain.host.undo import add_import_folder, restoring
 from splitbrain.loading.entry_points import entry_points, kebab
+from splitbrain.loading.lazy_imports import resolve_lazy_imports
 from splitbrain.loading.lock_files import guarding, guarding_constructor, module_files
 from splitbrain.loading.products import models_meant
 from splitbrain.loading.scope import has_fixed_processes
@@ -397,6 +398,7 @@ def _module(path: Path) -> ModuleType:
     try:
         with guarding([path]):
             exec(compile(text, str(path), "exec"), vars(module))
+            resolve_lazy_imports([name])
     except ConnectionAtLoadError:
         raise
     except SyntaxError as error:

@@ -7,7 +7,16 @@ from contextlib import suppress
 from enum import Enum
 from functools import cache, lru_cache
 from types import MemberDescriptorType, NoneType, UnionType
-from typing import Annotated, Any, Literal, Union, get_args, get_origin, get_type_hints
+from typing import (
+    Annotated,
+    Any,
+    Literal,
+    TypeAliasType,
+    Union,
+    get_args,
+    get_origin,
+    get_type_hints,
+)
 
 import attrs
 
@@ -90,6 +99,8 @@ def _parameters_of(protocol: type[Protocol]) -> tuple[Parameter, ...]:
     # A model that overrides `nodes` usually omits `AtLeast`.
     least = {"nodes": 1}
     for name, hint in hints.items():
+        while isinstance(hint, TypeAliasType):
+            hints[name] = hint = hint.__value__
         if get_origin(hint) is Annotated:
             hints[name] = hint.__origin__
             for bound in hint.__metadata__:

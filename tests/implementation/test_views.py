@@ -151,6 +151,22 @@ def test_a_qualified_enum_is_an_enum(converted, annotation):
     assert converted(annotation, "leader") is Role.LEADER
 
 
+type Maybe[T] = T | None
+type Roles = Sequence[Role]  # noqa: F821 (only a type checker has this name)
+
+
+def test_an_alias_and_a_type_parameter_stand_for_their_enum(build):
+    @frozen
+    class Modern[T: Role]:
+        generic: Maybe[Role]
+        hidden: Sequence[Role]  # noqa: F821
+        aliased: Roles
+        bounded: T
+
+    view = build(Modern, generic="leader", hidden=["leader"], aliased=["leader"], bounded="leader")
+    assert view == Modern(Role.LEADER, (Role.LEADER,), (Role.LEADER,), Role.LEADER)
+
+
 def test_an_annotation_finds_an_enum_inside_its_view(build):
     @frozen
     class Nested:

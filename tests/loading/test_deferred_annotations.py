@@ -85,3 +85,11 @@ def test_the_error_is_found(command, tmp_path, source):
     assert command("check", file, "--invariant", "all(len(n.log) == 1 for n in nodes)") == 0, (
         command.err
     )
+
+
+def test_an_alias_may_name_a_state_or_the_type_of_a_parameter(command, tmp_path):
+    aliases = "from typing import Literal\ntype State = View\ntype Mode = Literal['a', 'b']\n"
+    source = MODEL.replace("s: View", "s: State").replace("nodes: int = 2", "mode: Mode = 'a'")
+    file = tmp_path / "owners.py"
+    file.write_text(HEAD + aliases + source, encoding="utf-8")
+    assert command("check", file, "--set", "mode=b") == 12, command.err

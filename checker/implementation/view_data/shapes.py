@@ -4,8 +4,10 @@ import builtins
 import re
 import sys
 import typing
+from annotationlib import Format, call_evaluate_function, get_annotations
 from collections import ChainMap, defaultdict
 from collections.abc import Iterable, Mapping, MutableSequence, Set
+from contextlib import suppress
 from enum import Enum
 from functools import cache
 from types import NoneType, UnionType
@@ -16,7 +18,11 @@ from typing import (
     ForwardRef,
     Literal,
     NamedTuple,
+    NewType,
+    TypeAliasType,
+    TypeVar,
     Union,
+    cast,
     get_args,
     get_origin,
 )
@@ -90,13 +96,21 @@ def _field_type(cls: type, name: str, annotation: Any) -> FieldType:
     # An annotation may use names that exist only for type checkers, or inside a function.
     usual = defaultdict[str, Any](lambda: Any, Id=Id, FrozenDict=FrozenDict)
     nested = {key: each for key, each in vars(owner).items() if isinstance(each, type)}
-    local = _enums_beside(owner) | nested
+    parameters = {each.__name__: each for each in owner.__type_params__}
+    local = _enums_beside(owner) | parameters | nested
     names = ChainMap(local, vars(module), vars(builtins), vars(typing), usual)
     if owners:
-        annotation = own_annotations(owner)[name]
+        annotation = _annotation_of(owner, name)
     shape = _shape(annotation, names, 0)
     text = f"{annotation} {_resolved(annotation, names)}"
     return FieldType(shape, shape.mentions(Id) or re.search(r"\bId\b", text) is not None)
+
+
+def _annotation_of(owner: type, name: str) -> Any:
+    try:
+        return get_annotations(owner)[name]
+    except NameError:
+        return get_annotations(owner, format=Format.STRING)[name]
 
 
 def _enums_beside(cls: type) -> dict[str, Any]:
@@ -125,16 +139,30 @@ def _resolved(annotation: Any, names: Mapping[str, Any]) -> Any:
     return annotation
 
 
+def _aliased(alias: TypeAliasType, arguments: list[Any], names: Mapping[str, Any]) -> Any:
+    """The value of a `type` statement for these arguments."""
+    if not arguments:
+        with suppress(NameError):
+            return alias.__value__
+    source = call_evaluate_function(alias.evaluate_value, Format.STRING)
+    parameters = [each.__name__ for each in alias.__type_params__]
+    bound = dict(zip(parameters, arguments, strict=False))
+    module = sys.modules.get(str(alias.__module__), builtins)
+    return _resolved(source, ChainMap(bound, vars(module), cast(Any, names)))
+
+
 def _shape(annotation: Any, names: Mapping[str, Any], depth: int) -> AnnotationShape:
     if depth > _MAX_DEPTH:
         return UNDECLARED
     annotation = _resolved(annotation, names)
-    # A `NewType`, or an alias of the `type` statement.
-    for attribute in ("__supertype__", "__value__"):
-        if hasattr(annotation, attribute):
-            return _shape(getattr(annotation, attribute), names, depth + 1)
+    if isinstance(annotation, NewType):
+        return _shape(annotation.__supertype__, names, depth + 1)
+    if isinstance(annotation, TypeVar):
+        return _shape(annotation.__bound__, names, depth + 1)
     cls = get_origin(annotation) or annotation
     arguments = [each for each in get_args(annotation) if each is not Ellipsis]
+    if isinstance(cls, TypeAliasType):
+        return _shape(_aliased(cls, arguments, names), names, depth + 1)
     if cls in (Annotated, Final) and arguments:
         return _shape(arguments[0], names, depth + 1)
     if cls is Literal and all(isinstance(each, Enum | None) for each in arguments):

@@ -162,7 +162,7 @@ def _is_harmless(instructions: Sequence[dis.Instruction], namespace: Mapping[str
         return isinstance(namespace.get(operand.argval), type | Enum)
     if (owner.opname, operand.opname) == ("LOAD_GLOBAL", "LOAD_ATTR"):
         return isinstance(namespace.get(owner.argval), type(Enum)) and not operand.is_jump_target
-    return operand.opname == "LOAD_CONST"
+    return operand.opname in ("LOAD_CONST", "LOAD_COMMON_CONSTANT", "LOAD_SMALL_INT")
 
 
 def _knows_no_views(module: Any) -> bool:

@@ -270,6 +270,9 @@ class _Rewriter(ast.NodeTransformer):
                 | ast.FunctionDef(returns=hint)
             ):
                 self._kept.add(hint)
+            case ast.Import() | ast.ImportFrom():
+                # A lazy import would give the original module, and not its copy.
+                vars(node).pop("is_lazy", None)
             case ast.Call(func=ast.Name("id")) | ast.keyword("key", ast.Name("id")):
                 raise NotCopyable
             case ast.Call(func=ast.Name("isinstance"), args=[_, classes]):
