@@ -101,7 +101,7 @@ class EventLoop(asyncio.BaseEventLoop):
         return transport
 
     def _make_ssl_transport(
-        self, sock: Any, protocol: Any, context: Any, waiter: Any, **options: Any
+        self, sock: Any, protocol: Any, sslcontext: Any, waiter: Any, **options: Any
     ) -> Any:
         return self._make_socket_transport(sock, protocol, waiter)
 

@@ -120,11 +120,7 @@ class Replica:
         return self.log.get(instance, Record((0, owner)))
 
     def values(self) -> dict[Instance, Attributes]:
-        return {
-            instance: record.value
-            for instance, record in self.log.items()
-            if record.value
-        }
+        return {instance: record.value for instance, record in self.log.items() if record.value}
 
     def committed(self) -> dict[Instance, Attributes]:
         values = self.values()
@@ -143,9 +139,7 @@ class Replica:
         return evolve(self, leading=self.leading.set(instance, round))
 
 
-def all_dependencies(
-    instance: Instance, chosen: Mapping[Instance, Attributes]
-) -> set[Instance]:
+def all_dependencies(instance: Instance, chosen: Mapping[Instance, Attributes]) -> set[Instance]:
     """The direct and indirect dependencies, as far as they are committed."""
     reached: set[Instance] = set()
     pending = list(chosen[instance].deps)
@@ -228,40 +222,24 @@ class EPaxos(sb.Protocol[Replica]):
     # -- the commit protocol ------------------------------------------------------------------
 
     def vote(
-        self,
-        s: Replica,
-        instance: Instance,
-        ballot: Ballot,
-        status: Status,
-        value: Attributes,
+        self, s: Replica, instance: Instance, ballot: Ballot, status: Status, value: Attributes
     ) -> Replica:
         _, leader = ballot
         if leader != s.id:
             s = evolve(s, leading=s.leading.discard(instance))
-        return evolve(
-            s, log=s.log.set(instance, Record(ballot, status, value, voted=ballot))
-        )
+        return evolve(s, log=s.log.set(instance, Record(ballot, status, value, voted=ballot)))
 
-    def with_conflicts(
-        self, s: Replica, instance: Instance, value: Attributes
-    ) -> Attributes:
+    def with_conflicts(self, s: Replica, instance: Instance, value: Attributes) -> Attributes:
         """Add the interfering commands of the local log to the attributes."""
         if value.command == NOOP:
             return value
-        conflicts = {
-            i: v for i, v in s.values().items() if i != instance and v.command != NOOP
-        }
+        conflicts = {i: v for i, v in s.values().items() if i != instance and v.command != NOOP}
         next_seq = max((conflict.seq + 1 for conflict in conflicts.values()), default=0)
         deps = self.merge(value.deps.union(conflicts))
         return Attributes(value.command, max(value.seq, next_seq), deps)
 
     def start_pre_accept(
-        self,
-        s: Replica,
-        instance: Instance,
-        ballot: Ballot,
-        command: str,
-        peers: Iterable[Id],
+        self, s: Replica, instance: Instance, ballot: Ballot, command: str, peers: Iterable[Id]
     ) -> Outcome:
         value = self.with_conflicts(s, instance, Attributes(command, 1, frozenset()))
         s = self.vote(s, instance, ballot, "pre-accepted", value)
@@ -277,9 +255,7 @@ class EPaxos(sb.Protocol[Replica]):
 
     def learn(self, s: Replica, instance: Instance, value: Attributes) -> Replica:
         record = evolve(s.record(instance), status="committed", value=value)
-        return evolve(
-            s, log=s.log.set(instance, record), leading=s.leading.discard(instance)
-        )
+        return evolve(s, log=s.log.set(instance, record), leading=s.leading.discard(instance))
 
     def commit(self, s: Replica, instance: Instance, value: Attributes) -> Outcome:
         s = self.learn(s, instance, value)
@@ -395,28 +371,20 @@ class EPaxos(sb.Protocol[Replica]):
     def resume(self, s: Replica, instance: Instance, ballot: Ballot) -> Outcome:
         """Continue an instance from the most advanced record of a majority."""
         replies = s.leading[instance].replies
-        committed = [
-            record for record in replies.values() if record.status == "committed"
-        ]
+        committed = [record for record in replies.values() if record.status == "committed"]
         if committed:
             return self.commit(s, instance, committed[0].value)
 
-        accepted = [
-            record for record in replies.values() if record.status == "accepted"
-        ]
+        accepted = [record for record in replies.values() if record.status == "accepted"]
         if accepted:
             latest = max(accepted, key=self.voted_in)
             return self.start_accept(s, instance, ballot, latest.value)
 
         # An owner that has not replied may have committed on the fast path.
-        pre_accepted = [
-            record for record in replies.values() if record.status == "pre-accepted"
-        ]
+        pre_accepted = [record for record in replies.values() if record.status == "pre-accepted"]
         owner, _ = instance
         if owner not in replies:
-            fast_votes = [
-                record.value for record in pre_accepted if record.voted[0] == 0
-            ]
+            fast_votes = [record.value for record in pre_accepted if record.voted[0] == 0]
             for value in fast_votes:
                 if fast_votes.count(value) >= self.nodes // 2:
                     return self.start_accept(s, instance, ballot, value)

@@ -2,18 +2,7 @@
 
 from attrs import evolve, frozen
 
-from splitbrain import (
-    Id,
-    Outcome,
-    Protocol,
-    Send,
-    assumes,
-    invariant,
-    reachable,
-    timeout,
-    to,
-    upon,
-)
+from splitbrain import Id, Outcome, Protocol, Send, assumes, invariant, reachable, timeout, to, upon
 
 
 @frozen

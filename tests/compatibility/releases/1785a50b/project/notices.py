@@ -3,21 +3,8 @@
 from attrs import evolve, frozen
 
 from splitbrain import (
-    Budget,
-    Environment,
-    Id,
-    Outcome,
-    Protocol,
-    Send,
-    Suspect,
-    Trust,
-    at_rest,
-    durable,
-    infinitely_often,
-    invariant,
-    timeout,
-    tolerates,
-    upon,
+    Budget, Environment, Id, Outcome, Protocol, Send, Suspect, Trust,
+    at_rest, durable, infinitely_often, invariant, timeout, tolerates, upon,
 )
 
 SENDER = Id("n", 1)
@@ -81,9 +68,7 @@ class Once(Protocol):
 
     @timeout(when=lambda s: s.id == SENDER and not s.sent)
     def announce(self, s):
-        return Outcome(
-            evolve(s, sent=True), [Send(RECEIVER, Notice(1)), Send(RECEIVER, Notice(2))]
-        )
+        return Outcome(evolve(s, sent=True), [Send(RECEIVER, Notice(1)), Send(RECEIVER, Notice(2))])
 
     @upon(Notice)
     def receive(self, s, msg, src):
@@ -144,6 +129,4 @@ class SafeWatching(Watching):
 
 @frozen
 class SafeRestarting(Safe):
-    environment = Environment(
-        network="fifo", links="lossy", budget=Budget(crashes=1, restarts=1)
-    )
+    environment = Environment(network="fifo", links="lossy", budget=Budget(crashes=1, restarts=1))

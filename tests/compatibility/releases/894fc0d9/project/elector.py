@@ -18,7 +18,5 @@ class Elector(Contenders):
                 threading.Event().wait()
 
         node.api()
-        config = electionconfig.Config(
-            LeaseLock("job", "x", node.name), 4, 2, 1, work, None
-        )
+        config = electionconfig.Config(LeaseLock("job", "x", node.name), 4, 2, 1, work, None)
         leaderelection.LeaderElection(config).run()

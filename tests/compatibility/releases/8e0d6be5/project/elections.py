@@ -3,16 +3,7 @@
 from attrs import evolve, frozen
 
 from splitbrain import (
-    Id,
-    Outcome,
-    Protocol,
-    Send,
-    durable,
-    invariant,
-    timeout,
-    to,
-    tolerates,
-    upon,
+    Id, Outcome, Protocol, Send, durable, invariant, timeout, to, tolerates, upon,
 )
 
 

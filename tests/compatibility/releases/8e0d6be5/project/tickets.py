@@ -2,17 +2,7 @@
 
 from attrs import evolve, frozen
 
-from splitbrain import (
-    Id,
-    Outcome,
-    Protocol,
-    bound,
-    durable,
-    invariant,
-    step,
-    timeout,
-    tolerates,
-)
+from splitbrain import Id, Outcome, Protocol, bound, durable, invariant, step, timeout, tolerates
 
 
 @frozen

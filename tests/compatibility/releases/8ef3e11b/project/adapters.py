@@ -61,11 +61,7 @@ class OnlyLeaderApplies(Raft):
 
 class MissesGoal(Raft):
     recovery = Recovery(
-        periodic="heartbeat",
-        election="campaign",
-        write="put",
-        goal=lambda views: False,
-        rounds=20,
+        periodic="heartbeat", election="campaign", write="put", goal=lambda views: False, rounds=20
     )
 
 

@@ -2,18 +2,7 @@
 
 from attrs import evolve, frozen
 
-from splitbrain import (
-    Environment,
-    Id,
-    Outcome,
-    Protocol,
-    Send,
-    ids,
-    refines,
-    timeout,
-    to,
-    upon,
-)
+from splitbrain import Environment, Id, Outcome, Protocol, Send, ids, refines, timeout, to, upon
 
 COORDINATOR = Id("tm", 0)
 
@@ -78,24 +67,16 @@ class TwoPhase(Protocol):
 
     @timeout(when=lambda s: s.phase == "working" and s.id != COORDINATOR)
     def prepare(self, s):
-        return Outcome(
-            evolve(s, phase="prepared"), Send(COORDINATOR, Report("prepared"))
-        )
+        return Outcome(evolve(s, phase="prepared"), Send(COORDINATOR, Report("prepared")))
 
     @timeout(when=lambda s: s.phase == "working" and s.id == COORDINATOR)
     def commit(self, s):
         if len(s.prepared) < self.nodes - self.missing:
             return ()
-        return Outcome(
-            evolve(s, phase="committed"), to(self.others(s), Report("committed"))
-        )
+        return Outcome(evolve(s, phase="committed"), to(self.others(s), Report("committed")))
 
     @upon(Report)
     def receive(self, s, msg, src):
         if s.id != COORDINATOR:
             return Outcome(evolve(s, phase=msg.phase))
-        return (
-            Outcome(evolve(s, prepared=s.prepared | {src}))
-            if s.phase == "working"
-            else ()
-        )
+        return Outcome(evolve(s, prepared=s.prepared | {src})) if s.phase == "working" else ()

@@ -3,19 +3,8 @@
 from attrs import evolve, frozen
 
 from splitbrain import (
-    Budget,
-    Environment,
-    Id,
-    Outcome,
-    Protocol,
-    at_rest,
-    durable,
-    infinitely_often,
-    invariant,
-    timeout,
-    to,
-    tolerates,
-    upon,
+    Budget, Environment, Id, Outcome, Protocol,
+    at_rest, durable, infinitely_often, invariant, timeout, to, tolerates, upon,
 )
 
 SENDER = Id("n", 1)

@@ -80,9 +80,7 @@ class MajorityVote(Protocol):
             return Outcome(s)
         votes = s.votes | {src}
         note = f"votes {len(votes)} of {self.nodes}"
-        return Outcome(
-            evolve(s, votes=votes, leads=2 * len(votes) > self.nodes), note=note
-        )
+        return Outcome(evolve(s, votes=votes, leads=2 * len(votes) > self.nodes), note=note)
 
     @upon(Restart)
     def restart(self, s: Node) -> Outcomes:

@@ -3,17 +3,8 @@
 from attrs import evolve, frozen
 
 from splitbrain import (
-    Id,
-    Outcome,
-    Protocol,
-    at_rest,
-    eventually,
-    eventually_always,
-    infinitely_often,
-    leads_to,
-    poll,
-    recoverable,
-    tolerates,
+    Id, Outcome, Protocol,
+    at_rest, eventually, eventually_always, infinitely_often, leads_to, poll, recoverable, tolerates,
 )
 
 
@@ -62,14 +53,7 @@ def progress_properties(holds):
         """If no node is ready, some node becomes ready."""
         return is_ready(nodes)
 
-    return (
-        ends_ready,
-        can_get_ready,
-        gets_ready,
-        stays_ready,
-        is_often_ready,
-        waiting_ends,
-    )
+    return (ends_ready, can_get_ready, gets_ready, stays_ready, is_often_ready, waiting_ends)
 
 
 @tolerates("crash-stop", bounds={"nodes": ()})

@@ -36,10 +36,7 @@ def owners(views):
 @invariant
 def mappings_are_pairs(views):
     pairs = frozenset({("backup", 1)})
-    return all(
-        v.jobs_as_set == v.jobs_as_tuple == v.jobs_as_any == pairs
-        for v in owners(views)
-    )
+    return all(v.jobs_as_set == v.jobs_as_tuple == v.jobs_as_any == pairs for v in owners(views))
 
 
 @invariant
@@ -50,10 +47,7 @@ def nested_mappings_are_pairs(views):
 @invariant
 def declared_mappings_convert_back(views):
     jobs = {"backup": 1}
-    return all(
-        dict(v.jobs_as_dict) == dict(v.jobs_as_frozen_dict) == jobs
-        for v in owners(views)
-    )
+    return all(dict(v.jobs_as_dict) == dict(v.jobs_as_frozen_dict) == jobs for v in owners(views))
 
 
 @invariant
@@ -73,9 +67,7 @@ def sequences_are_immutable(views):
 
 @invariant
 def only_declared_names_are_ids(views):
-    return all(
-        v.owner == v.id and v.owner_name == v.owner_as_any == str(v.id) for v in views
-    )
+    return all(v.owner == v.id and v.owner_name == v.owner_as_any == str(v.id) for v in views)
 
 
 @invariant

@@ -32,9 +32,7 @@ class KeepsConnection(Contenders):
         from psycopg_pool import ConnectionPool
 
         options = {"autocommit": True}
-        with ConnectionPool(
-            URL, min_size=self.connections, max_size=4, kwargs=options
-        ) as pool:
+        with ConnectionPool(URL, min_size=self.connections, max_size=4, kwargs=options) as pool:
             pool.wait()
             self.job(node, pool)
             threading.Event().wait()

@@ -12,9 +12,7 @@ def reply(id, nodes, parameters, inputs):
             voted, votes = stored, set()
         elif input["type"] == "timeout":
             voted = id
-            sends = [
-                {"to": peer, "message": {"type": "ask"}} for peer in nodes if peer != id
-            ]
+            sends = [{"to": peer, "message": {"type": "ask"}} for peer in nodes if peer != id]
         elif input["message"]["type"] == "yes":
             votes.add(input["from"])
         elif voted is None:

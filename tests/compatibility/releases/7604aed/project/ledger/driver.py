@@ -5,9 +5,7 @@ from splitbrain.reproduce.symptoms import lost_write
 
 
 class LedgerDriver(Driver):
-    server = Server(
-        ("ledgerd",), r"(?P<name>Ledger) (?P<version>[0-9.]+)", (1,), "make install"
-    )
+    server = Server(("ledgerd",), r"(?P<name>Ledger) (?P<version>[0-9.]+)", (1,), "make install")
     parameters = frozenset({"fsync"})
     symptoms = {"writes_survive": lost_write}
     requests = {"write": "write"}

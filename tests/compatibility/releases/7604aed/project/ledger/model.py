@@ -70,9 +70,7 @@ SCHEMA = Schema(
     [
         SettingSpec("members", items, ()),
         SettingSpec("log.fsync", boolean, True, aliases=("sync",), parameter="fsync"),
-        SettingSpec(
-            "fencing", boolean, parameter="fencing", default=False, since={(2,): True}
-        ),
+        SettingSpec("fencing", boolean, parameter="fencing", default=False, since={(2,): True}),
         SettingSpec("read.only", boolean, False, parameter="read_only"),
         SettingSpec("index", boolean, False),
         *ignored("no effect on replication", "port log.level password"),
@@ -101,16 +99,12 @@ def checks(cluster, given):
     if members.value:
         parameters["nodes"] = derived(len(members.value), "members", members.place)
     else:
-        sizes = Choice(
-            "nodes", {2: "2", 3: "3"}, "members is not set", "--nodes", "server"
-        )
+        sizes = Choice("nodes", {2: "2", 3: "3"}, "members is not set", "--nodes", "server")
         spec = evolve(spec, unspecified=(sizes,))
     if len(members.value) == 1:
         spec = evolve(spec, single="a single server")
     index = SCHEMA.common(cluster.servers, "index").value
-    return (
-        [spec, evolve(spec, model="ledger-index", subject="index")] if index else [spec]
-    )
+    return [spec, evolve(spec, model="ledger-index", subject="index")] if index else [spec]
 
 
 def explain(spec, violation):
@@ -134,14 +128,10 @@ SYSTEM = SystemSpec(
     schema=SCHEMA,
     models=(
         ModelSpec("ledger", scenarios, {}, explain, fixes),
-        ModelSpec(
-            "ledger-index", scenarios, {}, explain, fixes, failover_required=True
-        ),
+        ModelSpec("ledger-index", scenarios, {}, explain, fixes, failover_required=True),
     ),
     checks=checks,
-    membership=lambda node: Membership(
-        peers=frozenset(SCHEMA.value(node, "members").value)
-    ),
+    membership=lambda node: Membership(peers=frozenset(SCHEMA.value(node, "members").value)),
     rules={"ledger/no-fsync": "Writes are acknowledged before they are on disk."},
     files=("ledger.yml",),
     recognise=lambda source: source.basename == "ledger.yml",

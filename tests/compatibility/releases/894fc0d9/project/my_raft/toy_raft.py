@@ -6,12 +6,7 @@ The application supplies a dict for storage and a function that sends, and calls
 
 class Raft:
     def __init__(self, name, peers, storage, transport):
-        self.name, self.peers, self.storage, self.transport = (
-            name,
-            peers,
-            storage,
-            transport,
-        )
+        self.name, self.peers, self.storage, self.transport = name, peers, storage, transport
         self.term, self.voted = storage.get("term", 0), storage.get("voted")
         #: Pairs of a term and a command, which is (kind, key, value).
         self.log = storage.setdefault("log", [])

@@ -7,12 +7,7 @@ import time
 
 class Elector:
     def __init__(self, name, peers, store, transport):
-        self.name, self.peers, self.store, self.transport = (
-            name,
-            peers,
-            store,
-            transport,
-        )
+        self.name, self.peers, self.store, self.transport = name, peers, store, transport
         self.log = logging.getLogger(f"election.{name}")
         self.term = store.get("term", 0)
         self.voted_for = None

@@ -22,10 +22,7 @@ class Server(Implementation):
     def leads(self):
         return self.node.leader == self.id
 
-    @timeout(
-        when=lambda self: not self.leads(),
-        limit=lambda self: self.node.term < self.terms,
-    )
+    @timeout(when=lambda self: not self.leads(), limit=lambda self: self.node.term < self.terms)
     def election_timeout(self):
         self.clock.advance(1)
         self.node.tick()
@@ -36,6 +33,4 @@ class Server(Implementation):
 
     def view(self):
         node = self.node
-        return LeaderView(
-            id=self.id, leads=self.leads(), term=node.term, voted=node.voted_for
-        )
+        return LeaderView(id=self.id, leads=self.leads(), term=node.term, voted=node.voted_for)
