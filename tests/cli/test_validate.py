@@ -75,6 +75,7 @@ def test_the_run_replays_on_the_model(command, tmp_path):
     assert command("replay", tmp_path / "run.trace") == 0
 
 
+@pytest.mark.release("five seconds")
 @pytest.mark.skipif(not shutil.which("etcd"), reason="needs etcd")
 def test_a_new_recording_is_accepted(command, tmp_path):
     subprocess.run([sys.executable, LOGS / "record_etcd.py", tmp_path, "5"], check=True)

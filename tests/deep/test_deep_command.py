@@ -139,7 +139,7 @@ def test_every_shipped_model_has_a_valid_declaration(model):
     FaultClaim(Space(model, model.build({}), {}, {}, (), all_properties=False))
 
 
-@pytest.mark.release("ten seconds", soak=["raft:CountsEarlierTerms"])
+@pytest.mark.release("five seconds", soak=["raft:CountsEarlierTerms"])
 @pytest.mark.parametrize("variant", ["raft:CountsEarlierTerms", "paxos:AdoptsAnyValue"])
 def test_a_bug_that_needs_higher_bounds_is_found(command, variant, full_work):
     result = command.json("check", variant, "--deep")

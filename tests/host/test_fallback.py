@@ -26,7 +26,7 @@ def run(tmp_path, monkeypatch, broken, *args):
     return subprocess.run(command, capture_output=True, encoding="utf-8", check=False)
 
 
-@pytest.mark.release("ten seconds")
+@pytest.mark.release("five seconds")
 @pytest.mark.parametrize("broken", BREAKS)
 def test_auto_continues_with_one_warning(tmp_path, monkeypatch, broken):
     done = run(tmp_path, monkeypatch, broken, "check", "paxos", "--verbose")

@@ -121,6 +121,7 @@ def test_replay_shows_records_under_the_titled_delivery(command, file):
         assert not re.search(r"\bMessage\b", Path(diagram).read_text(encoding="utf-8"))
 
 
+@pytest.mark.release("five seconds")
 def test_the_log_covers_the_start_of_a_recovery_phase(command):
     write_pinger(leads=False)
     assert command(*HUNT, "--property=recovers") == 13

@@ -69,7 +69,7 @@ def violations(found):
     return {p["name"]: p["trace_length"] for p in broken}
 
 
-@pytest.mark.release(ci=1, soak=["commit-stays", "two-batches", "one-batch"])
+@pytest.mark.release("five seconds", soak=["commit-stays", "two-batches", "one-batch"])
 @pytest.mark.parametrize(
     ("version", "options", "expected"),
     [

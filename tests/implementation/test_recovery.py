@@ -74,7 +74,7 @@ def test_an_adapter_can_add_a_goal():
     assert (trace.length, trace.recovery.rounds) == (2, 3) and "goal" in trace.recovery.stage
 
 
-@pytest.mark.release("ten seconds")
+@pytest.mark.release("five seconds")
 def test_a_core_must_be_a_quorum_of_the_declared_voters():
     timers = {"periodic": "resend", "election": "resend", "rounds": 5}
     trace = hunt(declaring(recovery=Recovery(**timers)), walks=40).traces["recovers"]

@@ -158,7 +158,7 @@ def by_build_time(kinds):
 each_starter = pytest.mark.parametrize("kind", ["rust", "go", "java"])
 
 
-@pytest.mark.release("ten seconds")
+@pytest.mark.release("five seconds")
 @pytest.mark.parametrize("kind", ["python"])
 def test_a_hunt_finds_the_stale_read_of_the_python_project(starter):
     found = starter.check("--search hunt --walks 100 --time-limit 3600 --property linearizable")

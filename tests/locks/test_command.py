@@ -74,7 +74,7 @@ def test_main_imports_a_module_beside_it_and_has_a_state_graph(command):
     assert command("graph", "job.py", *SMALLEST, "--out", "graph.dot") == 0
 
 
-@pytest.mark.release("ten seconds")
+@pytest.mark.release("five seconds")
 def test_the_test_of_the_starter_passes(command, monkeypatch):
     assert command("new", "my_lock", "--adapter", "lock") == 0
     monkeypatch.syspath_prepend(".")

@@ -89,7 +89,7 @@ def test_a_missing_module_is_a_violation_in_an_earlier_trace():
     assert "my_lokc" in model.state_graph.states[state].error
 
 
-@pytest.mark.release("ten seconds")
+@pytest.mark.release("five seconds")
 @pytest.mark.filterwarnings("error")
 def test_finalisers_print_nothing(capsys, monkeypatch):
     monkeypatch.setattr(histories, "MAX_UNCOLLECTED", 10)

@@ -72,7 +72,7 @@ def test_bully_must_reject_a_late_victory(name, verdict):
     assert check(example(name), crashes=2, restarts=2, workers=1).verdict == verdict
 
 
-@pytest.mark.release("ten seconds", soak=["zab-0"])
+@pytest.mark.release("five seconds", soak=["zab-0"])
 @pytest.mark.parametrize(
     ("name", "code"),
     [("bully", 0), ("bully_meek", 12), ("zab", 0), ("zab_by_id", 12), ("zab_by_zxid", 12)],

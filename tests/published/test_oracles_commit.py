@@ -18,7 +18,7 @@ def test_chang_and_roberts(engine: str) -> None:
     assert counted_by(engine, ChangRoberts(), (one_winner,)) == (137, 10)
 
 
-@pytest.mark.release("ten seconds")
+@pytest.mark.release("five seconds")
 @pytest.mark.parametrize("engine", ENGINES)
 def test_simple_broadcast(engine: str) -> None:
     """The published count is that of three participants."""
@@ -47,6 +47,6 @@ def test_a_backup_that_does_not_look_for_a_commit() -> None:
     assert broken_at(BackupManager(abort_after_commit=True), "consistent", symmetric=False) == 12
 
 
-@pytest.mark.release("ten seconds")
+@pytest.mark.release("five seconds")
 def test_paxos_commit() -> None:
     assert counted(PaxosCommit()) == (1_321_761, 28)

@@ -26,7 +26,7 @@ def test_replication(model: Coarse, symmetric: bool, distinct: int, depth: int) 
     assert counted(model, symmetric) == (distinct, depth)
 
 
-@pytest.mark.release("ten seconds", cases=1)
+@pytest.mark.release("five seconds", cases=1)
 @pytest.mark.parametrize(("unfenced", "distinct"), [("fetch", 144_225), ("shrink", 119_936)])
 def test_a_fence_without_which_strong_isr_holds(unfenced: Unfenced, distinct: int) -> None:
     """Within this bound; without the fence of the fetch weak isr breaks, at depth 13."""

@@ -215,6 +215,7 @@ def test_a_counterexample_opens_at_its_end(name):
     assert [*map(opens_with_its_violation, ROOT.glob(pattern))]
 
 
+@pytest.mark.release("five seconds")
 def test_every_counterexample_opens_at_its_end():
     for file in ROOT.glob("models/*/counterexamples/*.trace"):
         opens_with_its_violation(file)

@@ -257,7 +257,7 @@ def test_some_generated_invariants():
     assert len(assert_same_verdicts("invariant", range(3, 50))) > 1
 
 
-@pytest.mark.release("ten seconds", cases=4)
+@pytest.mark.release("five seconds", cases=4)
 @pytest.mark.parametrize("kind", KINDS)
 def test_many_generated_properties(kind):
     assert len(assert_same_verdicts(kind, range(3, 200))) > 1

@@ -98,7 +98,9 @@ def test_recommended_deployment_passes(folder):
 
 
 @pytest.mark.release(
-    ci=1, cases=4, soak=["consul/recommended-3", "kafka/recommended-3", "redis/recommended-3"]
+    "five seconds",
+    cases=4,
+    soak=["consul/recommended-3", "kafka/recommended-3", "redis/recommended-3"],
 )
 @pytest.mark.parametrize("folder", cases("recommended-3"))
 def test_deep_table_of_recommended_deployment_is_decided(folder):
@@ -155,7 +157,7 @@ def test_deep_searches_five_voters_as_five_with_the_reduced_verdicts(name, row):
 
 
 @pytest.mark.release(
-    "ten seconds", soak=["elasticsearch/contract/recommended-5", "consul/contract/recommended-5"]
+    "five seconds", soak=["elasticsearch/contract/recommended-5", "consul/contract/recommended-5"]
 )
 @pytest.mark.parametrize(
     "folder",

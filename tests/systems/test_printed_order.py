@@ -284,7 +284,7 @@ def test_a_minimum_that_lets_an_empty_node_elect_itself_precedes_the_move(tmp_pa
     assert_sound(report)
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release("five seconds")
 @pytest.mark.parametrize("release", ["4.4.5", "7.0.5"], ids=["error", "warning"])
 def test_unsaved_data_has_its_own_remedy_if_no_verified_fix_moves_it(release, tmp_path, capsys):
     values = f"architecture: replicaset\nimage: {{repository: bitnami/mongodb, tag: {release}}}\n"
@@ -300,6 +300,7 @@ def test_unsaved_data_has_its_own_remedy_if_no_verified_fix_moves_it(release, tm
     assert finding["fix"] in " ".join(capsys.readouterr().out.split())
 
 
+@pytest.mark.release("five seconds")
 def test_pods_that_can_all_start_as_masters_may_be_split(tmp_path):
     values = "architecture: replication\nsentinel: {enabled: true}\n"
     values += "replica: {replicaCount: 3, podManagementPolicy: Parallel}\n"

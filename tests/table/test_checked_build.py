@@ -9,7 +9,7 @@ import pytest
 
 from tests.support.places import ROOT
 
-pytestmark = pytest.mark.release("ten seconds")
+pytestmark = pytest.mark.release("five seconds")
 
 #: Looks at `count` entries of a part of an array that has four.
 PLANTED = """

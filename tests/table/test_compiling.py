@@ -141,6 +141,7 @@ def test_the_kernel_cache_avoids_unsuitable_folders(
         kernel_cache.folders.cache_clear()
 
 
+@pytest.mark.release("five seconds")
 @pytest.mark.skipif(
     os.name != "posix" or os.geteuid() != 0,
     reason="not on this machine: only root gives files away",

@@ -19,7 +19,7 @@ SOAK = pytest.mark.release(cases=0)
 
 KEYWORDS = {"ci": {"readme"}, "release": {"readme", "ci", "cases", "keep", "soak"}}
 #: What a test must need if CI runs none of its cases, as in `release("server")`.
-NEEDS = ("server", "toolchain", "ten seconds")
+NEEDS = ("server", "toolchain", "five seconds")
 
 
 class MarkerError(Exception):

@@ -193,7 +193,7 @@ def test_a_base_scope_that_ends_soon_is_searched_once(base_searches):
     assert base_searches == [None]
 
 
-@pytest.mark.release("ten seconds")
+@pytest.mark.release("five seconds")
 def test_episodes_follow_the_walks_in_the_wide_scopes(monkeypatch):
     work = schedule.DEEP_WORK._replace(walks=400_000)
     monkeypatch.setattr(schedule, "DEEP_WORK", work)

@@ -221,7 +221,7 @@ def test_a_list_that_names_another_node_implies_at_least_two():
     assert [(case["nodes"], case[LISTS]) for case in cases] == [(2, "2"), (3, "2")]
 
 
-@pytest.mark.ci
+@pytest.mark.release("five seconds")
 def test_a_lone_container_with_seed_hosts_needs_a_list():
     text = f"services:\n  a:\n    image: elasticsearch:7.17.0\n    environment:\n      {SEEDS}: a\n"
     assert judged(read(text)).exit_code == 12
@@ -270,7 +270,7 @@ def test_a_zone_with_a_majority_is_a_single_point_of_failure(version, counts, st
     assert {*cells.values()} <= {"holds", "known limit", status}
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release("five seconds")
 @pytest.mark.parametrize(
     ("name", "rule"),
     [

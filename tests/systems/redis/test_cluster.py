@@ -55,7 +55,7 @@ def test_parameters(tmp_path, name):
     assert_values(checks[0], **parameters)
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release("five seconds")
 @pytest.mark.parametrize("name", CHANGES)
 def test_errors(tmp_path, name):
     given, _, rules = CHANGES[name]

@@ -83,7 +83,7 @@ def test_argo_cd_values_from_the_same_repository(tmp_path):
     assert_values(check, nodes=5)
 
 
-@pytest.mark.release("ten seconds")
+@pytest.mark.release("five seconds")
 def test_no_write_is_ever_accepted(tmp_path):
     assert errors(sentinel(tmp_path, both="min-replicas-to-write 3", replicas=2)) == {
         "min-replicas"
