@@ -17,7 +17,7 @@ _resolved = WeakSet[types.ModuleType]()
 
 
 def resolve_lazy_imports(names: Iterable[str]) -> None:
-    """Do so in those of these modules that are the user's, and in all such that they import."""
+    """Perform the lazy imports of these modules and of what they import, if the user owns them."""
     waiting = [*names] if _PLACEHOLDER else []
     for name in waiting:
         module = sys.modules.get(name)

@@ -161,7 +161,8 @@ _set_state, _set_sends, _set_note, _set_sync, _set_others, _set_label = (
 #: disabled.
 Outcomes = Outcome | tuple[Outcome, ...] | list[Outcome]
 #: A handler. It may also yield its outcomes, and the handler of an adapter has none.
-H = TypeVar("H", bound=Callable[..., Outcomes | Iterator[Outcome] | None])
+type HandlerMethod = Callable[..., Outcomes | Iterator[Outcome] | None]
+H = TypeVar("H", bound=HandlerMethod)
 #: The `when` or `limit` of a handler.
 Guard = Callable[..., bool]
 
@@ -370,7 +371,7 @@ def upon(
 
 
 @overload
-def upon[H: Callable[..., Outcomes | Iterator[Outcome] | None]](method: H, /) -> H: ...
+def upon[H: HandlerMethod](method: H, /) -> H: ...
 
 
 def upon(
@@ -451,7 +452,7 @@ def timeout(
 
 
 @overload
-def timeout[H: Callable[..., Outcomes | Iterator[Outcome] | None]](method: H, /) -> H: ...
+def timeout[H: HandlerMethod](method: H, /) -> H: ...
 
 
 def timeout(  # type: ignore[misc]
@@ -489,7 +490,7 @@ def request(when: Guard | None = None) -> Callable[[H], H]: ...
 
 
 @overload
-def request[H: Callable[..., Outcomes | Iterator[Outcome] | None]](method: H, /) -> H: ...
+def request[H: HandlerMethod](method: H, /) -> H: ...
 
 
 def request(when: Callable[..., bool] | None = None) -> Callable[..., Any]:  # type: ignore[misc]
@@ -601,7 +602,7 @@ def meet(
 
 
 @overload
-def meet[H: Callable[..., Outcomes | Iterator[Outcome] | None]](method: H, /) -> H: ...
+def meet[H: HandlerMethod](method: H, /) -> H: ...
 
 
 def meet(  # type: ignore[misc]

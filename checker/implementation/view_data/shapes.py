@@ -79,9 +79,8 @@ class FieldType(NamedTuple):
 def field_types(cls: Any) -> dict[str, FieldType]:
     """The fields of a record, a named tuple or a `TypedDict`, by the arguments of its constructor."""
     if not attrs.has(cls):
-        hints = own_annotations(cls)
-        names = getattr(cls, "_fields", hints)
-        return {name: _field_type(cls, name, hints.get(name)) for name in names}
+        names = getattr(cls, "_fields", own_annotations(cls))
+        return {name: _field_type(cls, name, None) for name in names}
     types = {}
     for field in attrs.fields(cls):
         field_type = _field_type(cls, field.name, field.type)
