@@ -6,6 +6,8 @@ from fnmatch import fnmatch
 PATTERNS = (
     # The rules that grant a pass.
     "*_rules.py",
+    "implementation/test_views.py",
+    "loading/test_lazy_imports.py",
     # The core.
     "spec/*",
     "semantics/*",
