@@ -192,15 +192,13 @@ def _verify_set_order(task: Task, monitor: Monitor, confirmed: Confirmed) -> Non
     try:
         verify_in_process(task.system, monitor, is_sample=is_sample)
     except NotCopyable:
-        from splitbrain.checks.confirmation.set_order.hash_seeds import (
-            untested_constants,
-            verify_with_seeds,
-        )
+        from splitbrain.checks.confirmation.set_order.constants import examine_constants
+        from splitbrain.checks.confirmation.set_order.hash_seeds import verify_with_seeds
         from splitbrain.checks.confirmation.set_order.model_source import may_have_sets
 
         try:
             verify_with_seeds(task.system, monitor, task.watchdog)
-            confirmed.notes = untested_constants(model)
+            confirmed.doubt, confirmed.notes = examine_constants(model, monitor.properties)
         except (TransferError, OSError) as error:
             if may_have_sets(model):
                 confirmed.doubt = _UNTESTED_ORDER.format(error=error)

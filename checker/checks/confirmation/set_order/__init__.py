@@ -8,5 +8,6 @@ made it before iterating over any set.
 
 A script or a test cannot run again as a whole, so only the statements that define the model run again
 (`excerpts.py`). If a module cannot be copied, for example because it calls a library, the calls are
-repeated in further processes with other hash seeds and orders (`hash_seeds.py`).
+repeated in further processes with other hash seeds and orders (`hash_seeds.py`). `constants.py` finds
+the constants whose order those processes cannot vary.
 """

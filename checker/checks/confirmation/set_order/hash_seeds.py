@@ -6,7 +6,6 @@ No seed changes the hash of an integer, so each process also uses `loaded_functi
 """
 
 import json
-import sys
 from collections.abc import Sequence
 from contextlib import ExitStack
 
@@ -18,14 +17,12 @@ from splitbrain.checks.confirmation.set_order.calls import (
     place_of_call,
     sampled_calls,
 )
-from splitbrain.checks.confirmation.set_order.model_source import may_have_sets
 from splitbrain.checks.confirmation.set_order.repeater import RepeatJob
 from splitbrain.loading.job_process import JobProcess, pack_unverified
 from splitbrain.loading.transfer import TransferError
 from splitbrain.search.monitor import Monitor
 from splitbrain.semantics.system import System
 from splitbrain.semantics.watchdog import Stopped, Watchdog
-from splitbrain.spec.protocol import Protocol
 
 #: Between them, these put any two of n1 to n7 in both orders.
 SEEDS = (1, 2, 3, 4, 9, 15)
@@ -33,18 +30,6 @@ SEEDS = (1, 2, 3, 4, 9, 15)
 MORE_SEEDS = range(1_000, 1_006)
 #: The longest wait for answers before the next look at the limits.
 POLL_SECONDS = 0.1
-
-
-def untested_constants(protocol: Protocol) -> tuple[str, ...]:
-    """A note if the class cannot be imported: it is then sent with its constants as they are."""
-    model = type(protocol)
-    is_exported = getattr(sys.modules.get(model.__module__), model.__name__, None) is model
-    if (is_exported and model.__module__ != "__main__") or not may_have_sets(protocol):
-        return ()
-    return (
-        "a constant that is built from a set, as in list(PEERS), was checked in one order only, and"
-        f" another may fail: use sorted(...), or move {model.__name__} to the top of its own module",
-    )
 
 
 def verify_with_seeds(system: System, monitor: Monitor, watchdog: Watchdog) -> None:

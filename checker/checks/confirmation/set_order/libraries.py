@@ -39,6 +39,11 @@ class NotCopyable(BaseException):
     """Some sets would escape the chosen order. This is not an Exception, so no model catches it."""
 
 
+def refuse(*args: Any, **options: Any) -> NoReturn:
+    """Stands in for a function that a copy must not call."""
+    raise NotCopyable
+
+
 def is_trusted(module: str) -> bool:
     """Whether copies share this module with the original."""
     # A subclass can take a shipped model along paths that its tests have not covered.
@@ -81,7 +86,4 @@ class _Guarded:
             return _Guarded(value)
         raise NotCopyable
 
-    def __call__(self, *args: Any, **options: Any) -> NoReturn:
-        raise NotCopyable
-
-    __instancecheck__ = __getitem__ = __call__
+    __call__ = __instancecheck__ = __getitem__ = refuse

@@ -37,7 +37,7 @@ def rewrite_loaded_functions(files: Container[str]) -> None:
     functions = [function for function in loaded if function.__code__.co_filename in files]
     versions: dict[Signature, list[CodeType]] = defaultdict(list)
     for file in {function.__code__.co_filename for function in functions}:
-        tree = _Rewriter().visit(ast.parse(Path(file).read_bytes()))
+        tree = IterationRewriter().visit(ast.parse(Path(file).read_bytes()))
         for code in nested_code(compile(tree, file, "exec", dont_inherit=True)):
             versions[_signature(code)].append(code)
     for function in functions:
@@ -60,24 +60,30 @@ def _signature(code: CodeType) -> Signature:
     return code.co_filename, code.co_firstlineno, code.co_name, arguments, code.co_freevars
 
 
-class _Rewriter(ast.NodeTransformer):
+class IterationRewriter(ast.NodeTransformer):
     """Passes each value over which the code iterates through `reordered`."""
 
     def visit(self, node: ast.AST) -> Any:
         self.generic_visit(node)
         match node:
             case ast.For() | ast.comprehension():
-                node.iter = wrapped(node.iter)
+                node.iter = self.wrapped(node.iter)
             case (
                 ast.Starred(ctx=ast.Load())
                 | ast.YieldFrom()
                 | ast.FormattedValue()
                 | ast.Assign([ast.Tuple() | ast.List()])
             ):
-                node.value = wrapped(node.value)
+                node.value = self.wrapped(node.value)
             case ast.Call(ast.Attribute(collection, "pop"), [], []):
                 node.func = ast.copy_location(ast.Name(POP, ast.Load()), node)
                 node.args = [collection]
             case ast.Call(ast.Name(name) | ast.Attribute(attr=name), arguments) if name in _READERS:
-                node.args = [a if isinstance(a, ast.Starred) else wrapped(a) for a in arguments]
+                node.args = [
+                    a if isinstance(a, ast.Starred) else self.wrapped(a) for a in arguments
+                ]
         return node
+
+    def wrapped(self, node: ast.expr) -> ast.expr:
+        """What replaces an expression over which the code iterates."""
+        return wrapped(node)

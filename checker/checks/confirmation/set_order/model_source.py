@@ -51,6 +51,14 @@ def source_of(protocol: Protocol, properties: Iterable[Property]) -> ModelSource
     return ModelSource(files, parts)
 
 
+def definition_of(protocol: Protocol, properties: Iterable[Property]) -> ModelSource:
+    """As `source_of`, but the module of the model's class is always an excerpt."""
+    files, parts = source_of(protocol, properties)
+    module = type(protocol).__module__
+    own = _parts(protocol, type(protocol), files.get(module, ""))
+    return ModelSource(files, {**parts, module: own})
+
+
 def may_have_sets(protocol: Protocol) -> bool:
     """False only if the source of all its functions is known, and has no way to make a set."""
     try:

@@ -13,7 +13,7 @@ from splitbrain.checks.confirmation.set_order.libraries import NotCopyable
 _CLASSES = {"set", "frozenset"}
 _METHODS = {"union", "intersection", "difference", "symmetric_difference", "copy"}
 #: These expose hashes, run code that is not rewritten, or have effects that must not be repeated.
-_OPAQUE = {"hash", "eval", "exec", "compile", "globals", "vars", "open", "input", "setattr"}
+OPAQUE = {"hash", "eval", "exec", "compile", "globals", "vars", "open", "input", "setattr"}
 _HARMLESS = {
     "__name__",
     "__class__",
@@ -38,10 +38,10 @@ def rewritten(source: bytes, file: str) -> CodeType:
 
 def _uses_opaque_builtin(code: CodeType) -> bool:
     """The compiler has resolved the scopes, so a field or a parameter `input` does not count."""
-    if not _OPAQUE.isdisjoint(code.co_names):
+    if not OPAQUE.isdisjoint(code.co_names):
         for instruction in dis.get_instructions(code):
             may_be_builtin = instruction.opname == "LOAD_NAME" or "GLOBAL" in instruction.opname
-            if may_be_builtin and instruction.argval in _OPAQUE:
+            if may_be_builtin and instruction.argval in OPAQUE:
                 return True
     return any(_uses_opaque_builtin(each) for each in code.co_consts if isinstance(each, CodeType))
 
@@ -141,7 +141,7 @@ class _Rewriter(ast.NodeTransformer):
         self._called |= classes
 
 
-def wrapped(node: ast.expr) -> ast.expr:
-    """The expression, with its value passed through `reordered`."""
+def wrapped(node: ast.expr, *arguments: ast.expr) -> ast.expr:
+    """The expression, with its value passed through the function `WRAPPER`."""
     wrapper = ast.copy_location(ast.Name(WRAPPER, ast.Load()), node)
-    return ast.copy_location(ast.Call(wrapper, [node], []), node)
+    return ast.copy_location(ast.Call(wrapper, [node, *arguments], []), node)
