@@ -82,6 +82,7 @@ def assert_doubts(result, text):
         ("X = max(NAMES, key=len)", "NAMES"),
         ("X = frozenset(combinations(NAMES, 2))", "NAMES"),
         ("Y = click.unstyle('a')\nX = [*NAMES][0], Y", "NAMES"),
+        ("X = click.Choice(NAMES).choices[0]", "NAMES"),
     ],
 )
 def test_a_class_that_cannot_be_imported_keeps_the_order_of_every_set(checked, constants, text):
@@ -90,6 +91,10 @@ def test_a_class_that_cannot_be_imported_keeps_the_order_of_every_set(checked, c
 
 def test_a_module_keeps_the_order_of_integers(checked):
     assert_doubts(checked("X = [*{(1, 2), (2, 1)}]", is_local=False), "{(1, 2), (2, 1)}")
+
+
+def test_a_library_may_get_a_sorted_set(checked):
+    assert checked("X = click.Choice(sorted(NAMES)).choices[len(NAMES) - 1]").verdict == "holds"
 
 
 def test_the_seeds_vary_the_other_constants_of_a_module(checked):

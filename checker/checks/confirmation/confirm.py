@@ -1,6 +1,7 @@
 """Confirms a search: determinism, symmetry, and each of its runs."""
 
 import os
+from contextlib import suppress
 from functools import partial
 
 import attrs
@@ -189,22 +190,22 @@ def _verify_set_order(task: Task, monitor: Monitor, confirmed: Confirmed) -> Non
     from splitbrain.checks.confirmation.set_order.libraries import NotCopyable
 
     is_sample = _is_outgrown(task, monitor, confirmed.exploration)
-    try:
+    with suppress(NotCopyable):
         verify_in_process(task.system, monitor, is_sample=is_sample)
-    except NotCopyable:
-        from splitbrain.checks.confirmation.set_order.constants import examine_constants
-        from splitbrain.checks.confirmation.set_order.hash_seeds import verify_with_seeds
-        from splitbrain.checks.confirmation.set_order.model_source import may_have_sets
+        return
+    from splitbrain.checks.confirmation.set_order.constants import examine_constants
+    from splitbrain.checks.confirmation.set_order.hash_seeds import verify_with_seeds
+    from splitbrain.checks.confirmation.set_order.model_source import may_have_sets
 
-        try:
-            verify_with_seeds(task.system, monitor, task.watchdog)
-            confirmed.doubt, confirmed.notes = examine_constants(model, monitor.properties)
-        except (TransferError, OSError) as error:
-            if may_have_sets(model):
-                confirmed.doubt = _UNTESTED_ORDER.format(error=error)
-        # Such code can tell a set with a chosen order from a plain one.
-        if confirmed.sees_set_class:
-            confirmed.doubt = _ORDER_BEHIND_CLASS
+    try:
+        verify_with_seeds(task.system, monitor, task.watchdog)
+        confirmed.doubt, confirmed.notes = examine_constants(model, monitor.properties)
+    except (TransferError, OSError) as error:
+        if may_have_sets(model):
+            confirmed.doubt = _UNTESTED_ORDER.format(error=error)
+    # Such code can tell a set with a chosen order from a plain one.
+    if confirmed.sees_set_class:
+        confirmed.doubt = _ORDER_BEHIND_CLASS
 
 
 def confirm_subject(system: System, found: SearchResult, confirmed: Confirmed) -> tuple[str, ...]:

@@ -7,7 +7,9 @@ a library, and each set over which they iterate is noted.
 
 import ast
 import sys
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
+from contextlib import suppress
+from pathlib import Path
 from typing import Any, NamedTuple
 
 from splitbrain.checks.confirmation.set_order.libraries import NotCopyable, refuse
@@ -23,7 +25,7 @@ from splitbrain.spec.properties import Property
 from splitbrain.spec.protocol import Protocol
 
 #: Without a key, their results do not depend on the order of their argument.
-_ORDER_FREE = {"all", "any", "frozenset", "max", "min", "set", "sorted", "sum"}
+_ORDER_FREE = {"all", "any", "frozenset", "len", "max", "min", "set", "sorted", "sum"}
 #: The builtin name under which rewritten code calls `refuse`.
 _REFUSE = "_splitbrain_refuse"
 
@@ -44,12 +46,13 @@ def examine_constants(protocol: Protocol, properties: Iterable[Property]) -> Con
     try:
         definitions = _Definitions(definition_of(protocol, properties))
         iterated, is_whole = definitions.run(model.__module__), definitions.is_whole
-    except NotCopyable:
+    except Exception, NotCopyable:
+        # There is no source, or a value of the original has no counterpart.
         iterated, is_whole = [], False
-    for module, text, members in iterated:
+    for place, text, members in iterated:
         if not is_built_again or all(map(_ignores_seed, members)):
             return Constants(
-                f"a constant in {module} may depend on the order of the set {text}, which could not"
+                f"a constant may depend on the order of the set {text} in {place}, which could not"
                 f" be varied: write sorted({text})"
             )
     if is_whole or is_built_again or not may_have_sets(protocol):
@@ -69,7 +72,8 @@ def _ignores_seed(value: Any) -> bool:
 
 
 class _Iterated(NamedTuple):
-    module: str
+    #: The file, and the function or class if there is one.
+    place: str
     #: The expression whose value is the set.
     text: str
     members: frozenset[Any]
@@ -95,10 +99,12 @@ class _Definitions(ModuleCopies):
         return self._iterated
 
     def _note(self, value: Any, text: str) -> Any:
-        module = sys._getframe(1).f_globals["__name__"]
-        is_shipped = module.partition(".")[0] == "splitbrain"
+        frame = sys._getframe(1)
+        is_shipped = frame.f_globals["__name__"].partition(".")[0] == "splitbrain"
         if isinstance(value, set | frozenset) and len(value) > 1 and not is_shipped:
-            self._iterated.append(_Iterated(module, text, frozenset(value)))
+            file, scope = Path(frame.f_globals["__file__"]).name, frame.f_code.co_name
+            place = file if scope.startswith("<") else f"{scope} of {file}"
+            self._iterated.append(_Iterated(place, text, frozenset(value)))
         return value
 
     def _is_own(self, module: str) -> bool:
@@ -106,11 +112,34 @@ class _Definitions(ModuleCopies):
 
     def _run(self, source: bytes, file: str, variables: dict[str, Any]) -> None:
         for statement in ast.parse(source).body:
-            tree = ast.fix_missing_locations(_Rewriter().visit(ast.Module([statement], [])))
-            try:
-                exec(compile(tree, file, "exec", dont_inherit=True), variables)
-            except Exception, SystemExit, NotCopyable:
+            if not _has_run(ast.unparse(statement), file, variables):
                 self.is_whole = False
+                # A library, or the rest of the statement, may have iterated over these.
+                for read in _read_by(statement):
+                    _has_run(f"iter({ast.unparse(read)})", file, variables)
+
+
+def _has_run(statement: str, file: str, variables: dict[str, Any]) -> bool:
+    with suppress(Exception, SystemExit, NotCopyable):
+        tree = ast.fix_missing_locations(_Rewriter().visit(ast.parse(statement)))
+        exec(compile(tree, file, "exec", dont_inherit=True), variables)
+        return True
+    return False
+
+
+def _read_by(node: ast.AST) -> Iterator[ast.expr]:
+    """The arguments and the iterated expressions whose order may reach what a statement defines."""
+    match node:
+        case ast.FunctionDef() | ast.AsyncFunctionDef() | ast.Lambda():
+            return
+        case ast.Call() | ast.SetComp() if _order_free_in(node):
+            return
+        case ast.Call(args=arguments):
+            yield from arguments
+        case ast.For(iter=read) | ast.comprehension(iter=read) | ast.Starred(read):
+            yield read
+    for child in ast.iter_child_nodes(node):
+        yield from _read_by(child)
 
 
 class _Rewriter(IterationRewriter):
@@ -121,15 +150,11 @@ class _Rewriter(IterationRewriter):
         self._order_free: set[ast.AST] = set()
 
     def visit(self, node: ast.AST) -> Any:
+        self._order_free.update(_order_free_in(node))
         match node:
-            case ast.Call(ast.Name(name), [argument], keywords) if name in _ORDER_FREE:
-                if all(keyword.arg != "key" for keyword in keywords):
-                    self._order_free |= {argument, *_sources(argument)}
             case ast.Call(ast.Attribute(collection, "pop") as method, [], []):
                 self._texts[collection] = ast.unparse(collection)
                 method.value = self.wrapped(collection)
-            case ast.SetComp():
-                self._order_free.update(_sources(node))
             case ast.Attribute(value, ctx=ast.Store() | ast.Del()):
                 node.value = ast.Call(ast.Name(_REFUSE, ast.Load()), [value], [])
             case ast.Import() | ast.ImportFrom():
@@ -143,6 +168,17 @@ class _Rewriter(IterationRewriter):
         if node in self._order_free:
             return node
         return wrapped(node, ast.Constant(self._texts[node]))
+
+
+def _order_free_in(node: ast.AST) -> list[ast.expr]:
+    """The expressions over which a node iterates without exposing their order."""
+    match node:
+        case ast.Call(ast.Name(name), [argument], keywords) if name in _ORDER_FREE:
+            has_key = any(keyword.arg == "key" for keyword in keywords)
+            return [] if has_key else [argument, *_sources(argument)]
+        case ast.SetComp():
+            return _sources(node)
+    return []
 
 
 def _sources(node: ast.AST) -> list[ast.expr]:
