@@ -38,6 +38,7 @@ RELEASES = (
     "1785a50b",
     "a75c0728",
     "130c6fc9",
+    "1c455577",
 )
 OUTPUT = ROOT / "checker/migrations/released_digests.json"
 
