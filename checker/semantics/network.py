@@ -47,6 +47,11 @@ class Network:
 
     def deliverable(self, flight: Flight) -> Iterator[Envelope]:
         """The distinct envelopes that may arrive next, in order."""
+        # A set has no second copies, and grows too large to be searched for them in every step.
+        return iter(flight) if self.kind == "set" else self._without_later_copies(flight)
+
+    def _without_later_copies(self, flight: Flight) -> Iterator[Envelope]:
+        """The first copy of each message in a bag, or the first message of each channel."""
         previous: Envelope | None = None
         for envelope in flight:
             if self.kind == "fifo":

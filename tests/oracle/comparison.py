@@ -1,5 +1,6 @@
 """Compares what the properties of a reduced search and of the plain search have seen."""
 
+from types import SimpleNamespace
 from typing import NamedTuple
 
 import pytest
@@ -61,6 +62,8 @@ def eagerly(monkeypatch):
     monkeypatch.setattr("splitbrain.checks.reducing.likeness._are_alike", lambda *arguments: True)
     # The properties would record the states of these walks.
     monkeypatch.setattr("splitbrain.checks.reducing.likeness._WALK_COUNT", 0)
+    # Each attempt collects all garbage of the process, which otherwise only a large search does.
+    monkeypatch.setattr("splitbrain.checks.sequence.gc", SimpleNamespace(collect=lambda: None))
 
 
 def finishing_disagreement(case, expected, applied):

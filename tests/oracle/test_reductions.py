@@ -66,6 +66,13 @@ def walks_in_python(monkeypatch):
     monkeypatch.setattr("splitbrain.table.search.livelock.lost_states", lost_states)
 
 
+@pytest.fixture(autouse=True)
+def short_settling_walks(monkeypatch):
+    """`searched` ignores what these walks find, and their time grows with the square of their length."""
+    monkeypatch.setattr("splitbrain.search.progress.recovery.MAX_SETTLING_STEPS", 100)
+    monkeypatch.setattr("splitbrain.search.progress.recovery.STEADY_STEPS", 40)
+
+
 def disagreement(case, expected):
     """How a search with symmetry, or one without, differs from the plain one."""
     less = ("deferred-replies", "dead-messages", "", "")[case.seed % 4]
